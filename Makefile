@@ -1,12 +1,14 @@
-# What is done with this repository. `make` alone lists it.
+# Tasks of this repository. `make` lists them.
 #
-# Targets that say "check" never edit a file; `fix` does.
+# Targets whose names end with "check" never edit a file; `fix` does.
 
 PROFILE ?= cluster
 NODE ?=
 ARGS ?=
 CUTS ?= 20
+# PEERS is the older name.
 PEERS ?= etcd,postgres
+BASELINES ?= $(PEERS)
 ROUNDS ?= 5
 SECONDS ?= 5
 OUT ?= target/bench.jsonl
@@ -16,45 +18,53 @@ TARGET ?=
 INPUT ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help build test verify fix chaos sim fuzz power-cut bench endurance followers instructions instructions-record \
-	openapi-check examples-check upgrade-check \
-	cluster-up cluster-down cluster-reset cluster-status node-kill node-up
+.PHONY: help build package test verify fix chaos sim fuzz power-cut bench endurance followers \
+	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
+	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
-	@echo "make cluster-status                     the processes and the members"
-	@echo "make cluster-down                       stop all; the data stays"
-	@echo "make cluster-reset                      stop all and delete the data"
-	@echo "make node-kill NODE=node2               SIGKILL one process (NODE=leader: whoever leads)"
-	@echo "make node-up NODE=node2                 start it again"
-	@echo "make build                              the release binary"
-	@echo "make test                               all tests"
-	@echo "make verify                             check format, lints, documents, tests; edits nothing"
-	@echo "make fix                                format and apply the lints' suggestions"
-	@echo "make instructions                       count instructions under valgrind, against the recorded"
-	@echo "make instructions-record                record what is counted now"
-	@echo "make openapi-check                      hold the interface against its OpenAPI document"
-	@echo "make examples-check                     run the documents' requests and compare the replies"
+	@echo "make cluster-status                     show the processes and the members"
+	@echo "make cluster-down                       stop all processes; the data stays"
+	@echo "make cluster-reset                      stop all processes and delete their data"
+	@echo "make node-kill NODE=node2               kill a process with SIGKILL (NODE=leader: the leader)"
+	@echo "make node-up NODE=node2                 start a process again"
+	@echo "make build                              build the release binary"
+	@echo "make package                            build a Debian package in target/package"
+	@echo "make test                               run all tests"
+	@echo "make verify                             check format, lints, documents and tests; edits nothing"
+	@echo "make fix                                format, and apply the suggestions of the lints"
+	@echo "make instructions                       count instructions with valgrind and compare them"
+	@echo "make instructions-record                record the instruction counts"
+	@echo "make openapi-check                      test the REST interface against its OpenAPI document"
+	@echo "make examples-check                     run the requests of the documents, compare the replies"
+	@echo "make clients-check [ARGS='go python']   generate clients from the OpenAPI document, place orders"
+	@echo "make shop-examples-check [ARGS=python]  run the programs of examples/ while the leader is killed"
+	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
 	@echo "make upgrade-check [FROM=e829025]       upgrade a cluster of that commit under load"
 	@echo "make power-cut [CUTS=20]                cut the power of real file systems under load; as root"
 	@echo "make sim [SEEDS=1000]                   simulate clusters with faults, one run for each seed"
-	@echo "make fuzz [TARGET=backup] [SECONDS=60]  feed the parsers with damaged input, guided by coverage"
-	@echo "make chaos [ARGS='--seconds 60']        kill nodes under load and check what is left"
-	@echo "make bench [PEERS=etcd,postgres] [ROUNDS=5] [SECONDS=5] [OUT=target/bench.jsonl]"
-	@echo "                                        how fast it is, beside others; see docs/PERFORMANCE.md"
-	@echo "make endurance                          ten million orders, backups meanwhile, and a follower that was"
-	@echo "                                        away; deletes this checkout's data"
-	@echo "make followers                          what a thousand live feeds cost writers; deletes it, too"
+	@echo "make fuzz [TARGET=backup] [SECONDS=60]  fuzz the parsers, guided by coverage"
+	@echo "make chaos [ARGS='--seconds 60']        kill nodes under load and check the data"
+	@echo "make bench [BASELINES=etcd,postgres] [ROUNDS=5] [SECONDS=5] [OUT=target/bench.jsonl]"
+	@echo "                                        measure Pygmy and other stores; docs/benchmarks.md"
+	@echo "make endurance                          measure a store with ten million orders, and a follower"
+	@echo "                                        that was offline; deletes the data of this checkout"
+	@echo "make followers                          measure writes beside a thousand live change feeds;"
+	@echo "                                        deletes the data of this checkout"
 
 build:
 	cargo build --release
+
+package:
+	scripts/package.sh
 
 test:
 	cargo test --workspace
 
 verify:
 	cargo fmt --all --check
-	cargo clippy --workspace --all-targets --features pygmy-peers/peers -- -D warnings
+	cargo clippy --workspace --all-targets --features pygmy-baselines/baselines -- -D warnings
 	cargo clippy --package pygmy --all-targets --features sabotage -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps
 	cargo test --workspace
@@ -88,12 +98,21 @@ openapi-check:
 examples-check:
 	scripts/examples-check.sh
 
+clients-check:
+	scripts/clients-check.sh $(ARGS)
+
+shop-examples-check:
+	scripts/shop-examples-check.sh $(ARGS)
+
+ui-check:
+	scripts/ui-check.sh $(ARGS)
+
 upgrade-check:
 	scripts/upgrade-check.sh $(FROM) $(ARGS)
 
 bench:
-	scripts/bench.sh $(if $(PEERS),--peers $(PEERS)) --rounds $(ROUNDS) --seconds $(SECONDS) \
-		--out $(OUT) --document docs/PERFORMANCE.md $(ARGS)
+	scripts/bench.sh $(if $(BASELINES),--baselines $(BASELINES)) --rounds $(ROUNDS) --seconds $(SECONDS) \
+		--out $(OUT) --document docs/benchmarks.md $(ARGS)
 
 endurance:
 	scripts/endurance.sh

@@ -1,15 +1,17 @@
 #!/usr/bin/env bash
-# What age does to a cluster: a store that has grown to ORDERS orders beside an empty one, its start, its
-# disk, and a follower that was away for ENTRIES entries while the others sold on.
+# Measures a store with many orders: its speed compared with an empty store, its start, its size,
+# and the catch-up of a follower that was offline.
 #
-#   scripts/endurance.sh                                                 ten million orders, a million entries
-#   ORDERS=200000 ENTRIES=50000 FILL_SECONDS=10 scripts/endurance.sh     a quick look
+#   scripts/endurance.sh                       ten million orders, a lag of a million entries
+#   ORDERS=200000 ENTRIES=50000 FILL_SECONDS=10 scripts/endurance.sh     a quick run
 #
-# It takes over this checkout's cluster: it begins with `make cluster-reset` and ends with it. Every
-# figure is printed as it is measured. It fills the store with single orders at full load, for a quarter of an
-# hour or longer, and tells what snapshots and purges cost meanwhile and whether anybody stood for election, and
-# what backups cost that are taken at full load.
-# Machines are not equally fast for an hour: what is compared is measured in turns, or in the seconds of one run.
+# It uses the cluster of this checkout, and runs `make cluster-reset` at the start and at the end.
+# It prints each result immediately.
+#
+# First, it fills the store with single orders at full load, which takes a quarter of an hour or
+# longer. Meanwhile, it measures the effect of snapshots, purges and backups, and shows the term,
+# which changes with each election. The speed of a machine can change within an hour, so compared
+# values come from interleaved runs, or from different seconds of one run.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -20,28 +22,29 @@ FILL_SECONDS=${FILL_SECONDS:-300}
 RUNS=${RUNS:-3}
 URL=http://127.0.0.1:8101
 BIN="${CARGO_TARGET_DIR:-target}/release/pygmy"
-cargo build --release --package pygmy --package pygmy-peers --bin pygmy --bin pygmy-peers
-export PYGMY_BIN="$BIN" # cluster.sh need not build at every start
+cargo build --release --package pygmy --package pygmy-baselines --bin pygmy --bin pygmy-baselines
+export PYGMY_BIN="$BIN" # Without it, cluster.sh builds the program at every start.
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 say() { printf '%(%H:%M:%S)T  %s\n' -1 "$*"; }
 
-# field NAME: of the JSON line on standard input, a number at the top level.
+# field NAME: prints a number at the top level of the JSON line on standard input.
 field() { grep -o "\"$1\":[0-9.]*" | tail -1 | cut -d: -f2; }
 
 bench() { "$BIN" bench --direct --url "$URL" --json "$@"; }
 
-# Orders a second of 64 clients: of the store here, and of an empty one of the same kind, which comes and goes.
+# Prints the orders per second of 64 clients.
 buys() { bench --mix buy --seconds 8 --no-prepare | tail -1 | field orders_per_second; }
 
+# The same for a new empty store, which it starts and stops.
 buys_of_empty() {
-    "${BIN%/*}/pygmy-peers" --bin "$BIN" --phases buy-64 --rounds 1 --seconds 8 \
+    "${BIN%/*}/pygmy-baselines" --bin "$BIN" --phases buy-64 --rounds 1 --seconds 8 \
         --out "$work/empty" >/dev/null 2>&1
     grep '"phase":"buy-64"' "$work/empty" | field per_second
 }
 
-# Orders in the store: the number of one that is placed now.
+# Prints the number of orders: places one and prints its id.
 orders() { "$BIN" buy 1000000001 --json --url "$URL" | grep -o '"id": *[0-9]*' | grep -o '[0-9]*'; }
 
 seconds_since() { awk -v from="$1" -v to="$(date +%s.%N)" 'BEGIN { printf "%.1f", to - from }'; }
@@ -49,7 +52,7 @@ seconds_since() { awk -v from="$1" -v to="$(date +%s.%N)" 'BEGIN { printf "%.1f"
 disk() { du -sm run/node1/data | cut -f1; }
 memory() { awk '/^VmRSS/ { printf "%d", $2 / 1024 }' "/proc/$(<run/node1/pid)/status"; }
 
-# start_of NODE: stops it (SIGKILL) and tells how long it takes until it serves again.
+# start_of NODE: kills the node, starts it, and prints the seconds until it is ready.
 start_of() {
     local from
     scripts/cluster.sh kill "$1" >/dev/null
@@ -58,9 +61,10 @@ start_of() {
     seconds_since "$from"
 }
 
-# member NAME FIELD: of the member, as the cluster sees it.
+# member NAME FIELD: prints a field of the member in the cluster status.
 member() {
-    "$BIN" cluster status --json --url "$URL" | tr -d ' \n' | grep -o "{[^{}]*\"name\":\"$1\"[^{}]*}" |
+    "$BIN" cluster status --json --url "$URL" | tr -d ' \n' |
+        grep -o "{[^{}]*\"name\":\"$1\"[^{}]*}" |
         grep -o "\"$2\":[a-z0-9]*" | cut -d: -f2
 }
 
@@ -70,7 +74,7 @@ median() { sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
 
 ratio() { awk -v a="$1" -v b="$2" 'BEGIN { if (b > 0) printf "%.2f", a / b; else printf "-" }'; }
 
-# A line for each second of a run, as it ends: the time, orders, the 99th percentile in microseconds.
+# Prints a line for each second of a run: time, number of orders, 99th percentile in microseconds.
 seconds() {
     local line
     while IFS= read -r line; do
@@ -78,19 +82,20 @@ seconds() {
     done | sed -nE 's/^([0-9]+) .*"p99":([0-9]+).*"operations":([0-9]+),"second".*/\1 \3 \2/p'
 }
 
-# When any node built a snapshot or purged its log for it, "FROM TO" in seconds. The log is purged in strides for some
-# seconds after a snapshot.
+# Prints the times "FROM TO" at which a node built a snapshot or purged its log. The purge takes up
+# to ten seconds after the snapshot.
 snapshots() {
-    local node line
+    local node line event
     for node in node1 node2 node3; do
-        { grep -hE '"?(building|built) a snapshot' "run/$node/log" || true; } | while read -r line; do
-            printf '%s %s\n' "$(date -d "${line%% *}" +%s)" "$(grep -oE 'building|built' <<<"$line")"
+        { grep -hE '(building|built) a snapshot' "run/$node/log" || true; } | while read -r line; do
+            event=$(grep -oE 'building|built' <<<"$line")
+            printf '%s %s\n' "$(date -d "${line%% *}" +%s)" "$event"
         done | awk '$2 == "building" { from = $1 } $2 == "built" { print from, $1 + 10 }'
     done
 }
 
-# beside WHAT WINDOWS FILE [OTHERS]: the seconds of a run that lie in WINDOWS beside those that do not; what lies in
-# OTHERS counts for neither.
+# beside WHAT WINDOWS FILE [EXCLUDED]: compares the seconds of a run that are in WINDOWS with the
+# other ones. Seconds in EXCLUDED are ignored.
 beside() {
     local part
     touch "$work/none"
@@ -100,14 +105,16 @@ beside() {
         FILENAME == ARGV[2] { leave[++l] = $1; until[l] = $2; next }
         {
             for (i = 1; i <= l; i++) if ($1 >= leave[i] && $1 <= until[i]) next
-            file = without; for (i = 1; i <= n; i++) if ($1 >= from[i] && $1 <= to[i]) file = with; print >file
+            file = without
+            for (i = 1; i <= n; i++) if ($1 >= from[i] && $1 <= to[i]) file = with
+            print >file
         }
     ' "$2" "${4:-$work/none}" "$3"
     for part in with without; do
         rate[$part]=$(cut -d' ' -f2 "$work/$part" | median)
         tail[$part]=$(cut -d' ' -f3 "$work/$part" | median)
     done
-    printf '%d s with %s: %s of the orders/s and %s of the p99 of the other seconds' \
+    printf '%d s with %s: %s times the orders/s and %s times the p99 of other seconds' \
         "$(wc -l <"$work/with")" "$1" "$(ratio "${rate[with]}" "${rate[without]}")" \
         "$(ratio "${tail[with]}" "${tail[without]}")"
 }
@@ -118,8 +125,8 @@ around_snapshots() {
 }
 declare -A rate tail
 
-# dents FILE: what the seconds of a run were like, and the slowest ten of them in a row.
-dents() {
+# summary FILE: describes the seconds of a run and its slowest ten consecutive seconds.
+summary() {
     local rate p99
     cut -d' ' -f2,3 "$1" >"$work/seconds"
     rate=$(cut -d' ' -f1 "$work/seconds" | median)
@@ -130,24 +137,24 @@ dents() {
         NR >= window { if (!n++ || sum < least) { least = sum; at = tail } }
         END {
             printf "%d orders/s and p99 %.1f ms in the median second, ", rate, p99 / 1000
-            printf "%.2f and %.1f times that in the slowest ten in a row", \
+            printf "%.2f and %.1f times that in the slowest ten consecutive seconds", \
                 least / window / rate, at / window / p99
         }' "$work/seconds"
 }
 
 scripts/cluster.sh reset >/dev/null
 scripts/cluster.sh up >/dev/null
-bench --mix buy --seconds 1 >/dev/null # the items
+bench --mix buy --seconds 1 >/dev/null # Creates the items.
 
-say "filling up to $ORDERS orders, one by one, by 64 clients; term $(term)"
+say "placing $ORDERS single orders with 64 clients; term $(term)"
 count=$(orders)
 while ((count < ORDERS)); do
     bench --mix buy --seconds "$FILL_SECONDS" --no-prepare | seconds >"$work/fill"
     count=$(orders)
-    say "$count orders, term $(term), $(dents "$work/fill"); $(around_snapshots "$work/fill")"
+    say "$count orders, term $(term), $(summary "$work/fill"); $(around_snapshots "$work/fill")"
 done
 
-# A backup, and as long without one, so that there is something to compare with; under load.
+# Create backups under load, with pauses of the same length for comparison.
 bench --mix buy --seconds "$FILL_SECONDS" --no-prepare | seconds >"$work/fill" &
 load=$!
 : >"$work/backups"
@@ -161,24 +168,25 @@ while kill -0 "$load" 2>/dev/null; do
 done
 wait "$load"
 snapshots >"$work/snapshots"
-say "$(wc -l <"$work/backups") backups under load, the last of $(field orders <"$work/backup.json") orders and \
-$(($(field bytes <"$work/backup.json") >> 20)) MB in $((to - from)) s; \
-$(beside "a backup" "$work/backups" "$work/fill" "$work/snapshots")"
+say "$(wc -l <"$work/backups") backups under load;" \
+    "the last has $(field orders <"$work/backup.json") orders and" \
+    "$(($(field bytes <"$work/backup.json") >> 20)) MB, and took $((to - from)) s;" \
+    "$(beside "a backup" "$work/backups" "$work/fill" "$work/snapshots")"
 start=$(date +%s.%N)
 "$BIN" restore --single --data "$work/restored" "$work/backup" >/dev/null
-say "one is restored in $(seconds_since "$start") s"
+say "restored the last backup in $(seconds_since "$start") s"
 rm -rf "$work/restored" "$work/backup"
 
 for ((run = 0; run < RUNS; run++)); do
     full=$(buys)
-    # Aside, so that it does not share the machine; it comes back below.
+    # Stop this cluster meanwhile, so that it does not use the CPUs.
     scripts/cluster.sh down >/dev/null
     empty=$(buys_of_empty)
     scripts/cluster.sh up >/dev/null
-    say "a store with $count orders: $full orders/s, an empty one: $empty, $(ratio "$full" "$empty")"
+    say "with $count orders: $full orders/s, empty: $empty, ratio $(ratio "$full" "$empty")"
 done
-say "a node holds $(disk) MB on disk, $(memory) MB in memory"
-say "a killed follower serves again after $(start_of node2) s"
+say "a node uses $(disk) MB on disk and $(memory) MB of memory"
+say "a killed follower is ready again after $(start_of node2) s"
 
 scripts/cluster.sh kill node3 >/dev/null
 while [[ $(member node3 up) != false ]]; do sleep 0.1; done
@@ -188,33 +196,33 @@ while ((count - from < ENTRIES)); do
     bench --mix buy --clients 256 --seconds 20 --no-prepare >/dev/null
     count=$(orders)
 done
-say "node3 is down, $((count - from)) orders went by"
+say "placed $((count - from)) orders while node3 was offline"
 before=$(bench --mix buy --seconds 8 | tail -1 | field orders_per_second)
 bench --mix buy --seconds 90 --no-prepare | seconds >"$work/during" &
 load=$!
-level=0
+caught_up=0
 start=$(date +%s.%N)
-# That waits for it, a minute at most.
+# The start waits for the node, for a minute at most.
 if scripts/cluster.sh start node3 >/dev/null; then
-    say "node3 runs again after $(seconds_since "$start") s"
+    say "node3 is ready after $(seconds_since "$start") s"
 else
-    say "node3 is still on its way after $(seconds_since "$start") s"
+    say "node3 is not ready after $(seconds_since "$start") s"
 fi
 while kill -0 "$load" 2>/dev/null; do
     lag=$(member node3 lag)
     if [[ -n $lag ]] && ((lag < 1000)); then
-        say "node3 is level (lag $lag) after $(seconds_since "$start") s"
-        level=$(date +%s)
+        say "node3 caught up (lag $lag) after $(seconds_since "$start") s"
+        caught_up=$(date +%s)
         break
     fi
     sleep 0.5
 done
 wait "$load"
-# Three nodes that are level are the rule: what the way there costs is counted against them.
-catching_up=$(awk -v level="$level" '$1 <= level { print $2 }' "$work/during" | median)
-after=$(awk -v level="$level" '$1 > level + 1 { print $2 }' "$work/during" | median)
-say "orders/s with two nodes before: $before; while node3 caught up: $catching_up; with three nodes after: \
-$after, so $(ratio "$catching_up" "$after") of that; second by second:"
+# The speed during the catch-up is compared with that of three nodes afterwards.
+catching_up=$(awk -v end="$caught_up" '$1 <= end { print $2 }' "$work/during" | median)
+after=$(awk -v end="$caught_up" '$1 > end + 1 { print $2 }' "$work/during" | median)
+say "orders/s with two nodes: $before; during the catch-up of node3: $catching_up;" \
+    "afterwards: $after; ratio $(ratio "$catching_up" "$after"); each second:"
 cut -d' ' -f2 "$work/during" | tr '\n' ' '
 echo
 scripts/cluster.sh reset >/dev/null

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Runs the requests of docs/EXAMPLES.md and of README.md against a cluster of three with a facade, and
-# compares the replies with those that stand there.
+# Runs the requests of README.md and docs/api.md against three nodes and a facade, and compares
+# the replies with those in the documents.
 #
-#   scripts/examples-check.sh             half a minute, and the build
-#   scripts/examples-check.sh --record    write the replies into docs/EXAMPLES.md instead
+#   scripts/examples-check.sh             takes half a minute after the build
+#   scripts/examples-check.sh --record    writes the replies to docs/api.md instead
 #
-# Needs curl and python3. What is started listens on loopback on free ports, keeps its data in a
-# directory for temporary files, and ends with this script. PYGMY_BIN names another binary and skips the
+# Needs curl and python3. The servers listen on free ports of loopback, store their data in a
+# temporary directory, and stop with this script. PYGMY_BIN names another binary and skips the
 # build.
 
 set -euo pipefail
@@ -19,14 +19,15 @@ die() {
 }
 
 for command in curl python3; do
-    command -v "$command" >/dev/null || die "$command is missing; on Debian: apt-get install $command"
+    command -v "$command" >/dev/null ||
+        die "$command is missing; on Debian: apt-get install $command"
 done
 # shellcheck source=scripts/throwaway-cluster.sh
 source scripts/throwaway-cluster.sh
 
 failed=0
-# Each document begins with a store of its own.
-for document in README.md docs/EXAMPLES.md; do
+# Each document has a new store.
+for document in README.md docs/api.md; do
     cluster
     python3 scripts/examples.py "$document" "$URL" "$@" || failed=1
     all_alive || failed=1

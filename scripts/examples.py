@@ -1,8 +1,8 @@
-"""Runs the examples of a document: each ```sh block that calls curl and nothing of ours.
+"""Runs the examples of a document: each ```sh block that calls curl, but neither make nor pygmy.
 
-A ```json or ```text block right after it is the reply of its last request. Values that differ from run
-to run count by their type. A reply of another kind, a problem that is not documented, an endpoint
-without an example: each is an error.
+A ```json or ```text block directly after it is the expected reply to its last request. Of values
+that change with each run, only the type is compared. These are errors: a different reply, an
+undocumented problem, and in docs/api.md an endpoint without an example.
 """
 
 import json
@@ -11,27 +11,30 @@ import shlex
 import subprocess
 import sys
 
+# The page that has an example for each endpoint.
+REFERENCE = "docs/api.md"
 PUBLISHED = "http://127.0.0.1:8080"
 WIDTH = 104
 TIMEOUT_S = 60
-# Their values belong to one run.
+# Fields whose values change with each run.
 VOLATILE = {
-    "ages_ms", "applied_index", "at", "cluster_id", "created_at", "current_version", "ended_at", "expires_at", "from",
-    "hash", "index", "instance", "lag", "last_heard_ms", "leader", "millis", "next_after", "next_cursor", "node",
-    "placed_at", "cancelled_at", "api", "peer", "records", "state_hash", "term", "Time", "to",
-    "took_ms", "updated_at", "version",
+    "ages_ms", "api", "applied_index", "at", "cancelled_at", "cluster_id", "created_at",
+    "current_version", "ended_at", "expires_at", "from", "hash", "index", "instance", "lag",
+    "last_heard_ms", "leader", "millis", "next_after", "next_cursor", "node", "peer", "placed_at",
+    "records", "returned_at", "state_hash", "term", "Time", "to", "took_ms", "updated_at",
+    "version", "health", "samples",
 }
-# The document that would have to show them is the interface itself.
-WITHOUT_EXAMPLE = {"/openapi.json", "/docs", "/docs/{file}"}
+# Endpoints that serve documents themselves.
+WITHOUT_EXAMPLE = {"/openapi.json", "/docs", "/docs/{file}", "/ui/", "/ui/{file}"}
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```\n", re.MULTILINE | re.DOTALL)
 
 
-class Wrong(Exception):
-    """What does not fit."""
+class Mismatch(Exception):
+    """A reply differs from the document."""
 
 
 def examples(text):
-    """Pairs of a block with requests and the block with its reply, if one follows."""
+    """Yields each block of requests, with the block of its reply if one follows."""
     blocks = list(BLOCK.finditer(text))
     for place, block in enumerate(blocks):
         if block[1] != "sh" or "curl " not in block[2] or re.search(r"\b(make|pygmy) ", block[2]):
@@ -45,12 +48,11 @@ def examples(text):
 def run(code, url):
     script = "curl() { command curl --silent --show-error --max-time 20 \"$@\"; echo; }\n"
     script += code.replace(PUBLISHED, url)
-    ran = subprocess.run(
-        ["bash", "-eu", "-c", script], capture_output=True, text=True, timeout=TIMEOUT_S, check=False
-    )
-    # `sed 6q` ends a feed: curl says so, and bash not.
+    command = ["bash", "-eu", "-c", script]
+    ran = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
+    # If `sed 6q` ends a feed, curl prints an error but the exit code is 0.
     if ran.returncode != 0:
-        raise Wrong(f"ended with {ran.returncode}: {ran.stderr.strip()}")
+        raise Mismatch(f"ended with {ran.returncode}: {ran.stderr.strip()}")
     return ran.stdout
 
 
@@ -62,7 +64,7 @@ def as_json(text):
 
 
 def without_numbers(text):
-    """Sentences say versions, counts and hashes too."""
+    """Replaces versions, counts and hashes in a sentence."""
     return re.sub(r"[0-9a-f]{32}|\d+", "0", text)
 
 
@@ -70,10 +72,10 @@ def compare(expected, got, path=""):
     key = path.rsplit("/", 1)[-1]
     if key in VOLATILE:
         if type(expected) is not type(got) and None not in (expected, got):
-            raise Wrong(f"{path}: {got!r} is not like {expected!r}")
+            raise Mismatch(f"{path}: {got!r} has another type than {expected!r}")
     elif isinstance(expected, dict) and isinstance(got, dict):
         if expected.keys() != got.keys():
-            raise Wrong(f"{path}: has {sorted(got)}, documented are {sorted(expected)}")
+            raise Mismatch(f"{path}: has {sorted(got)}, but the document has {sorted(expected)}")
         for name in expected:
             compare(expected[name], got[name], f"{path}/{name}")
     elif isinstance(expected, list) and isinstance(got, list) and len(expected) == len(got):
@@ -81,9 +83,9 @@ def compare(expected, got, path=""):
             compare(one, other, f"{path}/{place}")
     elif key == "detail":
         if without_numbers(expected) != without_numbers(got):
-            raise Wrong(f"{path}: {got!r}, documented is {expected!r}")
+            raise Mismatch(f"{path}: {got!r}, but the document has {expected!r}")
     elif expected != got:
-        raise Wrong(f"{path}: {got!r}, documented is {expected!r}")
+        raise Mismatch(f"{path}: {got!r}, but the document has {expected!r}")
 
 
 def pretty(value, indent=0):
@@ -93,8 +95,11 @@ def pretty(value, indent=0):
     pad = " " * (indent + 2)
     if isinstance(value, dict):
         rows = [f"{json.dumps(k)}: {pretty(v, indent + 2)}" for k, v in value.items()]
-        return "{\n" + ",\n".join(pad + row for row in rows) + "\n" + " " * indent + "}"
-    return "[\n" + ",\n".join(pad + pretty(v, indent + 2) for v in value) + "\n" + " " * indent + "]"
+        start, end = "{", "}"
+    else:
+        rows = [pretty(v, indent + 2) for v in value]
+        start, end = "[", "]"
+    return start + "\n" + ",\n".join(pad + row for row in rows) + "\n" + " " * indent + end
 
 
 def recorded(output):
@@ -104,21 +109,22 @@ def recorded(output):
     return f"```text\n{output.strip()}\n```\n" if output.strip() else ""
 
 
-def fits(output, after):
+def check(output, after):
     if after is None:
         for line in output.splitlines():
             problem = as_json(line)
-            if isinstance(problem, dict) and "outcome" in problem and problem.get("status", 0) >= 400:
-                raise Wrong(f"is answered with a problem: {line}")
+            is_problem = isinstance(problem, dict) and "outcome" in problem
+            if is_problem and problem.get("status", 0) >= 400:
+                raise Mismatch(f"the reply is a problem: {line}")
     elif after[1] == "json":
         compare(json.loads(after[2]), as_json(output))
     else:
         if without_numbers(after[2].strip()) != without_numbers(output.strip()):
-            raise Wrong(f"answers\n{output.strip()}\ndocumented is\n{after[2].strip()}")
+            raise Mismatch(f"replies\n{output.strip()}\nbut the document has\n{after[2].strip()}")
 
 
 def requests(code):
-    """Method and path of each request in a block."""
+    """Yields the method and the path of each request in a block."""
     for command in re.split(r"\n(?=curl )|\|\s*(?=curl )", code.replace("\\\n", " ")):
         words = shlex.split(command, comments=True)
         if "curl" not in words:
@@ -132,7 +138,7 @@ def requests(code):
 
 
 def uncovered(text, url):
-    """Operations of the interface without an example."""
+    """Yields the operations of the interface that have no example."""
     document = json.loads(run(f"curl {PUBLISHED}/openapi.json", url))
     made = [request for block, _ in examples(text) for request in requests(block[2])]
     for path, item in document["paths"].items():
@@ -149,7 +155,7 @@ def main():
     name, url, *options = sys.argv[1:]
     with open(name, encoding="utf-8") as file:
         text = file.read()
-    record = options == ["--record"] and name.endswith("EXAMPLES.md")
+    record = options == ["--record"] and name == REFERENCE
     failures, count, out, done = [], 0, [], 0
     for block, after in examples(text):
         count += 1
@@ -161,11 +167,11 @@ def main():
                 out += [text[done : block.end()], "\n" if reply else "", reply]
                 done = (after or block).end()
             else:
-                fits(output, after)
-        except (Wrong, subprocess.TimeoutExpired) as wrong:
-            failures.append(f"{name}:{line}: {wrong}")
-    if name.endswith("EXAMPLES.md"):
-        failures += [f"{name}: no example of {operation}" for operation in uncovered(text, url)]
+                check(output, after)
+        except (Mismatch, subprocess.TimeoutExpired) as error:
+            failures.append(f"{name}:{line}: {error}")
+    if name == REFERENCE:
+        failures += [f"{name}: {operation} has no example" for operation in uncovered(text, url)]
     if record and not failures:
         with open(name, "w", encoding="utf-8") as file:
             file.write("".join(out) + text[done:])

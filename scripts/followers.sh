@@ -1,24 +1,25 @@
 #!/usr/bin/env bash
-# What live feeds cost those who write: purchases of 64 clients with and without FOLLOWERS feeds open on one
-# node, in turns.
+# Measures how live change feeds affect writes: 64 clients place orders, in interleaved runs with
+# and without open feeds on one node.
 #
-#   scripts/followers.sh                                1,000 feeds, five rounds
-#   FOLLOWERS=100 ROUNDS=1 scripts/followers.sh         a quick look
+#   scripts/followers.sh                                  1,000 subscribers, five rounds
+#   SUBSCRIBERS=100 ROUNDS=1 scripts/followers.sh         a quick run
 #
-# It takes over this checkout's cluster: it begins with `make cluster-reset` and ends with it. Those who
-# follow run on the same machine and take their share of it.
+# It uses the cluster of this checkout, and runs `make cluster-reset` at the start and at the end.
+# The subscribers run on the same machine and use a part of its CPU time.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-FOLLOWERS=${FOLLOWERS:-1000}
+# FOLLOWERS is the former name of the variable.
+SUBSCRIBERS=${SUBSCRIBERS:-${FOLLOWERS:-1000}}
 ROUNDS=${ROUNDS:-5}
 KINDS=${KINDS:-order}
 TARGET="${CARGO_TARGET_DIR:-target}"
 BIN="${PYGMY_BIN:-$TARGET/release/pygmy}"
 URL=http://127.0.0.1:8101
 [[ -n ${PYGMY_BIN:-} ]] || cargo build --release --bin pygmy
-cargo build --release --example followers
+cargo build --release --example feed_subscribers
 export PYGMY_BIN="$BIN"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -33,21 +34,23 @@ buys() {
 
 scripts/cluster.sh reset >/dev/null
 scripts/cluster.sh up >/dev/null
-buys >/dev/null # the first one puts the items
+buys >/dev/null # The first run creates the items.
 for ((round = 1; round <= ROUNDS; round++)); do
     alone=$(buys --no-prepare)
     mkfifo "$work/end"
-    "$TARGET/release/examples/followers" "${URL#http://}" "$FOLLOWERS" "kinds=$KINDS" \
-        <"$work/end" >"$work/heard" &
+    "$TARGET/release/examples/feed_subscribers" "${URL#http://}" "$SUBSCRIBERS" "kinds=$KINDS" \
+        <"$work/end" >"$work/received" &
     exec 3>"$work/end"
-    followed=$(buys --no-prepare)
+    subscribed=$(buys --no-prepare)
     exec 3>&-
     wait $!
     rm "$work/end"
     echo "$alone" >>"$work/alone"
-    echo "$followed" >>"$work/followed"
-    awk -v a="$alone" -v f="$followed" 'BEGIN { print f / a }' >>"$work/ratio"
-    say "round $round: $alone orders/s alone, $followed with $FOLLOWERS who follow; $(tail -1 "$work/heard")"
+    echo "$subscribed" >>"$work/subscribed"
+    awk -v a="$alone" -v s="$subscribed" 'BEGIN { print s / a }' >>"$work/ratio"
+    say "round $round: $alone orders/s without feeds, $subscribed with $SUBSCRIBERS subscribers;" \
+        "$(tail -1 "$work/received")"
 done
-say "medians: $(median "$work/alone") alone, $(median "$work/followed") followed, $(median "$work/ratio") of it"
+say "medians: $(median "$work/alone") orders/s without feeds," \
+    "$(median "$work/subscribed") with feeds, ratio $(median "$work/ratio")"
 scripts/cluster.sh reset >/dev/null

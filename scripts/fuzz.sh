@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# Feeds the parsers with damaged input, guided by coverage (libFuzzer); see tests/fuzz.
+# Fuzzes the parsers with libFuzzer, guided by coverage; see tests/fuzz.
 #
-#   scripts/fuzz.sh for 60           every parser in turn, for a minute each
-#   scripts/fuzz.sh for 600 backup   one of them
-#   scripts/fuzz.sh short            the same input each time: a guard for every commit
+#   scripts/fuzz.sh for 60           fuzzes every parser for a minute
+#   scripts/fuzz.sh for 600 backup   fuzzes one parser for ten minutes
+#   scripts/fuzz.sh short            uses the same input each time, as a check of every commit
+#   scripts/fuzz.sh build            only builds the fuzzer
 #   scripts/fuzz.sh again journal target/fuzz/failures/journal/crash-1f2e
-#                                    one input again
+#                                    repeats one input
 #
-# Needs a C++ compiler. What is found to reach new code is kept in target/fuzz/corpus, for the next
-# run. An input that fails is kept in target/fuzz/failures.
+# Needs a C++ compiler. Input that reaches new code is stored in target/fuzz/corpus for the next
+# run, and input that fails in target/fuzz/failures.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -16,7 +17,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 readonly TARGET="${CARGO_TARGET_DIR:-target}"
 readonly OUT="$TARGET/fuzz"
 readonly INPUT_SECONDS_MAX=10
-# What a parser may map: some reserve the 256 MB of the largest record.
+# Maximum virtual memory of a parser. Some reserve the 256 MB of the largest record.
 readonly MEMORY_KB_MAX=$((3 << 20))
 
 say() { printf 'fuzz: %s\n' "$*"; }
@@ -25,22 +26,23 @@ die() {
     exit 2
 }
 
-# Only the crates of the workspace are instrumented. The libraries are those of `make test`: a
-# build of the whole workspace's tests gives them the same features.
+# Only the crates of the workspace are instrumented. The build covers the tests of the whole
+# workspace, so that other libraries have the same features as in `make test` and are not built
+# again.
 build() {
     local wrapper="$PWD/tests/fuzz/rustc.sh"
-    command -v c++ >/dev/null || die "a C++ compiler is missing: apt-get install g++"
+    command -v c++ >/dev/null || die "a C++ compiler is missing; on Debian: apt-get install g++"
     program=$(RUSTC_WORKSPACE_WRAPPER="$wrapper" CARGO_INCREMENTAL=0 \
         cargo test --workspace --no-run --test fuzzer --features pygmy-fuzz/libfuzzer \
         --message-format=json-render-diagnostics |
         sed -n 's/.*"executable":"\([^"]*\/fuzzer-[^"]*\)".*/\1/p')
-    [[ -x $program ]] || die "cargo built no fuzzer"
+    [[ -x $program ]] || die "cargo did not build the fuzzer"
 }
 
-# Lines of libFuzzer about each new input, and about what this build does not have.
+# Lines of libFuzzer about new input, and about functions that this build lacks.
 readonly NOISE='^#[0-9]+[[:space:]]+(NEW|REDUCE)|NEW_FUNC|^INFO:|^WARNING: Failed|^####|# Uses: '
 
-# fuzz PARSER OPTION... runs libFuzzer.
+# fuzz PARSER OPTION...: runs libFuzzer.
 fuzz() {
     local parser=$1
     shift
@@ -50,48 +52,49 @@ fuzz() {
     ) | { grep --line-buffered -Ev "$NOISE" || true; }
 }
 
-# try PARSER CORPUS OPTION... fuzzes one parser and says what came of it.
+# try PARSER CORPUS OPTION...: fuzzes a parser and reports the result.
 try() {
-    local parser=$1 corpus=$2 failures="$OUT/failures/$1" begun=$SECONDS input
+    local parser=$1 corpus=$2 failures="$OUT/failures/$1" start=$SECONDS input
     shift 2
     mkdir -p "$corpus" "$failures"
-    touch "$scratch/begun"
+    touch "$scratch/start"
     say "$parser"
     if PYGMY_FUZZ_SEEDS=$corpus fuzz "$parser" -artifact_prefix="$failures/" "$@" "$corpus"; then
-        say "$parser: no failure in $((SECONDS - begun)) s"
+        say "$parser: no failure in $((SECONDS - start)) s"
         return
     fi
     failed+=("$parser")
-    input=$(find "$failures" -type f -newer "$scratch/begun" | head -n 1)
+    input=$(find "$failures" -type f -newer "$scratch/start" | head -n 1)
     if [[ -n $input ]]; then
-        say "$parser FAILED. Repeat it: make fuzz TARGET=$parser INPUT=$input"
+        say "$parser FAILED. To repeat it: make fuzz TARGET=$parser INPUT=$input"
     else
-        say "$parser FAILED and left no input, as after a stack overflow. Repeat the run."
+        say "$parser FAILED and stored no input, probably after a stack overflow. Repeat the run."
     fi
 }
 
-usage() { die "usage: $0 for SECONDS [PARSER] | short | again PARSER FILE"; }
+usage() { die "usage: $0 for SECONDS [PARSER] | short | build | again PARSER FILE"; }
 
 mode=${1:-}
 case "$mode:$#" in
 for:[23])
-    [[ $2 =~ ^[1-9][0-9]*$ ]] || die "$2 is no number of seconds"
+    [[ $2 =~ ^[1-9][0-9]*$ ]] || die "$2 is not a number of seconds"
     only=${3:-}
     ;;
-short:1) only= ;;
+short:1 | build:1) only= ;;
 again:3) [[ -f $3 ]] || die "$3 does not exist" ;;
 *) usage ;;
 esac
 
 build
+[[ $mode != build ]] || exit 0
 scratch=$(mktemp -d /dev/shm/pygmy-fuzz.XXXXXX 2>/dev/null || mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-# Parsers of files read them there.
+# Parsers of files read their input from here.
 export TMPDIR=$scratch
 
 if [[ $mode == again ]]; then
     fuzz "$2" "$3"
-    say "$2 accepts or refuses $3 as it should"
+    say "$2 handles $3 correctly"
     exit
 fi
 
@@ -107,7 +110,7 @@ while read -r parser runs; do
 done < <("$program" 2>/dev/null)
 ((count > 0)) || {
     names=$("$program" 2>/dev/null | cut -d' ' -f1 | xargs)
-    die "there is no parser $only; the parsers are: $names"
+    die "unknown parser $only; the parsers are: $names"
 }
 ((${#failed[@]} == 0)) || {
     say "failures in ${#failed[@]} of $count parsers: ${failed[*]}"

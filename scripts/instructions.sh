@@ -1,24 +1,24 @@
 #!/usr/bin/env bash
-# Counts the instructions of what is done most: a purchase and a batch in apply, an append to the log,
-# a lookup. A guard against slow creep that no single change shows.
+# Counts the instructions of frequent operations: apply of an order and of a batch, an append to the
+# log, a lookup. It detects small regressions that add up over many changes.
 #
-#   scripts/instructions.sh check    fails where a count is more than 10 % above the recorded one
-#   scripts/instructions.sh record   writes what is counted now to raft/benches/instructions.toml
+#   scripts/instructions.sh check    fails if a count is more than 10 % above the recorded one
+#   scripts/instructions.sh record   writes the counts to tests/instructions/recorded.toml
 #
-# Needs valgrind. A count is that of a longer run less that of a shorter one, so that the set-up is
-# not in it. It is the compiler's more than the machine's: another version of Rust may count a few
-# percent more or less, which is why the file names the one it was recorded with.
+# Needs valgrind. Each count is the difference between a longer and a shorter run, which removes the
+# set-up. Counts depend on the compiler more than on the machine: another version of Rust may change
+# them by a few percent. So the file contains the version with which it was recorded.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-readonly RECORDED=raft/benches/instructions.toml
+readonly RECORDED=tests/instructions/recorded.toml
 readonly ALLOWED_PERCENT=10
-# case:rounds of the shorter run:rounds of the longer run
+# Name of the case, rounds of the shorter run, rounds of the longer run.
 readonly CASES=(buy:1024:3072 batch:64:192 append:64:320 lookup:1024:4096)
 
-# The same code on every machine: no instructions that only some processors have in the C library,
-# no pages that are given back when a clock says so.
+# Run the same code on every machine: the C library must not choose instructions by CPU, and the
+# allocator must not return pages after a delay.
 export GLIBC_TUNABLES=glibc.cpu.hwcaps=-AVX512F,-AVX512VL,-AVX2,-AVX,-ERMS,-FSRM
 export MIMALLOC_PURGE_DELAY=-1
 
@@ -27,15 +27,15 @@ fail() {
     exit 1
 }
 
-# The instructions of one run.
+# run CASE ROUNDS: prints the instructions of a run.
 run() {
-    local said
-    said=$(valgrind --tool=callgrind --callgrind-out-file=/dev/null "$program" "$1" "$2" 2>&1) ||
-        fail "$1 failed under valgrind:" "$said"
-    sed -n 's/.*Collected : \([0-9]\+\).*/\1/p' <<<"$said"
+    local output
+    output=$(valgrind --tool=callgrind --callgrind-out-file=/dev/null "$program" "$1" "$2" 2>&1) ||
+        fail "$1 failed under valgrind:" "$output"
+    sed -n 's/.*Collected : \([0-9]\+\).*/\1/p' <<<"$output"
 }
 
-# What a round of a case takes.
+# count CASE SHORTER LONGER: prints the instructions of one round.
 count() {
     local shorter longer
     shorter=$(run "$1" "$2")
@@ -50,10 +50,9 @@ recorded() { sed -n "s/^$1 = \([0-9]\+\)\$/\1/p" "$RECORDED"; }
 [[ "$1" == record || -f "$RECORDED" ]] || fail "$RECORDED is missing: make instructions-record"
 command -v valgrind >/dev/null || fail "valgrind is missing: apt-get install valgrind"
 
-program=$(cargo build --release --package pygmy-raft --bench instructions \
-    --message-format=json-render-diagnostics |
-    sed -n 's/.*"executable":"\([^"]*\/instructions-[^"]*\)".*/\1/p')
-[[ -x "$program" ]] || fail "cargo built no benchmark of the name instructions"
+# Together with the program, so that both use the same builds of their dependencies.
+cargo build --release --package pygmy --package pygmy-instructions --bins
+program="${CARGO_TARGET_DIR:-target}/release/pygmy-instructions"
 compiler=$(rustc --version)
 
 lines=()
@@ -70,7 +69,7 @@ for entry in "${CASES[@]}"; do
             verdict="more than $ALLOWED_PERCENT % above"
             worse=1
         elif ((now * 100 < before * (100 - ALLOWED_PERCENT))); then
-            verdict="ok, and so much less that it should be recorded: make instructions-record"
+            verdict="ok, but record the improvement: make instructions-record"
         fi
         printf '%-8s %9d instructions, recorded %9d (%+d per mille): %s\n' \
             "$name" "$now" "$before" "$(((now - before) * 1000 / before))" "$verdict"
@@ -79,14 +78,15 @@ done
 
 if [[ "$1" == record ]]; then
     {
-        echo '# Instructions of one round of each case; see scripts/instructions.sh. Not edited by hand:'
-        echo '# `make instructions-record` writes it, and the change says why it counts more.'
+        echo '# Instructions of one round of each case; see scripts/instructions.sh. Do not edit:'
+        echo '# `make instructions-record` writes this file. The commit message gives the reason.'
         echo "compiler = \"$compiler\""
         printf '%s\n' '' '[instructions]' "${lines[@]}"
     } >"$RECORDED"
     cat "$RECORDED"
 elif ((worse)); then
-    fail "recorded with $(sed -n 's/^compiler = "\(.*\)"$/\1/p' "$RECORDED"), counted with $compiler." \
-        "Find what costs more; if it is worth it, record anew with \`make instructions-record\`" \
-        "and say why in the commit."
+    before=$(sed -n 's/^compiler = "\(.*\)"$/\1/p' "$RECORDED")
+    fail "recorded with $before, counted with $compiler." \
+        "Find the cause. If it is justified, run \`make instructions-record\`," \
+        "and give the reason in the commit message."
 fi

@@ -1,28 +1,31 @@
-"""What the OpenAPI document cannot say of the interface; for scripts/openapi-check.sh."""
+"""Rules of the interface that its OpenAPI document cannot express, for scripts/openapi-check.sh."""
 
 import copy
+import json
 import re
 
 import schemathesis
 
-# Codes of a refusal that the request itself brings about, by what it asks for.
+# Error codes that a request can cause, each with the parameters and headers that can cause it.
 FRESHNESS = ("min_index", "max_staleness_ms", "pygmy-min-index", "pygmy-max-staleness-ms")
-PATIENCE = {
+CAUSES = {
     "too_stale": FRESHNESS,
     "timeout": (*FRESHNESS, "pygmy-timeout-ms"),
     "no_leader": ("pygmy-timeout-ms",),
 }
 
-# A search takes ten words. Some characters, such as fractions, are two.
+# A search accepts ten words. Some characters, such as fractions, count as two.
 WORDS_MAX = 5
-# The log of the tested store has at least so many entries.
+# A shorter deadline can end any request.
+TIMEOUT_MS_MIN = 10_000
+# Minimum number of entries in the log of the tested store.
 LOG_LENGTH_MIN = 8
 
 
 @schemathesis.hook
 def map_body(context, body):
-    """Has orders ask for few numbers, of which most are items: others would all end with 404."""
-    # What stands for "no body" is one object, and a copy of it would be another.
+    """Maps item numbers in orders to a few values, most of which exist, to avoid many 404s."""
+    # schemathesis compares the marker for "no body" by identity, so it must not be copied.
     if not isinstance(body, dict):
         return body
     body = copy.deepcopy(body)
@@ -33,7 +36,7 @@ def map_body(context, body):
 
 
 def lines_of(body):
-    """The lines of an order, or of the orders of a batch, as far as it is one."""
+    """Returns the lines of an order or of the orders of a batch, if the body has any."""
     if not isinstance(body, dict):
         return []
     orders = body.get("orders")
@@ -45,39 +48,54 @@ def lines_of(body):
 
 @schemathesis.hook
 def filter_case(context, case):
-    """Leaves out requests that are right by the document and wrong in fact, or the reverse."""
+    """Skips requests that are valid only by the document, or only in fact."""
     headers = {name.lower() for name in case.headers or {}}
     declared = {parameter.name.lower() for parameter in case.operation.headers}
-    # HTTP has everybody pass over a header that nobody knows, and trims its value.
+    # HTTP servers ignore unknown headers, and trim the values of headers.
     if not headers <= declared | {"content-type", "accept"}:
         return False
     values = (case.headers or {}).values()
     if any(isinstance(value, str) and value != value.strip(" \t") for value in values):
         return False
-    # schemathesis takes the quotes from an entity tag and still holds it to be right.
+    # schemathesis removes the quotes of an entity tag and still expects it to be valid.
     tag = (case.headers or {}).get("If-Match")
     if isinstance(tag, str) and not re.fullmatch(r'\*|"[^"]+"', tag):
         return False
     if has_whole_float(case.body):
         return False
+    # The store accepts more numbers than clients with signed integers can hold.
+    parameters = [case.query, case.headers, case.path_parameters]
+    if has_unsigned([case.body, *(dict(each or {}) for each in parameters)]):
+        return False
     if {"if-match", "if-none-match"} <= headers and case.method == "PUT":
         return False
-    # Cursors are not for making up, and what is looked for has a letter or a digit.
+    # A generated cursor is never valid, and a search accepts only some words.
     query = case.query or {}
+    # Search forms send their empty fields, which the store ignores.
+    if "" in query.values():
+        return False
     if isinstance(query.get("cursor"), str):
         return False
-    if isinstance(query.get("q"), str) and not 1 <= words_in(query["q"]) <= WORDS_MAX:
+    if isinstance(query.get("q"), str) and words_in(query["q"]) > WORDS_MAX:
         return False
-    # All that comes after would be refused.
+    # Some parameters of an export depend on others.
+    if case.operation.path == "/v1/export" and not can_export(query):
+        return False
+    # During maintenance, all later writes would be refused.
     if case.operation.path == "/v1/cluster/maintenance" and case.body == {"on": True}:
         return False
+    # The cluster keeps its members and its leader.
+    if case.operation.path == "/v1/cluster/members" and isinstance(case.body, dict):
+        exists = re.fullmatch(r"(node|\+?0*)[123]", str(case.body.get("member")))
+        if exists and case.body.get("action") in ("remove", "demote", "transfer"):
+            return False
     return keys_agree(case.body, headers)
 
 
 @schemathesis.hook
 def before_call(context, case, **kwargs):
-    """Sends headers as text, and asks for no index beyond the end of the log."""
-    # An order's number that is taken for an X-Request-Id is one otherwise.
+    """Sends headers as strings, limits log indexes to the log, and avoids short deadlines."""
+    # schemathesis may use the number of an order as an X-Request-Id.
     for name, value in list((case.headers or {}).items()):
         if type(value) is int:
             case.headers[name] = str(value)
@@ -89,16 +107,36 @@ def before_call(context, case, **kwargs):
         value = values.get(name) if values else None
         if type(value) in (int, str) and re.fullmatch("[0-9]+", str(value)) and int(value) < 2**64:
             values[name] = type(value)(int(value) % LOG_LENGTH_MIN)
+    timeout = str((case.headers or {}).get("Pygmy-Timeout-Ms", ""))
+    if re.fullmatch("[0-9]{1,5}", timeout, re.ASCII):
+        case.headers["Pygmy-Timeout-Ms"] = str(max(int(timeout), TIMEOUT_MS_MIN))
+
+
+@schemathesis.serializer("application/x-ndjson")
+def ndjson(context, value):
+    """Sends the example of a file as it is."""
+    return value.encode() if isinstance(value, str) else json.dumps(value).encode()
+
+
+def can_export(query):
+    """Whether the parameters of an export fit each other."""
+    # Only orders have a time.
+    if query.get("what", "items") == "items" and ("from" in query or "to" in query):
+        return False
+    # Tables for spreadsheets are CSV, and only they have a mark before decimals.
+    if query.get("for") == "spreadsheet":
+        return query.get("format") != "ndjson"
+    return query.get("decimal") != "comma"
 
 
 def words_in(text):
-    """About how many words a search finds in a text; in scripts without spaces each letter is one."""
+    """Estimates the words of a search; in scripts without spaces, each letter is a word."""
     runs = re.findall(r"[^\W_]+", text)
     return sum(len(run) if any(ord(char) > 0xDFF for char in run) else 1 for run in runs)
 
 
 def has_whole_float(body):
-    """Whether a number is written as 1.0, which is an integer to JSON Schema and a wrong type here."""
+    """Whether the body has a number like 1.0, which only JSON Schema accepts as an integer."""
     if isinstance(body, dict):
         return any(has_whole_float(value) for value in body.values())
     if isinstance(body, list):
@@ -106,12 +144,23 @@ def has_whole_float(body):
     return isinstance(body, float) and body.is_integer()
 
 
+def has_unsigned(value):
+    """Whether a value has a number that only an unsigned integer of 64 bits can hold."""
+    if isinstance(value, dict):
+        return any(has_unsigned(each) for each in value.values())
+    if isinstance(value, list):
+        return any(has_unsigned(each) for each in value)
+    is_number = type(value) in (int, str) and re.fullmatch("[0-9]+", str(value), re.ASCII)
+    return bool(is_number) and 2**63 <= int(value) < 2**64
+
+
 def keys_agree(body, headers):
-    """Whether the orders of a batch all have keys, each another one, or none has."""
+    """Whether all orders of a batch have different keys, or none has a key."""
     orders = body.get("orders") if isinstance(body, dict) else None
     if not isinstance(orders, list) or not all(isinstance(order, dict) for order in orders):
         return True
-    keys = [order["idempotency_key"] for order in orders if order.get("idempotency_key") is not None]
+    keys = [order.get("idempotency_key") for order in orders]
+    keys = [key for key in keys if key is not None]
     if not keys:
         return True
     if not all(isinstance(key, str) for key in keys):
@@ -121,19 +170,19 @@ def keys_agree(body, headers):
 
 
 @schemathesis.check
-def unavailable_only_when_asked_for(context, response, case):
-    """A cluster that is well refuses with 503 or 504 only what asks for more than there is."""
+def unavailable_needs_cause(context, response, case):
+    """A healthy cluster replies with 503 or 504 only if the request causes it."""
     if response.status_code not in (503, 504):
         return
-    asked = {name.lower() for name in [*(case.headers or {}), *(case.query or {})]}
+    given = {name.lower() for name in [*(case.headers or {}), *(case.query or {})]}
     code = response.json().get("code")
-    if not asked.intersection(PATIENCE.get(code, ())):
+    if not given.intersection(CAUSES.get(code, ())):
         raise AssertionError(f"{response.status_code} {code} without a reason in the request")
 
 
 @schemathesis.check
-def every_reply_says_who_and_which(context, response, case):
-    """What every reply carries, errors of the connection's own included."""
+def every_reply_has_common_headers(context, response, case):
+    """Every reply has these headers, even an error of the connection."""
     for name in ("x-request-id", "pygmy-node"):
         if name not in response.headers:
             raise AssertionError(f"the reply has no {name}")
@@ -141,7 +190,7 @@ def every_reply_says_who_and_which(context, response, case):
 
 @schemathesis.check
 def every_error_is_a_problem(context, response, case):
-    """An error is a problem document, whose status and Retry-After agree with the reply's."""
+    """Every error is a problem document that matches the status and headers of the reply."""
     status = response.status_code
     if status < 400 or response.request.method == "HEAD":
         return
@@ -155,6 +204,7 @@ def every_error_is_a_problem(context, response, case):
         raise AssertionError(f"{status} says {problem}")
     if status in (429, 503) and "retry-after" not in response.headers:
         raise AssertionError(f"{status} without Retry-After")
-    is_read = response.request.method in ("GET", "HEAD", "OPTIONS", "TRACE", "QUERY") and "/buy/" not in case.path
+    is_safe = response.request.method in ("GET", "HEAD", "OPTIONS", "TRACE", "QUERY")
+    is_read = is_safe and "/buy/" not in case.path
     if not is_read and "outcome" not in problem:
-        raise AssertionError(f"{status} of a write does not tell its outcome: {problem}")
+        raise AssertionError(f"{status} of a write has no outcome: {problem}")

@@ -1,18 +1,21 @@
 # shellcheck shell=bash
-# A cluster of three and a facade to check things against: on loopback, on free ports, with its data in
-# a directory for temporary files, gone with the script that reads this. PYGMY_BIN names another binary
-# and skips the build.
+# Runs three nodes and a facade for a test: on free ports of loopback, with the data in a temporary
+# directory. The processes stop and the data is deleted when the calling script ends. PYGMY_BIN
+# names another binary and skips the build.
 #
-# Read by scripts that define `die`; `cluster` sets URL, `end_cluster` ends it,
-# `all_alive` says whether nothing ended.
+# A script that sources this file defines `say` and `die`. `cluster` starts the processes and sets
+# URL, `end_cluster` stops them, and `all_alive` fails if one of them ended. `kill_leader` kills the
+# leader and sets KILLED, its name, for `start_node`.
 
 readonly TARGET="${CARGO_TARGET_DIR:-target}"
 BIN="${PYGMY_BIN:-$TARGET/debug/pygmy}"
-PIDS=()
+# The pid of each process, by name.
+declare -A PIDS=()
 DIR=$(mktemp -d)
 URL=
+KILLED=
 
-# What the environment says about another store must not reach the commands below.
+# PYGMY_URL may name another store.
 unset PYGMY_URL
 
 end_cluster() {
@@ -29,7 +32,7 @@ stop() {
 trap stop EXIT
 trap 'exit 130' INT TERM
 
-# Seven ports that nobody listens on, below the range from which outgoing connections get theirs.
+# Prints seven free ports below the range of ephemeral ports.
 free_ports() {
     python3 - <<'END'
 import random, socket
@@ -46,19 +49,34 @@ print(*(s.getsockname()[1] for s in held))
 END
 }
 
-# start KIND NAME CONFIG [--set KEY=VALUE]...
+# start KIND NAME [--set KEY=VALUE]...
 start() {
-    local kind=$1 name=$2 config=$3
-    shift 3
-    "$BIN" "$kind" --config "$config" "$@" </dev/null >"$DIR/$name.log" 2>&1 &
-    PIDS+=($!)
+    local kind=$1 name=$2
+    shift 2
+    "$BIN" "$kind" --config "$DIR/$name.toml" "$@" </dev/null >>"$DIR/$name.log" 2>&1 &
+    PIDS[$name]=$!
+}
+
+# A read that requires a future log index waits for it, here for a short time.
+start_node() { start serve "$1" --set api.request_timeout_ms=1000; }
+
+kill_leader() {
+    local end=$((SECONDS + 30))
+    until [[ $("$BIN" cluster status --json --url "$URL") =~ \"leader\":\"([^\"]+)\" ]]; do
+        ((SECONDS < end)) || die "the cluster has had no leader for 30 s"
+        sleep 0.1
+    done
+    KILLED=${BASH_REMATCH[1]}
+    kill -KILL "${PIDS[$KILLED]}"
+    wait "${PIDS[$KILLED]}" 2>/dev/null || true
+    unset "PIDS[$KILLED]"
 }
 
 cluster() {
     local n
     local -a ports=()
     read -ra ports < <(free_ports)
-    # The developers' files, on other ports.
+    # The files of the profile "cluster", with other ports.
     for n in node1 node2 node3 facade; do
         sed -e "s/127.0.0.1:8101/127.0.0.1:${ports[0]}/; s/127.0.0.1:8102/127.0.0.1:${ports[1]}/" \
             -e "s/127.0.0.1:8103/127.0.0.1:${ports[2]}/; s/127.0.0.1:9101/127.0.0.1:${ports[3]}/" \
@@ -66,30 +84,27 @@ cluster() {
             -e "s/127.0.0.1:8080/127.0.0.1:${ports[6]}/; s|run/|$DIR/|" \
             "config/cluster/$n.toml" >"$DIR/$n.toml"
     done
-    # A read of what is not there yet waits for it: shortly here.
-    for n in node1 node2 node3; do
-        start serve "$n" "$DIR/$n.toml" --set api.request_timeout_ms=1000
-    done
-    start facade facade "$DIR/facade.toml" --set facade.deadline_ms=2000 \
-        --set facade.attempt_timeout_ms=1500
+    for n in node1 node2 node3; do start_node "$n"; done
+    start facade facade --set facade.deadline_ms=2000 --set facade.attempt_timeout_ms=1500
     URL="http://127.0.0.1:${ports[6]}"
-    if ! "$BIN" wait --timeout 60 --url "$URL" || ! "$BIN" load config/catalog.csv --url "$URL"; then
+    if ! "$BIN" wait --timeout 60 --url "$URL" ||
+        ! "$BIN" load config/catalog.csv --url "$URL"; then
         tail -n 5 "$DIR"/*.log >&2
-        die "the cluster did not start; the ends of its logs are above"
+        die "the cluster did not start; see the ends of its logs above"
     fi
 }
 
-# A process that ended meanwhile is a finding.
+# Fails if a process ended during the test.
 all_alive() {
     local pid
     for pid in "${PIDS[@]}"; do
         if ! kill -0 "$pid" 2>/dev/null; then
             tail -n 20 "$DIR"/*.log >&2
-            say "a process of the cluster ended; the ends of the logs are above" >&2
+            say "a process of the cluster ended; see the ends of the logs above" >&2
             return 1
         fi
     done
 }
 
 [[ -n ${PYGMY_BIN:-} ]] || cargo build --bin pygmy
-[[ -x $BIN ]] || die "$BIN is not a program"
+[[ -x $BIN ]] || die "$BIN is not an executable file"

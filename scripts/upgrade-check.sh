@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Upgrades a cluster of an older commit to this tree, member by member, under load.
+# Upgrades a cluster of an older commit to this version, member by member, under load.
 #
 #   scripts/upgrade-check.sh COMMIT [--seconds N] [--sabotage NAME --expect-violation]
 #
-# The commit's program is built from git and kept in target/upgrade/COMMIT. It shares the compiled
-# dependencies in target/, and leaves the program in target/debug alone. CHAOS_FEATURES=sabotage
-# builds this tree's program with known bugs, which --sabotage chooses from. Exits with 4 where this
-# clone lacks the commit.
+# The program of the commit is built from git and stored in target/upgrade/COMMIT. It uses the
+# compiled dependencies in target/, and does not overwrite the program in target/debug.
+# CHAOS_FEATURES=sabotage builds the new version with known bugs, which --sabotage selects. Exits
+# with 4 if this clone lacks the commit.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -20,13 +20,14 @@ die() {
     exit "$status"
 }
 
-# build COMMIT DIRECTORY: the commit's program becomes DIRECTORY/pygmy.
+# build COMMIT DIRECTORY: builds the program of the commit as DIRECTORY/pygmy.
 build() {
     local source="$2/source" built="$2/built"
     rm -rf "$source" "$built"
     mkdir -p "$source" "$built"
     git archive "$1" | tar -x -C "$source"
-    # With `-o` Cargo finds no program to link into target/debug. rustc appends a hash to the name.
+    # Because of `-o`, Cargo does not link the program into target/debug. rustc appends a hash to
+    # the name.
     (cd "$source" && CARGO_INCREMENTAL=0 cargo rustc --locked --quiet --target-dir "$target" \
         --bin pygmy -- -o "$built/pygmy" --cap-lints allow) 2> >(grep -v '^$\|^warning: ' >&2)
     rm -f "$built"/*.d
@@ -38,7 +39,7 @@ from=${1:-}
 [[ -n $from ]] || die 2 "name the commit to upgrade from: make upgrade-check FROM=COMMIT"
 shift
 commit=$(git rev-parse --verify --quiet "$from^{commit}") ||
-    die "$MISSING" "this clone has no commit $from; fetch its history: git fetch --unshallow"
+    die "$MISSING" "this clone lacks the commit $from; fetch the history: git fetch --unshallow"
 
 mkdir -p "${CARGO_TARGET_DIR:-target}"
 target=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)

@@ -1,4 +1,4 @@
-//! The program `pygmy`: parses the command line, runs it, ends with its exit code.
+//! The program `pygmy`: parses the command line, runs the command, and returns its exit code.
 
 use std::process::ExitCode;
 
@@ -14,15 +14,15 @@ fn main() -> ExitCode {
         Ok(runtime) => runtime.block_on(async {
             let interrupted = interrupted(&cli);
             tokio::select! {
-                // Its handlers are there before the command begins.
+                // Installs the signal handlers before the command starts.
                 biased;
-                // At once: a thread may wait for input that never comes.
+                // Exits immediately, because a thread may wait for input.
                 code = interrupted => std::process::exit(code),
                 exit = run(cli) => exit.into(),
             }
         }),
         Err(error) => {
-            eprintln!("pygmy: the operating system gives no threads: {error}");
+            eprintln!("pygmy: cannot start the worker threads: {error}");
             Exit::No.into()
         }
     }

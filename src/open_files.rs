@@ -1,34 +1,35 @@
-//! The limit on open files (RLIMIT_NOFILE): raised at the start, and divided between clients and
-//! the rest of the process.
+//! Raises the limit on open files (RLIMIT_NOFILE) at the start, and divides the file descriptors
+//! between connections and the rest of the process.
 //!
-//! A process without a free descriptor can neither accept a health check nor create the next file
-//! of the log. So connections are bounded by what is left after a reserve, whatever the
-//! configuration allows.
+//! A process without a free descriptor can neither accept a health check nor create the next log
+//! file. So some descriptors are reserved, and the others limit the number of connections even if
+//! the configuration allows more.
 
+use pygmy_raft::sabotage;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// The largest share of the descriptors for each of: refused clients, other members, and each half
-/// of the storage. With few descriptors a share is an eighth of them.
+/// Maximum number of descriptors reserved for each of four purposes: refused clients, other
+/// members, and two halves of the storage. If the limit is low, each gets an eighth of it.
 const SHARE_MAX: usize = 64;
-/// Connections of members, where there are descriptors for them.
+/// Maximum number of connections from other members.
 const MEMBERS_MAX: usize = 1024;
-/// Below this limit the storage itself may run out of descriptors.
+/// Below this limit, the storage may run out of descriptors.
 const LIMIT_MIN: usize = 128;
 
-/// How many connections a server may hold.
+/// Limits on the number of connections of a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Connections {
-    /// Of clients.
+    /// Connections from clients.
     pub(crate) clients: usize,
-    /// Live feeds among them.
+    /// Live change feeds, which are part of `clients`.
     pub(crate) feeds: usize,
-    /// Clients that are being refused, and health checks beyond the limit.
+    /// Further connections, for refusals and health checks.
     pub(crate) refused: usize,
-    /// Of other members.
+    /// Connections from other members.
     pub(crate) members: usize,
 }
 
-/// Raises the soft limit to the hard one, and returns it; `None` where there is no limit.
+/// Raises the soft limit to the hard limit and returns it; `None` means unlimited.
 pub(crate) fn raise_limit() -> Option<usize> {
     let limit = getrlimit(Resource::Nofile);
     let raised = Rlimit { current: limit.maximum, maximum: limit.maximum };
@@ -36,15 +37,16 @@ pub(crate) fn raise_limit() -> Option<usize> {
         Ok(()) => limit.maximum,
         // macOS refuses "unlimited".
         Err(error) => {
-            tracing::debug!(%error, "the limit on open files stays as it is");
+            tracing::debug!(%error, "cannot raise the limit on open files");
             limit.current
         }
     };
     current.map(|current| usize::try_from(current).unwrap_or(usize::MAX))
 }
 
-/// Divides the descriptors of a node. `clients` and `feeds` are the configured limits.
+/// Limits the connections of a node. `clients` and `feeds` are the configured limits.
 pub(crate) fn for_node(limit: Option<usize>, clients: usize, feeds: usize) -> Connections {
+    let limit = limit.filter(|_| !sabotage::active(sabotage::IGNORE_FILE_LIMIT));
     let limit = limit.unwrap_or(usize::MAX);
     let share = (limit / 8).clamp(1, SHARE_MAX);
     let left = limit.saturating_sub(4 * share).max(1);
@@ -59,7 +61,7 @@ pub(crate) fn for_node(limit: Option<usize>, clients: usize, feeds: usize) -> Co
     connections
 }
 
-/// Divides the descriptors of a facade, where each client may need a connection to a node as well.
+/// Limits the connections of a facade, where each client may also need a connection to a node.
 pub(crate) fn for_facade(limit: Option<usize>, clients: usize, feeds: usize) -> Connections {
     let limit = limit.unwrap_or(usize::MAX);
     let share = (limit / 8).clamp(1, SHARE_MAX);
@@ -74,7 +76,8 @@ pub(crate) fn for_facade(limit: Option<usize>, clients: usize, feeds: usize) -> 
     connections
 }
 
-/// Where connections are fewer than configured, at most half of them are feeds: those stay open.
+/// The limit on live feeds. If there are fewer connections than configured, feeds get at most half
+/// of them, because they stay open.
 fn feeds_of(bounded: usize, clients: usize, feeds: usize) -> usize {
     if bounded == clients { feeds } else { feeds.min(bounded / 2) }
 }
@@ -99,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn configured_limits_stay_with_enough_files() {
+    fn configured_limits_apply_with_enough_files() {
         let node = for_node(Some(20_000), 4096, 2000);
         assert_eq!((node.clients, node.feeds, node.members), (4096, 2000, 1024));
         let unlimited = for_node(None, 4096, 2000);

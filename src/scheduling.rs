@@ -1,75 +1,80 @@
-//! How the threads that serve take turns with other programs on the same processors.
+//! Chooses the scheduling policy of the worker threads: SCHED_BATCH or SCHED_OTHER, see sched(7).
 //!
-//! Linux has a thread that is woken interrupt the one that runs. On processors that a server shares with its
-//! clients, a facade or other members, each request then interrupts whoever was about to send the next ones.
-//! Under the policy SCHED_BATCH (sched(7)) it waits until they pause, and finds the requests together. The price:
-//! a program that computes without a pause is waited for as well, some milliseconds each time, which delays a
-//! request that comes alone and does not matter among many. So each thread measures how much it works and how
-//! long it waits for a processor, and is not patient where it works little and waits long.
+//! Under SCHED_OTHER, the default, a thread that wakes up can preempt the running one. On CPUs that
+//! a server shares with its clients, a facade or other members, each request then preempts the
+//! thread that is about to send the next requests. Under SCHED_BATCH, the woken thread waits until
+//! the running one blocks, and then finds several requests at once.
+//!
+//! The drawback: it also waits for programs that compute without blocking, a few milliseconds each
+//! time. This delays a single request, but does not matter among many. So each thread measures how
+//! long it runs and how long it waits for a CPU. If it runs little and waits long, it returns to
+//! SCHED_OTHER for some seconds.
 
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
 use std::time::Duration;
 
-/// How often a thread looks at its clocks.
+/// Interval at which a thread measures its times and chooses its policy.
 const WINDOW: Duration = Duration::from_millis(100);
-/// How long it does without patience after that has cost too much, unless there is a reason earlier.
-const PROMPT_FOR: Duration = Duration::from_secs(5);
+/// How long a thread stays on SCHED_OTHER after SCHED_BATCH delayed it too much. It returns earlier
+/// if it becomes busy.
+const OTHER_FOR: Duration = Duration::from_secs(5);
 
-/// What the system says of a thread since its beginning.
+/// Times of a thread since its start, as the kernel reports them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-struct Clocks {
-    /// It was on a processor.
+struct Times {
+    /// CPU time.
     ran: Duration,
-    /// It could have run, and there was no processor for it.
+    /// Time in which the thread was runnable and had no CPU.
     waited: Duration,
 }
 
-/// How a thread that is woken behaves.
+/// The scheduling policy of a thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Manner {
-    /// It waits for its turn.
-    Patient {
-        /// Because it had much to do, and before its time.
+enum SchedPolicy {
+    /// SCHED_BATCH: a thread that wakes up does not preempt the running one.
+    Batch {
+        /// The thread became busy and returned from SCHED_OTHER before `OTHER_FOR` was over.
         early: bool,
     },
-    /// It interrupts others, as threads do by default.
-    Prompt {
-        /// For so much longer.
+    /// SCHED_OTHER: a thread that wakes up can preempt the running one.
+    Other {
+        /// Time until the thread returns to SCHED_BATCH.
         left: Duration,
-        /// Whatever it has to do.
+        /// The thread does not return earlier, even if it becomes busy.
         firm: bool,
     },
 }
 
-impl Manner {
-    /// The manner after a window of time.
-    fn after(self, window: Duration, Clocks { ran, waited }: Clocks) -> Self {
+impl SchedPolicy {
+    /// The policy after a window in which the thread ran and waited for these times.
+    fn after(self, window: Duration, Times { ran, waited }: Times) -> Self {
         match self {
-            // It has little to do, and waits for more than a tenth of the time to do it.
-            Self::Patient { early } if ran < window / 8 && waited > (window / 10).max(ran * 2) => {
-                Self::Prompt { left: PROMPT_FOR, firm: early }
+            // The thread runs little, and waits for a CPU for more than a tenth of the window.
+            Self::Batch { early } if ran < window / 8 && waited > (window / 10).max(ran * 2) => {
+                Self::Other { left: OTHER_FOR, firm: early }
             }
-            Self::Patient { .. } => Self::Patient { early: false },
-            Self::Prompt { firm: false, .. } if ran > window / 5 => Self::Patient { early: true },
-            Self::Prompt { left, firm } if left > window => {
-                Self::Prompt { left: left - window, firm }
+            Self::Batch { .. } => Self::Batch { early: false },
+            Self::Other { firm: false, .. } if ran > window / 5 => Self::Batch { early: true },
+            Self::Other { left, firm } if left > window => {
+                Self::Other { left: left - window, firm }
             }
-            Self::Prompt { .. } => Self::Patient { early: false },
+            Self::Other { .. } => Self::Batch { early: false },
         }
     }
 }
 
-/// A thread's manner from now on, looked after each time that it has nothing to do. Patience is tried first.
+/// Chooses the policy of the current thread. Called each time it parks; the first call sets
+/// SCHED_BATCH.
 #[cfg(target_os = "linux")]
 pub(crate) fn on_park() {
-    linux::look();
+    linux::choose();
 }
 
-/// The usual manner, for a thread that begins: it has that of the thread by which it was begun.
+/// Sets SCHED_OTHER for a new thread, which inherits the policy of the thread that started it.
 #[cfg(target_os = "linux")]
 pub(crate) fn on_start() {
-    linux::begin();
+    linux::reset();
 }
 
 #[cfg(not(target_os = "linux"))]
@@ -90,94 +95,93 @@ mod linux {
 
     use rustix::process::getpriority_process;
     use thread_priority::{
-        NormalThreadSchedulePolicy as Policy, ThreadPriority, ThreadPriorityValue,
+        NormalThreadSchedulePolicy as KernelPolicy, ThreadPriority, ThreadPriorityValue,
         ThreadSchedulePolicy, set_thread_priority_and_policy, thread_native_id,
         thread_schedule_policy,
     };
 
-    use super::{Clocks, Manner, WINDOW};
+    use super::{SchedPolicy, Times, WINDOW};
 
-    /// What the library calls the nice level 0, which it sets along with a policy.
+    /// The value of `thread_priority` for nice level 0, which it sets together with a policy.
     const NICE_0: u8 = 48;
 
     thread_local! {
-        static TURNS: RefCell<State> = const { RefCell::new(State::New) };
+        static STATE: RefCell<State> = const { RefCell::new(State::New) };
     }
 
     enum State {
         New,
-        On(Turns),
-        /// The system does not tell, or does not allow.
+        Active(Scheduling),
+        /// The kernel does not report the times, or does not allow the policy.
         Off,
     }
 
-    struct Turns {
+    /// The scheduling of one thread.
+    struct Scheduling {
+        /// The thread's `schedstat`.
         file: File,
-        manner: Manner,
+        policy: SchedPolicy,
+        /// The start of the window, and the times at it.
         since: Instant,
-        clocks: Clocks,
+        times: Times,
     }
 
-    pub(super) fn begin() {
-        // A system that does not allow it has not allowed the other one either.
-        let _ = set(Policy::Other);
+    pub(super) fn reset() {
+        // If the kernel refuses SCHED_OTHER, it has also refused SCHED_BATCH.
+        let _ = set(KernelPolicy::Other);
     }
 
-    pub(super) fn look() {
-        TURNS.with_borrow_mut(|state| {
-            let looked = match state {
-                State::New => Turns::begin().map(|turns| *state = State::On(turns)),
-                State::On(turns) => turns.look(),
+    pub(super) fn choose() {
+        STATE.with_borrow_mut(|state| {
+            let chosen = match state {
+                State::New => Scheduling::start().map(|started| *state = State::Active(started)),
+                State::Active(scheduling) => scheduling.choose(),
                 State::Off => Ok(()),
             };
-            if let Err(error) = looked {
-                tracing::debug!(%error, "the scheduling of a thread stays as it is");
+            if let Err(error) = chosen {
+                tracing::debug!(%error, "cannot choose the scheduling policy of a thread");
                 *state = State::Off;
-                begin();
+                reset();
             }
         });
     }
 
-    impl Turns {
-        fn begin() -> io::Result<Self> {
+    impl Scheduling {
+        fn start() -> io::Result<Self> {
             let file = File::open("/proc/thread-self/schedstat")?;
-            let clocks = read(&file)?;
-            set(Policy::Batch)?;
-            Ok(Self {
-                file,
-                manner: Manner::Patient { early: false },
-                since: Instant::now(),
-                clocks,
-            })
+            let times = read(&file)?;
+            set(KernelPolicy::Batch)?;
+            let policy = SchedPolicy::Batch { early: false };
+            Ok(Self { file, policy, since: Instant::now(), times })
         }
 
-        fn look(&mut self) -> io::Result<()> {
+        fn choose(&mut self) -> io::Result<()> {
             let now = Instant::now();
             let window = now - self.since;
             if window < WINDOW {
                 return Ok(());
             }
-            let clocks = read(&self.file)?;
-            let gone = Clocks {
-                ran: clocks.ran.saturating_sub(self.clocks.ran),
-                waited: clocks.waited.saturating_sub(self.clocks.waited),
+            let times = read(&self.file)?;
+            let in_window = Times {
+                ran: times.ran.saturating_sub(self.times.ran),
+                waited: times.waited.saturating_sub(self.times.waited),
             };
-            let manner = self.manner.after(window, gone);
-            match (self.manner, manner) {
-                (Manner::Patient { .. }, Manner::Prompt { .. }) => set(Policy::Other)?,
-                (Manner::Prompt { .. }, Manner::Patient { .. }) => set(Policy::Batch)?,
+            let policy = self.policy.after(window, in_window);
+            match (self.policy, policy) {
+                (SchedPolicy::Batch { .. }, SchedPolicy::Other { .. }) => set(KernelPolicy::Other)?,
+                (SchedPolicy::Other { .. }, SchedPolicy::Batch { .. }) => set(KernelPolicy::Batch)?,
                 _ => {}
             }
-            (self.manner, self.since, self.clocks) = (manner, now, clocks);
+            (self.policy, self.since, self.times) = (policy, now, times);
             Ok(())
         }
     }
 
-    /// Refuses where the program was given another nice level or policy: who did that has decided about its
-    /// turns.
-    fn set(policy: Policy) -> io::Result<()> {
+    /// Sets the policy of the current thread. Fails if the process was started with another nice
+    /// level or policy, because that choice takes precedence.
+    fn set(policy: KernelPolicy) -> io::Result<()> {
         let now = thread_schedule_policy().map_err(|error| io::Error::other(error.to_string()))?;
-        if !matches!(now, ThreadSchedulePolicy::Normal(Policy::Other | Policy::Batch)) {
+        if !matches!(now, ThreadSchedulePolicy::Normal(KernelPolicy::Other | KernelPolicy::Batch)) {
             return Err(io::Error::other(format!("its policy is {now:?}")));
         }
         let nice = getpriority_process(None)?;
@@ -193,17 +197,18 @@ mod linux {
         .map_err(|error| io::Error::other(error.to_string()))
     }
 
-    /// Nanoseconds on a processor, nanoseconds of waiting for one, turns: proc_pid_schedstat(5).
-    fn read(file: &File) -> io::Result<Clocks> {
+    /// Reads the times of a thread, see proc_pid_schedstat(5).
+    fn read(file: &File) -> io::Result<Times> {
         let mut text = [0; 128];
         let length = file.read_at(&mut text, 0)?;
-        clocks(&text[..length]).ok_or_else(|| io::Error::other("schedstat has another form"))
+        parse(&text[..length]).ok_or_else(|| io::Error::other("schedstat has another format"))
     }
 
-    fn clocks(text: &[u8]) -> Option<Clocks> {
+    /// Parses nanoseconds of CPU time, nanoseconds of waiting, and the number of time slices.
+    fn parse(text: &[u8]) -> Option<Times> {
         let mut numbers = str::from_utf8(text).ok()?.split_ascii_whitespace();
         let mut next = || Some(Duration::from_nanos(numbers.next()?.parse().ok()?));
-        Some(Clocks { ran: next()?, waited: next()? })
+        Some(Times { ran: next()?, waited: next()? })
     }
 
     #[cfg(test)]
@@ -215,38 +220,42 @@ mod linux {
         }
 
         #[test]
-        fn a_thread_that_parks_is_patient_and_what_it_begins_is_not() {
-            let (nice, usual) = (getpriority_process(None).unwrap(), policy());
-            // Whoever runs the tests at another level, or under another policy, has decided.
-            let is_ours = nice == 0
-                && matches!(usual, ThreadSchedulePolicy::Normal(Policy::Other | Policy::Batch));
-            let expected = |ours| if is_ours { ThreadSchedulePolicy::Normal(ours) } else { usual };
-            let (patient, prompt) = (expected(Policy::Batch), expected(Policy::Other));
-            let serves = std::thread::spawn(move || {
-                look();
-                assert_eq!(policy(), patient);
+        fn parked_thread_gets_batch_and_its_child_does_not() {
+            let (nice, initial) = (getpriority_process(None).unwrap(), policy());
+            // With another nice level or policy, the threads keep it.
+            let is_default = nice == 0
+                && matches!(
+                    initial,
+                    ThreadSchedulePolicy::Normal(KernelPolicy::Other | KernelPolicy::Batch)
+                );
+            let expected =
+                |policy| if is_default { ThreadSchedulePolicy::Normal(policy) } else { initial };
+            let (batch, other) = (expected(KernelPolicy::Batch), expected(KernelPolicy::Other));
+            let parent = std::thread::spawn(move || {
+                choose();
+                assert_eq!(policy(), batch);
                 assert_eq!(getpriority_process(None).unwrap(), nice);
-                let began = std::thread::spawn(|| {
-                    begin();
+                let child = std::thread::spawn(|| {
+                    reset();
                     policy()
                 });
-                began.join().unwrap()
+                child.join().unwrap()
             });
-            assert_eq!(serves.join().unwrap(), prompt);
+            assert_eq!(parent.join().unwrap(), other);
         }
 
         #[test]
-        fn the_clocks_of_a_thread_are_read() {
+        fn thread_times_are_read() {
             let file = File::open("/proc/thread-self/schedstat").unwrap();
             let before = read(&file).unwrap();
             while read(&file).unwrap().ran == before.ran {
                 std::hint::spin_loop();
             }
             let text = b"1500000000 2000 7\n";
-            let told =
-                Clocks { ran: Duration::from_millis(1500), waited: Duration::from_micros(2) };
-            assert_eq!(clocks(text), Some(told));
-            assert_eq!([clocks(b"1\n"), clocks(b"a b c\n"), clocks(b"")], [None; 3]);
+            let times =
+                Times { ran: Duration::from_millis(1500), waited: Duration::from_micros(2) };
+            assert_eq!(parse(text), Some(times));
+            assert_eq!([parse(b"1\n"), parse(b"a b c\n"), parse(b"")], [None; 3]);
         }
     }
 }
@@ -255,47 +264,47 @@ mod linux {
 mod tests {
     use super::*;
 
-    fn after(manner: Manner, ran: u64, waited: u64) -> Manner {
+    fn after(policy: SchedPolicy, ran: u64, waited: u64) -> SchedPolicy {
         let (ran, waited) = (Duration::from_millis(ran), Duration::from_millis(waited));
-        manner.after(WINDOW, Clocks { ran, waited })
+        policy.after(WINDOW, Times { ran, waited })
     }
 
-    const PATIENT: Manner = Manner::Patient { early: false };
-    const PROMPT: Manner = Manner::Prompt { left: PROMPT_FOR, firm: false };
+    const BATCH: SchedPolicy = SchedPolicy::Batch { early: false };
+    const OTHER: SchedPolicy = SchedPolicy::Other { left: OTHER_FOR, firm: false };
 
     #[test]
-    fn patience_lasts_while_it_is_worth_the_wait() {
-        // Nothing to do; a few requests on a quiet machine; much to do where everybody has.
+    fn batch_ends_when_idle_thread_waits_long() {
+        // Idle; a few requests on an idle machine; many requests on a busy machine.
         for (ran, waited) in [(0, 0), (2, 1), (1, 9), (35, 5), (46, 40), (66, 22), (17, 60)] {
-            assert_eq!(after(PATIENT, ran, waited), PATIENT, "{ran} {waited}");
+            assert_eq!(after(BATCH, ran, waited), BATCH, "{ran} {waited}");
         }
-        // Somebody else computes, and each wake-up waits for him.
+        // Another program computes, and each wake-up waits for it.
         for (ran, waited) in [(9, 25), (3, 57), (1, 24)] {
-            assert_eq!(after(PATIENT, ran, waited), PROMPT, "{ran} {waited}");
+            assert_eq!(after(BATCH, ran, waited), OTHER, "{ran} {waited}");
         }
     }
 
-    /// Windows until it is patient again.
-    fn patient_after(mut manner: Manner, ran: u64, waited: u64) -> Option<usize> {
+    /// The number of windows until the thread returns to SCHED_BATCH.
+    fn windows_until_batch(mut policy: SchedPolicy, ran: u64, waited: u64) -> Option<usize> {
         (1..100).find(|_| {
-            manner = after(manner, ran, waited);
-            matches!(manner, Manner::Patient { .. })
+            policy = after(policy, ran, waited);
+            matches!(policy, SchedPolicy::Batch { .. })
         })
     }
 
     #[test]
-    fn patience_is_tried_again_after_a_while_and_at_once_where_there_is_much_to_do() {
-        assert_eq!(patient_after(PROMPT, 15, 28), Some(50));
-        assert_eq!(patient_after(PROMPT, 44, 37), Some(1));
+    fn batch_returns_after_pause_or_when_busy() {
+        assert_eq!(windows_until_batch(OTHER, 15, 28), Some(50));
+        assert_eq!(windows_until_batch(OTHER, 44, 37), Some(1));
     }
 
     #[test]
-    fn what_was_tried_early_and_in_vain_is_not_tried_early_again() {
-        let early = after(PROMPT, 24, 28);
+    fn failed_early_return_is_not_repeated() {
+        let early = after(OTHER, 24, 28);
         let firm = after(early, 9, 25);
-        assert_eq!(patient_after(firm, 24, 28), Some(50));
-        // It was worth it for a window: the next time is a first time.
+        assert_eq!(windows_until_batch(firm, 24, 28), Some(50));
+        // After a successful window, the next early return is allowed again.
         let kept = after(early, 40, 30);
-        assert_eq!(after(kept, 9, 25), PROMPT);
+        assert_eq!(after(kept, 9, 25), OTHER);
     }
 }

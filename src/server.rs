@@ -1,4 +1,4 @@
-//! The composition root: what a node and a facade are made of, and how they end.
+//! The composition root: starts a node or a facade from its parts, and shuts it down.
 
 use std::{
     io::{self, IsTerminal},
@@ -10,13 +10,13 @@ use std::{
 };
 
 use anyhow::{Context, bail};
+use futures_util::future::BoxFuture;
 use pygmy_raft::{
-    network::http::{HttpTransport, router as peer_router},
-    node::{Node, Settings, Timing},
-    state_machine::CheckpointPolicy,
-    types::{Member, NodeId, Tokio},
+    environment::Tokio,
+    network::{http::HttpTransport, listener::router as peer_router},
+    node::Node,
 };
-use pygmy_storage::{command::Policy, level::Level, volume::DirVolume};
+use pygmy_storage::volume::DirVolume;
 use tokio::{
     net::TcpListener,
     runtime::{Builder, Handle},
@@ -25,41 +25,35 @@ use tokio::{
 };
 
 use crate::{
-    config::{FacadeConfig, MemberConfig, NodeConfig},
-    facade::{Facade, Settings as FacadeSettings},
+    config::{FacadeConfig, NodeConfig},
+    facade::{self, Facade},
     http::{
         app::App,
         frames::with_frames,
         lifecycle::Lifecycle,
-        node::{Settings as ApiSettings, app as api_app},
-        origin::Origins,
-        rate_limit::RateLimit,
+        node::{self, app as api_app},
         serve::{self, Limits},
     },
     open_files, scheduling,
 };
 
-/// How long requests that are under way may take at a stop.
+/// Time limit for requests in flight during shutdown.
 const DRAIN: Duration = Duration::from_secs(5);
-/// Bytes of the log's end that are kept in memory.
-const LOG_CACHE_BYTES: usize = 16 << 20;
-/// Reads, and writes that are passed on, that may wait at once; the interface's own bound is lower.
-const WAITING_MAX: usize = 16_384;
-/// How long refusals may take when a stop ends the start.
+/// Time limit for error replies when the server is shut down while it starts.
 const START_DRAIN: Duration = Duration::from_millis(500);
-/// Threads of the storage, and those for work that takes long: at least so many exist in a node.
+/// The threads of the storage and of blocking tasks; a node has at least this many.
 const STORAGE_THREADS: usize = 16;
 
-/// The threads that serve.
+/// The worker threads of a server.
 #[derive(Debug, Clone, Copy)]
 pub struct Threads {
-    /// How many.
+    /// Number of threads.
     pub count: usize,
-    /// Whether they may wait for their turns on a processor, with SCHED_BATCH (sched(7)).
+    /// Run them under SCHED_BATCH, which preempts other threads less; see sched(7).
     pub batch_scheduling: bool,
 }
 
-/// Runs a server on threads of its own, and ends them when it ends.
+/// Runs a server in a runtime of its own, and shuts the runtime down afterwards.
 pub async fn on_threads(
     threads: Threads,
     server: impl Future<Output = anyhow::Result<()>> + Send + 'static,
@@ -68,49 +62,50 @@ pub async fn on_threads(
         check_threads(threads.count + STORAGE_THREADS, thread::Builder::new)
     })
     .await
-    .context("counting threads was cut off")??;
+    .context("the check of the thread limit was aborted")??;
     let mut builder = Builder::new_multi_thread();
     builder.worker_threads(threads.count).enable_all();
     if threads.batch_scheduling {
         builder.on_thread_start(scheduling::on_start).on_thread_park(scheduling::on_park);
     }
-    let runtime = builder.build().context("the operating system gives no threads")?;
+    let runtime = builder.build().context("cannot start the worker threads")?;
     let ended = runtime.spawn(server).await;
-    // It waits for the log's writer, which may wait for the disk.
-    tokio::task::spawn_blocking(move || drop(runtime)).await.context("ending the threads")?;
-    ended.context("the server was cut off")?
+    // This blocks: it waits for the log writer, which may wait for the disk.
+    tokio::task::spawn_blocking(move || drop(runtime)).await.context("stopping the threads")?;
+    ended.context("the server was aborted")?
 }
 
-/// Checks that the operating system gives the threads that a start needs. Without this, libraries
-/// panic or wait without end for threads that do not exist.
+/// Checks that this process can start `count` threads. Without the check, libraries panic, or wait
+/// forever for threads that do not exist.
 fn check_threads(count: usize, builder: fn() -> thread::Builder) -> anyhow::Result<()> {
     let (release, released) = mpsc::sync_channel::<()>(0);
     let released = Arc::new(Mutex::new(released));
     let mut threads = Vec::with_capacity(count);
     let refused = (0..count).find_map(|_| {
         let released = Arc::clone(&released);
-        // They end together: a lock that is poisoned or a sender that is gone is the signal.
+        // All threads end together, when the sender is dropped or the lock is poisoned.
         let thread = builder().spawn(move || drop(released.lock().map(|r| r.recv())));
         thread.map(|thread| threads.push(thread)).err()
     });
     drop(release);
     let started = threads.len();
     for thread in threads {
-        // It only waited.
+        // It only waited, so it has no result.
         let _ = thread.join();
     }
     match refused {
         None => Ok(()),
         Some(error) => bail!(
-            "the operating system gives only {started} of {count} threads: {error}; raise the \
-             limits on processes and memory (`ulimit -u`, `ulimit -v`, TasksMax=, MemoryMax=)"
+            "cannot start more than {started} of {count} threads: {error}; raise the limits on \
+             processes and memory (`ulimit -u`, `ulimit -v`, TasksMax=, MemoryMax=)"
         ),
     }
 }
 
-/// Opens the data directory and starts the node on it, on a thread of its own: both read from disk
-/// for a long time, and health checks are answered meanwhile. Ends early when `cancelled` resolves
-/// while the node waits for others, as it does to join a cluster.
+/// Opens the data directory and starts the node. This happens on a separate thread, because reading
+/// from disk blocks for a long time and health checks need replies in the meantime. Returns `None`
+/// if `cancelled` resolves while the node waits for other nodes, for example to join a cluster, or
+/// for disk space.
 async fn start_node(
     config: NodeConfig,
     cancelled: oneshot::Receiver<()>,
@@ -119,25 +114,42 @@ async fn start_node(
     let (started, result) = oneshot::channel();
     let start = async move {
         let cache_bytes = config.storage.cache_mb << 20;
-        let volume = DirVolume::open(&config.node.data_dir, cache_bytes)?;
-        let transport = HttpTransport::new().context("setting up the peer client")?;
-        let node = Node::<Tokio, _>::start(Arc::new(volume), node_settings(&config)?, transport);
+        let volume = Arc::new(DirVolume::open(&config.node.data_dir, cache_bytes)?);
+        let transport =
+            HttpTransport::new().context("cannot create the client for other members")?;
+        let node = Node::<Tokio, _>::start(volume.clone(), config.settings(), transport);
         tokio::select! {
-            node = node => Ok(Some(node?)),
+            // The node must not be polled after a cancellation: its timers end with the runtime.
+            biased;
             _ = cancelled => Ok(None),
+            node = node => match node {
+                Ok(node) => Ok(Some(node)),
+                Err(error) => {
+                    volume.remove_if_unused();
+                    Err(error.into())
+                }
+            },
         }
     };
     thread::Builder::new()
         .name("start".to_owned())
         .spawn(move || drop(started.send(runtime.block_on(start))))
-        .context("the operating system gives no thread")?;
-    result.await.context("the start was cut off")?
+        .context("cannot start a thread")?;
+    result.await.context("the start was aborted")?
 }
 
-/// Runs a node until it is told to stop, or until it must.
+/// Runs a node until a signal or a fault stops it.
 ///
-/// Errors: it could not start, or a fault stopped it; the process must end with a failure.
-pub async fn serve_node(config: NodeConfig) -> anyhow::Result<()> {
+/// # Errors
+///
+/// The node cannot start, or a fault stopped it. The process must then exit with an error code.
+// Boxed, or each crate that awaits it would generate the code of the whole node again.
+#[inline(never)]
+pub fn serve_node(config: NodeConfig) -> BoxFuture<'static, anyhow::Result<()>> {
+    Box::pin(run_node(config))
+}
+
+async fn run_node(config: NodeConfig) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
     let files = open_files::raise_limit();
     let files = open_files::for_node(files, config.api.max_connections, config.api.max_feeds);
@@ -152,21 +164,20 @@ pub async fn serve_node(config: NodeConfig) -> anyhow::Result<()> {
         "starting"
     );
     if cfg!(feature = "sabotage") {
-        tracing::warn!("this build can put known bugs back: for tests only, never for data");
+        tracing::warn!(
+            "this build can inject known bugs; use it only for tests, never with real data"
+        );
     }
 
     let (stop, stopping) = watch::channel(false);
     let stopped = |mut stopping: watch::Receiver<bool>| async move {
-        // A sender that is gone means stop as well.
+        // A dropped sender means stop, too.
         let _ = stopping.wait_for(|stop| *stop).await;
     };
     let limits = Limits {
         max_connections: files.clients,
         max_refusals: files.refused,
-        header_timeout: Duration::from_millis(config.api.header_timeout_ms),
-        first_byte_timeout: Duration::from_millis(config.api.header_timeout_ms),
-        tell_peer: config.api.rate_limit.is_some(),
-        ..Limits::default()
+        ..config.api.limits()
     };
     let request_timeout = Duration::from_millis(config.api.request_timeout_ms);
     let lifecycle = Lifecycle::new(&config.node.name, request_timeout);
@@ -176,7 +187,7 @@ pub async fn serve_node(config: NodeConfig) -> anyhow::Result<()> {
     let (cancel, cancelled) = oneshot::channel();
     let node = tokio::select! {
         started = start_node(config.clone(), cancelled) => started?,
-        signal = signals.told_to_stop() => {
+        signal = signals.next() => {
             tracing::info!(signal, "stopping during the start");
             None
         }
@@ -185,11 +196,15 @@ pub async fn serve_node(config: NodeConfig) -> anyhow::Result<()> {
         drop(cancel);
         lifecycle.stop();
         stop.send_replace(true);
-        // Nothing is under way but refusals. What the start has written is as after a crash.
+        // Only error replies are in flight. The data directory is in the same state as after a
+        // crash.
         let _ = tokio::time::timeout(START_DRAIN, api).await;
         return Ok(());
     };
-    drop(tokio::spawn(node.keep_index()));
+    drop(tokio::spawn(node.maintain_search_index()));
+    if let Some(schedule) = config.storage.backup_schedule() {
+        drop(tokio::spawn(schedule.run(node.clone())));
+    }
 
     let (peer_stop, peer_stopping) = watch::channel(false);
     let mut peers = tokio::spawn(serve::serve(
@@ -199,54 +214,59 @@ pub async fn serve_node(config: NodeConfig) -> anyhow::Result<()> {
         stopped(peer_stopping),
         Duration::from_secs(1),
     ));
-    let (drain, draining) = watch::channel(false);
-    let settings = ApiSettings { max_feeds: files.feeds, ..api_settings(&config) };
-    lifecycle.serve(api_app(node.clone(), settings, draining));
+    let (end_feeds, feeds_ending) = watch::channel(false);
+    let settings = config.api.settings(&config.cluster.members);
+    let settings = node::Settings { max_feeds: files.feeds, ..settings };
+    lifecycle.serve(api_app(node.clone(), settings, feeds_ending));
 
     let establishing = node.clone();
     let mut established = tokio::spawn(async move { establishing.establish().await });
-    let mut forming = true;
+    let mut is_establishing = true;
     let delay = Duration::from_millis(config.api.shutdown_delay_ms);
-    let mut leaving = pin!(signals.stop_after_delay(&lifecycle, delay));
+    let mut stop_requested = pin!(signals.stop_after_delay(&lifecycle, delay));
     let fault = loop {
         tokio::select! {
-            result = &mut established, if forming => match result {
-                Ok(Ok(())) => forming = false,
+            result = &mut established, if is_establishing => match result {
+                Ok(Ok(())) => is_establishing = false,
                 Ok(Err(error)) => break Some(error.to_string()),
-                Err(error) => break Some(format!("forming the cluster was cut off: {error}")),
+                Err(error) => break Some(format!("bootstrap or join was aborted: {error}")),
             },
             reason = node.stopped() => break Some(reason),
-            ended = &mut api => break Some(format!("the API listener has ended: {ended:?}")),
-            ended = &mut peers => break Some(format!("the peer listener has ended: {ended:?}")),
-            () = &mut leaving => break None,
+            ended = &mut api => break Some(format!("the API listener ended: {ended:?}")),
+            ended = &mut peers => {
+                break Some(format!("the listener for other members ended: {ended:?}"));
+            }
+            () = &mut stop_requested => break None,
         }
     };
     if let Some(fault) = fault {
-        // Whatever is in memory may be wrong: nothing is finished, nothing is written.
+        // The state in memory may be wrong, so no request is completed and nothing is written.
         bail!("{fault}");
     }
-    // Those who follow go on elsewhere before anybody else has to.
-    drain.send_replace(true);
-    node.hand_over().await;
+    // Subscribers of change feeds reconnect to another node before the listener closes.
+    end_feeds.send_replace(true);
+    node.transfer_leadership().await;
     stop.send_replace(true);
     match api.await {
         Ok(Ok(())) => {}
-        Ok(Err(error)) => tracing::warn!(%error, "the API listener did not end well"),
-        Err(error) => tracing::warn!(%error, "the API listener did not end well"),
+        Ok(Err(error)) => tracing::warn!(%error, "closing the API listener failed"),
+        Err(error) => tracing::warn!(%error, "closing the API listener failed"),
     }
     frames.end(DRAIN).await;
     node.stop().await;
     peer_stop.send_replace(true);
     if let Err(error) = peers.await {
-        tracing::warn!(%error, "the peer listener did not end well");
+        tracing::warn!(%error, "closing the listener for other members failed");
     }
     tracing::info!("stopped");
     Ok(())
 }
 
-/// Runs a facade until it is told to stop.
+/// Runs a facade until a signal stops it.
 ///
-/// Errors: it could not start, or its listener failed.
+/// # Errors
+///
+/// The facade cannot start, or its listener failed.
 pub async fn serve_facade(config: FacadeConfig) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
     let section = config.facade;
@@ -260,39 +280,17 @@ pub async fn serve_facade(config: FacadeConfig) -> anyhow::Result<()> {
         seeds = ?section.seeds,
         "starting"
     );
-    let limits = Limits {
-        max_connections: files.clients,
-        max_refusals: files.refused,
-        header_timeout: Duration::from_millis(section.header_timeout_ms),
-        first_byte_timeout: Duration::from_millis(section.header_timeout_ms),
-        tell_peer: section.rate_limit.is_some(),
-        ..Limits::default()
-    };
-    let origins = Origins::new(section.allowed_origins, section.seeds.iter().map(String::as_str));
-    let deadline = Duration::from_millis(section.deadline_ms);
-    let lifecycle = Lifecycle::new(&section.name, deadline);
+    let limits =
+        Limits { max_connections: files.clients, max_refusals: files.refused, ..section.limits() };
+    let settings = facade::Settings { max_feeds: files.feeds, ..section.settings() };
+    let lifecycle = Lifecycle::new(&section.name, settings.deadline);
     let delay = Duration::from_millis(section.shutdown_delay_ms);
-    let facade = Facade::start(FacadeSettings {
-        name: section.name,
-        seeds: section.seeds,
-        cluster_id: section.cluster_id,
-        deadline,
-        attempt_timeout: Duration::from_millis(section.attempt_timeout_ms),
-        cache_ttl: Duration::from_secs(section.cache_ttl_s),
-        cache_entries: section.cache_entries,
-        max_in_flight: section.max_in_flight,
-        max_feeds: files.feeds,
-        body_limit: section.body_limit_bytes,
-        legacy_get_buy: section.legacy_get_buy,
-        rate_limit: section.rate_limit.map(RateLimit::new),
-        origins,
-        ..FacadeSettings::default()
-    });
+    let facade = Facade::start(settings);
     lifecycle.serve(facade.app());
-    let (told, app) = (facade.clone(), App::new(lifecycle.clone()));
+    let (stopping, app) = (facade.clone(), App::new(lifecycle.clone()));
     let stop = async move {
         signals.stop_after_delay(&lifecycle, delay).await;
-        told.begin_shutdown();
+        stopping.begin_shutdown();
     };
     let served = serve::serve(listener, app, limits, stop, DRAIN).await;
     facade.shutdown();
@@ -301,25 +299,30 @@ pub async fn serve_facade(config: FacadeConfig) -> anyhow::Result<()> {
 }
 
 async fn bind(address: SocketAddr, key: &str) -> anyhow::Result<TcpListener> {
-    TcpListener::bind(address)
-        .await
-        .with_context(|| format!("{key}: cannot listen on {address}; is something else using it?"))
+    let bound = TcpListener::bind(address).await.map_err(|error| match error.kind() {
+        io::ErrorKind::AddrInUse => io::Error::new(
+            error.kind(),
+            "the address is in use; stop the other process or change the key",
+        ),
+        _ => error,
+    });
+    bound.with_context(|| format!("{key}: cannot listen on {address}"))
 }
 
-/// The signals that end a process. Caught from the first moment on, so that one that comes during
-/// the start is not lost.
+/// The signals that stop a server. The handlers are installed first, so that a signal during the
+/// start is not lost.
 struct StopSignals {
     terminate: Signal,
     interrupt: Signal,
     hang_up: Signal,
-    /// On a terminal SIGHUP says that it was closed. Otherwise it comes from log rotation, which has
-    /// nothing to reopen here.
+    /// On a terminal, SIGHUP means that the terminal was closed. Otherwise log rotation sends it,
+    /// and is ignored because there is no log file to reopen.
     on_terminal: bool,
 }
 
 impl StopSignals {
     fn catch() -> anyhow::Result<Self> {
-        let catch = |kind| signal(kind).context("signals cannot be received");
+        let catch = |kind| signal(kind).context("cannot install a signal handler");
         Ok(Self {
             terminate: catch(SignalKind::terminate())?,
             interrupt: catch(SignalKind::interrupt())?,
@@ -328,8 +331,8 @@ impl StopSignals {
         })
     }
 
-    /// Waits for one and names it.
-    async fn told_to_stop(&mut self) -> &'static str {
+    /// Waits for a signal and returns its name.
+    async fn next(&mut self) -> &'static str {
         loop {
             tokio::select! {
                 _ = self.terminate.recv() => return "SIGTERM",
@@ -338,97 +341,23 @@ impl StopSignals {
                     if self.on_terminal {
                         return "SIGHUP";
                     }
-                    tracing::info!("SIGHUP is ignored: there is nothing to reload");
+                    tracing::info!("ignoring SIGHUP: there is nothing to reload");
                 }
             }
         }
     }
 
-    /// Waits for a signal, and then for load balancers to notice that `/readyz` fails. A second
-    /// signal ends the delay.
+    /// Waits for a signal, then fails `/readyz` and waits until load balancers have polled it. A
+    /// second signal ends the delay.
     async fn stop_after_delay(&mut self, lifecycle: &Lifecycle, delay: Duration) {
-        let signal = self.told_to_stop().await;
+        let signal = self.next().await;
         let delay = if lifecycle.is_polled() { delay } else { Duration::ZERO };
         tracing::info!(signal, delay_ms = delay.as_millis(), "stopping");
         lifecycle.stop();
         tokio::select! {
             () = tokio::time::sleep(delay) => {}
-            signal = self.told_to_stop() => tracing::info!(signal, "the shutdown delay is cut short"),
+            signal = self.next() => tracing::info!(signal, "ending the shutdown delay early"),
         }
-    }
-}
-
-fn api_settings(config: &NodeConfig) -> ApiSettings {
-    ApiSettings {
-        request_timeout: Duration::from_millis(config.api.request_timeout_ms),
-        body_limit_bytes: config.api.body_limit_bytes,
-        max_in_flight: config.api.max_in_flight,
-        max_batch_orders: config.api.max_batch_orders,
-        legacy_get_buy: config.api.legacy_get_buy,
-        rate_limit: config.api.rate_limit.clone().map(RateLimit::new),
-        origins: Origins::new(
-            config.api.allowed_origins.clone(),
-            config.cluster.members.iter().map(|member| member.api.as_str()),
-        ),
-        max_feeds: config.api.max_feeds,
-        feed_comment_interval: Duration::from_secs(config.api.feed_comment_s),
-        import_limit_bytes: config.api.import_limit_bytes,
-        max_imports: config.api.max_imports,
-    }
-}
-
-fn node_settings(config: &NodeConfig) -> anyhow::Result<Settings> {
-    let bootstrap: Vec<(NodeId, Member)> =
-        config.cluster.members.iter().map(|row| (row.id, member(row))).collect();
-    let policy = &config.policy;
-    Ok(Settings {
-        member: member(config.member()),
-        bootstrap,
-        join: config.cluster.join,
-        cluster_name: config.cluster.name.clone(),
-        secret: config.cluster.secret.expose().to_owned(),
-        timing: Timing {
-            heartbeat: Duration::from_millis(config.raft.heartbeat_ms),
-            election_min: Duration::from_millis(config.raft.election_min_ms),
-            election_max: Duration::from_millis(config.raft.election_max_ms),
-        },
-        checkpoint: CheckpointPolicy {
-            entries: config.storage.checkpoint_entries,
-            interval: Duration::from_millis(config.storage.checkpoint_interval_ms),
-        },
-        snapshot_entries: config.storage.snapshot_entries,
-        keep_log_entries: config.storage.keep_log_entries,
-        log_limit_bytes: config.storage.log_limit_mb << 20,
-        log_cache_bytes: LOG_CACHE_BYTES,
-        policy: Policy {
-            key_retention_ms: policy.key_retention_hours.saturating_mul(3_600_000),
-            key_limit: policy.key_limit,
-            restock_quantity: policy.restock_quantity,
-            restock_interval_ms: policy
-                .restock
-                .then(|| policy.restock_interval_s.saturating_mul(1000)),
-            change_history: policy.change_history,
-            price_history: policy.price_history,
-            reservation_limit: policy.reservation_limit,
-            reservation_history: policy.reservation_history,
-            reservation_ttl_max_ms: policy.reservation_ttl_max_s.saturating_mul(1000),
-        },
-        failure_window: Duration::from_millis(config.cluster.failure_window_ms),
-        waiting_max: WAITING_MAX,
-        version: env!("CARGO_PKG_VERSION").to_owned(),
-        level: Level::LATEST,
-        raise_level_after: Duration::from_secs(
-            config.cluster.raise_level_after_minutes.saturating_mul(60),
-        ),
-    })
-}
-
-pub(crate) fn member(row: &MemberConfig) -> Member {
-    Member {
-        name: row.name.clone(),
-        api: row.api.clone(),
-        peer: row.peer.clone(),
-        roles: row.roles.iter().copied().collect(),
     }
 }
 
@@ -437,9 +366,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missing_threads_are_reported() {
+    fn thread_limit_is_reported() {
         check_threads(20, thread::Builder::new).unwrap();
-        // No address space is large enough for this stack.
+        // No address space has room for this stack.
         let refused = check_threads(20, || thread::Builder::new().stack_size(1 << 60));
         let message = refused.unwrap_err().to_string();
         assert!(message.contains("0 of 20 threads") && message.contains("ulimit"), "{message}");

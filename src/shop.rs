@@ -1,17 +1,24 @@
-//! `pygmy shop`: the original's menu.
+//! `pygmy shop`: an interactive menu to search, look up and buy items.
 //!
-//! Reads lines, from a terminal with editing or from a pipe, and says in plain words what happened.
-//! A purchase keeps its idempotency key until its outcome is known or the customer gives up on it:
-//! asking again never buys twice.
+//! Input comes line by line from a terminal or a pipe. Each purchase has an idempotency key, which
+//! is kept until the outcome is known or the customer stops asking. So a repeated request never
+//! buys twice.
 
-use std::io::{self, BufRead, Read, Write};
+use std::{
+    fmt,
+    io::{self, BufRead, Read, Write},
+};
 
 use tokio::runtime::Handle;
 
-use crate::api::{NewOrder, NewOrderLine};
-use crate::client::{Client, ClientError};
+use crate::{
+    amount::cents,
+    api::{Consistency, NewOrder, NewOrderLine},
+    client::{Client, ClientError, ItemFilter, ItemQuery},
+    printable::printable,
+};
 
-/// The longest line that is read, in bytes; the rest of a longer one is dropped.
+/// Maximum length of an input line in bytes; the rest of a longer line is dropped.
 const LINE_BYTES_MAX: u64 = 4096;
 
 const WELCOME: &str = "Welcome to Pygmy.com, the world's smallest book store!";
@@ -21,20 +28,25 @@ Please select one of the following indices:
  2. Lookup a title with its item number
  3. Buy a title
 If you wish to leave press q";
+const SEARCH: &str =
+    "Please enter a topic you wish to search for, its number, or words of a title:";
+/// Maximum number of topics in the list. The others are found by their names.
+const LISTED_TOPICS_MAX: usize = 20;
 const BACK: &str = "If you wish to go to the main menu press b";
-const AWAY: &str = "The store cannot be reached right now";
+const UNREACHABLE: &str = "The store cannot be reached right now";
 
-/// Where the customer's lines come from.
+/// Source of input lines.
 pub trait Input {
-    /// The next line without its end, after `prompt`; `None` when there are no more.
+    /// Shows `prompt` and returns the next line without its line break; `None` at the end of the
+    /// input.
     fn line(&mut self, prompt: &str) -> io::Result<Option<String>>;
 }
 
-/// A terminal with line editing and a history for this visit.
+/// A terminal with line editing and a history that is not stored.
 pub struct Terminal(rustyline::DefaultEditor);
 
 impl Terminal {
-    /// Takes the terminal that the process runs in.
+    /// Uses the terminal of this process.
     pub fn new() -> io::Result<Self> {
         rustyline::DefaultEditor::new().map(Self).map_err(io::Error::other)
     }
@@ -56,15 +68,14 @@ impl Input for Terminal {
     }
 }
 
-/// A pipe or a file. Prompts are printed all the same, followed by the line that answers them, so
-/// that what comes out reads like a visit.
+/// A pipe or a file. The output contains each prompt with its input line, like a terminal session.
 pub struct Pipe<R, W> {
     reader: R,
     writer: W,
 }
 
 impl<R: BufRead, W: Write> Pipe<R, W> {
-    /// Reads from `reader` and shows prompts on `writer`.
+    /// Reads lines from `reader` and writes prompts to `writer`.
     pub fn new(reader: R, writer: W) -> Self {
         Self { reader, writer }
     }
@@ -83,7 +94,7 @@ impl<R: BufRead, W: Write> Input for Pipe<R, W> {
     }
 }
 
-/// A visit to the shop.
+/// The menu and its connection to the store.
 pub struct Shop<I, W> {
     client: Client,
     runtime: Handle,
@@ -91,40 +102,41 @@ pub struct Shop<I, W> {
     output: W,
 }
 
-/// Whether the visit goes on.
+/// The next step after an action.
 enum Next {
-    /// Back in the main menu.
+    /// Return to the main menu.
     Menu,
-    /// The customer left.
+    /// End the program.
     Leave,
 }
 
 impl<I: Input, W: Write> Shop<I, W> {
-    /// A shop that asks `client` on `runtime`. Must be visited on a thread that may block.
+    /// Creates a menu that sends requests with `client` on `runtime`. [`visit`](Self::visit) blocks
+    /// its thread.
     pub fn new(client: Client, runtime: Handle, input: I, output: W) -> Self {
-        Self { client, runtime, input, output }
+        // Reads need no leader, and still reflect the customer's own purchases.
+        Self { client: client.with_consistency(Consistency::Session), runtime, input, output }
     }
 
-    /// One visit, from the welcome until the customer leaves. Errors are those of input and output
-    /// only; the store's are told to the customer.
+    /// Runs the menu until the customer quits or the input ends. Returns only errors of input and
+    /// output; errors of the store are shown to the customer.
     pub fn visit(mut self) -> io::Result<()> {
-        writeln!(self.output, "{WELCOME}")?;
+        self.say(format_args!("{WELCOME}"))?;
         loop {
-            writeln!(self.output, "{MENU}")?;
+            self.say(format_args!("{MENU}"))?;
             let Some(line) = self.input.line("> ")? else { break };
             let next = match line.trim() {
-                "1" => self.each("Please enter a topic you wish to search for:", Self::search)?,
+                "1" => self.search()?,
                 "2" => {
-                    self.each("Please enter an item number you wish to lookup:", Self::lookup)?
+                    self.repeat("Please enter an item number you wish to lookup:", Self::lookup)?
                 }
-                "3" => self.each("Please enter an item number you wish to buy:", Self::buy)?,
+                "3" => self.repeat("Please enter an item number you wish to buy:", Self::buy)?,
                 "q" | "quit" | "exit" => break,
                 "" | "b" => Next::Menu,
                 other => {
-                    writeln!(
-                        self.output,
+                    self.say(format_args!(
                         "{other:?} is not on the menu; please press 1, 2, 3 or q."
-                    )?;
+                    ))?;
                     Next::Menu
                 }
             };
@@ -132,24 +144,29 @@ impl<I: Input, W: Write> Shop<I, W> {
                 break;
             }
         }
-        writeln!(self.output, "Goodbye!")
+        self.say(format_args!("Thank you for your visit."))
     }
 
-    /// Asks the same question until the customer goes back.
-    fn each(
+    /// Shows a line. Texts of the store are made safe for the terminal.
+    fn say(&mut self, line: fmt::Arguments<'_>) -> io::Result<()> {
+        writeln!(self.output, "{}", printable(&line.to_string()))
+    }
+
+    /// Repeats a question until the customer returns to the main menu.
+    fn repeat(
         &mut self,
         question: &str,
-        act: fn(&mut Self, &str) -> io::Result<Next>,
+        act: impl Fn(&mut Self, &str) -> io::Result<Next>,
     ) -> io::Result<Next> {
         loop {
-            writeln!(self.output, "{question}\n{BACK}")?;
+            self.say(format_args!("{question}\n{BACK}"))?;
             let Some(line) = self.input.line("> ")? else { return Ok(Next::Leave) };
             match line.trim() {
                 "" => {}
                 "b" => return Ok(Next::Menu),
                 "q" => return Ok(Next::Leave),
-                answer => {
-                    if let Next::Leave = act(self, answer)? {
+                input => {
+                    if let Next::Leave = act(self, input)? {
                         return Ok(Next::Leave);
                     }
                 }
@@ -157,29 +174,61 @@ impl<I: Input, W: Write> Shop<I, W> {
         }
     }
 
-    fn search(&mut self, topic: &str) -> io::Result<Next> {
-        match self.runtime.block_on(self.client.search(topic)) {
-            Ok(found) if found.is_empty() => writeln!(
-                self.output,
-                "There are no titles under {topic:?}. Topics are written like DistributedSystems, \
-                GraduateSchool \
-                 or Misc."
-            )?,
-            Ok(found) => {
-                let mut rows: Vec<_> =
-                    found.iter().map(|(title, number)| (number, title)).collect();
-                rows.sort_by_key(|(number, _)| (number.len(), number.as_str()));
-                for (number, title) in rows {
-                    writeln!(self.output, "{number:>6}  {title}")?;
+    /// Lists the topics, and searches until the customer returns to the main menu.
+    fn search(&mut self) -> io::Result<Next> {
+        let topics: Vec<String> = match self.runtime.block_on(self.client.topics()) {
+            Ok(found) => found.topics.into_iter().map(|row| row.topic).collect(),
+            Err(error) => {
+                self.show_error(&error)?;
+                return Ok(Next::Menu);
+            }
+        };
+        let mut question = SEARCH.to_owned();
+        for (number, topic) in (1..).zip(topics.iter().take(LISTED_TOPICS_MAX)) {
+            question += &format!("\n{number:>2}. {topic}");
+        }
+        if let Some(more @ 1..) = topics.len().checked_sub(LISTED_TOPICS_MAX) {
+            question += &format!("\n    and {more} more topics");
+        }
+        self.repeat(&question, |shop, input| shop.find(input, &topics))
+    }
+
+    /// Shows the items of a topic, which is given by name or number, or those with the given words.
+    fn find(&mut self, input: &str, topics: &[String]) -> io::Result<Next> {
+        let named = topics.iter().find(|topic| *topic == input);
+        let mut listed = topics.iter().take(LISTED_TOPICS_MAX);
+        let numbered = || listed.nth(input.parse::<usize>().ok()?.checked_sub(1)?);
+        let found = match named.or_else(numbered) {
+            Some(topic) => {
+                let found = self.runtime.block_on(self.client.items_of_topic(topic));
+                found.map(|items| (items, false))
+            }
+            None => {
+                let query = ItemQuery { q: Some(input.to_owned()), ..ItemQuery::default() };
+                let filter = ItemFilter::from(query);
+                let found = self.runtime.block_on(self.client.items_details(&filter));
+                found.map(|page| (page.items, page.next_cursor.is_some()))
+            }
+        };
+        match found {
+            Ok((items, _)) if items.is_empty() => {
+                self.say(format_args!("There are no titles with {input:?}."))?;
+            }
+            Ok((items, has_more)) => {
+                for item in items {
+                    self.say(format_args!("{:>6}  {}", item.id, item.title))?;
+                }
+                if has_more {
+                    self.say(format_args!("There are more titles; another word finds fewer."))?;
                 }
             }
-            Err(error) => self.say_error(&error)?,
+            Err(error) => self.show_error(&error)?,
         }
         Ok(Next::Menu)
     }
 
-    fn lookup(&mut self, answer: &str) -> io::Result<Next> {
-        let Some(number) = self.item_number(answer)? else { return Ok(Next::Menu) };
+    fn lookup(&mut self, input: &str) -> io::Result<Next> {
+        let Some(number) = self.item_number(input)? else { return Ok(Next::Menu) };
         match self.runtime.block_on(self.client.lookup(number)) {
             Ok(Some(item)) => {
                 for (name, value) in [
@@ -190,17 +239,17 @@ impl<I: Input, W: Write> Shop<I, W> {
                     ("Title", &item.title),
                     ("Topic", &item.topic),
                 ] {
-                    writeln!(self.output, "{name} : {value}")?;
+                    self.say(format_args!("{name} : {value}"))?;
                 }
             }
-            Ok(None) => writeln!(self.output, "There is no item {number}.")?,
-            Err(error) => self.say_error(&error)?,
+            Ok(None) => self.say(format_args!("There is no item {number}."))?,
+            Err(error) => self.show_error(&error)?,
         }
         Ok(Next::Menu)
     }
 
-    fn buy(&mut self, answer: &str) -> io::Result<Next> {
-        let Some(number) = self.item_number(answer)? else { return Ok(Next::Menu) };
+    fn buy(&mut self, input: &str) -> io::Result<Next> {
+        let Some(number) = self.item_number(input)? else { return Ok(Next::Menu) };
         let order = NewOrder {
             lines: vec![NewOrderLine { item: number, quantity: 1, expected_price_cents: None }],
             customer: None,
@@ -211,78 +260,74 @@ impl<I: Input, W: Write> Shop<I, W> {
             match self.runtime.block_on(self.client.place_order_with_key(&order, &key)) {
                 Ok(order) => {
                     let title = order.lines.first().map_or("it", |line| line.title.as_str());
-                    let price = crate::cli::cents(order.total_cents);
-                    writeln!(
-                        self.output,
+                    let price = cents(order.total_cents);
+                    self.say(format_args!(
                         "Bought {title} for {price}. Your order number is {}.",
                         order.id
-                    )?;
+                    ))?;
                 }
                 Err(ClientError::Refused(problem)) if problem.code == "out_of_stock" => {
-                    writeln!(self.output, "Sorry, item {number} is sold out. Nothing was bought.")?;
+                    self.say(format_args!(
+                        "Sorry, item {number} is sold out. Nothing was bought."
+                    ))?;
                 }
                 Err(ClientError::Refused(problem)) if problem.code == "not_found" => {
-                    writeln!(self.output, "There is no item {number}. Nothing was bought.")?;
+                    self.say(format_args!("There is no item {number}. Nothing was bought."))?;
                 }
                 Err(ClientError::OutcomeUnknown { .. }) => {
-                    writeln!(
-                        self.output,
-                        "The store did not say whether it took your order. Press Enter to ask \
-                        again, which never \
-                         buys it twice, or b to leave it at that."
-                    )?;
-                    let answer = self.input.line("> ")?;
-                    if answer.as_deref().map(str::trim) == Some("") {
+                    self.say(format_args!(
+                        "The store did not confirm whether it placed your order. Press Enter to \
+                         ask again, which never buys twice, or b to stop."
+                    ))?;
+                    let reply = self.input.line("> ")?;
+                    if reply.as_deref().map(str::trim) == Some("") {
                         continue;
                     }
-                    writeln!(
-                        self.output,
-                        "It is not known whether item {number} was bought. This finds out later, \
-                        and buys it if it \
-                         was not: pygmy buy {number} --key {key}"
-                    )?;
-                    if answer.is_none() {
+                    self.say(format_args!(
+                        "It is unknown whether item {number} was bought. To find out later, and to \
+                         buy it if it was not: pygmy buy {number} --key {key}"
+                    ))?;
+                    if reply.is_none() {
                         return Ok(Next::Leave);
                     }
                 }
                 Err(error @ ClientError::Unavailable { .. }) => {
-                    writeln!(
-                        self.output,
-                        "{AWAY}, so nothing was bought. Please try again in a moment. ({})",
+                    self.say(format_args!(
+                        "{UNREACHABLE}, so nothing was bought. Please try again in a moment. ({})",
                         reason(&error)
-                    )?;
+                    ))?;
                 }
-                Err(error) => self.say_error(&error)?,
+                Err(error) => self.show_error(&error)?,
             }
             return Ok(Next::Menu);
         }
     }
 
-    fn item_number(&mut self, answer: &str) -> io::Result<Option<u64>> {
-        let number = answer.parse().ok();
+    fn item_number(&mut self, input: &str) -> io::Result<Option<u64>> {
+        let number = input.parse().ok();
         if number.is_none() {
-            writeln!(
-                self.output,
-                "{answer:?} is not an item number; please enter digits, such as 5."
-            )?;
+            self.say(format_args!(
+                "{input:?} is not an item number; please enter digits, such as 5."
+            ))?;
         }
         Ok(number)
     }
 
-    fn say_error(&mut self, error: &ClientError) -> io::Result<()> {
+    fn show_error(&mut self, error: &ClientError) -> io::Result<()> {
         match error {
-            ClientError::Unavailable { .. } => {
-                writeln!(self.output, "{AWAY}. Please try again in a moment. ({})", reason(error))
-            }
+            ClientError::Unavailable { .. } => self.say(format_args!(
+                "{UNREACHABLE}. Please try again in a moment. ({})",
+                reason(error)
+            )),
             ClientError::Refused(problem) => {
-                writeln!(self.output, "The store said no: {}", problem.detail)
+                self.say(format_args!("The store refused the request: {}", problem.detail))
             }
-            other => writeln!(self.output, "That did not work: {other}"),
+            other => self.say(format_args!("The request failed: {other}")),
         }
     }
 }
 
-/// What the last try met, for whoever runs the store.
+/// The error of the last attempt, for the operator of the store.
 fn reason(error: &ClientError) -> String {
     std::error::Error::source(error).map_or_else(|| error.to_string(), ToString::to_string)
 }

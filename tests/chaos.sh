@@ -1,17 +1,23 @@
 #!/bin/sh
-# Kills a cluster under load and checks that nothing was lost: builds, then passes all options on.
-#   tests/chaos.sh --seconds 60 --seed 7 | failover --repeat 10 | bench --op buy
+# Builds the chaos test and runs it with all options. The test injects faults into a cluster under
+# load and checks that no data is lost. docs/reliability.md lists the faults.
+#   tests/chaos.sh --seconds 60 --seed 7
+#   tests/chaos.sh --nodes 5 --faults clock,partition,kill
+#   tests/chaos.sh failover --repeat 10
+#   tests/chaos.sh bench --op buy
 # scripts/upgrade-check.sh runs `upgrade`, which needs the program of another commit.
-# CHAOS_FEATURES=sabotage builds the nodes with that cargo feature, CHAOS_PROFILE=dev without optimization.
+# CHAOS_FEATURES=sabotage builds the nodes with that cargo feature, CHAOS_PROFILE=dev without
+# optimization.
 set -eu
 cd "$(dirname "$0")/.."
 profile="${CHAOS_PROFILE:-release}"
-cargo build --profile "$profile" --bin pygmy ${CHAOS_FEATURES:+--features "$CHAOS_FEATURES"}
-cargo build --profile "$profile" -p pygmy-chaos
+# With two commands, cargo would compile shared dependencies twice, each time with other features.
+cargo build --profile "$profile" --package pygmy --package pygmy-chaos --bins \
+    ${CHAOS_FEATURES:+--features "pygmy/$CHAOS_FEATURES"}
 target="${CARGO_TARGET_DIR:-target}/$profile"
-# What the dev profile makes is in another place than its name says.
+# The directory of the dev profile is named debug.
 [ "$profile" = dev ] && target="${target%dev}debug"
-# The first word may name a subcommand; --bin belongs behind it.
+# --bin is an option of the subcommand, if there is one.
 case "${1:-}" in
 failover | bench | upgrade)
     command=$1

@@ -1,13 +1,15 @@
-//! The program as a process: exit codes, streams, pipes.
+//! Runs `pygmy` as a process: exit codes, standard streams, pipes, signals.
 
-use std::io::{BufRead, BufReader, Write};
-use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
+use std::{
+    io::{BufRead, BufReader, Write},
+    process::{Command, Output, Stdio},
+    time::{Duration, Instant},
+};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-/// An address at which nobody listens.
-fn nobody() -> String {
+/// A URL of a closed port.
+fn unreachable_url() -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("binds");
     format!("http://{}", listener.local_addr().expect("has an address"))
 }
@@ -15,7 +17,7 @@ fn nobody() -> String {
 fn pygmy(line: &[&str], input: &str) -> Output {
     let mut child = Command::new(env!("CARGO_BIN_EXE_pygmy"))
         .args(line)
-        .env("PYGMY_URL", nobody())
+        .env("PYGMY_URL", unreachable_url())
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -32,7 +34,7 @@ fn text(bytes: &[u8]) -> &str {
 }
 
 #[test]
-fn errors_go_to_standard_error_and_never_exit_with_0() {
+fn errors_go_to_stderr_with_exit_code() {
     let missing = "/nowhere/node.toml: cannot be read: No such file or directory (os error 2)";
     for (line, code, words) in [
         (&["nonsense"][..], 2, "unrecognized subcommand"),
@@ -48,7 +50,7 @@ fn errors_go_to_standard_error_and_never_exit_with_0() {
         (&["verify", "--timeout", "1"], 3, "Connection refused"),
         (&["cluster", "status", "--timeout", "1"], 3, "Connection refused"),
         (&["wait", "--timeout", "1"], 3, "did not answer within 1 s"),
-        (&["load", "/nowhere.csv"], 2, "/nowhere.csv: cannot be read"),
+        (&["load", "/nowhere.csv"], 2, "cannot read /nowhere.csv"),
     ] {
         let output = pygmy(line, "");
         assert_eq!(output.status.code(), Some(code), "{line:?}: {output:?}");
@@ -58,7 +60,7 @@ fn errors_go_to_standard_error_and_never_exit_with_0() {
 }
 
 #[test]
-fn help_and_version_are_answers() {
+fn help_and_version_go_to_stdout() {
     for line in
         [&["--help"][..], &["--version"], &["buy", "--help"], &["help", "cluster", "status"]]
     {
@@ -69,17 +71,17 @@ fn help_and_version_are_answers() {
 }
 
 #[test]
-fn the_shop_works_through_a_pipe_and_ends_with_it() {
+fn shop_reads_pipe_until_its_end() {
     let output = pygmy(&["shop", "--timeout", "1"], "2\n5\nb\n");
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     let seen = text(&output.stdout);
     assert!(seen.starts_with("Welcome to Pygmy.com, the world's smallest book store!\n"), "{seen}");
     assert!(seen.contains("The store cannot be reached right now. Please try again"), "{seen}");
-    assert!(seen.ends_with("Goodbye!\n"), "{seen}");
+    assert!(seen.ends_with("Thank you for your visit.\n"), "{seen}");
 }
 
 #[test]
-fn settings_come_from_the_environment_of_the_process() {
+fn settings_are_read_from_environment() {
     let config = concat!(env!("CARGO_MANIFEST_DIR"), "/config/cluster/node1.toml");
     let output = Command::new(env!("CARGO_BIN_EXE_pygmy"))
         .args(["serve", "--check", "--config", config])
@@ -94,26 +96,33 @@ fn settings_come_from_the_environment_of_the_process() {
     );
 }
 
-/// A container's first process has no default signal actions.
+/// The first process of a container has no default signal actions.
 #[test]
 fn command_as_pid_1_ends_on_signals() {
     let in_namespace = ["--user", "--map-root-user", "--pid", "--fork", "--kill-child"];
     let possible = Command::new("unshare").args(in_namespace).arg("true").output();
     if !possible.is_ok_and(|output| output.status.success()) {
-        println!("skipped: this system allows no process namespaces");
+        println!("skipped: this system does not allow pid namespaces");
         return;
     }
     for (signal, code) in [(Signal::TERM, 143), (Signal::INT, 130)] {
         let mut outer = Command::new("unshare")
             .args(in_namespace)
-            .args([env!("CARGO_BIN_EXE_pygmy"), "wait", "--timeout", "60", "--url", &nobody()])
+            .args([
+                env!("CARGO_BIN_EXE_pygmy"),
+                "wait",
+                "--timeout",
+                "60",
+                "--url",
+                &unreachable_url(),
+            ])
             .stdin(Stdio::null())
             .stderr(Stdio::piped())
             .spawn()
             .expect("starts");
         let mut line = String::new();
         let stderr = outer.stderr.take().expect("is piped");
-        BufReader::new(stderr).read_line(&mut line).expect("it says what it waits for");
+        BufReader::new(stderr).read_line(&mut line).expect("reports why it waits");
         let children = format!("/proc/{0}/task/{0}/children", outer.id());
         let inner = std::fs::read_to_string(children).expect("has a child").trim().parse();
         let inner = Pid::from_raw(inner.expect("one pid")).expect("a pid");

@@ -1,4 +1,8 @@
-//! What the documents promise is there: links, `make` targets, `pygmy` subcommands, files.
+//! Compares the documents with the repository: links, paths, `make` targets, subcommands, flags and
+//! pictures.
+
+#[path = "harness/skipped.rs"]
+mod skipped;
 
 use std::{
     collections::BTreeSet,
@@ -7,28 +11,62 @@ use std::{
     process::Command,
 };
 
-/// Read where they are there; the first must be.
-const DOCUMENTS: [&str; 7] = [
-    "README.md",
-    "ARCHITECTURE.md",
-    "docs/EXAMPLES.md",
-    "docs/PERFORMANCE.md",
-    "docs/operating.md",
-    "docs/reliability.md",
-    "docs/internals/formats.md",
+/// Directories below the root whose files are generated.
+const GENERATED: [&str; 2] = ["run", "target"];
+/// Directories below the root. Code in a document that begins with one of them is a path.
+const DIRECTORIES: [&str; 11] = [
+    ".ci/",
+    "bench/",
+    "client/",
+    "config/",
+    "docs/",
+    "examples/",
+    "raft/",
+    "scripts/",
+    "src/",
+    "storage/",
+    "tests/",
 ];
+/// Programs that can render a picture. The first one that is installed is used.
+const BROWSERS: [&str; 4] =
+    ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
+/// Measures the texts of all pictures in a page, and prints their number and the defects. A text
+/// with collapsed spaces is shorter than the same text with spaces that never collapse.
+const MEASURE: &str = r#"<pre></pre><script>
+    const texts = [...document.querySelectorAll("svg text")], defects = [];
+    for (const text of texts) {
+        const content = text.textContent, width = text.getComputedTextLength();
+        const box = text.getBBox(), picture = text.ownerSVGElement.viewBox.baseVal;
+        if (box.x < 0 || box.x + box.width > picture.width) defects.push("cut off: " + content);
+        text.textContent = content.replaceAll(" ", "\u00a0");
+        if (text.getComputedTextLength() > width + 1) defects.push("collapsed: " + content);
+    }
+    document.querySelector("pre").textContent = [texts.length, ...defects].join("\n");
+</script>"#;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// The documents: name and text.
-fn documents() -> Vec<(&'static str, String)> {
-    let found: Vec<_> = DOCUMENTS
-        .into_iter()
-        .filter_map(|name| Some((name, fs::read_to_string(root().join(name)).ok()?)))
-        .collect();
-    assert!(found.iter().any(|(name, _)| *name == "README.md"), "there is no README.md");
+/// All Markdown files: path below the root, and text.
+fn documents() -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    let mut directories = vec![root().to_owned()];
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(&directory).expect("a directory is readable") {
+            let path = entry.expect("an entry is readable").path();
+            let name = path.strip_prefix(root()).expect("is below the root").display().to_string();
+            if path.is_dir() {
+                if !name.starts_with('.') && !GENERATED.contains(&name.as_str()) {
+                    directories.push(path);
+                }
+            } else if path.extension().is_some_and(|extension| extension == "md") {
+                let text = fs::read_to_string(&path).expect("a document is readable");
+                found.push((name, text));
+            }
+        }
+    }
+    assert!(found.iter().any(|(name, _)| name == "README.md"), "README.md is missing");
     found
 }
 
@@ -39,7 +77,22 @@ fn links(text: &str) -> Vec<&str> {
         .collect()
 }
 
-/// The text that is code: fenced blocks line by line, and what stands between backticks.
+/// The anchors of a document's headings, as GitHub derives them.
+fn anchors(text: &str) -> BTreeSet<String> {
+    let mut fenced = false;
+    let mut found = BTreeSet::new();
+    for line in text.lines() {
+        fenced ^= line.starts_with("```");
+        if let Some(heading) = line.strip_prefix('#').filter(|_| !fenced) {
+            let heading = heading.trim_start_matches('#').trim().to_lowercase();
+            let kept = heading.chars().filter(|c| c.is_alphanumeric() || " -_".contains(*c));
+            found.insert(kept.map(|c| if c == ' ' { '-' } else { c }).collect());
+        }
+    }
+    found
+}
+
+/// The code in a text: the lines of fenced blocks, and the parts between backticks.
 fn code(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let mut fenced = false;
@@ -55,7 +108,7 @@ fn code(text: &str) -> Vec<&str> {
     found
 }
 
-/// The word after each `command` that stands at a command's place, with whatever follows it.
+/// The arguments of each call of `command`.
 fn calls<'a>(code: &[&'a str], command: &str) -> Vec<Vec<&'a str>> {
     let mut found = Vec::new();
     for line in code {
@@ -71,54 +124,55 @@ fn calls<'a>(code: &[&'a str], command: &str) -> Vec<Vec<&'a str>> {
 }
 
 #[test]
-fn every_relative_link_leads_somewhere() {
+fn links_lead_to_files_and_headings() {
     let mut broken = Vec::new();
     let mut seen = 0;
     for (name, text) in documents() {
-        for target in links(&text) {
-            let path = target.split('#').next().unwrap_or_default();
-            if target.contains("://") || path.is_empty() {
-                continue;
-            }
+        for target in links(&text).into_iter().filter(|target| !target.contains("://")) {
             seen += 1;
-            // From where the document is.
-            let from = root().join(name);
-            if !from.with_file_name(path).exists() {
+            let (path, anchor) = target.split_once('#').unwrap_or((target, ""));
+            let file = match path {
+                "" => root().join(&name),
+                _ => root().join(&name).with_file_name(path),
+            };
+            let is_found = match anchor {
+                "" => file.exists(),
+                _ => fs::read_to_string(&file).is_ok_and(|text| anchors(&text).contains(anchor)),
+            };
+            if !is_found {
                 broken.push(format!("{name}: {target}"));
             }
         }
     }
-    assert!(seen > 0, "found no link: the reading is broken");
+    assert!(seen > 0, "no link was found");
     assert!(broken.is_empty(), "{broken:#?}");
 }
 
-/// What the documents name in backticks and looks like a path of the repository.
 #[test]
-fn every_file_that_is_named_is_there() {
+fn paths_in_documents_exist() {
     let mut broken = Vec::new();
     let mut seen = 0;
     for (name, text) in documents() {
         for path in code(&text) {
-            let rooted = ["src/", "raft/", "storage/", "tests/", "config/", "scripts/"];
             let plain = path.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
-            if !plain || !rooted.iter().any(|dir| path.starts_with(dir)) {
+            if !plain || !DIRECTORIES.iter().any(|directory| path.starts_with(directory)) {
                 continue;
             }
             seen += 1;
-            // A module may be named without its `.rs`.
-            let is_there = |path: PathBuf| path.exists() || path.with_extension("rs").exists();
-            if !is_there(root().join(path)) {
+            // A module can be named without its `.rs`.
+            let exists = |path: PathBuf| path.exists() || path.with_extension("rs").exists();
+            if !exists(root().join(path)) {
                 broken.push(format!("{name}: {path}"));
             }
         }
     }
-    assert!(seen > 0, "found no path: the reading is broken");
+    assert!(seen > 0, "no path was found");
     assert!(broken.is_empty(), "{broken:#?}");
 }
 
 #[test]
-fn every_make_target_is_in_the_makefile() {
-    let makefile = fs::read_to_string(root().join("Makefile")).expect("there is a Makefile");
+fn make_targets_in_documents_exist() {
+    let makefile = fs::read_to_string(root().join("Makefile")).expect("Makefile is readable");
     let targets: BTreeSet<&str> = makefile
         .lines()
         .filter(|line| !line.starts_with(['\t', '.', '#', ' ']))
@@ -128,28 +182,28 @@ fn every_make_target_is_in_the_makefile() {
     let mut seen = 0;
     for (name, text) in documents() {
         for words in calls(&code(&text), "make") {
-            for target in words.iter().filter(|word| !word.contains('=')) {
+            // Variables follow the targets. The value of one can contain spaces.
+            for target in words.iter().take_while(|word| !word.contains('=')) {
                 assert!(targets.contains(target), "{name}: make {target}; there are {targets:?}");
                 seen += 1;
             }
         }
     }
-    assert!(seen > 0, "found no target: the reading is broken");
+    assert!(seen > 0, "no target was found");
 }
 
-/// `make` alone lists them, so that list must be whole.
 #[test]
-fn every_make_target_is_in_its_help() {
-    let makefile = fs::read_to_string(root().join("Makefile")).expect("there is a Makefile");
+fn make_help_lists_every_target() {
+    let makefile = fs::read_to_string(root().join("Makefile")).expect("Makefile is readable");
     let (_, phony) = makefile.split_once(".PHONY:").expect("targets are listed as phony");
     let phony = phony.split("\n\n").next().expect("a list ends with an empty line");
     for target in phony.split_whitespace().filter(|word| !["\\", "help"].contains(word)) {
-        assert!(makefile.contains(&format!("@echo \"make {target}")), "help is silent on {target}");
+        assert!(makefile.contains(&format!("@echo \"make {target}")), "help omits {target}");
     }
 }
 
 #[test]
-fn every_subcommand_and_flag_is_there() {
+fn subcommands_and_flags_in_documents_exist() {
     let mut seen = 0;
     for (name, text) in documents() {
         for words in calls(&code(&text), "pygmy") {
@@ -175,14 +229,58 @@ fn every_subcommand_and_flag_is_there() {
             seen += 1;
         }
     }
-    assert!(seen > 0, "found no subcommand: the reading is broken");
+    assert!(seen > 0, "no subcommand was found");
+}
+
+/// Renders each picture of the documents in a browser, which needs no network.
+#[test]
+fn pictures_show_their_whole_text() {
+    let is_installed = |browser: &&str| Command::new(browser).arg("--version").output().is_ok();
+    let Some(browser) = BROWSERS.into_iter().find(is_installed) else {
+        let reason = "no browser; on Debian: apt-get install chromium-headless-shell";
+        skipped::report("pictures of the documents", reason);
+        return;
+    };
+    // Chromium refuses to start its sandbox as root.
+    let is_root = rustix::process::geteuid().is_root();
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let page = directory.path().join("page.html");
+    let mut pictures = BTreeSet::new();
+    for (name, text) in documents() {
+        let svg = links(&text).into_iter().filter(|target| target.ends_with(".svg"));
+        pictures.extend(svg.map(|target| root().join(&name).with_file_name(target)));
+    }
+    assert!(!pictures.is_empty(), "no picture was found");
+    for picture in pictures {
+        let svg = fs::read_to_string(&picture).expect("a picture is readable");
+        fs::write(&page, format!("<!doctype html><meta charset=utf-8>{svg}{MEASURE}"))
+            .expect("the page is writable");
+        let output = Command::new("timeout")
+            .args(["60", browser, "--headless", "--disable-gpu", "--dump-dom"])
+            .args(is_root.then_some("--no-sandbox"))
+            .args(["--no-first-run", "--disable-background-networking", "--disable-sync"])
+            .args(["--disable-component-update", "--host-resolver-rules=MAP * ~NOTFOUND"])
+            .arg(format!("--user-data-dir={}", directory.path().join("profile").display()))
+            .arg(&page)
+            .output()
+            .expect("the browser runs");
+        let page = String::from_utf8_lossy(&output.stdout);
+        let measured = page.split_once("<pre>").and_then(|(_, rest)| rest.split_once("</pre>"));
+        let (texts, defects) = measured
+            .map(|(found, _)| found.split_once('\n').unwrap_or((found, "")))
+            .unwrap_or_else(|| panic!("{browser}: {}", String::from_utf8_lossy(&output.stderr)));
+        let picture = picture.display();
+        assert!(texts.parse::<usize>().is_ok_and(|texts| texts > 0), "{picture}: {texts} texts");
+        assert!(defects.is_empty(), "{picture}:\n{defects}");
+    }
 }
 
 #[test]
-fn the_reading_finds_what_it_looks_for() {
-    let text =
-        "see [a](b/c.md) and `make x`\n```sh\nmake y; target/release/pygmy buy 5 # no\n```\n";
+fn documents_are_parsed() {
+    let text = "# Kill `a` node\n\nsee [a](b/c.md) and `make x`\n\
+                ```sh\n# no heading\nmake y; target/release/pygmy buy 5 # no\n```\n";
     assert_eq!(links(text), ["b/c.md"]);
+    assert_eq!(anchors(text), BTreeSet::from(["kill-a-node".to_owned()]));
     let code = code(text);
     assert_eq!(calls(&code, "make"), [["x"], ["y"]]);
     assert_eq!(calls(&code, "pygmy"), [["buy", "5"]]);

@@ -1,76 +1,99 @@
-//! The walls between the rooms, and what no source file may contain.
-//!
-//! It guards what the compiler does not: which file may name which library, and which way
-//! dependencies point. Taste is left to readers.
+//! Rules that no compiler checks: which file may name which library, which way the dependencies of
+//! the crates point, and how text is written.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
-    path::{Path, PathBuf},
+    path::Path,
 };
 
 /// The crates of the workspace, by directory.
-const ROOMS: [&str; 7] =
-    ["", "raft", "storage", "tests/chaos", "tests/fuzz", "tests/peers", "tests/released-client"];
-/// Where Rust is; whatever lies below is read.
-const SOURCES: [&str; 8] = [
-    "src",
-    "raft/benches",
-    "raft/src",
-    "raft/tests",
-    "storage/benches",
-    "storage/src",
-    "storage/tests",
-    "tests",
+const CRATES: [&str; 10] = [
+    "",
+    "bench",
+    "client",
+    "raft",
+    "storage",
+    "tests/chaos",
+    "tests/fuzz",
+    "tests/instructions",
+    "tests/baselines",
+    "tests/released-client",
+];
+/// Directories below the root whose files are generated.
+const GENERATED: [&str; 2] = ["run", "target"];
+/// The longest line, in characters.
+const COLUMNS_MAX: usize = 100;
+/// A word or phrase on each line, and after a colon what to write instead.
+const BANNED_WORDS: &str = include_str!("banned-words.txt");
+/// Names that users rely on, and that are therefore no findings.
+const RELEASED_NAMES: [&str; 1] = [
+    // A public field of `pygmy::client::Timeouts`, which programs build from all its fields.
+    "nobody_there",
 ];
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Every Rust file: its path below the root, and its text.
-fn sources() -> BTreeMap<String, String> {
+/// The files with one of these extensions: path below the root, and text.
+fn files(extensions: &[&str]) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
-    let mut waiting: Vec<PathBuf> = SOURCES.iter().map(|dir| root().join(dir)).collect();
-    while let Some(dir) = waiting.pop() {
-        for entry in fs::read_dir(&dir).unwrap_or_else(|e| panic!("{}: {e}", dir.display())) {
-            let path = entry.expect("a directory's entry can be read").path();
+    let mut directories = vec![root().to_owned()];
+    while let Some(directory) = directories.pop() {
+        let entries = fs::read_dir(&directory);
+        for entry in entries.unwrap_or_else(|e| panic!("{}: {e}", directory.display())) {
+            let path = entry.expect("a directory's entry is readable").path();
+            let name = path.strip_prefix(root()).expect("is below the root").display().to_string();
+            let extension = path.extension().and_then(|extension| extension.to_str());
             if path.is_dir() {
-                waiting.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
-                let name = path.strip_prefix(root()).expect("is below the root");
-                let text = fs::read_to_string(&path).expect("a source file is text");
-                found.insert(name.display().to_string(), text);
+                if !name.starts_with('.') && !GENERATED.contains(&name.as_str()) {
+                    directories.push(path);
+                }
+            } else if extension.is_some_and(|extension| extensions.contains(&extension)) {
+                let text = fs::read_to_string(&path).unwrap_or_else(|e| panic!("{name}: {e}"));
+                found.insert(name, text);
             }
         }
     }
-    assert!(found.len() > 100, "found only {} source files: the walk is broken", found.len());
     found
 }
 
-/// The code of a file: without comments and doc comments, line by line, numbered from 1. The walls
-/// are about names, so a `//` within a string, which cuts a line short, does no harm.
+/// Every Rust file.
+fn sources() -> BTreeMap<String, String> {
+    let found = files(&["rs"]);
+    assert!(found.len() > 100, "found only {} source files", found.len());
+    found
+}
+
+/// Every file whose text is checked.
+fn texts() -> BTreeMap<String, String> {
+    files(&["rs", "md", "toml", "sh"])
+}
+
+/// The code of a file without its comments, line by line, numbered from 1. A `//` in a string cuts
+/// its line short, which no rule about names minds.
 fn code(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let lines = text.lines().map(|line| line.split("//").next().unwrap_or_default());
     (1..).zip(lines)
 }
 
-/// Whether `word` stands in `line` as a whole name.
+/// Whether `line` contains `word` as a whole name.
 fn names(line: &str, word: &str) -> bool {
     let is_part = |c: char| c.is_alphanumeric() || c == '_';
     line.match_indices(word).any(|(at, _)| {
-        let end = word.ends_with(':') || !line[at + word.len()..].starts_with(is_part);
-        // A module of ours may have a library's name.
-        let ours = ["self::", "super::"].iter().any(|path| line[..at].ends_with(path));
-        end && !ours && !line[..at].ends_with(is_part)
+        let ends = word.ends_with(':') || !line[at + word.len()..].starts_with(is_part);
+        // A module of this project may have a library's name.
+        let is_module = ["self::", "super::"].iter().any(|path| line[..at].ends_with(path));
+        ends && !is_module && !line[..at].ends_with(is_part)
     })
 }
 
-/// Every place where one of `words` is named in a file that may not.
-fn trespasses(words: &[&str], may: impl Fn(&str) -> bool) -> Vec<String> {
+/// Every use of one of `words` in a file that may not name it.
+fn forbidden_uses(words: &[&str], is_allowed: impl Fn(&str) -> bool) -> Vec<String> {
     let mut found = Vec::new();
     for (file, text) in sources() {
-        if may(&file) || file == "tests/tidy.rs" {
+        if is_allowed(&file) || file == "tests/tidy.rs" {
             continue;
         }
         for (number, line) in code(&text) {
@@ -88,138 +111,274 @@ fn expect_none(found: &[String], rule: &str) {
 
 #[test]
 fn sled_is_named_in_one_file() {
-    // In the second, `sled` is the first: the module of that name.
-    let may = ["storage/src/engine/sled.rs", "storage/src/engine/mod.rs"];
-    let found = trespasses(&["sled::"], |file| may.contains(&file));
+    // In the second file, `sled` is the module of that name.
+    let allowed = ["storage/src/engine/sled.rs", "storage/src/engine/mod.rs"];
+    let found = forbidden_uses(&["sled::"], |file| allowed.contains(&file));
     expect_none(&found, "only storage/src/engine/sled.rs may name sled");
 }
 
 #[test]
 fn bincode_is_named_in_one_file() {
-    let found = trespasses(&["bincode::"], |file| file == "storage/src/codec.rs");
+    let found = forbidden_uses(&["bincode::"], |file| file == "storage/src/codec.rs");
     expect_none(&found, "only storage/src/codec.rs may name bincode");
 }
 
 #[test]
-fn openraft_is_named_in_one_room() {
+fn openraft_is_named_in_one_crate() {
     let words = ["openraft::", "openraft_rt::", "openraft_rt_tokio::", "openraft_rt_sim::"];
-    let found = trespasses(&words, |file| file.starts_with("raft/"));
+    let found = forbidden_uses(&words, |file| file.starts_with("raft/"));
     expect_none(&found, "only raft/ may name openraft");
 }
 
 #[test]
-fn storage_knows_neither_clock_nor_network_nor_environment() {
+fn storage_is_pure_and_synchronous() {
     let words = ["tokio", "async", "axum", "hyper", "reqwest", "SystemTime", "Instant", "env"];
-    let found = trespasses(&words, |file| !file.starts_with("storage/src/"));
-    expect_none(&found, "storage/ is pure and synchronous");
+    let found = forbidden_uses(&words, |file| !file.starts_with("storage/src/"));
+    expect_none(&found, "storage/ has no clock, no network and no environment");
 }
 
-/// The libraries a crate of the workspace depends on, by the kind of dependency.
-fn dependencies(room: &str) -> BTreeMap<String, BTreeSet<String>> {
-    let path = root().join(room).join("Cargo.toml");
+/// The direct dependencies of a crate, of every kind.
+fn dependencies(directory: &str) -> BTreeSet<String> {
+    let path = root().join(directory).join("Cargo.toml");
     let text = fs::read_to_string(&path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
     let manifest: toml::Table = text.parse().expect("a manifest is TOML");
     let kinds = ["dependencies", "dev-dependencies", "build-dependencies"];
-    let of = |kind| {
-        let table = manifest.get(kind).and_then(toml::Value::as_table);
-        table.map(|table| table.keys().cloned().collect()).unwrap_or_default()
-    };
-    kinds.into_iter().map(|kind| (kind.to_owned(), of(kind))).collect()
+    let tables = kinds.into_iter().filter_map(|kind| manifest.get(kind)?.as_table());
+    tables.flat_map(|table| table.keys().cloned()).collect()
+}
+
+/// Every package that a package needs, directly or through others.
+fn packages_below(package: &str) -> BTreeSet<String> {
+    let text = fs::read_to_string(root().join("Cargo.lock")).expect("Cargo.lock is readable");
+    let lock: toml::Table = text.parse().expect("Cargo.lock is TOML");
+    let mut needs = BTreeMap::<&str, Vec<&str>>::new();
+    for entry in lock["package"].as_array().expect("packages are an array") {
+        let name = entry["name"].as_str().expect("a name is a string");
+        let all = entry.get("dependencies").and_then(toml::Value::as_array).into_iter().flatten();
+        // The version follows the name where the lock file has several.
+        let all = all.filter_map(|dependency| dependency.as_str()?.split(' ').next());
+        needs.entry(name).or_default().extend(all);
+    }
+    let mut found = BTreeSet::new();
+    let mut pending = vec![package];
+    while let Some(package) = pending.pop() {
+        for needed in &needs[package] {
+            if found.insert((*needed).to_owned()) {
+                pending.push(needed);
+            }
+        }
+    }
+    found
+}
+
+/// The members of the workspace, so that a new crate cannot escape these rules.
+fn members() -> BTreeSet<String> {
+    let text = fs::read_to_string(root().join("Cargo.toml")).expect("the manifest is readable");
+    let manifest: toml::Table = text.parse().expect("a manifest is TOML");
+    let members = manifest["workspace"]["members"].as_array().expect("members are an array");
+    members.iter().map(|member| member.as_str().expect("a path is a string").to_owned()).collect()
 }
 
 #[test]
 fn dependencies_point_one_way() {
-    let ours = |room: &str| -> BTreeSet<String> {
-        let all = dependencies(room).into_values().flatten();
-        all.filter(|name| name.starts_with("pygmy")).collect()
+    let own = |directory: &str| -> BTreeSet<String> {
+        dependencies(directory).into_iter().filter(|name| name.starts_with("pygmy")).collect()
     };
     let set = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
-    assert_eq!(ours("storage"), set(&[]));
-    assert_eq!(ours("raft"), set(&["pygmy-storage"]));
-    assert_eq!(ours(""), set(&["pygmy-raft", "pygmy-storage"]));
-    assert_eq!(ours("tests/chaos"), set(&["pygmy"]));
-    assert_eq!(ours("tests/fuzz"), set(&["pygmy-storage"]));
-    assert_eq!(ours("tests/peers"), set(&["pygmy", "pygmy-chaos"]));
-    assert_eq!(ours("tests/released-client"), set(&["pygmy"]));
-    assert_eq!(members(), ROOMS[1..].iter().map(|room| (*room).to_owned()).collect());
-}
-
-/// The workspace's members, so that a new one cannot escape these rules.
-fn members() -> BTreeSet<String> {
-    let text = fs::read_to_string(root().join("Cargo.toml")).expect("the manifest is there");
-    let manifest: toml::Table = text.parse().expect("a manifest is TOML");
-    let members = manifest["workspace"]["members"].as_array().expect("members is a list");
-    members.iter().map(|member| member.as_str().expect("a path").to_owned()).collect()
+    assert_eq!(own("storage"), set(&[]));
+    assert_eq!(own("raft"), set(&["pygmy-storage"]));
+    assert_eq!(own("client"), set(&[]));
+    assert_eq!(own("bench"), set(&["pygmy-client"]));
+    assert_eq!(own(""), set(&["pygmy-bench", "pygmy-client", "pygmy-raft", "pygmy-storage"]));
+    assert_eq!(own("tests/chaos"), set(&["pygmy-client"]));
+    assert_eq!(own("tests/fuzz"), set(&["pygmy", "pygmy-raft", "pygmy-storage"]));
+    assert_eq!(own("tests/instructions"), set(&["pygmy-raft", "pygmy-storage"]));
+    assert_eq!(own("tests/baselines"), set(&["pygmy-bench", "pygmy-chaos", "pygmy-client"]));
+    assert_eq!(own("tests/released-client"), set(&["pygmy"]));
+    assert_eq!(members(), set(&CRATES[1..]));
 }
 
 #[test]
-fn each_library_stays_in_its_room() {
-    let of = |room: &str| dependencies(room).into_values().flatten().collect::<BTreeSet<_>>();
-    let expect_without = |room: &str, unwanted: &[&str]| {
-        let found: Vec<_> = of(room)
-            .into_iter()
-            .filter(|name| unwanted.iter().any(|word| name == word || name.starts_with("openraft")))
-            .collect();
-        expect_none(&found, &format!("{room}/Cargo.toml may not depend on these"));
+fn libraries_stay_in_their_crates() {
+    let expect_without = |directory: &str, unwanted: &[&str]| {
+        let is_unwanted =
+            |name: &String| unwanted.contains(&name.as_str()) || name.starts_with("openraft");
+        let found: Vec<_> = dependencies(directory).into_iter().filter(is_unwanted).collect();
+        expect_none(&found, &format!("{directory}/Cargo.toml may not depend on these"));
     };
     let network = ["tokio", "axum", "hyper", "hyper-util", "reqwest", "tower", "http", "futures"];
     expect_without("storage", &network);
-    expect_without("", &["sled", "bincode"]);
-    expect_without("tests/chaos", &["sled", "bincode"]);
-    expect_without("tests/fuzz", &["sled", "bincode"]);
-    expect_without("tests/peers", &["sled", "bincode"]);
-    expect_without("tests/released-client", &["sled", "bincode"]);
-    let raft = of("raft");
+    for directory in CRATES.into_iter().filter(|name| !["raft", "storage"].contains(name)) {
+        expect_without(directory, &["sled", "bincode"]);
+    }
+    let raft = dependencies("raft");
     assert!(!raft.contains("sled") && !raft.contains("bincode"), "{raft:?}");
-    assert!(of("storage").contains("sled") && raft.contains("openraft"), "the reading is broken");
+    assert!(raft.contains("openraft") && dependencies("storage").contains("sled"), "{raft:?}");
+}
+
+/// A program that only talks to a store does not build one.
+#[test]
+fn client_and_bench_need_no_server() {
+    let is_server = |name: &String| {
+        ["axum", "bincode", "sled"].contains(&name.as_str()) || name.starts_with("openraft")
+    };
+    for package in ["pygmy-client", "pygmy-bench"] {
+        let found: Vec<_> = packages_below(package).into_iter().filter(is_server).collect();
+        expect_none(&found, &format!("{package} may not need these, directly or through others"));
+    }
+    assert!(packages_below("pygmy").iter().any(is_server));
 }
 
 #[test]
-fn every_file_says_what_it_is() {
-    let mute: Vec<String> = sources()
+fn rust_files_start_with_module_docs() {
+    let found: Vec<String> = sources()
         .into_iter()
         .filter(|(_, text)| !text.starts_with("//! "))
         .map(|(file, _)| file)
         .collect();
-    expect_none(&mute, "every Rust file begins with `//!`");
+    expect_none(&found, "every Rust file begins with `//!`");
 }
 
 #[test]
-fn nothing_unfinished_is_left() {
+fn no_code_is_unfinished() {
     let mut found = Vec::new();
-    let marks = ["dbg!", "todo!", "unimplemented!"];
+    let macros = ["dbg!", "todo!", "unimplemented!"];
     for (file, text) in sources().into_iter().filter(|(file, _)| file != "tests/tidy.rs") {
         for (number, line) in code(&text) {
-            for mark in marks.iter().filter(|mark| line.contains(**mark)) {
-                found.push(format!("{file}:{number}: {mark}"));
+            for name in macros.iter().filter(|name| line.contains(**name)) {
+                found.push(format!("{file}:{number}: {name}"));
             }
         }
         for (number, line) in (1..).zip(text.lines()) {
-            // A task in a comment needs somewhere where it is kept.
             if ["TODO", "FIXME", "XXX"].iter().any(|mark| line.contains(mark)) {
                 found.push(format!("{file}:{number}: {}", line.trim()));
             }
         }
     }
-    expect_none(&found, "what is unfinished is written down elsewhere");
+    expect_none(&found, "an open task is an issue, not a comment");
 }
 
 #[test]
-fn no_test_is_switched_off() {
+fn no_test_is_ignored() {
     let mut found = Vec::new();
     for (file, text) in sources().into_iter().filter(|(file, _)| file != "tests/tidy.rs") {
         for (number, line) in code(&text).filter(|(_, line)| line.contains("#[ignore")) {
             found.push(format!("{file}:{number}: {}", line.trim()));
         }
     }
-    expect_none(&found, "a test that cannot run says so itself and why");
+    expect_none(&found, "a test that cannot run prints the reason itself");
+}
+
+/// The words of a text in lower case, each with its line. Identifiers are split at `_` and at
+/// capitals. Punctuation ends a phrase and is an empty word; a new line of a comment is none.
+fn words(text: &str) -> Vec<(usize, String)> {
+    let mut words = Vec::new();
+    for (number, line) in (1..).zip(text.lines()) {
+        let line = line.trim().trim_start_matches(['/', '!', '#', '*', '>']).trim_end_matches('\\');
+        let mut word = String::new();
+        let mut previous = ' ';
+        for c in line.chars().chain([' ']) {
+            let is_next_word = c.is_uppercase() && previous.is_lowercase();
+            if (is_next_word || !c.is_alphabetic()) && !word.is_empty() {
+                words.push((number, std::mem::take(&mut word)));
+            }
+            if c.is_alphabetic() {
+                word.extend(c.to_lowercase());
+            } else if !c.is_whitespace() && !['_', '\''].contains(&c) {
+                words.push((number, String::new()));
+            }
+            previous = c;
+        }
+    }
+    words
+}
+
+/// The banned words, each with what to write instead.
+fn banned_words() -> impl Iterator<Item = (&'static str, &'static str)> {
+    let lines = BANNED_WORDS.lines().filter(|line| !line.starts_with('#'));
+    lines.map(|line| line.split_once(": ").expect("a replacement follows after a colon"))
+}
+
+/// The banned words in a text, as `line: "word": replacement`.
+fn banned_in(text: &str) -> Vec<String> {
+    let text = RELEASED_NAMES.iter().fold(text.to_owned(), |text, name| text.replace(name, "."));
+    let all = words(&text);
+    let mut found = Vec::new();
+    for (banned, instead) in banned_words() {
+        let phrase: Vec<_> = words(banned).into_iter().map(|(_, word)| word).collect();
+        for at in all.windows(phrase.len()) {
+            if at.iter().map(|(_, word)| word).eq(&phrase) {
+                found.push(format!("{}: \"{banned}\": write {instead}", at[0].0));
+            }
+        }
+    }
+    found
+}
+
+/// The numbers of the lines that are too long. In Markdown, tables, links and code blocks are
+/// exempt.
+fn long_lines(text: &str, is_markdown: bool) -> Vec<usize> {
+    let mut found = Vec::new();
+    let mut in_code_block = false;
+    for (number, line) in (1..).zip(text.lines()) {
+        let start = line.trim_start();
+        in_code_block ^= is_markdown && (start.starts_with("```") || start.starts_with("~~~"));
+        let is_exempt =
+            is_markdown && (in_code_block || start.starts_with('|') || line.contains("]("));
+        if !is_exempt && line.chars().count() > COLUMNS_MAX {
+            found.push(number);
+        }
+    }
+    found
 }
 
 #[test]
-fn the_rules_find_what_they_look_for() {
+fn texts_have_no_banned_words() {
+    let texts = texts();
+    let in_file = |(file, text): (&String, &String)| {
+        banned_in(text).into_iter().map(|found| format!("{file}:{found}")).collect::<Vec<_>>()
+    };
+    let found: Vec<_> = texts.iter().flat_map(in_file).collect();
+    expect_none(&found, "standard terms lead to the code with one search");
+}
+
+#[test]
+fn lines_end_at_column_100() {
+    let mut found = Vec::new();
+    for (file, text) in texts() {
+        let lines = long_lines(&text, file.ends_with(".md"));
+        found.extend(lines.into_iter().map(|line| format!("{file}:{line}")));
+    }
+    expect_none(&found, "a line has at most 100 columns");
+}
+
+#[test]
+fn rules_about_names_detect_violations() {
     assert!(names("tokio::spawn", "tokio") && names("tokio", "tokio"));
     assert!(names("use sled::Db;", "sled::") && !names("super::sled::sync_dir", "sled::"));
     assert!(!names("fn untrammelled_sledge()", "sled") && !names("handsled", "sled"));
     let lines: Vec<_> = code("//! sled\nlet a = 1; // sled\nsled::open()").collect();
     assert_eq!(lines, [(1, ""), (2, "let a = 1; "), (3, "sled::open()")]);
+}
+
+#[test]
+fn rules_about_text_detect_violations() {
+    for (banned, _) in banned_words() {
+        let parts: Vec<_> = banned.split([' ', '\'']).collect();
+        let wrapped = format!("    /// A node: {}\n", parts.join("\n    /// "));
+        let name = format!("fn is_{}_now() {{}}", parts.join("_"));
+        let string = format!("\"{}\"", banned.to_uppercase());
+        for text in [wrapped, name, string] {
+            assert_eq!(banned_in(&text).len(), 1, "{text}");
+        }
+        assert_eq!(banned_in(&format!("x{banned} {banned}x")), [""; 0]);
+        assert!(parts.len() == 1 || banned_in(&parts.join(", ")).is_empty(), "{banned}");
+    }
+    assert_eq!(banned_in(&RELEASED_NAMES.join(" ")), [""; 0]);
+
+    let long = "x".repeat(COLUMNS_MAX + 1);
+    assert_eq!(long_lines(&format!("é{}\n{long}", &long[2..]), false), [2]);
+    let markdown = format!("| {long}\n[a]({long})\n```\n{long}\n```\n{long}");
+    assert_eq!(long_lines(&markdown, true), [6]);
+    assert_eq!(long_lines(&markdown, false), [1, 2, 4, 6]);
 }

@@ -1,19 +1,17 @@
-//! What the log costs: `cargo bench -p pygmy-raft --bench append`.
+//! Measures appends to the log: `cargo bench -p pygmy-raft --bench append`.
 
 #![allow(clippy::unwrap_used)]
-
-mod inline;
 
 use std::{cell::RefCell, hint::black_box};
 
 use criterion::{BatchSize, Criterion, Throughput};
-use inline::{ENTRIES, Log, runtime};
+use pygmy_raft::inline::{ENTRIES, Log, runtime};
 use pygmy_storage::codec;
 
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let runtime = runtime();
-    let _within = runtime.enter();
+    let _guard = runtime.enter();
     let mut group = criterion.benchmark_group("log");
     group.throughput(Throughput::Elements(ENTRIES));
     let entries = Log::open().entries();

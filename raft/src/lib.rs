@@ -1,19 +1,29 @@
 //! Pygmy's replication: the only crate that names openraft.
 //!
-//! Generic over the [`types::Environment`], so that the same log store, state machine and node run
-//! on tokio and under a deterministic simulation. From the bottom up: [`log_store`] and
+//! Generic over the [`environment::Environment`], so that the same log store, state machine and
+//! node run on tokio and in a deterministic simulation. From the bottom up: [`log_store`] and
 //! [`state_machine`] adapt `pygmy-storage` to openraft, [`network`] carries calls between members,
 //! [`node`] is one member.
 
-pub mod gather;
+pub mod coalesce;
+pub mod credentials;
+pub mod disk_state;
+pub mod environment;
 pub mod identity;
+#[doc(hidden)]
+pub mod inline;
 pub mod log_store;
+pub mod log_throttle;
+pub mod member;
+pub mod member_change;
 pub mod network;
 pub mod node;
-mod progress;
-pub mod published;
-pub mod repeats;
+pub mod offline_backup;
+pub mod proposal;
+pub mod read_view;
 pub mod restore;
 pub mod sabotage;
+pub mod snapshot_file;
 pub mod state_machine;
 pub mod types;
+mod watermark;

@@ -1,11 +1,12 @@
-//! A data directory made from a backup: that of a node which is the only member of a new cluster.
+//! Restores a backup into the data directory of a new node, the only member of a new cluster.
 //!
-//! Indexes go on where the backup ends, so that versions and places in the feed of changes keep their
-//! meaning; others join the node and get everything from it. The cluster's id is new: whoever is left of the
-//! one that the backup is of, with entries that the backup lacks, can neither vote here nor be heard.
+//! Log indexes continue after the backup, so that item versions and positions in the change feed
+//! stay valid. Other nodes join the new node and get all data from it. The cluster's id is new,
+//! because members of the old cluster may have entries that the backup lacks: they can neither vote
+//! for this node nor send entries to it.
 //!
-//! A mark is in the directory from before the first write until after the last, and a node with it does not
-//! start. So there is no half-way: a restore that was cut off is begun again from the start.
+//! A marker file exists from before the first write until after the last one, and a node with it
+//! does not start. An interrupted restore is therefore repeated from the beginning.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,105 +17,108 @@ use std::{
 use openraft::Membership;
 use pygmy_storage::{
     Error,
-    command::LogTimeMs,
     correction::Correction,
+    ids::LogTimeMs,
     snapshot::{self, Header},
     store::{self, StateStore},
     volume::{self, Volume},
 };
 
 use crate::{
+    environment::Environment,
     identity::Identity,
     log_store,
+    member::{ClusterId, Member, NodeId},
     node::LOG_ENGINE,
-    published::encode_raft,
+    read_view::encode_raft,
     state_machine::snapshot_meta,
-    types::{
-        ClusterId, Environment, Member, NodeId,
-        alias::{LogId, StoredMembership, Vote},
-    },
+    types::alias::{LogId, StoredMembership, Vote},
 };
 
-/// Log time that is further ahead of the clocks, in milliseconds, lies in the future.
+/// Log time counts as being in the future when it is more than this many milliseconds ahead of the
+/// clocks.
 pub const AHEAD_MS: u64 = 60_000;
 
-/// The file that says that a restore has begun and has not ended.
-const MARK: &str = "restoring";
+/// The marker file of an unfinished restore.
+const MARKER: &str = "restoring";
 
-/// What a restore is at.
+/// The phase of a restore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
-    /// Reads the backup and checks all of it.
+    /// Reads and checks the whole backup.
     Checking,
     /// Reads the backup again and copies it.
     Copying,
-    /// Makes the state database from the copy.
+    /// Builds the state database from the copy.
     Loading,
 }
 
-/// What came of a restore.
+/// The result of a restore.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Restored {
     /// The new cluster.
     pub cluster: ClusterId,
-    /// The newest entry in the backup.
+    /// The index of the newest entry in the backup.
     pub index: u64,
-    /// Orders ever placed.
+    /// The number of orders ever placed.
     pub orders: u64,
-    /// Items.
+    /// The number of items.
     pub items: u64,
     /// The log time of the backup.
     pub log_time_ms: LogTimeMs,
+    /// Whether the times of all records were in the future and were corrected: the store never had
+    /// the right time, or the clock of this machine is wrong.
+    pub corrected_all: bool,
 }
 
-/// Why a directory was not made from a backup.
+/// Why a restore failed.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
-    /// There is something in the directory. Nothing was touched.
+    /// The directory is not empty. Nothing was changed.
     #[error(
-        "{location} is not empty: it has {found}. A restore makes a node anew and keeps nothing: move \
-         the directory away, or name another one, and run it again"
+        "{location} is not empty: it has {found}. A restore creates a new node and does not keep \
+         existing data: move the directory away, or name another one, and run it again"
     )]
     NotEmpty {
         /// The data directory.
         location: String,
-        /// One of the things in it.
+        /// One of the entries in it.
         found: String,
     },
-    /// The backup is damaged, or is none. Nothing was touched.
+    /// The file is damaged, or is not a backup. Nothing was changed.
     #[error(
         "{0}. Nothing was changed; take another backup, and check it with `pygmy backup --check`"
     )]
     Damaged(#[source] Error),
-    /// The backup is of a store that nothing was ever written to. Nothing was touched.
-    #[error("there is nothing in the backup: start the node without it")]
-    Nothing,
+    /// The backup is from a store without any entry. Nothing was changed.
+    #[error("the backup is empty: start the node without it")]
+    Empty,
     /// Reading or writing failed.
-    #[error("{0}. Mend that and run the restore again: it begins from the start")]
+    #[error("{0}. Fix the cause and run the restore again; it starts from the beginning")]
     Storage(#[from] Error),
 }
 
-/// Whether a restore into a volume has begun and not ended.
+/// Whether a volume has an unfinished restore.
 pub(crate) fn is_unfinished(volume: &dyn Volume) -> pygmy_storage::Result<bool> {
-    Ok(volume.files()?.iter().any(|name| name == MARK))
+    Ok(volume.files()?.iter().any(|name| name == MARKER))
 }
 
-/// Makes an empty volume, or one that an earlier restore was cut off in, that of a node which is the only
-/// member of a new cluster. `open` gives the backup from its beginning, twice; `progress` is called at each
-/// phase's beginning, and when there is about a mebibyte more on the disk.
+/// Restores a backup into a volume that is empty or has an unfinished restore. `member` becomes the
+/// only member of a new cluster. `open` opens the backup at its start, and is called twice.
+/// `progress` is called at the start of each phase and after about each mebibyte written.
 ///
-/// Errors: see [`RestoreError`]. The node does not start then, if anything was written.
+/// Errors: see [`RestoreError`]. If anything was written, a node does not start on the volume.
 pub fn restore<E: Environment>(
     volume: &Arc<dyn Volume>,
-    whose: (NodeId, Member),
+    member: (NodeId, Member),
     open: &mut dyn FnMut() -> pygmy_storage::Result<Box<dyn Read>>,
     progress: &mut dyn FnMut(Phase),
 ) -> Result<Restored, RestoreError> {
-    restore_corrected::<E>(volume, whose, LogTimeMs::MAX, open, progress)
+    restore_corrected::<E>(volume, member, LogTimeMs::MAX, open, progress)
 }
 
-/// The same for a backup whose log time lies in the future: every time in it that is later than
-/// `now_ms` becomes `now_ms`. Held reservations keep the time that they have left.
+/// Like [`restore`], for a backup whose log time is in the future: all times in it that are later
+/// than `now_ms` are set to `now_ms`. Held reservations keep their remaining time.
 pub fn restore_corrected<E: Environment>(
     volume: &Arc<dyn Volume>,
     (node_id, member): (NodeId, Member),
@@ -132,15 +136,15 @@ pub fn restore_corrected<E: Environment>(
     progress(Phase::Checking);
     let (header, last, correction) = check(&mut *open()?, now_ms)?;
 
-    volume::write_file(&**volume, MARK, b"")?;
+    volume::write_file(&**volume, MARKER, b"")?;
     if unfinished {
         remove_all(&**volume)?;
     }
     let name = member.name.clone();
     let nodes = BTreeMap::from([(node_id, member)]);
-    let alone = Membership::new(vec![BTreeSet::from([node_id])], nodes)
-        .expect("its only voter is among its nodes");
-    let raft = encode_raft(Some(last), &StoredMembership::new(Some(last), alone));
+    let membership = Membership::new(vec![BTreeSet::from([node_id])], nodes)
+        .expect("the only voter is among the nodes");
+    let raft = encode_raft(Some(last), &StoredMembership::new(Some(last), membership));
     progress(Phase::Copying);
     let copied = &mut || progress(Phase::Copying);
     let (mut from, correction) = (open()?, correction.as_ref());
@@ -150,42 +154,46 @@ pub fn restore_corrected<E: Environment>(
     let level = store.install(file, &mut || progress(Phase::Loading))?.state.level();
     drop(store);
 
-    // A term above all in the backup, so that no entry to come has the id of one that is in it.
+    // A higher term than any in the backup, so that new entries do not reuse its log ids.
     let vote = Vote::new(last.leader_id.term.saturating_add(1), node_id);
-    log_store::begin_after(&*volume.open_journal(LOG_ENGINE)?, last, &vote)?;
+    log_store::initialize_after(&*volume.open_journal(LOG_ENGINE)?, last, &vote)?;
     let cluster = ClusterId(E::random_bytes());
     Identity { name, node_id, cluster, level }.store(&**volume)?;
-    volume.remove_file(MARK)?;
+    volume.remove_file(MARKER)?;
     let Header { orders, items, log_time_ms, .. } = header;
-    Ok(Restored { cluster, index: last.index, orders, items, log_time_ms })
+    let corrected_all = correction.is_some_and(Correction::changes_all);
+    Ok(Restored { cluster, index: last.index, orders, items, log_time_ms, corrected_all })
 }
 
-/// Checks a whole backup. Gives the last entry in it, and the correction of times later than
-/// `now_ms`.
+/// Checks a whole backup. Returns its header, the id of its last entry, and the correction of times
+/// later than `now_ms`.
 fn check(
     input: &mut dyn Read,
     now_ms: LogTimeMs,
 ) -> Result<(Header, LogId, Option<Correction>), RestoreError> {
-    let judge = |error: Error| match error.is_damage() {
+    let classify = |error: Error| match error.is_damage() {
         true => RestoreError::Damaged(error),
         false => RestoreError::Storage(error),
     };
-    let (header, correction) = snapshot::verify_times(input, now_ms).map_err(judge)?;
-    let last = snapshot_meta(&header.raft).map_err(judge)?.last_log_id;
-    let last = last.ok_or(RestoreError::Nothing)?;
+    let (header, correction) = snapshot::verify_times(input, now_ms).map_err(classify)?;
+    let last = snapshot_meta(&header.raft).map_err(classify)?.last_log_id;
+    let last = last.ok_or(RestoreError::Empty)?;
     if header.applied != Some(last.index) {
-        let detail = format!("its state is of {:?} and its log of {}", header.applied, last.index);
+        let detail = format!(
+            "its state ends at index {:?} and its log at index {}",
+            header.applied, last.index
+        );
         return Err(RestoreError::Damaged(Error::corrupt("the snapshot", detail)));
     }
     Ok((header, last, correction))
 }
 
-/// Removes what an earlier restore left, but for the mark.
+/// Removes the data of an unfinished restore, except the marker file.
 fn remove_all(volume: &dyn Volume) -> pygmy_storage::Result<()> {
     for name in volume.engines()? {
         volume.remove_engine(&name)?;
     }
-    for name in volume.files()?.iter().filter(|name| *name != MARK) {
+    for name in volume.files()?.iter().filter(|name| *name != MARKER) {
         volume.remove_file(name)?;
     }
     Ok(())

@@ -1,39 +1,67 @@
-//! Known bugs that a test-only build puts back, to prove that the tests notice them.
+//! Known bugs that a sabotage build puts back, to prove that the tests detect them.
 //!
-//! Without the cargo feature `sabotage` every switch is constantly off and the code behind it is
+//! Without the cargo feature `sabotage` every switch is constantly off, and the code behind it is
 //! compiled away.
 
 /// Appends are acknowledged long before they are written.
 pub const ACK_BEFORE_SYNC: &str = "ack_before_sync";
-/// A linearizable read is answered from whatever the replica has.
+/// A linearizable read is answered from the state that the replica has, without a read index.
 pub const NO_READ_INDEX: &str = "no_read_index";
 /// The idempotency key of a proposal is ignored.
 pub const IGNORE_KEYS: &str = "ignore_keys";
 
-/// A restarted leader leads on in its old term, and gives log ids to other entries than before.
+/// A restarted leader continues in its old term and reuses log ids for new entries.
 pub const LEADER_RESTORE: &str = "leader_restore";
 
-/// Entries are stamped with the leader's wall clock, whatever the other members' clocks say.
+/// Entries are stamped with the leader's wall clock; the other members' clocks are ignored.
 pub const LEADER_CLOCK: &str = "leader_clock";
 
-/// Every switch that there is.
-pub const ALL: [&str; 5] =
-    [ACK_BEFORE_SYNC, NO_READ_INDEX, IGNORE_KEYS, LEADER_RESTORE, LEADER_CLOCK];
+/// Appends are acknowledged although their write or sync failed. Failed checkpoints and snapshots
+/// are retried, so the node continues.
+pub const IGNORE_FAILED_SYNC: &str = "ignore_failed_sync";
 
-/// Whether a known bug is in force: named by the environment variable `PYGMY_SABOTAGE`.
+/// The leader accepts writes while the disk is full. A checkpoint or snapshot without disk space
+/// stops the node.
+pub const STOP_WHEN_FULL: &str = "stop_when_full";
+
+/// The limit on open files does not limit the connections. When a connection finds no free file
+/// descriptor, the listener ends, and with it the node.
+pub const IGNORE_FILE_LIMIT: &str = "ignore_file_limit";
+
+/// The leader does not detect that a member has lost acknowledged entries, and sends them again.
+pub const IGNORE_LOST_ENTRIES: &str = "ignore_lost_entries";
+
+/// A node that joins replaces a running member with the same name.
+pub const REPLACE_RUNNING_MEMBER: &str = "replace_running_member";
+
+/// All switches.
+pub const ALL: [&str; 10] = [
+    ACK_BEFORE_SYNC,
+    NO_READ_INDEX,
+    IGNORE_KEYS,
+    LEADER_RESTORE,
+    LEADER_CLOCK,
+    IGNORE_FAILED_SYNC,
+    STOP_WHEN_FULL,
+    IGNORE_FILE_LIMIT,
+    IGNORE_LOST_ENTRIES,
+    REPLACE_RUNNING_MEMBER,
+];
+
+/// Whether a known bug is active: the environment variable `PYGMY_SABOTAGE` names it.
 #[cfg(feature = "sabotage")]
 pub fn active(name: &str) -> bool {
     use std::sync::OnceLock;
     static CHOSEN: OnceLock<Option<String>> = OnceLock::new();
     let chosen = CHOSEN.get_or_init(|| {
         let chosen = std::env::var("PYGMY_SABOTAGE").ok()?;
-        tracing::warn!(bug = chosen, "SABOTAGED BUILD: a known bug is in force");
+        tracing::warn!(bug = chosen, "SABOTAGED BUILD: a known bug is active");
         Some(chosen)
     });
     chosen.as_deref() == Some(name)
 }
 
-/// Whether a known bug is in force: never, in this build.
+/// Whether a known bug is active: never, in this build.
 #[cfg(not(feature = "sabotage"))]
 #[inline]
 pub const fn active(_name: &str) -> bool {

@@ -1,8 +1,8 @@
-//! openraft's state machine as a thin adapter on `storage`: decodes entries, applies them, shows
-//! readers the state, and writes checkpoints and snapshots behind the apply.
+//! openraft's state machine, as a thin adapter of `storage`: decodes and applies entries, updates
+//! the read views, and writes checkpoints and snapshots in the background.
 
 use std::{
-    io::{self, Read},
+    io,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
@@ -16,11 +16,11 @@ use openraft::{
 use pygmy_storage::{
     Error,
     apply::{self, Effects},
-    checkpoint::Dirty,
-    command::{Applied, Outcome, Proposal},
+    checkpoint::DirtyPages,
+    command::{Applied, Outcome, Proposal, Rejection, WrongState},
     history::{History, Pin},
     level::Level,
-    query::{Found, View},
+    query::{OrderLocation, View},
     state::Packed,
     store::{self, Origin, StateStore},
     volume::Volume,
@@ -28,32 +28,41 @@ use pygmy_storage::{
 use tokio::sync::oneshot;
 
 use crate::{
+    environment::{Environment, Throttle},
     log_store::LogStore,
-    published::{Head, Published, decode_raft},
+    proposal::Reply,
+    read_view::{Head, ReadViews, decode_raft},
     sabotage,
+    snapshot_file::SnapshotFile,
     types::{
-        Environment, Reply, Rests, TypeConfig,
+        TypeConfig,
         alias::{Entry, LogId, Snapshot, SnapshotMeta, StoredMembership},
     },
 };
 
-/// Entries after which readers see them and clients are answered, within one apply.
-const ROUND_MAX: usize = 256;
+/// The most entries that one apply publishes together. Then readers see them, and their clients get
+/// replies.
+const APPLY_BATCH_MAX: usize = 256;
 
-/// How much longer each work behind the apply rests than it works, so that those who are served notice
-/// little of it. Members of one machine write their checkpoints and build their snapshots at about the same
-/// time; a few of them together take what one may. A checkpoint must keep up with the load, and a
-/// member that installs a snapshot is missed meanwhile, however large the store is.
-const CHECKPOINT_RESTS: Rests = Rests { times: 2, altogether: Duration::MAX };
-pub(crate) const SNAPSHOT_RESTS: Rests = Rests { times: 8, altogether: Duration::MAX };
-const INSTALL_RESTS: Rests = Rests { times: 4, altogether: Duration::from_secs(15) };
+/// Background work pauses for a multiple of the time that it works, so that it hardly delays
+/// requests. The pauses are long enough for several members on one machine, which write their
+/// checkpoints and build their snapshots at about the same time.
+///
+/// A checkpoint has shorter pauses, because it must keep up with the load. A member that installs a
+/// snapshot is unavailable meanwhile, so its pauses are limited in total.
+const CHECKPOINT_THROTTLE: Throttle = Throttle { ratio: 2, total_max: Duration::MAX };
+pub(crate) const SNAPSHOT_THROTTLE: Throttle = Throttle { ratio: 8, total_max: Duration::MAX };
+const INSTALL_THROTTLE: Throttle = Throttle { ratio: 4, total_max: Duration::from_secs(15) };
+
+/// The interval at which an install without disk space is tried again.
+const SPACE_RETRY: Duration = Duration::from_secs(1);
 
 /// When to write a checkpoint.
 #[derive(Debug, Clone, Copy)]
 pub struct CheckpointPolicy {
-    /// After so many entries.
+    /// After this many entries.
     pub entries: u64,
-    /// After so much time, if there were any.
+    /// After this time, if there were any entries.
     pub interval: Duration,
 }
 
@@ -61,42 +70,42 @@ pub struct CheckpointPolicy {
 pub struct StateMachine<E: Environment> {
     volume: Arc<dyn Volume>,
     store: Arc<Mutex<StateStore>>,
-    /// With the state that entries are applied to.
-    published: Arc<Published>,
-    /// What changed since the last checkpoint began.
-    dirty: Dirty,
+    /// Contains the state that entries are applied to.
+    read_views: Arc<ReadViews>,
+    /// The changes since the last checkpoint began.
+    dirty: DirtyPages,
     /// The checkpoint that is being written.
-    running: Option<Running>,
+    running: Option<RunningCheckpoint>,
     /// The last checkpoint found no disk space. The next one waits its full interval.
     postponed: bool,
-    /// Where the last checkpoint began, and when.
-    last: (u64, openraft::type_config::alias::InstantOf<TypeConfig<E>>),
+    /// The index after the last checkpoint, and when it began.
+    last_checkpoint: (u64, openraft::type_config::alias::InstantOf<TypeConfig<E>>),
     policy: CheckpointPolicy,
-    /// The log whose entries are applied, where there is one.
+    /// The log that is synced before each checkpoint. `None` in tests without a log.
     log: Option<LogStore<E>>,
-    /// Entries of a higher feature level stop the node.
+    /// The highest feature level of entries that can be applied. An entry above it stops the node.
     level: Level,
 }
 
 /// A checkpoint that is being written.
-struct Running {
-    /// The index after that of the checkpoint before.
+struct RunningCheckpoint {
+    /// The first index that it covers.
     from: u64,
-    /// The index after the newest one that it covers.
+    /// The index after the last one that it covers.
     covers: u64,
-    ended: oneshot::Receiver<io::Result<Written>>,
+    ended: oneshot::Receiver<io::Result<CheckpointResult>>,
 }
 
-/// What came of a checkpoint.
-enum Written {
+/// The result of a checkpoint.
+enum CheckpointResult {
     Done(Packed),
-    /// Nothing was written, for want of disk space. What it was to contain is left to the next one;
-    /// a restart replays it from the log.
-    NoSpace(Dirty),
+    /// Nothing was written, because the disk is full. The next checkpoint covers these changes;
+    /// after a restart the log replays them.
+    NoSpace(DirtyPages),
 }
 
 impl<E: Environment> StateMachine<E> {
-    /// Opens what the volume holds. The origin says what was found.
+    /// Opens the state in a volume. Also returns the source that it was read from.
     pub fn open(
         volume: Arc<dyn Volume>,
         policy: CheckpointPolicy,
@@ -106,9 +115,9 @@ impl<E: Environment> StateMachine<E> {
         let machine = Self {
             volume,
             store: Arc::new(Mutex::new(store)),
-            last: (head.next(), TypeConfig::<E>::now()),
-            published: Arc::new(Published::new(head)),
-            dirty: Dirty::default(),
+            last_checkpoint: (head.next(), TypeConfig::<E>::now()),
+            read_views: Arc::new(ReadViews::new(head)),
+            dirty: DirtyPages::default(),
             running: None,
             postponed: false,
             policy,
@@ -118,46 +127,46 @@ impl<E: Environment> StateMachine<E> {
         Ok((machine, origin))
     }
 
-    /// Never lets a checkpoint get ahead of what is durable of this log.
-    pub fn follow(&mut self, log: LogStore<E>) {
+    /// Syncs this log before each checkpoint, so that no checkpoint contains an entry that the log
+    /// may lose.
+    pub fn sync_before_checkpoint(&mut self, log: LogStore<E>) {
         self.log = Some(log);
     }
 
-    /// Plays a version that can do no higher feature level than this.
-    pub(crate) fn read_up_to(&mut self, level: Level) {
+    /// Refuses entries above this feature level, as an earlier version does.
+    pub(crate) fn set_max_level(&mut self, level: Level) {
         self.level = level;
     }
 
-    /// What readers see.
-    pub fn published(&self) -> Arc<Published> {
-        self.published.clone()
+    /// The read views of this state.
+    pub fn read_views(&self) -> Arc<ReadViews> {
+        self.read_views.clone()
     }
 
     /// The newest applied entry.
     pub fn last_applied(&self) -> io::Result<Option<LogId>> {
-        Ok(self.published.head()?.last_applied)
+        Ok(self.read_views.head()?.last_applied)
     }
 
-    /// Ends a round of entries: readers see it, then those who wait for it are answered.
-    fn end_round(
+    /// Publishes applied entries: first to readers, then to the clients that wait for replies.
+    fn publish_batch(
         &mut self,
         effects: &mut Effects,
         replies: &mut Vec<(ApplyResponder<TypeConfig<E>>, Option<Reply>)>,
     ) -> io::Result<()> {
         self.dirty.take(effects);
-        self.published.advance()?;
+        self.read_views.publish()?;
         for (responder, reply) in replies.drain(..) {
             responder.send(reply);
         }
         Ok(())
     }
 
-    /// Starts a checkpoint if one is due, and takes in the end of the one that ran. Also called
-    /// from time to time without an apply, so that an idle node gets level.
-    ///
-    /// Errors: a checkpoint that failed. The node must stop.
+    /// Handles the end of a running checkpoint, and starts one if it is due. It also runs
+    /// periodically without an apply, so that an idle node writes its last entries and removes
+    /// erased data.
     pub fn drive_checkpoint(&mut self) -> io::Result<()> {
-        if let Some(Running { from, covers, ended }) = &mut self.running {
+        if let Some(RunningCheckpoint { from, covers, ended }) = &mut self.running {
             let (from, covers) = (*from, *covers);
             match ended.try_recv() {
                 Err(oneshot::error::TryRecvError::Empty) => return Ok(()),
@@ -170,23 +179,29 @@ impl<E: Environment> StateMachine<E> {
                 }
             }
         }
-        let next = self.published.next();
-        let entries = next.saturating_sub(self.last.0);
+        let next = self.read_views.next();
+        let entries = next.saturating_sub(self.last_checkpoint.0);
+        let is_time = TypeConfig::<E>::now() - self.last_checkpoint.1 >= self.policy.interval;
         let due = (entries >= self.policy.entries && !self.postponed)
-            || (entries > 0 && TypeConfig::<E>::now() - self.last.1 >= self.policy.interval);
+            || (is_time && (entries > 0 || self.read_views.has_erased_data()?));
         if due {
             self.start_checkpoint(next);
         }
         Ok(())
     }
 
-    fn end_checkpoint(&mut self, from: u64, covers: u64, written: Written) -> io::Result<()> {
-        self.postponed = matches!(written, Written::NoSpace(_));
+    fn end_checkpoint(
+        &mut self,
+        from: u64,
+        covers: u64,
+        written: CheckpointResult,
+    ) -> io::Result<()> {
+        self.postponed = matches!(written, CheckpointResult::NoSpace(_));
         match written {
-            Written::Done(packed) => self.published.forget_packed(packed, covers),
-            Written::NoSpace(dirty) => {
+            CheckpointResult::Done(packed) => self.read_views.evict_packed(packed, covers),
+            CheckpointResult::NoSpace(dirty) => {
                 self.dirty.merge(dirty);
-                self.last.0 = from;
+                self.last_checkpoint.0 = from;
                 Ok(())
             }
         }
@@ -195,29 +210,31 @@ impl<E: Environment> StateMachine<E> {
     fn start_checkpoint(&mut self, next: u64) {
         let (done, ended) = oneshot::channel();
         let store = self.store.clone();
-        let state = self.published.view().state.clone();
+        let state = self.read_views.view().state.clone();
         let dirty = std::mem::take(&mut self.dirty);
-        self.running = Some(Running { from: self.last.0, covers: next, ended });
-        self.last = (next, TypeConfig::<E>::now());
+        self.running =
+            Some(RunningCheckpoint { from: self.last_checkpoint.0, covers: next, ended });
+        self.last_checkpoint = (next, TypeConfig::<E>::now());
         let (log, postponed) = (self.log.clone(), self.postponed);
         let task = async move {
-            // Others commit an entry, and this node applies it, while its own disk is still at it. A
-            // state that a power cut left ahead of its log would have a hole between the two.
+            // The other members may commit an entry, and this node may apply it, before this node's
+            // own log has synced it. After a power cut the state would then be ahead of the log,
+            // with a gap between the two.
             let synced = match &log {
                 Some(log) => log.sync().await,
                 None => Ok(()),
             };
             let write = move || {
                 let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
-                let mut rest = E::rests(CHECKPOINT_RESTS);
-                match store.checkpoint(&state, &dirty, &mut rest) {
-                    Ok(packed) => Ok(Written::Done(packed)),
-                    Err(error) if error.is_full() => {
-                        // Once, and not at each interval.
+                let mut throttle = E::throttle(CHECKPOINT_THROTTLE);
+                match store.checkpoint(&state, &dirty, &mut throttle) {
+                    Ok(packed) => Ok(CheckpointResult::Done(packed)),
+                    Err(error) if is_retried(&error) => {
+                        // Log this once, and not at each interval.
                         if !postponed {
-                            tracing::warn!(%error, "checkpoints are postponed until there is room");
+                            tracing::warn!(%error, "the disk is full: checkpoints are postponed");
                         }
-                        Ok(Written::NoSpace(dirty))
+                        Ok(CheckpointResult::NoSpace(dirty))
                     }
                     Err(error) => Err(error.into()),
                 }
@@ -229,85 +246,127 @@ impl<E: Environment> StateMachine<E> {
             if let Err(error) = &result {
                 tracing::error!(%error, "writing a checkpoint failed; this node must stop");
             }
-            // Nobody waits any more when the state machine is gone.
+            // The receiver is gone if the state machine was dropped.
             let _ = done.send(result);
         };
         drop(TypeConfig::<E>::spawn(task));
     }
 
-    /// Writes a checkpoint of all that is applied and waits for it: before a clean stop.
+    /// Writes a checkpoint of all applied entries and waits for it. For a clean shutdown.
     pub async fn checkpoint_now(&mut self) -> io::Result<()> {
         self.await_checkpoint().await?;
-        self.start_checkpoint(self.published.next());
+        self.start_checkpoint(self.read_views.next());
         self.await_checkpoint().await
     }
 
     async fn await_checkpoint(&mut self) -> io::Result<()> {
         match self.running.take() {
-            Some(Running { from, covers, ended }) => {
+            Some(RunningCheckpoint { from, covers, ended }) => {
                 let written = ended.await.map_err(io::Error::other)??;
                 self.end_checkpoint(from, covers, written)
             }
             None => Ok(()),
         }
     }
+
+    /// Replaces the stored state by an accepted snapshot. Waits while the disk is full, unless the
+    /// node is shutting down. Dropping the future ends the wait.
+    async fn import_snapshot(
+        &self,
+        name: String,
+        mut throttle: impl FnMut() + Send + 'static,
+    ) -> pygmy_storage::Result<Head> {
+        let mut is_logged = false;
+        loop {
+            let (store, name) = (self.store.clone(), name.clone());
+            let import = move || {
+                let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
+                let head = store.import_snapshot(&name, &mut throttle).and_then(Head::new);
+                (head, throttle)
+            };
+            let (head, returned) = E::blocking(import).await;
+            throttle = returned;
+            match head {
+                Err(error) if error.is_full() && !self.is_shutting_down() => {
+                    if !is_logged {
+                        tracing::warn!(
+                            %error,
+                            "the disk is full: waiting for space to install a snapshot"
+                        );
+                        is_logged = true;
+                    }
+                }
+                head => return head,
+            }
+            TypeConfig::<E>::sleep(SPACE_RETRY).await;
+        }
+    }
+
+    fn is_shutting_down(&self) -> bool {
+        self.log.as_ref().is_some_and(LogStore::fails_when_full)
+    }
 }
 
-/// What came of an entry, and where the orders are that its reply shows.
-struct Ended {
+/// The outcome of an entry, and where to find the orders that its reply contains.
+pub(crate) struct AppliedEntry {
     applied: Applied,
-    orders: Vec<Found>,
+    orders: Vec<OrderLocation>,
 }
 
-impl Ended {
-    /// Adds to the outcome what a reply needs besides. May read the disk: an order that is told once more has long
-    /// left memory.
+impl AppliedEntry {
+    /// Loads the orders of the reply. May read the disk: the order of a replayed request can have
+    /// left memory long ago.
     fn reply(self, history: &History) -> io::Result<Reply> {
         let orders = self.orders.into_iter();
-        let orders = orders.filter_map(|found| found.or_history(history).transpose());
+        let orders = orders.filter_map(|location| location.load(history).transpose());
         Ok(Reply { applied: self.applied, orders: orders.collect::<Result<_, _>>()? })
     }
 }
 
 impl Head {
     /// Errors: the entry cannot be read, for instance because its feature level is above `known`.
-    fn apply(
+    pub(crate) fn apply(
         &mut self,
         entry: &Entry,
         known: Level,
         effects: &mut Effects,
-    ) -> io::Result<Option<Ended>> {
+    ) -> io::Result<Option<AppliedEntry>> {
         let index = entry.log_id.index;
-        let ended = match &entry.payload {
+        let applied = match &entry.payload {
             EntryPayload::Normal(data) => {
                 data.0.first().map(|level| known.allow(*level, "a log entry")).transpose()?;
                 let mut proposal = Proposal::decode(&data.0)?;
                 if sabotage::active(sabotage::IGNORE_KEYS) {
                     proposal.key = None;
                 }
-                let applied = apply::apply(&mut self.working, index, &proposal, effects);
-                Some(Ended { orders: self.orders_of(&applied.outcome), applied })
+                let applied = apply::apply(&mut self.apply_state, index, &proposal, effects);
+                Some(AppliedEntry { orders: self.orders_of(&applied.outcome), applied })
             }
             EntryPayload::Blank => {
-                apply::apply_blank(&mut self.working, index);
+                apply::apply_blank(&mut self.apply_state, index);
                 None
             }
             EntryPayload::Membership(membership) => {
                 self.membership = StoredMembership::new(Some(entry.log_id), membership.clone());
-                apply::apply_blank(&mut self.working, index);
+                apply::apply_blank(&mut self.apply_state, index);
                 None
             }
         };
         self.last_applied = Some(entry.log_id);
-        Ok(ended)
+        Ok(applied)
     }
 
-    /// Where the orders of an outcome are. They are no part of it.
-    fn orders_of(&self, outcome: &Outcome) -> Vec<Found> {
-        let find = |id| self.working.state().find_order(id);
+    /// Finds the orders that an outcome names. The outcome itself holds only their numbers.
+    fn orders_of(&self, outcome: &Outcome) -> Vec<OrderLocation> {
+        let find = |id| self.apply_state.state().find_order(id);
         match outcome {
             Outcome::Ordered(id) => vec![find(*id)],
             Outcome::Batch(batch) => batch.orders().map(find).collect(),
+            // A client that lost the reply to a confirmation confirms again.
+            Outcome::Rejected(Rejection::WrongState(WrongState::ReservationEnded {
+                status,
+                ..
+            })) => status.order().map(find).into_iter().collect(),
             Outcome::Item(_)
             | Outcome::Restocked(_)
             | Outcome::PolicySet
@@ -319,7 +378,9 @@ impl Head {
             | Outcome::Reservation(_)
             | Outcome::MaintenanceSet(_)
             | Outcome::Ticked
-            | Outcome::Level(_) => Vec::new(),
+            | Outcome::Level(_)
+            | Outcome::Amended(_)
+            | Outcome::Erased { .. } => Vec::new(),
         }
     }
 }
@@ -329,7 +390,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
     type SnapshotBuilder = SnapshotBuilder<E>;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
-        let head = self.published.head()?;
+        let head = self.read_views.head()?;
         Ok((head.last_applied, head.membership.clone()))
     }
 
@@ -339,33 +400,33 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
     {
         let mut effects = Effects::default();
         let mut replies = Vec::new();
-        let mut applied = 0;
+        let mut unpublished = 0;
         while let Some(item) = entries.next().await {
             let (entry, responder) = item?;
-            let (ended, history) = {
-                let mut head = self.published.head()?;
+            let (entry, history) = {
+                let mut head = self.read_views.head()?;
                 (head.apply(&entry, self.level, &mut effects)?, head.history.clone())
             };
             if let Some(responder) = responder {
-                let reply = ended.map(|ended| ended.reply(&history)).transpose()?;
+                let reply = entry.map(|entry| entry.reply(&history)).transpose()?;
                 replies.push((responder, reply));
             }
-            applied += 1;
-            if applied >= ROUND_MAX {
-                self.end_round(&mut effects, &mut replies)?;
-                applied = 0;
+            unpublished += 1;
+            if unpublished >= APPLY_BATCH_MAX {
+                self.publish_batch(&mut effects, &mut replies)?;
+                unpublished = 0;
             }
         }
-        self.end_round(&mut effects, &mut replies)?;
+        self.publish_batch(&mut effects, &mut replies)?;
         self.drive_checkpoint()
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
-        let view = self.published.view();
+        let view = self.read_views.view();
         SnapshotBuilder {
             volume: self.volume.clone(),
-            // The newest view has all of its history, so this is never refused; if it were, the
-            // export would say so.
+            // The newest view has all of its history, so pinning it cannot fail. If it did, the
+            // export would return an error.
             _pin: view.pin().ok(),
             view,
             _environment: std::marker::PhantomData,
@@ -377,22 +438,25 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
         meta: &SnapshotMeta,
         snapshot: SnapshotFile,
     ) -> io::Result<()> {
-        // A checkpoint of the state that is about to go must not come after it.
-        if let Some(Running { ended, .. }) = self.running.take() {
+        // A checkpoint of the replaced state must not be written after the installed one.
+        if let Some(RunningCheckpoint { ended, .. }) = self.running.take() {
             ended.await.map_err(io::Error::other)??;
         }
         let (store, volume) = (self.store.clone(), self.volume.clone());
-        let install = move || {
+        let accept = move || {
             let file = snapshot.into_volume(&volume)?;
-            let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
-            Head::new(store.install(&file, &mut E::rests(INSTALL_RESTS))?)
+            let mut throttle = E::throttle(INSTALL_THROTTLE);
+            let store = store.lock().unwrap_or_else(PoisonError::into_inner);
+            let accepted = store.accept_snapshot(&file, &mut throttle);
+            accepted.map(|name| (name, throttle))
         };
-        let head = E::blocking(install).await?;
+        let (name, throttle) = E::blocking(accept).await?;
+        let head = self.import_snapshot(name, throttle).await?;
         if head.last_applied != meta.last_log_id {
             let detail = format!("it holds {:?}, not {:?}", head.last_applied, meta.last_log_id);
             return Err(Error::corrupt("the snapshot", detail).into());
         }
-        let state = head.working.state();
+        let state = head.apply_state.state();
         tracing::info!(
             index = state.applied(),
             items = state.item_count(),
@@ -400,8 +464,8 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
             "installed a snapshot"
         );
         self.dirty.clear();
-        self.last = (head.next(), TypeConfig::<E>::now());
-        self.published.replace(head)
+        self.last_checkpoint = (head.next(), TypeConfig::<E>::now());
+        self.read_views.replace(head)
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
@@ -412,59 +476,28 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
         };
         let Some((name, header, bytes)) = newest else { return Ok(None) };
         let meta = snapshot_meta(&header.raft)?;
-        Ok(Some(Snapshot { meta, snapshot: SnapshotFile { volume, name, bytes } }))
+        Ok(Some(Snapshot { meta, snapshot: SnapshotFile::new(volume, name, bytes) }))
     }
 }
 
-/// The meta data of a snapshot from what its first frame holds.
+/// The metadata of a snapshot, decoded from its header.
 pub(crate) fn snapshot_meta(raft: &[u8]) -> pygmy_storage::Result<SnapshotMeta> {
     let (last_log_id, last_membership) = decode_raft(raft)?;
     Ok(SnapshotMeta { last_log_id, last_membership })
 }
 
-/// A snapshot in a node's volume, by name: as large as it likes, never in memory as a whole.
-#[derive(Clone, Debug)]
-pub struct SnapshotFile {
-    volume: Arc<dyn Volume>,
-    name: String,
-    bytes: u64,
+/// Whether a checkpoint or snapshot that failed with this error is retried later. Any other error
+/// stops the node.
+fn is_retried(error: &Error) -> bool {
+    sabotage::active(sabotage::IGNORE_FAILED_SYNC)
+        || error.is_full() && !sabotage::active(sabotage::STOP_WHEN_FULL)
 }
 
-impl SnapshotFile {
-    /// A committed file of a volume.
-    pub fn new(volume: Arc<dyn Volume>, name: String, bytes: u64) -> Self {
-        Self { volume, name, bytes }
-    }
-
-    /// The name of the file in a volume; it is copied there when it is in another.
-    fn into_volume(self, volume: &Arc<dyn Volume>) -> pygmy_storage::Result<String> {
-        if Arc::ptr_eq(volume, &self.volume) {
-            return Ok(self.name);
-        }
-        let name = format!("incoming-{}", self.name);
-        let mut file = volume.create_file(&name)?;
-        io::copy(&mut self.open()?, &mut file)
-            .map_err(|e| Error::io(format!("copying the snapshot {}", self.name), e))?;
-        file.commit()?;
-        Ok(name)
-    }
-
-    /// Its length in bytes.
-    pub fn bytes(&self) -> u64 {
-        self.bytes
-    }
-
-    /// Opens it from its beginning.
-    pub fn open(&self) -> pygmy_storage::Result<Box<dyn Read + Send>> {
-        Ok(self.volume.open_file(&self.name)?.0)
-    }
-}
-
-/// Builds a snapshot of the state it was made with; the state machine goes on meanwhile.
+/// Builds a snapshot of one read view, while the state machine continues to apply entries.
 pub struct SnapshotBuilder<E> {
     volume: Arc<dyn Volume>,
     view: Arc<View>,
-    /// Checkpoints go on meanwhile, and delete nothing that the view still tells of.
+    /// Keeps the history that the view refers to, while checkpoints continue.
     _pin: Option<Pin>,
     _environment: std::marker::PhantomData<fn() -> E>,
 }
@@ -479,14 +512,14 @@ impl<E: Environment> RaftSnapshotBuilder<TypeConfig<E>> for SnapshotBuilder<E> {
         let built = {
             let volume = volume.clone();
             let build =
-                move || store::build_snapshot(&*volume, &view, &mut E::rests(SNAPSHOT_RESTS));
+                move || store::build_snapshot(&*volume, &view, &mut E::throttle(SNAPSHOT_THROTTLE));
             E::blocking(build).await
         };
         let (name, bytes) = match built {
-            Err(error) if error.is_full() => {
-                tracing::warn!(%error, "no snapshot was built; it is tried again");
-                // openraft ignores a snapshot that is no newer than the one it knows.
-                let none = SnapshotFile { volume, name: String::new(), bytes: 0 };
+            Err(error) if is_retried(&error) => {
+                tracing::warn!(%error, "the disk is full: no snapshot was built, retrying later");
+                // openraft ignores a snapshot that is not newer than the last one.
+                let none = SnapshotFile::new(volume, String::new(), 0);
                 let last_membership = StoredMembership::default();
                 let meta = SnapshotMeta { last_log_id: None, last_membership };
                 return Ok(Snapshot { meta, snapshot: none });
@@ -494,11 +527,11 @@ impl<E: Environment> RaftSnapshotBuilder<TypeConfig<E>> for SnapshotBuilder<E> {
             built => built?,
         };
         tracing::info!(index = ?meta.last_log_id.map(|id| id.index), bytes, "built a snapshot");
-        Ok(Snapshot { meta, snapshot: SnapshotFile { volume, name, bytes } })
+        Ok(Snapshot { meta, snapshot: SnapshotFile::new(volume, name, bytes) })
     }
 }
 
-/// A stream over ready entries, for tests that apply without a Raft core.
+/// A stream of entries, for tests that apply without a Raft core.
 pub fn entries_stream<E: Environment>(
     entries: Vec<Entry>,
 ) -> impl Stream<Item = io::Result<EntryResponder<TypeConfig<E>>>> + Unpin + Send {

@@ -1,22 +1,25 @@
-//! openraft's own conformance suite for stores, on every engine, and what it does not ask.
+//! openraft's conformance suite for log stores and state machines, on every engine, and further
+//! tests of the log store.
 
 #![allow(clippy::unwrap_used)]
 
-use std::{sync::Arc, time::Duration};
+use std::{io::ErrorKind, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use openraft::{
-    RaftLogReader, StorageError,
+    RaftLogReader, RaftSnapshotBuilder, StorageError,
     storage::{IOFlushed, RaftLogStorage, RaftStateMachine},
     testing::log::{StoreBuilder, Suite},
     type_config::TypeConfigExt,
     vote::RaftLeaderId,
 };
 use pygmy_raft::{
+    environment::Tokio,
     log_store::LogStore,
+    proposal::EntryData,
     state_machine::{CheckpointPolicy, StateMachine, entries_stream},
     types::{
-        EntryData, Tokio, TypeConfig,
+        TypeConfig,
         alias::{Entry, LeaderId, LogId, Payload, Vote},
     },
 };
@@ -64,17 +67,17 @@ impl StoreBuilder<TypeConfig<Tokio>, LogStore<Tokio>, StateMachine<Tokio>, tempf
 }
 
 #[tokio::test]
-async fn the_memory_engine_passes_openrafts_suite() {
+async fn memory_engine_passes_openraft_suite() {
     Suite::test_all(InMemory).await.unwrap();
 }
 
 #[tokio::test]
-async fn the_journal_passes_openrafts_suite() {
+async fn journal_passes_openraft_suite() {
     Suite::test_all(OnDisk(|volume| volume.open_journal("log"))).await.unwrap();
 }
 
 #[tokio::test]
-async fn the_sled_engine_passes_openrafts_suite() {
+async fn sled_engine_passes_openraft_suite() {
     Suite::test_all(OnDisk(|volume| volume.open_engine("log"))).await.unwrap();
 }
 
@@ -96,7 +99,7 @@ async fn append(log: &mut LogStore<Tokio>, entries: Vec<Entry>) {
 }
 
 fn open(engine: &Arc<dyn Engine>) -> LogStore<Tokio> {
-    // A cache that holds almost nothing, so that reads come from the engine.
+    // The cache is small, so that reads come from the engine.
     LogStore::open(engine.clone(), 4000).unwrap()
 }
 
@@ -106,7 +109,7 @@ async fn indexes(log: &mut LogStore<Tokio>) -> Vec<(u64, u64)> {
 }
 
 #[tokio::test]
-async fn what_is_committed_is_written_in_the_end_though_nothing_follows() {
+async fn commit_index_is_written_without_further_operations() {
     let engine = MemoryVolume::new().open_journal("log").unwrap();
     let mut log = open(&engine);
     append(&mut log, vec![entry(1, 0, 10), entry(1, 1, 10)]).await;
@@ -120,7 +123,7 @@ async fn what_is_committed_is_written_in_the_end_though_nothing_follows() {
 }
 
 #[tokio::test]
-async fn packed_records_survive_truncation_purge_and_restart_in_any_order() {
+async fn packed_records_survive_truncation_purge_and_restart() {
     let volume = MemoryVolume::new();
     let engine = volume.open_journal("log").unwrap();
     let mut log = open(&engine);
@@ -131,7 +134,7 @@ async fn packed_records_survive_truncation_purge_and_restart_in_any_order() {
     append(&mut log, vec![entry(1, 300, 200_000), entry(1, 301, 10)]).await;
     assert!(indexes(&mut log).await.into_iter().eq((0..302).map(|i| (1, i))));
 
-    // Cut in the middle of a record, and grow again in another term.
+    // Truncate in the middle of a record, and append in another term.
     log.truncate_after(Some(id(1, 137))).await.unwrap();
     append(&mut log, (138..150).map(|i| entry(2, i, 100)).collect()).await;
     log.purge(id(1, 50)).await.unwrap();
@@ -149,9 +152,9 @@ async fn packed_records_survive_truncation_purge_and_restart_in_any_order() {
 
     let some = log.limited_get_log_entries(60, 150).await.unwrap();
     assert_eq!(some[0].log_id.index, 60);
-    // A range that has left memory as a whole, as a restart reads it.
+    // A range that is not in the cache, as after a restart.
     let old = tokio::time::timeout(Duration::from_secs(10), log.try_get_log_entries(60..70)).await;
-    let old = old.expect("a read comes to an end").unwrap();
+    let old = old.expect("the read ends").unwrap();
     assert!(old.iter().map(|e| e.log_id.index).eq(60..70));
 
     log.truncate_after(Some(id(1, 60))).await.unwrap();
@@ -163,7 +166,7 @@ async fn packed_records_survive_truncation_purge_and_restart_in_any_order() {
 }
 
 #[tokio::test]
-async fn what_was_acknowledged_survives_a_power_cut_and_what_failed_is_never_acknowledged() {
+async fn only_acknowledged_operations_survive_power_cut() {
     let volume = MemoryVolume::new();
     let engine = volume.open_journal("log").unwrap();
     let memory = volume.engine("log").unwrap();
@@ -174,8 +177,8 @@ async fn what_was_acknowledged_survives_a_power_cut_and_what_failed_is_never_ack
     memory.fail_next_syncs(1);
     let (done, flushed) = TypeConfig::<Tokio>::oneshot();
     log.append(vec![entry(1, 10, 10)], IOFlushed::signal(done)).await.unwrap();
-    assert!(flushed.await.unwrap().is_err(), "a failed sync acknowledges nothing");
-    assert!(log.save_vote(&Vote::new(6, 2)).await.is_err(), "and nothing is accepted after it");
+    assert!(flushed.await.unwrap().is_err(), "acknowledged after a failed sync");
+    assert!(log.save_vote(&Vote::new(6, 2)).await.is_err(), "accepted after a failed sync");
 
     volume.power_cut(|_| 0);
     let mut log = open(&engine);
@@ -183,7 +186,7 @@ async fn what_was_acknowledged_survives_a_power_cut_and_what_failed_is_never_ack
     assert_eq!(log.read_vote().await.unwrap(), Some(Vote::new(5, 2)));
 }
 
-/// Something else has filled the disk within moments: nothing is confirmed, and nothing fails.
+/// While the disk is full, no append is acknowledged, and none fails.
 #[tokio::test]
 async fn writer_waits_for_disk_space() {
     let volume = MemoryVolume::new();
@@ -191,23 +194,23 @@ async fn writer_waits_for_disk_space() {
     let memory = volume.engine("log").unwrap();
     let mut log = open(&engine);
     append(&mut log, vec![entry(1, 0, 10)]).await;
-    memory.set_room(Some(0));
+    memory.set_free_bytes(Some(0));
     let (done, mut flushed) = TypeConfig::<Tokio>::oneshot();
     log.append(vec![entry(1, 1, 10)], IOFlushed::signal(done)).await.unwrap();
     let early = tokio::time::timeout(Duration::from_millis(300), &mut flushed).await;
-    assert!(early.is_err(), "confirmed without disk space: {early:?}");
-    memory.set_room(None);
+    assert!(early.is_err(), "acknowledged without disk space: {early:?}");
+    memory.set_free_bytes(None);
     flushed.await.unwrap().unwrap();
     assert_eq!(indexes(&mut log).await, [(1, 0), (1, 1)]);
 
     // A node that shuts down does not wait.
-    memory.set_room(Some(0));
-    log.give_up_waiting();
+    memory.set_free_bytes(Some(0));
+    log.fail_when_full();
     assert!(log.save_vote(&Vote::new(5, 2)).await.is_err());
 }
 
 #[tokio::test]
-async fn appends_that_wait_share_a_sync() {
+async fn queued_appends_share_syncs() {
     let dir = tempfile::tempdir().unwrap();
     let volume = DirVolume::open(dir.path(), 8 << 20).unwrap();
     let mut log: LogStore<Tokio> =
@@ -227,7 +230,7 @@ async fn appends_that_wait_share_a_sync() {
 }
 
 #[tokio::test]
-async fn a_damaged_or_missing_record_stops_the_node() {
+async fn damaged_or_missing_record_is_refused() {
     let volume = MemoryVolume::new();
     let engine = volume.open_journal("log").unwrap();
     let memory = volume.engine("log").unwrap();
@@ -256,18 +259,49 @@ async fn a_damaged_or_missing_record_stops_the_node() {
 }
 
 #[tokio::test]
-async fn a_checkpoint_never_gets_ahead_of_the_log() {
+async fn install_waits_for_disk_space() {
+    let volume = MemoryVolume::new();
+    let mut log = open(&volume.open_journal("log").unwrap());
+    let (mut machine, _) = StateMachine::open(Arc::new(volume.clone()), POLICY).unwrap();
+    machine.sync_before_checkpoint(log.clone());
+    let blank = || vec![Entry { log_id: id(1, 0), payload: Payload::Blank }];
+    append(&mut log, blank()).await;
+    machine.apply(entries_stream(blank())).await.unwrap();
+    let built = machine.get_snapshot_builder().await.build_snapshot().await.unwrap();
+
+    volume.fail_new_data(Some(ErrorKind::StorageFull));
+    let free_space = async {
+        while volume.new_data_errors() < 2 {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        volume.fail_new_data(None);
+    };
+    let install = machine.install_snapshot(&built.meta, built.snapshot.clone());
+    let both = async { tokio::join!(install, free_space) };
+    let (installed, ()) =
+        tokio::time::timeout(Duration::from_secs(30), both).await.expect("it is tried again");
+    installed.unwrap();
+
+    // A node that shuts down does not wait.
+    volume.fail_new_data(Some(ErrorKind::StorageFull));
+    log.fail_when_full();
+    machine.install_snapshot(&built.meta, built.snapshot).await.unwrap_err();
+}
+
+#[tokio::test]
+async fn checkpoint_is_never_ahead_of_log() {
     let volume = Arc::new(MemoryVolume::new());
     let mut log = open(&volume.open_journal("log").unwrap());
     let (mut machine, _) = StateMachine::open(volume.clone(), POLICY).unwrap();
-    machine.follow(log.clone());
+    machine.sync_before_checkpoint(log.clone());
     let blank = |index| Entry { log_id: id(1, index), payload: Payload::Blank };
 
     append(&mut log, vec![blank(0)]).await;
     machine.apply(entries_stream(vec![blank(0)])).await.unwrap();
     machine.checkpoint_now().await.unwrap();
 
-    // The others have the next entry, so it is committed and applied; this disk never gets it.
+    // The other members have the next entry, so it is committed and applied. This log fails to sync
+    // it.
     volume.engine("log").unwrap().fail_next_syncs(1);
     log.append(vec![blank(1)], IOFlushed::noop()).await.unwrap();
     machine.apply(entries_stream(vec![blank(1)])).await.unwrap();

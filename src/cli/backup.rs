@@ -1,22 +1,32 @@
-//! `pygmy backup`: the whole store into a file, which appears when it is whole and checked.
+//! `pygmy backup`: writes a backup of a store or of a data directory to a temporary file, checks
+//! it, and then renames it.
 
-use std::fs::{self, File, TryLockError};
-use std::io::{self, BufReader, Read, Write};
-use std::path::{Path, PathBuf};
+use std::{
+    fs::File,
+    io::{self, BufReader, BufWriter, IsTerminal, Read, Write},
+    os::fd::AsFd,
+    path::Path,
+    sync::Arc,
+};
 
-use futures_util::{Stream, StreamExt};
+use futures_util::StreamExt;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
-use pygmy_storage::snapshot;
+use pygmy_raft::offline_backup::{self, Extent};
+use pygmy_storage::{
+    snapshot,
+    volume::{DirVolume, Volume},
+};
 use serde::Serialize;
 
-use super::args::Backup;
-use super::{Answer, Exit, Stop};
-use crate::client::ClientError;
+use super::{CommandError, CommandOutput, Exit, args::Backup, no};
+use crate::partial_file::{Partial, cannot};
 
-/// Bytes that are read at once.
+/// The page cache for reading a data directory.
+const CACHE_BYTES: u64 = 64 << 20;
+/// Buffer size for reading a backup.
 const READ_BYTES: usize = 256 * 1024;
 
-/// What is in a backup.
+/// The contents of a backup.
 #[derive(Debug, Serialize)]
 struct Summary {
     file: String,
@@ -26,167 +36,172 @@ struct Summary {
     bytes: u64,
 }
 
-pub(super) async fn backup(args: Backup) -> Result<Answer, Stop> {
-    let summary = match args.check {
-        true => check(&args.file, &args.file).await?,
+pub(super) async fn backup(args: Backup) -> Result<CommandOutput, CommandError> {
+    let (summary, note) = match args.check {
+        true => (check(&args.file, &args.file).await?, None),
+        false if args.file == Path::new("-") => return to_standard_output(&args).await,
         false => take(&args).await?,
     };
     if args.reading.json {
-        return Ok(Answer::json(&summary, Exit::Ok));
+        return Ok(CommandOutput { note, ..CommandOutput::json(&summary, Exit::Ok) });
     }
     let Summary { file, index, orders, items, bytes } = summary;
-    Ok(Answer::ok(format!(
+    let text = format!(
         "{file}: index {index}, {orders} orders, {items} items, {bytes} bytes ({})",
         HumanBytes(bytes)
-    )))
+    );
+    Ok(CommandOutput { text, note, exit: Exit::Ok })
 }
 
-/// Asks the store for a backup, and gives it its name once it is whole, checked and on the disk.
-async fn take(args: &Backup) -> Result<Summary, Stop> {
+async fn to_standard_output(args: &Backup) -> Result<CommandOutput, CommandError> {
+    if io::stdout().is_terminal() {
+        return Err(CommandError::usage("a backup is binary; send it to a pipe or name a file"));
+    }
+    let name = Path::new("standard output");
+    let out = io::stdout().as_fd().try_clone_to_owned();
+    let out = File::from(out.map_err(|error| cannot("write", name, &error))?);
+    Ok(CommandOutput { note: write(args, &out, name).await?, ..CommandOutput::ok("") })
+}
+
+/// Writes a backup, checks it, syncs it to disk, and moves it to its final name.
+async fn take(args: &Backup) -> Result<(Summary, Option<String>), CommandError> {
     let file = &args.file;
-    let is_free = || match args.force || !exists(file)? {
+    let check_absent = || match args.force || !exists(file)? {
         true => Ok(()),
-        false => Err(no(format!("{} is there: add --force to replace it", file.display()))),
+        false => Err(no(format!(
+            "cannot write {}: the file already exists; pass --force to overwrite it",
+            file.display()
+        ))),
     };
-    is_free()?;
-    let client = args.reading.remote.client()?;
-    let mut partial = Partial::create(file)?;
-    let pieces = client.backup().await?;
-    partial.fill(pieces).await?;
+    check_absent()?;
+    let partial = Partial::create(file, "backup")?;
+    let note = write(args, &partial.out, &partial.path).await?;
     let summary = check(&partial.path, file).await?;
-    is_free()?;
+    check_absent()?;
     tokio::task::spawn_blocking(move || partial.commit())
         .await
-        .map_err(|error| no(format!("{} was not written: {error}", file.display())))??;
-    Ok(summary)
+        .map_err(|error| no(format!("cannot write {}: {error}", file.display())))??;
+    Ok((summary, note))
 }
 
-fn exists(file: &Path) -> Result<bool, Stop> {
-    file.try_exists().map_err(|error| cannot(file, "be looked at", &error))
+fn exists(file: &Path) -> Result<bool, CommandError> {
+    Ok(file.try_exists().map_err(|error| cannot("access", file, &error))?)
 }
 
-fn no(message: String) -> Stop {
-    Stop { message, exit: Exit::No }
+/// Writes a backup from the source that the arguments name. Returns what it may lack.
+async fn write(args: &Backup, out: &File, name: &Path) -> Result<Option<String>, CommandError> {
+    let template = "{spinner} {bytes} {bytes_per_sec}";
+    let progress = ProgressBar::new_spinner().with_style(style(template));
+    let out = progress.wrap_write(out.try_clone().map_err(|error| cannot("write", name, &error))?);
+    let note = match &args.data {
+        Some(directory) => read_directory(directory, out).await.map(Some),
+        None => download(args, out, name).await,
+    };
+    progress.finish_and_clear();
+    note
 }
 
-fn cannot(file: &Path, what: &str, error: &io::Error) -> Stop {
-    no(format!("{} cannot {what}: {error}", file.display()))
-}
-
-/// A file beside the one that it becomes. Removed when it does not.
-struct Partial {
-    out: File,
-    path: PathBuf,
-    file: PathBuf,
-    committed: bool,
-}
-
-impl Partial {
-    fn create(file: &Path) -> Result<Self, Stop> {
-        let Some(name) = file.file_name() else {
-            return Err(Stop::usage(format!("{} names no file", file.display())));
-        };
-        let mut name = name.to_owned();
-        name.push(".partial");
-        let path = file.with_file_name(name);
-        // Not emptied before it is known to be nobody's.
-        let out = File::options().write(true).create(true).truncate(false).open(&path);
-        let out = out.map_err(|error| cannot(&path, "be written", &error))?;
-        match out.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => {
-                let path = path.display();
-                return Err(no(format!("another backup is being written to {path}: wait for it")));
-            }
-            Err(TryLockError::Error(error)) => return Err(cannot(&path, "be locked", &error)),
+async fn download(
+    args: &Backup,
+    mut out: impl Write,
+    name: &Path,
+) -> Result<Option<String>, CommandError> {
+    let client = args.reading.remote.client()?;
+    let chunks = match args.stale {
+        true => client.stale_backup().await.map(StreamExt::boxed),
+        false => client.backup().await.map(StreamExt::boxed),
+    };
+    let mut chunks = chunks.map_err(CommandError::from).map_err(|mut error| {
+        if error.exit == Exit::Unavailable {
+            error.message += ". Without a quorum, stop a node and pass its directory with --data";
         }
-        out.set_len(0).map_err(|error| cannot(&path, "be written", &error))?;
-        Ok(Self { out, path, file: file.to_owned(), committed: false })
+        error
+    })?;
+    while let Some(chunk) = chunks.next().await {
+        let chunk = chunk.map_err(CommandError::from).map_err(|mut error| {
+            error.message += "; the backup is incomplete, and no file was written";
+            error
+        })?;
+        out.write_all(&chunk).map_err(|error| cannot("write", name, &error))?;
     }
-
-    async fn fill(
-        &mut self,
-        pieces: impl Stream<Item = Result<bytes::Bytes, ClientError>>,
-    ) -> Result<(), Stop> {
-        let template = "{spinner} {bytes} {bytes_per_sec}";
-        let progress = ProgressBar::new_spinner().with_style(style(template));
-        let mut pieces = std::pin::pin!(pieces);
-        while let Some(piece) = pieces.next().await {
-            let piece = piece.map_err(|error| {
-                progress.finish_and_clear();
-                let mut stop = Stop::from(error);
-                stop.message += "; the backup broke off, and no file was written";
-                stop
-            })?;
-            self.out.write_all(&piece).map_err(|error| cannot(&self.path, "be written", &error))?;
-            progress.inc(piece.len() as u64);
-        }
-        progress.finish_and_clear();
-        Ok(())
-    }
-
-    /// Makes it durable under its name.
-    fn commit(mut self) -> Result<(), Stop> {
-        self.out.sync_all().map_err(|error| cannot(&self.path, "be synced", &error))?;
-        fs::rename(&self.path, &self.file)
-            .map_err(|error| cannot(&self.file, "be written", &error))?;
-        self.committed = true;
-        let dir = self.file.parent().filter(|dir| !dir.as_os_str().is_empty());
-        let dir = dir.unwrap_or(Path::new("."));
-        let synced = File::open(dir).and_then(|dir| dir.sync_all());
-        synced.map_err(|error| cannot(dir, "be synced", &error))
-    }
+    let note = "This is the state of one node. Writes that it had not applied are missing.";
+    Ok(args.stale.then(|| note.to_owned()))
 }
 
-impl Drop for Partial {
-    fn drop(&mut self) {
-        if !self.committed {
-            // Best effort: the next backup of this name begins with it anew.
-            let _ = fs::remove_file(&self.path);
+async fn read_directory(
+    directory: &Path,
+    out: impl Write + Send + 'static,
+) -> Result<String, CommandError> {
+    let root = directory.to_owned();
+    let export = move || {
+        // Opening a volume would create it.
+        if !DirVolume::exists(&root) {
+            return Err(io::Error::other("it is not a data directory; see data_dir in [node]"));
         }
+        let volume: Arc<dyn Volume> = Arc::new(DirVolume::open(&root, CACHE_BYTES)?);
+        offline_backup::export(&volume, &mut BufWriter::new(out))
+    };
+    let exported = tokio::task::spawn_blocking(export).await.map_err(io::Error::other);
+    let Extent { member, unconfirmed, log_damage } =
+        exported.flatten().map_err(|error| cannot("back up", directory, &error))?;
+    let mut note = format!(
+        "Writes that {member} had not received are missing. If other members are left, back them \
+         up, too, and restore the backup with the highest index."
+    );
+    if unconfirmed > 0 {
+        note += &format!(
+            "\nIt includes {unconfirmed} log entries that {member} did not know to be committed. \
+             Their clients may have got no confirmation."
+        );
     }
+    if let Some(damage) = log_damage {
+        note += &format!("\nWARNING: {damage}. All writes after the last checkpoint are missing.");
+    }
+    Ok(note)
 }
 
 fn style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }
 
-/// A bar for a file that is read, of so many bytes.
+/// A progress bar for reading a file of this size.
 pub(super) fn bar(bytes: u64) -> ProgressBar {
     let template = "{msg} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta}";
     ProgressBar::new(bytes).with_style(style(template))
 }
 
-/// A backup from its beginning, and how long it is.
+/// Opens a backup; returns the file and its size.
 pub(super) fn open(file: &Path) -> io::Result<(File, u64)> {
     let opened = File::open(file)?;
-    let told = opened.metadata()?;
-    match told.is_dir() {
+    let metadata = opened.metadata()?;
+    match metadata.is_dir() {
         true => Err(io::ErrorKind::IsADirectory.into()),
-        false => Ok((opened, told.len())),
+        false => Ok((opened, metadata.len())),
     }
 }
 
-/// A backup as it is read, with a bar that shows how far.
-pub(super) fn shown(file: File, bar: &ProgressBar) -> impl Read + use<> {
+/// A buffered reader that advances the progress bar.
+pub(super) fn with_progress(file: File, bar: &ProgressBar) -> impl Read + use<> {
     BufReader::with_capacity(READ_BYTES, bar.wrap_read(file))
 }
 
-/// Checks a whole file; `name` is what it is called or will be.
-async fn check(file: &Path, name: &Path) -> Result<Summary, Stop> {
+/// Checks a complete file. `name` is its final name, for messages.
+async fn check(file: &Path, name: &Path) -> Result<Summary, CommandError> {
     let name = name.display().to_string();
     let (opened, bytes) = open(file)
-        .map_err(|error| Stop::usage(format!("{}: cannot be read: {error}", file.display())))?;
+        .map_err(|error| CommandError::usage(format!("cannot read {}: {error}", file.display())))?;
     let bar = bar(bytes).with_message("checking");
     let verify = move || {
-        let header = snapshot::verify(&mut shown(opened, &bar));
+        let header = snapshot::verify(&mut with_progress(opened, &bar));
         bar.finish_and_clear();
         header
     };
     let header = tokio::task::spawn_blocking(verify)
         .await
-        .map_err(|error| no(format!("{name} was not checked: {error}")))?
-        .map_err(|error| no(format!("{name} is no whole backup: {error}; take another one")))?;
+        .map_err(|error| no(format!("cannot check {name}: {error}")))?
+        .map_err(|error| {
+            no(format!("{name} is not a complete backup: {error}; create another one"))
+        })?;
     let (index, orders) = (header.applied.unwrap_or(0), header.orders);
     Ok(Summary { file: name, index, orders, items: header.items, bytes })
 }

@@ -1,20 +1,18 @@
-//! `pygmy bench`: loads a store and shows what came of it.
+//! `pygmy bench`: generates load on a store and shows the results.
 
-use std::io;
-use std::time::Duration;
+use std::{io, time::Duration};
 
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use tokio::task::LocalSet;
 
-use super::args::Bench;
-use super::{Answer, Exit, Stop, say, show};
+use super::{CommandError, CommandOutput, Exit, args::Bench, print, show};
 use crate::bench::{
     End, Fault, Items, Kind, OpenLoop, Outcome, Plan, Second, Store, Tally, prepare, run,
 };
 
-pub(super) async fn bench(args: Bench) -> Result<Answer, Stop> {
-    // One thread of its own: it shares the machine with the store and is to cost little.
+pub(super) async fn bench(args: Bench) -> Result<CommandOutput, CommandError> {
+    // A single thread, because the store may run on the same machine.
     let measuring = tokio::task::spawn_blocking(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(from_io)?;
@@ -23,12 +21,12 @@ pub(super) async fn bench(args: Bench) -> Result<Answer, Stop> {
     measuring.await.map_err(|error| from_io(io::Error::other(error)))?
 }
 
-fn from_io(error: io::Error) -> Stop {
-    let message = format!("the operating system does not let it measure: {error}");
-    Stop { message, exit: Exit::No }
+fn from_io(error: io::Error) -> CommandError {
+    let message = format!("the benchmark cannot run: {error}");
+    CommandError { message, exit: Exit::No }
 }
 
-async fn measure(args: Bench) -> Result<Answer, Stop> {
+async fn measure(args: Bench) -> Result<CommandOutput, CommandError> {
     let plan = plan(&args);
     let timeout = Duration::from_secs(args.timeout);
     let store = if args.direct {
@@ -38,34 +36,34 @@ async fn measure(args: Bench) -> Result<Answer, Stop> {
         Store::at(&args.url, timeout).await?
     };
     if !args.no_prepare {
-        put_items(&store, &plan, &args.url).await?;
+        create_items(&store, &plan, &args.url).await?;
     }
-    plan.check(&store).await.map_err(|(kind, fault)| refused(kind, &fault, &args))?;
+    plan.check(&store).await.map_err(|(kind, fault)| failed_check(kind, &fault, &args))?;
     let progress = ProgressBar::new(args.seconds);
     let style = ProgressStyle::with_template("{bar:30} {pos} of {len} s  {msg}");
-    progress.set_style(style.expect("the template is sound"));
+    progress.set_style(style.expect("the template is valid"));
     progress.set_message("warming up");
     progress.tick();
-    let mut reader_gone = false;
+    let mut output_closed = false;
     let each_second = |second: Second<'_>| {
         progress.set_position(second.number);
-        progress.set_message(in_short(&second));
+        progress.set_message(summary(&second));
         if args.json {
-            // Whoever reads may have enough; the last line will show it.
-            reader_gone |= say(&second.json().to_string()).is_err();
+            // The reader may have closed the pipe. The measurement continues without output.
+            output_closed |= print(&second.json().to_string()).is_err();
         }
     };
     let outcome = run(&store, &plan, each_second, interrupted()).await.map_err(from_io)?;
     progress.finish_and_clear();
-    let (exit, problems) = judge(&outcome, &args.url);
-    let text = if args.json && reader_gone {
+    let (exit, problems) = evaluate(&outcome, &args.url);
+    let text = if args.json && output_closed {
         String::new()
     } else if args.json {
         result_json(&args, &store, &outcome).to_string()
     } else {
-        in_words(&args, &store, &outcome)
+        report(&args, &store, &outcome)
     };
-    Ok(Answer { text, note: (!problems.is_empty()).then(|| problems.join("\n")), exit })
+    Ok(CommandOutput { text, note: (!problems.is_empty()).then(|| problems.join("\n")), exit })
 }
 
 fn plan(args: &Bench) -> Plan {
@@ -83,68 +81,68 @@ fn plan(args: &Bench) -> Plan {
 
 async fn interrupted() {
     if tokio::signal::ctrl_c().await.is_err() {
-        // It cannot be noticed: the signal ends the process as ever.
+        // Without a handler, the signal ends the process.
         std::future::pending::<()>().await;
     }
 }
 
-async fn put_items(store: &Store, plan: &Plan, url: &str) -> Result<(), Stop> {
+async fn create_items(store: &Store, plan: &Plan, url: &str) -> Result<(), CommandError> {
     let count = plan.items.count;
     let progress = ProgressBar::new(count.into());
     progress.set_style(
-        ProgressStyle::with_template("{bar:30} {pos} of {len} items put")
-            .expect("the template is sound"),
+        ProgressStyle::with_template("{bar:30} {pos} of {len} items created")
+            .expect("the template is valid"),
     );
-    let put = prepare(store, plan.items, |done| progress.set_position(done.into())).await;
+    let created = prepare(store, plan.items, |done| progress.set_position(done.into())).await;
     progress.finish_and_clear();
-    put.map_err(|fault| Stop {
+    created.map_err(|fault| CommandError {
         message: format!(
-            "the {count} items could not be put: {}; see `pygmy cluster status --url {url}`, and run \
-             the same command again",
+            "cannot create the {count} items: {}; check `pygmy cluster status --url {url}`, and \
+             run the same command again",
             fault.detail
         ),
         exit: if fault.is_outage { Exit::Unavailable } else { Exit::No },
     })
 }
 
-/// What an operation that fails before anything is measured means.
-fn refused(kind: Kind, fault: &Fault, args: &Bench) -> Stop {
+/// The error for an operation that failed before the measurement.
+fn failed_check(kind: Kind, fault: &Fault, args: &Bench) -> CommandError {
     let (name, url) = (kind.name(), &args.url);
     let missing = fault.code.starts_with("404") || fault.code.starts_with("405");
     let next = if kind == Kind::Batch && missing {
-        "the store does not serve POST /v1/orders/batch. Measure a newer one, or choose another --mix"
+        "the store does not support POST /v1/orders/batch; use a newer version or another --mix"
             .to_owned()
     } else if missing && args.no_prepare {
-        "the items are not there; leave out --no-prepare".to_owned()
+        "the items do not exist; run without --no-prepare".to_owned()
     } else {
-        format!("see `pygmy cluster status --url {url}`, and run the same command again")
+        format!("check `pygmy cluster status --url {url}`, and run the same command again")
     };
-    Stop {
+    CommandError {
         message: format!(
-            "nothing was measured, because the first {name} failed: {} ({}); {next}",
+            "cannot measure, because the first {name} failed: {} ({}); {next}",
             fault.detail, fault.code
         ),
         exit: if fault.is_outage { Exit::Unavailable } else { Exit::No },
     }
 }
 
-/// The exit code, and what is to be said aside from the figures.
-fn judge(outcome: &Outcome, url: &str) -> (Exit, Vec<String>) {
+/// The exit code, and the problems to print besides the results.
+fn evaluate(outcome: &Outcome, url: &str) -> (Exit, Vec<String>) {
     let (mut exit, mut problems) = (Exit::Ok, Vec::new());
     let failed = outcome.total().failed();
     if failed > 0 {
         exit = Exit::No;
         problems.push(format!(
-            "pygmy: {failed} operations failed; their codes are among the figures, and the nodes' logs \
-             may say more"
+            "pygmy: {failed} operations failed; the results show their error codes, and the logs \
+             of the nodes may contain details"
         ));
     }
     if let Some(open) = outcome.open.filter(|_| outcome.is_behind()) {
         exit = Exit::No;
         problems.push(format!(
-            "pygmy: the rate was not kept: {:.0} of {} operations a second, {} waited for a client at \
-             the end and were never sent. Ask for less, or give more --clients if the store has time \
-             to spare",
+            "pygmy: the rate was not reached: {:.0} of {} operations per second, {} still waited \
+             for a client at the end and were never sent. Use a lower --rate, or more --clients if \
+             the store is not fully loaded",
             outcome.per_second(),
             open.asked,
             open.unsent,
@@ -154,15 +152,15 @@ fn judge(outcome: &Outcome, url: &str) -> (Exit, Vec<String>) {
         End::Complete => {}
         End::Interrupted => {
             exit = Exit::No;
-            problems.push("pygmy: interrupted; the figures are of the time until then".into());
+            problems.push("pygmy: interrupted; the results cover the time until then".into());
         }
         End::Gone { silent, last } => {
             exit = Exit::Unavailable;
             let last = last.as_ref().map_or("no reply", |fault| &fault.detail);
             problems.push(format!(
-                "pygmy: the store went away: for the last {:.1} s it answered nothing ({last}). The \
-                 figures are of the {:.1} s until this was noticed; see `pygmy cluster status --url \
-                 {url}`",
+                "pygmy: the store became unreachable: no reply in the last {:.1} s ({last}). The \
+                 results cover the {:.1} s until this was detected; check `pygmy cluster status \
+                 --url {url}`",
                 silent.as_secs_f64(),
                 outcome.measured.as_secs_f64(),
             ));
@@ -191,7 +189,7 @@ fn result_json(args: &Bench, store: &Store, outcome: &Outcome) -> Value {
     line
 }
 
-fn in_short(second: &Second<'_>) -> String {
+fn summary(second: &Second<'_>) -> String {
     let tally = second.tally;
     let mut text = format!(
         "{} operations/s, p50 {} ms, p99 {} ms",
@@ -208,7 +206,7 @@ fn in_short(second: &Second<'_>) -> String {
     text
 }
 
-fn in_words(args: &Bench, store: &Store, outcome: &Outcome) -> String {
+fn report(args: &Bench, store: &Store, outcome: &Outcome) -> String {
     let place = match (args.direct, store.node_count()) {
         (false, _) => args.url.clone(),
         (true, nodes) => format!("{nodes} nodes directly"),
@@ -233,7 +231,7 @@ fn in_words(args: &Bench, store: &Store, outcome: &Outcome) -> String {
     }
     text += &show::table(&headings, rows);
     if let Some(orders) = outcome.orders_per_second() {
-        text += &format!("\n{orders:.0} orders a second");
+        text += &format!("\n{orders:.0} orders per second");
     }
     let errors = outcome.total();
     for (code, count) in errors.errors() {
@@ -241,19 +239,18 @@ fn in_words(args: &Bench, store: &Store, outcome: &Outcome) -> String {
     }
     if errors.failed() > 0 {
         let took = |quantile| millis(errors.error_quantile(quantile));
-        text += &format!("\nfailures were told after p50 {} ms, p99 {} ms", took(0.5), took(0.99));
+        text += &format!("\nlatency of failures: p50 {} ms, p99 {} ms", took(0.5), took(0.99));
     }
     if let Some(OpenLoop { asked, due, late, unsent, backlog_max }) = outcome.open {
         text += &format!(
-            "\nasked for {asked} operations/s, achieved {:.0}: {due} due, {late} sent more than 1 ms \
-             late, {unsent} never sent, at most {backlog_max} waiting for a client",
+            "\nrequested {asked} operations/s, achieved {:.0}: {due} due, {late} sent more than 1 \
+             ms late, {unsent} never sent, at most {backlog_max} waiting for a client",
             outcome.per_second(),
         );
     }
     if let Some(each) = outcome.processor_per_operation() {
         text += &format!(
-            "\nthe generator itself: {:.1} us of processor time for an operation, {:.0} % of one \
-             processor",
+            "\nload generator: {:.1} us of CPU time per operation, {:.0} % of one CPU",
             each.as_secs_f64() * 1e6,
             outcome.processor_share() * 100.0,
         );

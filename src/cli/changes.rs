@@ -1,22 +1,27 @@
-//! `pygmy changes`: what happened, and with `--follow` what happens.
+//! `pygmy changes`: lists past changes, or prints new ones with `--follow`.
 
 use std::io;
 
 use futures_util::StreamExt;
 
-use super::args::Changes;
-use super::{Answer, Exit, Stop, say, show};
-use crate::api::Change;
-use crate::client::ChangeQuery;
+use super::{CommandError, CommandOutput, Exit, args::Changes, print, show};
+use crate::{
+    api::{Change, ChangePage, PAGE_LIMIT_MAX},
+    client::{ChangeQuery, Client, ClientError},
+};
 
-pub(super) async fn changes(args: Changes) -> Result<Answer, Stop> {
+pub(super) async fn changes(args: Changes) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
     let json = args.reading.json;
     if !args.follow {
         let Changes { after, kinds, limit, .. } = args;
-        let page = client.changes(&ChangeQuery { after, kinds, limit: Some(limit.into()) }).await?;
+        let query = ChangeQuery { after, kinds, limit: Some(limit.into()) };
+        let mut page = client.changes(&query).await?;
         if json {
-            return Ok(Answer::json(&page, Exit::Ok));
+            return Ok(CommandOutput::json(&page, Exit::Ok));
+        }
+        if after.is_none() {
+            page = last_changes(&client, query, page.next_after).await?;
         }
         let row = |change: &Change| {
             let (kind, what) = (change.kind.clone(), change.what.clone());
@@ -26,32 +31,62 @@ pub(super) async fn changes(args: Changes) -> Result<Answer, Stop> {
             true => String::new(),
             false => show::table(&["#index", "kind", "#id", "what"], page.changes.iter().map(row)),
         };
-        let note = Some(format!("Go on with --after {}", page.next_after));
-        return Ok(Answer { text, note, exit: Exit::Ok });
+        let note = Some(format!("Continue with --after {}", page.next_after));
+        return Ok(CommandOutput { text, note, exit: Exit::Ok });
     }
     let kinds: Vec<&str> = args.kinds.iter().map(String::as_str).collect();
     let mut changes = client.follow(args.after, &kinds);
     while let Some(change) = changes.next().await {
         let change = change.map_err(|error| {
-            let mut stop = Stop::from(error);
+            let mut error = CommandError::from(error);
             if let Some(position) = changes.position() {
-                stop.message += &format!("; go on with --after {position}");
+                error.message += &format!("; continue with --after {position}");
             }
-            stop
+            error
         })?;
         let line = match json {
-            true => Answer::json(&change, Exit::Ok).text,
+            true => CommandOutput::json(&change, Exit::Ok).text,
             false => format!("{} {} {} {}", change.index, change.kind, change.id, change.what),
         };
-        match say(&line) {
+        match print(&line) {
             Ok(()) => {}
-            // Whoever reads has enough.
+            // The reader closed the pipe.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,
             Err(error) => {
-                let message = format!("standard output cannot be written: {error}");
-                return Err(Stop { message, exit: Exit::No });
+                let message = format!("cannot write to standard output: {error}");
+                return Err(CommandError { message, exit: Exit::No });
             }
         }
     }
-    Ok(Answer::ok(""))
+    Ok(CommandOutput::ok(""))
+}
+
+/// The last changes before the end of the log.
+async fn last_changes(
+    client: &Client,
+    query: ChangeQuery,
+    end: u64,
+) -> Result<ChangePage, ClientError> {
+    let rows = query.limit.unwrap_or(PAGE_LIMIT_MAX);
+    // Nearly every log index has a change.
+    let mut after = end.saturating_sub(rows as u64);
+    let mut changes = Vec::new();
+    while after < end {
+        let limit = Some(PAGE_LIMIT_MAX);
+        let next = ChangeQuery { after: Some(after), limit, kinds: query.kinds.clone() };
+        match client.changes(&next).await {
+            Ok(page) if page.next_after > after => {
+                changes.extend(page.changes);
+                after = page.next_after;
+            }
+            Ok(_) => break,
+            // The store retains fewer changes.
+            Err(ClientError::Refused(problem)) if problem.oldest_after > Some(after) => {
+                after = problem.oldest_after.unwrap_or(end);
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    changes.drain(..changes.len().saturating_sub(rows));
+    Ok(ChangePage { changes, next_after: after })
 }

@@ -1,173 +1,194 @@
-//! `pygmy load`: a catalog from a CSV file into the store, once.
+//! `pygmy load`: creates the items of a catalog.
 //!
-//! The whole file is read and checked before anything is sent, so that a wrong row leaves nothing
-//! half done. What exists already is left alone: loading again is harmless.
+//! The whole file is checked before the first request, so that an invalid row does not leave a part
+//! of the catalog. Existing items stay unchanged, so a load can be repeated.
 
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::{
+    collections::BTreeMap,
+    path::Path,
+    sync::atomic::{AtomicBool, Ordering},
+};
 
-use futures_util::{StreamExt, TryStreamExt, stream};
+use axum::body::Body;
+use futures_util::{StreamExt, stream};
 use indicatif::ProgressBar;
-use serde::Deserialize;
 
-use super::args::Load;
-use super::{Answer, Exit, Stop, show};
-use crate::api::{AMOUNT_MAX, PutItem};
-use crate::client::{Client, ClientError, Precondition};
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::{FileForm, Load},
+    files,
+};
+use crate::{
+    api::{IMPORT_ROW_BYTES_MAX, PutItemBody},
+    client::{Client, ClientError, Precondition},
+    http::node::{ParsedItems, parse_file},
+    table::{self, ColumnMap, DecimalMark, Options},
+};
 
-/// The most rows of a file. They are held in memory while they are checked.
-const ROWS_MAX: usize = 1_000_000;
-/// The most problems that are listed.
+/// Maximum size of a file; all of it is in memory during the check.
+const FILE_BYTES_MAX: u64 = 256 << 20;
+/// Maximum number of problems in the error message.
 const PROBLEMS_MAX: usize = 20;
-/// Writes under way at the same time.
+/// Maximum number of concurrent writes.
 const WRITES_MAX: usize = 16;
 
-/// A row as it is written.
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase", deny_unknown_fields)]
-struct Row {
-    item_number: u64,
-    title: String,
-    topic: String,
-    cost: String,
-    stock: u64,
-}
-
-/// What came of a load.
+/// The result of a load.
 #[derive(Debug, Default, serde::Serialize)]
 struct Counts {
     created: usize,
     already_there: usize,
 }
 
-pub(super) async fn load(args: Load) -> Result<Answer, Stop> {
-    let rows = read(&args.catalog)?;
-    let client = args.reading.remote.client()?;
-    let total = rows.len();
-    let progress = ProgressBar::new(total as u64);
-    let mut counts = Counts::default();
-    let mut writes = stream::iter(rows)
-        .map(|(number, item)| create(&client, number, item))
-        .buffer_unordered(WRITES_MAX);
-    let result = loop {
-        match writes.try_next().await {
-            Ok(Some(true)) => counts.created += 1,
-            Ok(Some(false)) => counts.already_there += 1,
-            Ok(None) => break Ok(()),
-            Err(error) => break Err(error),
-        }
-        progress.inc(1);
-    };
-    progress.finish_and_clear();
-    let Counts { created, already_there } = counts;
-    if let Err(error) = result {
-        let message = format!(
-            "{} of {total} items done ({created} created, {already_there} already there), then: \
-            {error}\nLoad the \
-             file again to go on; what is there is left alone",
-            created + already_there,
-        );
-        return Err(Stop { message, ..Stop::from(error) });
-    }
-    if args.reading.json {
-        return Ok(Answer::json(&counts, Exit::Ok));
-    }
-    Ok(Answer::ok(format!("{created} items created, {already_there} already there")))
+/// A checked catalog.
+pub(super) struct Catalog {
+    /// The items by number.
+    items: BTreeMap<u64, PutItemBody>,
+    /// How the file was read, as far as that is no matter of course.
+    notes: Vec<String>,
 }
 
-/// Creates an item; false when it exists.
-async fn create(client: &Client, number: u64, item: PutItem) -> Result<bool, ClientError> {
-    match client.put_item(number, &item, Precondition::Absent).await {
-        Ok(_) => Ok(true),
-        Err(ClientError::Refused(problem)) if problem.status == 412 => Ok(false),
+pub(super) async fn load(args: Load) -> Result<CommandOutput, CommandError> {
+    let catalog = read(&args.catalog, &args.form).await?;
+    store(catalog, &args.reading.remote.client()?, args.reading.json).await
+}
+
+/// Creates the items that do not exist.
+pub(super) async fn store(
+    Catalog { items, notes }: Catalog,
+    client: &Client,
+    json: bool,
+) -> Result<CommandOutput, CommandError> {
+    let total = items.len();
+    let progress = ProgressBar::new(total as u64);
+    let mut counts = Counts::default();
+    // After an error no other write begins, and those in flight are counted.
+    let is_stopped = AtomicBool::new(false);
+    let mut failure = None;
+    let mut writes = stream::iter(items)
+        .map(|(number, item)| create(client, number, item, &is_stopped))
+        .buffer_unordered(WRITES_MAX);
+    while let Some(written) = writes.next().await {
+        match written {
+            Ok(Some(true)) => counts.created += 1,
+            Ok(Some(false)) => counts.already_there += 1,
+            Ok(None) => {}
+            Err(error) => {
+                is_stopped.store(true, Ordering::Relaxed);
+                failure = failure.or(Some(error));
+            }
+        }
+        progress.inc(1);
+    }
+    progress.finish_and_clear();
+    let Counts { created, already_there } = counts;
+    if let Some(error) = failure {
+        let message = format!(
+            "loaded {} of {total} items ({created} created, {already_there} already exist), then: \
+             {error}\nLoad the file again to continue; existing items stay unchanged",
+            created + already_there,
+        );
+        return Err(CommandError { message, ..CommandError::from(error) });
+    }
+    if json {
+        return Ok(CommandOutput::json(&counts, Exit::Ok));
+    }
+    let note = (!notes.is_empty()).then(|| notes.join("\n"));
+    let text = format!("{created} items created, {already_there} already exist");
+    Ok(CommandOutput { text, note, exit: Exit::Ok })
+}
+
+/// Creates an item; returns `false` if it already exists, and `None` if the load has stopped.
+async fn create(
+    client: &Client,
+    number: u64,
+    item: PutItemBody,
+    is_stopped: &AtomicBool,
+) -> Result<Option<bool>, ClientError> {
+    if is_stopped.load(Ordering::Relaxed) {
+        return Ok(None);
+    }
+    let key = Client::new_key();
+    match client.put_item_details(number, &item, Precondition::Absent, &key).await {
+        Ok(_) => Ok(Some(true)),
+        Err(ClientError::Refused(problem)) if problem.status == 412 => Ok(Some(false)),
         Err(error) => Err(error),
     }
 }
 
-/// Reads and checks a catalog: items by number.
-fn read(path: &Path) -> Result<BTreeMap<u64, PutItem>, Stop> {
+/// Reads and checks a catalog as an import does.
+pub(super) async fn read(path: &Path, form: &FileForm) -> Result<Catalog, CommandError> {
     let shown = path.display();
-    let mut reader = csv::ReaderBuilder::new()
-        .trim(csv::Trim::All)
-        .from_path(path)
-        .map_err(|error| Stop::usage(format!("{shown}: cannot be read: {error}")))?;
-    let mut rows = BTreeMap::new();
-    let mut problems = Vec::new();
-    for (count, row) in reader.deserialize::<Row>().enumerate() {
-        if count == ROWS_MAX {
-            return Err(Stop::usage(format!(
-                "{shown}: has more than {ROWS_MAX} rows; load it in parts"
+    let file = files::read(path, FILE_BYTES_MAX, "pygmy import accepts any length")?;
+    let mut options = Options::new(false, FILE_BYTES_MAX, IMPORT_ROW_BYTES_MAX);
+    options.decimal = form.decimal.as_deref().and_then(DecimalMark::parse);
+    options.map = ColumnMap::parse(&form.map.join(",")).map_err(CommandError::usage)?;
+    if let Some(name) = &form.encoding {
+        let unknown = || CommandError::usage(format!("{name:?} is not an encoding"));
+        options.encoding = Some(table::encoding(name).ok_or_else(unknown)?);
+    }
+    let parsed = parse_file(options, Some(file.len() as u64), Body::from(file)).await;
+    let ParsedItems { entries, problems, notes, refusal } = parsed;
+    let mut problems: Vec<(u64, String)> = problems
+        .into_iter()
+        .map(|problem| match problem.pointer.is_empty() {
+            true => (problem.line, problem.detail),
+            false => (problem.line, format!("{}: {}", problem.pointer, problem.detail)),
+        })
+        .collect();
+    let mut items = BTreeMap::new();
+    for (line, row) in entries.into_iter().flatten() {
+        if row.by_sku {
+            problems.push((line, "has no item number; pygmy import needs none".to_owned()));
+            continue;
+        }
+        if row.absent.any() {
+            return Err(CommandError::usage(format!(
+                "no item was loaded:\n{shown}: new items need the columns Title, Topic and Cost; \
+                 pygmy import changes existing items without them"
             )));
         }
-        if problems.len() == PROBLEMS_MAX {
-            problems.push(format!("{shown}: and more; mend these first"));
-            break;
-        }
-        match row {
-            Ok(row) => {
-                // The header is line 1. Rows with line breaks in quotes shift what follows, so rows
-                // are counted and not lines.
-                let place = format!("{shown}: row {}", count + 1);
-                if let Err(problem) = accept(row, &mut rows) {
-                    problems.push(format!("{place}: {problem}"));
-                }
-            }
-            Err(error) => problems.push(format!("{shown}: {}", in_words(&error))),
+        let mut item = PutItemBody::new(row.title, row.topic, row.price_cents);
+        (item.stock, item.sku) = (row.stock, row.sku);
+        item.metadata = row.metadata.map(|metadata| metadata.entries().collect());
+        item.backorder_limit = row.backorder_limit;
+        if items.insert(row.id, item).is_some() {
+            problems.push((line, format!("item {} is not unique", row.id)));
         }
     }
-    if !problems.is_empty() {
-        return Err(Stop::usage(format!("nothing was loaded:\n{}", problems.join("\n"))));
+    problems.sort();
+    let mut messages: Vec<String> =
+        problems.iter().map(|(line, what)| format!("{shown}: line {line}: {what}")).collect();
+    if messages.len() > PROBLEMS_MAX {
+        messages.truncate(PROBLEMS_MAX);
+        messages.push(format!("{shown}: and more; fix these first"));
     }
-    if rows.is_empty() {
-        return Err(Stop::usage(format!(
-            "{shown}: has no rows; the first line is ItemNumber,Title,Topic,Cost,Stock and an \
-            item follows on each"
+    messages.extend(refusal.map(|refusal| format!("{shown}: {refusal}")));
+    if !messages.is_empty() {
+        return Err(CommandError::usage(format!("no item was loaded:\n{}", messages.join("\n"))));
+    }
+    if items.is_empty() {
+        return Err(CommandError::usage(format!(
+            "{shown}: has no rows; write ItemNumber,Title,Topic,Cost,Stock on the first line, and \
+             an item on each further line"
         )));
     }
-    Ok(rows)
-}
-
-fn accept(row: Row, rows: &mut BTreeMap<u64, PutItem>) -> Result<(), String> {
-    let Row { item_number, title, topic, cost, stock } = row;
-    let price_cents = show::parse_cents(&cost).map_err(|what| format!("Cost {cost:?}: {what}"))?;
-    if title.is_empty() || topic.is_empty() {
-        return Err("Title and Topic must not be empty".into());
-    }
-    if stock > AMOUNT_MAX {
-        return Err(format!("Stock {stock}: at most {AMOUNT_MAX}"));
-    }
-    let item = PutItem { title, topic, price_cents, stock: Some(stock) };
-    match rows.insert(item_number, item) {
-        None => Ok(()),
-        Some(_) => Err(format!("ItemNumber {item_number} is there twice")),
-    }
-}
-
-fn in_words(error: &csv::Error) -> String {
-    match error.kind() {
-        csv::ErrorKind::Deserialize { pos, err } => {
-            let row = pos.as_ref().map_or(0, csv::Position::record);
-            format!("row {row}: {err}; the columns are ItemNumber,Title,Topic,Cost,Stock")
-        }
-        csv::ErrorKind::UnequalLengths { pos, expected_len, len } => {
-            let row = pos.as_ref().map_or(0, csv::Position::record);
-            format!("row {row}: has {len} fields instead of {expected_len}")
-        }
-        _ => error.to_string(),
-    }
+    Ok(Catalog { items, notes })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_shipped_catalog_has_the_originals_seven_titles() {
+    #[tokio::test]
+    async fn shipped_catalog_has_seven_titles() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("config/catalog.csv");
-        let rows = read(&path).expect("is valid");
-        assert_eq!(rows.keys().copied().collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7]);
-        assert_eq!(rows[&5].title, "How to finish Project 3 on time");
-        for item in rows.values() {
+        let Ok(Catalog { items, notes }) = read(&path, &FileForm::default()).await else {
+            panic!("it is invalid")
+        };
+        assert!(notes.is_empty(), "{notes:?}");
+        assert_eq!(items.keys().copied().collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7]);
+        assert_eq!(items[&5].title, "How to finish Project 3 on time");
+        for item in items.values() {
             let topics = ["DistributedSystems", "GraduateSchool", "Misc"];
             assert!(topics.contains(&item.topic.as_str()), "{item:?}");
             assert!(item.price_cents > 0 && item.stock > Some(0), "{item:?}");

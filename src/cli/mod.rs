@@ -1,8 +1,8 @@
-//! The command line: what each subcommand does, prints and exits with.
+//! The subcommands of `pygmy`, their output and their exit codes.
 //!
-//! A subcommand returns what it has to say and its exit code; only [`run`] writes to the standard
-//! streams (the progress of `bench`, `load`, `import`, `backup`, `restore`, `wait`, `shop`, `changes --follow` and what `export` gives aside). Nothing here exits the process, and
-//! no error ends in [`Exit::Ok`].
+//! A subcommand returns its output and its exit code, and [`run`] prints the output. A subcommand
+//! writes to the standard streams itself only to show progress, a menu or a stream. No function
+//! here exits the process, and no error leads to [`Exit::Ok`].
 
 mod args;
 mod backup;
@@ -10,7 +10,10 @@ mod batch;
 mod bench;
 mod changes;
 mod files;
+mod layout;
 mod load;
+mod local;
+mod members;
 mod policy;
 mod read;
 mod restore;
@@ -18,38 +21,47 @@ mod serve;
 mod show;
 mod verify;
 mod wait;
+mod watch;
 mod write;
 
-use std::io::{self, BufReader, IsTerminal, Write};
-use std::process::ExitCode;
+use std::{
+    io::{self, BufReader, IsTerminal, Write},
+    path::Path,
+    process::ExitCode,
+};
 
 use clap::CommandFactory;
 use clap_complete::Shell;
-use futures_util::future::select_all;
-use tokio::runtime::Handle;
-use tokio::signal::unix::{SignalKind, signal};
+use futures_util::future::{BoxFuture, select_all};
+use tokio::{
+    runtime::Handle,
+    signal::unix::{SignalKind, signal},
+};
 
-use crate::client::ClientError;
-use crate::config::ConfigError;
-use crate::shop::{Pipe, Shop, Terminal};
+pub use self::args::Cli;
+use self::args::{ClusterCommand, Command, MaintenanceCommand, PolicyCommand};
+use crate::{
+    api::MemberAction,
+    client::ClientError,
+    config::ConfigError,
+    partial_file::{FileError, cannot},
+    printable::printable,
+    shop::{Pipe, Shop, Terminal},
+};
 
-pub use args::Cli;
-use args::{ClusterCommand, Command, MaintenanceCommand, PolicyCommand};
-pub(crate) use show::cents;
-
-/// How the process ends.
+/// The exit code of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exit {
-    /// It worked, and the answer is yes.
+    /// Success.
     Ok = 0,
-    /// It worked, and the answer is no: out of stock, not found, the verification failed. Also a
-    /// server that ended with an error.
+    /// The answer is no: out of stock, not found, verification failed. Also, a server ended with an
+    /// error.
     No = 1,
-    /// The command or the configuration is wrong.
+    /// The command or the configuration is invalid.
     Usage = 2,
-    /// The store cannot be reached or cannot answer now. Nothing was changed.
+    /// The store is unreachable or cannot reply now. Nothing was changed.
     Unavailable = 3,
-    /// Whether the change was made is not known.
+    /// The outcome of a write is unknown.
     Unknown = 4,
 }
 
@@ -59,48 +71,62 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// What a subcommand has to say.
+/// The result of a subcommand.
 #[derive(Debug)]
-struct Answer {
-    /// For standard output, without the last newline. Nothing when empty.
+struct CommandOutput {
+    /// Text for standard output, without the last newline. An empty text is not printed.
     text: String,
-    /// For standard error: what is not part of the answer.
+    /// Text for standard error: hints that are not part of the result.
     note: Option<String>,
     exit: Exit,
 }
 
-impl Answer {
+impl CommandOutput {
     fn ok(text: impl Into<String>) -> Self {
         Self { text: text.into(), note: None, exit: Exit::Ok }
     }
 
-    /// A document for programs, on one line.
+    /// A JSON document on one line.
     fn json(value: &impl serde::Serialize, exit: Exit) -> Self {
-        let text = serde_json::to_string(value).expect("the interface's types are JSON");
+        let text = serde_json::to_string(value).expect("the types of the API serialize to JSON");
         Self { text, note: None, exit }
     }
 }
 
-/// Why a subcommand has nothing to say.
+/// The failure of a subcommand.
 #[derive(Debug)]
-struct Stop {
+struct CommandError {
     message: String,
     exit: Exit,
 }
 
-impl Stop {
+impl CommandError {
     fn usage(message: impl Into<String>) -> Self {
         Self { message: message.into(), exit: Exit::Usage }
     }
 }
 
-impl From<ConfigError> for Stop {
+/// The error of a command whose answer is no.
+fn no(message: String) -> CommandError {
+    CommandError { message, exit: Exit::No }
+}
+
+impl From<FileError> for CommandError {
+    fn from(error: FileError) -> Self {
+        match error {
+            FileError::Name(_) => Self::usage(error.to_string()),
+            FileError::Failed(message) => no(message),
+        }
+    }
+}
+
+impl From<ConfigError> for CommandError {
     fn from(error: ConfigError) -> Self {
         Self::usage(error.to_string())
     }
 }
 
-impl From<ClientError> for Stop {
+impl From<ClientError> for CommandError {
     fn from(error: ClientError) -> Self {
         let exit = match &error {
             ClientError::Address { .. } | ClientError::Key => Exit::Usage,
@@ -115,15 +141,23 @@ impl From<ClientError> for Stop {
         let mut message = error.to_string();
         match &error {
             ClientError::Unavailable { .. } => {
-                message += "; nothing was changed. Try again, see `pygmy cluster status`, or name \
-                another store with --url";
+                message += "; nothing was changed. Retry, check `pygmy cluster status`, or name \
+                            another store with --url";
             }
             ClientError::OutcomeUnknown { key, .. } => {
                 message += &format!(". Run the same command again with --key {key}");
             }
             ClientError::Refused(problem) => {
-                for field in &problem.errors {
-                    message += &format!("\n  {}: {}", field.pointer, field.detail);
+                // The message usually has the first one already.
+                let detail = message.to_lowercase();
+                for (place, field) in problem.errors.iter().enumerate() {
+                    if place > 0 || !detail.contains(&field.detail.to_lowercase()) {
+                        message += &format!("\n  {}: {}", field.pointer, field.detail);
+                    }
+                }
+                if problem.code == "not_found" {
+                    message += " `pygmy items`, `pygmy orders` and `pygmy reservations` list what \
+                                exists.";
                 }
             }
             ClientError::Address { .. } | ClientError::Key | ClientError::Unexpected { .. } => {}
@@ -132,9 +166,10 @@ impl From<ClientError> for Stop {
     }
 }
 
-/// Resolves to an exit code when a signal ends a client command that runs as pid 1, as in a container:
-/// the kernel has no default actions for that process. Elsewhere those stay, so that a shell sees
-/// how its command ended. Servers handle signals themselves.
+/// Resolves to an exit code when a client command runs as pid 1, as in a container, and receives a
+/// signal. The kernel has no default signal actions for that process. Other processes keep the
+/// default actions, so that a shell can see which signal ended the command. Servers handle signals
+/// themselves.
 pub fn interrupted(cli: &Cli) -> impl Future<Output = i32> + use<> {
     let is_server = matches!(cli.command, Command::Serve(_) | Command::Facade(_));
     async move {
@@ -142,7 +177,7 @@ pub fn interrupted(cli: &Cli) -> impl Future<Output = i32> + use<> {
         let caught = kinds.map(|kind| async move {
             match signal(kind) {
                 Ok(mut signals) => drop(signals.recv().await),
-                // Without a handler it stays ignored.
+                // Without a handler, the signal is ignored.
                 Err(_) => std::future::pending().await,
             }
             128 + kind.as_raw_value()
@@ -154,32 +189,46 @@ pub fn interrupted(cli: &Cli) -> impl Future<Output = i32> + use<> {
     }
 }
 
-/// Does what the command line says and tells how the process is to end.
+/// Runs the command, prints its output, and returns the exit code.
 pub async fn run(cli: Cli) -> Exit {
-    match act(cli.command).await {
-        Ok(answer) => {
-            if let Some(note) = &answer.note {
-                say_aside(note);
+    match execute_boxed(cli.command).await {
+        Ok(output) => {
+            let printed = print(&output.text);
+            // After a long table, a hint before it would have scrolled away.
+            if let Some(note) = &output.note {
+                print_error(note);
             }
-            match say(&answer.text) {
-                Ok(()) => answer.exit,
-                // Whoever reads has enough, as in `pygmy items | head`.
-                Err(error) if error.kind() == io::ErrorKind::BrokenPipe => answer.exit,
+            match printed {
+                Ok(()) => output.exit,
+                // The reader closed the pipe, as in `pygmy items | head`.
+                Err(error) if error.kind() == io::ErrorKind::BrokenPipe => output.exit,
                 Err(error) => {
-                    say_aside(&format!("pygmy: standard output cannot be written: {error}"));
+                    print_error(&format!("pygmy: cannot write to standard output: {error}"));
                     Exit::No
                 }
             }
         }
-        Err(stop) => {
-            say_aside(&format!("pygmy: {}", stop.message));
-            stop.exit
+        Err(error) => {
+            print_error(&format!("pygmy: {}", error.message));
+            error.exit
         }
     }
 }
 
-async fn act(command: Command) -> Result<Answer, Stop> {
+/// The code of an `async fn` is generated in each crate that awaits it. Behind a box it is
+/// generated once, in this crate.
+#[inline(never)]
+fn execute_boxed(command: Command) -> BoxFuture<'static, Result<CommandOutput, CommandError>> {
+    Box::pin(execute(command))
+}
+
+async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
     match command {
+        Command::Up(args) => local::up(args).await,
+        Command::Down(args) => local::down(args).await,
+        Command::Status(args) => local::status(args).await,
+        Command::Kill(args) => local::kill(args).await,
+        Command::Start(args) => local::start(args).await,
         Command::Serve(args) => serve::node(args).await,
         Command::Facade(args) => serve::facade(args).await,
         Command::Shop(args) => shop(args.client()?).await,
@@ -193,7 +242,11 @@ async fn act(command: Command) -> Result<Answer, Stop> {
         Command::Orders(args) => read::orders(args).await,
         Command::Order(args) => read::order(args).await,
         Command::Cancel(args) => write::cancel(args).await,
+        Command::Return(args) => write::return_units(args).await,
+        Command::PatchOrder(args) => write::patch_order(args).await,
+        Command::EraseCustomer(args) => write::erase_customer(args).await,
         Command::Reserve(args) => write::reserve(args).await,
+        Command::Extend(args) => write::extend(args).await,
         Command::Confirm(args) => write::confirm(args).await,
         Command::Release(args) => write::release(args).await,
         Command::Reservation(args) => read::reservation(args).await,
@@ -215,7 +268,12 @@ async fn act(command: Command) -> Result<Answer, Stop> {
             MaintenanceCommand::Off(args) => policy::maintenance(args, false).await,
         },
         Command::Cluster(args) => match args.command {
-            ClusterCommand::Status(args) => read::cluster_status(args).await,
+            ClusterCommand::Status(args) if args.watch => watch::watch(args.reading).await,
+            ClusterCommand::Status(args) => members::status(args.reading).await,
+            ClusterCommand::Remove(args) => members::change(MemberAction::Remove, args).await,
+            ClusterCommand::Promote(args) => members::change(MemberAction::Promote, args).await,
+            ClusterCommand::Demote(args) => members::change(MemberAction::Demote, args).await,
+            ClusterCommand::Transfer(args) => members::change(MemberAction::Transfer, args).await,
             ClusterCommand::RaiseLevel(args) => policy::raise_level(args).await,
         },
         Command::Verify(args) => verify::verify(args).await,
@@ -227,17 +285,25 @@ async fn act(command: Command) -> Result<Answer, Stop> {
         Command::Wait(args) => wait::wait(args).await,
         Command::Bench(args) => bench::bench(args).await,
         Command::Completions(args) => Ok(completions(args.shell)),
+        Command::Manual(args) => manual(&args.directory),
     }
 }
 
-/// The script is made from the commands themselves, so that it knows all of them.
-fn completions(shell: Shell) -> Answer {
+/// The completion script, generated from the definitions of the commands.
+fn completions(shell: Shell) -> CommandOutput {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut Cli::command(), "pygmy", &mut script);
-    Answer::ok(String::from_utf8_lossy(&script).trim_end())
+    CommandOutput::ok(String::from_utf8_lossy(&script).trim_end())
 }
 
-async fn shop(client: crate::client::Client) -> Result<Answer, Stop> {
+fn manual(directory: &Path) -> Result<CommandOutput, CommandError> {
+    std::fs::create_dir_all(directory)
+        .and_then(|()| clap_mangen::generate_to(Cli::command(), directory))
+        .map_err(|error| cannot("write to", directory, &error))?;
+    Ok(CommandOutput::ok(""))
+}
+
+async fn shop(client: crate::client::Client) -> Result<CommandOutput, CommandError> {
     let runtime = Handle::current();
     let visit = move || {
         if io::stdin().is_terminal() && io::stdout().is_terminal() {
@@ -250,13 +316,16 @@ async fn shop(client: crate::client::Client) -> Result<Answer, Stop> {
     let ended =
         tokio::task::spawn_blocking(visit).await.map_err(io::Error::other).and_then(|ended| ended);
     match ended {
-        Ok(()) => Ok(Answer::ok("")),
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(Answer::ok("")),
-        Err(error) => Err(Stop { message: format!("the shop closed: {error}"), exit: Exit::No }),
+        Ok(()) => Ok(CommandOutput::ok("")),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(CommandOutput::ok("")),
+        Err(error) => Err(CommandError {
+            message: format!("the menu ended with an error: {error}"),
+            exit: Exit::No,
+        }),
     }
 }
 
-fn say(text: &str) -> io::Result<()> {
+fn print(text: &str) -> io::Result<()> {
     if text.is_empty() {
         return Ok(());
     }
@@ -265,9 +334,9 @@ fn say(text: &str) -> io::Result<()> {
     out.flush()
 }
 
-/// Writes to standard error. When even that is gone there is nobody to tell.
-fn say_aside(text: &str) {
-    let _ = writeln!(io::stderr().lock(), "{text}");
+/// Prints to standard error. A failure is ignored, because it cannot be reported.
+fn print_error(text: &str) {
+    let _ = writeln!(io::stderr().lock(), "{}", printable(text));
 }
 
 #[cfg(test)]

@@ -1,53 +1,59 @@
-//! The subcommands that read.
+//! Subcommands that read.
 
-use super::args::{Items, Ledger, Orders, Page, ReadNumber, Reading, Reservations, Search};
-use super::{Answer, Exit, Stop, show};
-use crate::api::{ClusterStatus, Member};
-use crate::client::{
-    ItemFilter, ItemQuery, LedgerQuery, OrderQuery, ReservationQuery, SearchReply,
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::{Items, Ledger, Orders, Page, ReadNumber, Reading, Reservations, Search},
+    show,
+};
+use crate::{
+    amount::cents,
+    api::Consistency,
+    client::{
+        ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery, ReservationFilter,
+        ReservationQuery, SearchReply,
+    },
 };
 
-pub(super) async fn search(args: Search) -> Result<Answer, Stop> {
-    let items = args.reading.remote.client()?.search(&args.topic).await?;
-    let exit = if items.is_empty() { Exit::No } else { Exit::Ok };
+pub(super) async fn search(args: Search) -> Result<CommandOutput, CommandError> {
+    let client = args.reading.remote.client()?;
     if args.reading.json {
-        return Ok(Answer::json(&SearchReply { items }, exit));
+        // The reply of the legacy API, which has one item for each title.
+        let items = client.search(&args.topic).await?;
+        let exit = if items.is_empty() { Exit::No } else { Exit::Ok };
+        return Ok(CommandOutput::json(&SearchReply { items }, exit));
     }
+    // Like the legacy API, this needs no leader.
+    let client = client.with_consistency(Consistency::Session);
+    let items = client.items_of_topic(&args.topic).await?;
     if items.is_empty() {
-        return Ok(Answer {
-            text: String::new(),
-            note: Some(format!(
-                "There are no titles under {:?}; `pygmy items` lists all topics.",
-                args.topic
-            )),
-            exit,
-        });
+        let note =
+            format!("There are no titles under {:?}; `pygmy topics` lists all topics.", args.topic);
+        return Ok(CommandOutput { text: String::new(), note: Some(note), exit: Exit::No });
     }
-    let mut rows: Vec<_> = items.into_iter().map(|(title, number)| vec![number, title]).collect();
-    rows.sort_by_key(|row| (row[0].len(), row[0].clone()));
-    Ok(Answer::ok(show::table(&["#item", "title"], rows)))
+    let rows = items.into_iter().map(|item| vec![item.id.to_string(), item.title]);
+    Ok(CommandOutput::ok(show::table(&["#item", "title"], rows)))
 }
 
-pub(super) async fn lookup(args: ReadNumber) -> Result<Answer, Stop> {
+pub(super) async fn lookup(args: ReadNumber) -> Result<CommandOutput, CommandError> {
     let found = args.reading.remote.client()?.lookup(args.number).await?;
     let exit = if found.is_some() { Exit::Ok } else { Exit::No };
     match found {
-        // As the original: an item that is not there has no fields.
-        None if args.reading.json => Ok(Answer { text: "{}".into(), note: None, exit }),
-        Some(item) if args.reading.json => Ok(Answer::json(&item, exit)),
-        None => Ok(Answer {
+        // As in the legacy API, a missing item is an object without fields.
+        None if args.reading.json => Ok(CommandOutput { text: "{}".into(), note: None, exit }),
+        Some(item) if args.reading.json => Ok(CommandOutput::json(&item, exit)),
+        None => Ok(CommandOutput {
             text: String::new(),
             note: Some(format!("There is no item {}; `pygmy items` lists all.", args.number)),
             exit,
         }),
-        Some(item) => Ok(Answer::ok(show::table(
+        Some(item) => Ok(CommandOutput::ok(show::table(
             &["#item", "title", "topic", "#cost", "#stock", "time"],
             [vec![item.item_number, item.title, item.topic, item.cost, item.stock, item.time]],
         ))),
     }
 }
 
-pub(super) async fn items(args: Items) -> Result<Answer, Stop> {
+pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     let Page { limit, cursor } = args.page;
     let query = ItemQuery {
         topic: args.topic,
@@ -58,33 +64,33 @@ pub(super) async fn items(args: Items) -> Result<Answer, Stop> {
         cursor,
     };
     let mut filter = ItemFilter::from(query);
-    filter.sku = args.sku;
+    (filter.sku, filter.available_below) = (args.sku, args.available_below);
     let page = args.reading.remote.client()?.items_details(&filter).await?;
     if args.reading.json {
-        return Ok(Answer::json(&page, Exit::Ok));
+        return Ok(CommandOutput::json(&page, Exit::Ok));
     }
     let note = more(page.next_cursor.as_deref());
-    Ok(Answer { text: show::items(&page.items), note, exit: Exit::Ok })
+    Ok(CommandOutput { text: show::items(&page.items), note, exit: Exit::Ok })
 }
 
-pub(super) async fn item(args: ReadNumber) -> Result<Answer, Stop> {
+pub(super) async fn item(args: ReadNumber) -> Result<CommandOutput, CommandError> {
     let item = args.reading.remote.client()?.item_details(args.number).await?;
     if args.reading.json {
-        return Ok(Answer::json(&item, Exit::Ok));
+        return Ok(CommandOutput::json(&item, Exit::Ok));
     }
-    Ok(Answer::ok(show::item(&item)))
+    Ok(CommandOutput::ok(show::item(&item)))
 }
 
-pub(super) async fn topics(args: Reading) -> Result<Answer, Stop> {
+pub(super) async fn topics(args: Reading) -> Result<CommandOutput, CommandError> {
     let topics = args.remote.client()?.topics().await?;
     if args.json {
-        return Ok(Answer::json(&topics, Exit::Ok));
+        return Ok(CommandOutput::json(&topics, Exit::Ok));
     }
     let rows = topics.topics.into_iter().map(|row| vec![row.topic, row.items.to_string()]);
-    Ok(Answer::ok(show::table(&["topic", "#items"], rows)))
+    Ok(CommandOutput::ok(show::table(&["topic", "#items"], rows)))
 }
 
-pub(super) async fn orders(args: Orders) -> Result<Answer, Stop> {
+pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> {
     let Page { limit, cursor } = args.page;
     let query = OrderQuery {
         item: args.item,
@@ -95,137 +101,75 @@ pub(super) async fn orders(args: Orders) -> Result<Answer, Stop> {
         limit: Some(limit.into()),
         cursor,
     };
-    let page = args.reading.remote.client()?.orders(&query).await?;
+    let mut filter = OrderFilter::from(query);
+    (filter.reference, filter.label) = (args.reference, args.label);
+    filter.newest_first = args.newest;
+    let page = args.reading.remote.client()?.orders_details(&filter).await?;
     if args.reading.json {
-        return Ok(Answer::json(&page, Exit::Ok));
+        return Ok(CommandOutput::json(&page, Exit::Ok));
     }
     let note = more(page.next_cursor.as_deref());
-    Ok(Answer { text: show::orders(&page.orders), note, exit: Exit::Ok })
+    Ok(CommandOutput { text: show::orders(&page.orders), note, exit: Exit::Ok })
 }
 
-pub(super) async fn ledger(args: Ledger) -> Result<Answer, Stop> {
+pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> {
     let Page { limit, cursor } = args.page;
     let query = LedgerQuery { limit: Some(limit.into()), cursor };
     let page = args.reading.remote.client()?.ledger(args.number, &query).await?;
     if args.reading.json {
-        return Ok(Answer::json(&page, Exit::Ok));
+        return Ok(CommandOutput::json(&page, Exit::Ok));
     }
     let note = more(page.next_cursor.as_deref());
-    Ok(Answer { text: show::ledger(&page.rows), note, exit: Exit::Ok })
+    Ok(CommandOutput { text: show::ledger(&page.rows), note, exit: Exit::Ok })
 }
 
-pub(super) async fn prices(args: ReadNumber) -> Result<Answer, Stop> {
-    let prices = args.reading.remote.client()?.prices(args.number).await?;
+pub(super) async fn prices(args: ReadNumber) -> Result<CommandOutput, CommandError> {
+    let prices = args.reading.remote.client()?.prices_details(args.number).await?;
     if args.reading.json {
-        return Ok(Answer::json(&prices, Exit::Ok));
+        return Ok(CommandOutput::json(&prices, Exit::Ok));
     }
-    let lowest = prices.lowest_30_days_cents.map_or("not known".into(), show::cents);
+    let lowest = prices.lowest_30_days_cents.map_or("not known".into(), cents);
     let rows = prices.prices.into_iter().map(|price| {
-        vec![show::cents(price.price_cents), price.from, price.to.unwrap_or_default()]
+        let to = price.to.as_deref().map(show::time).unwrap_or_default();
+        vec![cents(price.price_cents), show::time(&price.from), to]
     });
     let table = show::table(&["#price", "from", "to"], rows);
-    Ok(Answer::ok(format!("{table}\nlowest price of the last 30 days: {lowest}")))
+    let mut text = format!("{table}\n");
+    if let Some(before) = prices.lowest_before_reduction_cents {
+        text += &format!("lowest price of the 30 days before the reduction: {}\n", cents(before));
+    }
+    Ok(CommandOutput::ok(format!("{text}lowest price of the last 30 days: {lowest}")))
 }
 
 fn more(cursor: Option<&str>) -> Option<String> {
-    cursor.map(|cursor| format!("There are more: go on with --cursor {cursor}"))
+    cursor.map(|cursor| format!("There are more rows: continue with --cursor {cursor}"))
 }
 
-pub(super) async fn order(args: ReadNumber) -> Result<Answer, Stop> {
-    let order = args.reading.remote.client()?.order(args.number).await?;
+pub(super) async fn order(args: ReadNumber) -> Result<CommandOutput, CommandError> {
+    let order = args.reading.remote.client()?.order_details(args.number).await?;
     if args.reading.json {
-        return Ok(Answer::json(&order, Exit::Ok));
+        return Ok(CommandOutput::json(&order, Exit::Ok));
     }
-    Ok(Answer::ok(show::orders(&[order])))
+    Ok(CommandOutput::ok(show::orders(&[order])))
 }
 
-pub(super) async fn reservation(args: ReadNumber) -> Result<Answer, Stop> {
-    let reservation = args.reading.remote.client()?.reservation(args.number).await?;
+pub(super) async fn reservation(args: ReadNumber) -> Result<CommandOutput, CommandError> {
+    let reservation = args.reading.remote.client()?.reservation_details(args.number).await?;
     if args.reading.json {
-        return Ok(Answer::json(&reservation, Exit::Ok));
+        return Ok(CommandOutput::json(&reservation, Exit::Ok));
     }
-    Ok(Answer::ok(show::reservations(&[reservation])))
+    Ok(CommandOutput::ok(show::reservations(&[reservation])))
 }
 
-pub(super) async fn reservations(args: Reservations) -> Result<Answer, Stop> {
+pub(super) async fn reservations(args: Reservations) -> Result<CommandOutput, CommandError> {
     let Page { limit, cursor } = args.page;
     let query = ReservationQuery { status: args.status, limit: Some(limit.into()), cursor };
-    let page = args.reading.remote.client()?.reservations(&query).await?;
+    let mut filter = ReservationFilter::from(query);
+    filter.customer = args.customer;
+    let page = args.reading.remote.client()?.reservations_details(&filter).await?;
     if args.reading.json {
-        return Ok(Answer::json(&page, Exit::Ok));
+        return Ok(CommandOutput::json(&page, Exit::Ok));
     }
     let note = more(page.next_cursor.as_deref());
-    Ok(Answer { text: show::reservations(&page.reservations), note, exit: Exit::Ok })
-}
-
-pub(super) async fn cluster_status(args: Reading) -> Result<Answer, Stop> {
-    let cluster = args.remote.client()?.cluster_status().await?;
-    let exit = if cluster.leader.is_some() { Exit::Ok } else { Exit::Unavailable };
-    if args.json {
-        return Ok(Answer::json(&cluster, exit));
-    }
-    let down: Vec<&str> = cluster.members.iter().filter(|m| !m.up).map(|m| &*m.name).collect();
-    let mut notes = Vec::new();
-    if cluster.leader.is_none() {
-        notes.push(format!(
-            "No leader: writes and linearizable reads wait. {} of {} members are down; a majority \
-             must be up.",
-            down.len(),
-            cluster.members.len()
-        ));
-    } else if !down.is_empty() {
-        notes.push(format!("Down: {}. Start it again, or replace it.", down.join(", ")));
-    }
-    if cluster.maintenance {
-        notes.push("Maintenance is on: writes are refused until `pygmy maintenance off`.".into());
-    }
-    let note = (!notes.is_empty()).then(|| notes.join("\n"));
-    Ok(Answer { text: members(&cluster), note, exit })
-}
-
-/// The members as a table.
-fn members(cluster: &ClusterStatus) -> String {
-    let shown =
-        |number: Option<u64>| number.map_or_else(|| "-".into(), |number| number.to_string());
-    let row = |member: &Member| {
-        let leads = cluster.leader.as_deref() == Some(member.name.as_str());
-        vec![
-            member.name.clone(),
-            if leads { "leader".into() } else { member.kind.clone() },
-            if member.up { "up".into() } else { "DOWN".into() },
-            member.roles.join(", "),
-            member.api.clone(),
-            member.peer.clone(),
-            shown(member.applied_index),
-            shown(member.lag),
-            member.last_heard_ms.map_or_else(|| "-".into(), |age| format!("{age} ms")),
-            member.version.clone().unwrap_or_else(|| "-".into()),
-        ]
-    };
-    let table = show::table(
-        &[
-            "member",
-            "part",
-            "state",
-            "roles",
-            "api",
-            "peer",
-            "#applied",
-            "#lag",
-            "#last heard",
-            "version",
-        ],
-        cluster.members.iter().map(row),
-    );
-    let ClusterStatus { cluster_id, term, level, available_level, .. } = cluster;
-    let more = match available_level > level {
-        true => format!(
-            "\nEvery member can do feature level {available_level}: the leader raises it after a set \
-             time, or at once with `pygmy cluster raise-level`."
-        ),
-        false => String::new(),
-    };
-    let warnings: String =
-        cluster.warnings.iter().map(|warning| format!("\nWARNING: {warning}.")).collect();
-    format!("{table}\ncluster {cluster_id}, term {term}, feature level {level}{more}{warnings}")
+    Ok(CommandOutput { text: show::reservations(&page.reservations), note, exit: Exit::Ok })
 }

@@ -1,16 +1,18 @@
-//! The subcommands that run a server.
+//! `pygmy serve` and `pygmy facade`: run a server.
 
 use std::num::NonZero;
 
-use super::args::{Facade, Own, Serve};
-use super::{Answer, Exit, Stop};
-use crate::config::{FacadeConfig, LogSection, NodeConfig, Sources};
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::{Facade, Own, Serve},
+};
 use crate::{
+    config::{FacadeConfig, LogSection, NodeConfig, Sources},
     logging,
     server::{self, Threads},
 };
 
-pub(super) async fn node(args: Serve) -> Result<Answer, Stop> {
+pub(super) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {
     let mut sources = sources(&args.overrides.set);
     if let Some(listen) = &args.overrides.listen {
         sources = sources.with_flag("--listen", "api.listen", listen);
@@ -18,31 +20,46 @@ pub(super) async fn node(args: Serve) -> Result<Answer, Stop> {
     if args.join {
         sources = sources.with_flag("--join", "cluster.join", "true");
     }
+    if args.learner {
+        sources = sources.with_flag("--learner", "cluster.learner", "true");
+    }
+    let is_single = args.own.single;
     let config = node_config(args.own, sources)?;
     if args.overrides.check {
-        return Ok(Answer::ok(format!("the configuration of node {} is fine", config.node.name)));
+        return Ok(CommandOutput::ok(format!(
+            "the configuration of node {} is valid",
+            config.node.name
+        )));
     }
     log_to(&config.log)?;
+    if is_single {
+        let url = format!("http://{}", config.api.listen);
+        tracing::info!(
+            "starting a single node at {url}; try {url}/ui/ or `pygmy shop --url {url}`"
+        );
+    }
     let threads = Threads {
-        count: config.threads(processors()),
+        count: config.threads(cpu_count()),
         batch_scheduling: config.node.batch_scheduling,
     };
     ended(server::on_threads(threads, server::serve_node(config)).await)
 }
 
-/// The configuration of the node that is meant.
-pub(super) fn node_config(own: Own, mut sources: Sources) -> Result<NodeConfig, Stop> {
+/// Loads the configuration of a node.
+pub(super) fn node_config(own: Own, mut sources: Sources) -> Result<NodeConfig, CommandError> {
     sources.file = own.config;
     if let Some(data) = &own.data {
         let Some(data) = data.to_str() else {
-            return Err(Stop::usage("flag --data: the directory's name must be UTF-8"));
+            return Err(CommandError::usage(
+                "flag --data: the name of the directory must be valid UTF-8",
+            ));
         };
         sources = sources.with_flag("--data", "node.data_dir", data);
     }
     Ok(if own.single { NodeConfig::load_single(&sources)? } else { NodeConfig::load(&sources)? })
 }
 
-pub(super) async fn facade(args: Facade) -> Result<Answer, Stop> {
+pub(super) async fn facade(args: Facade) -> Result<CommandOutput, CommandError> {
     let mut sources = sources(&args.overrides.set);
     if let Some(listen) = &args.overrides.listen {
         sources = sources.with_flag("--listen", "facade.listen", listen);
@@ -50,21 +67,21 @@ pub(super) async fn facade(args: Facade) -> Result<Answer, Stop> {
     sources.file = Some(args.config);
     let config = FacadeConfig::load(&sources)?;
     if args.overrides.check {
-        return Ok(Answer::ok(format!(
-            "the configuration of facade {} is fine",
+        return Ok(CommandOutput::ok(format!(
+            "the configuration of facade {} is valid",
             config.facade.name
         )));
     }
     log_to(&config.log)?;
-    let threads = Threads { count: processors(), batch_scheduling: config.facade.batch_scheduling };
+    let threads = Threads { count: cpu_count(), batch_scheduling: config.facade.batch_scheduling };
     ended(server::on_threads(threads, server::serve_facade(config)).await)
 }
 
-fn processors() -> usize {
+fn cpu_count() -> usize {
     std::thread::available_parallelism().map_or(1, NonZero::get)
 }
 
-/// The environment, and what overrides it.
+/// The environment variables and the `--set` flags.
 pub(super) fn sources(set: &[(String, String)]) -> Sources {
     let mut sources = Sources::default().with_process_env();
     for (key, value) in set {
@@ -73,14 +90,41 @@ pub(super) fn sources(set: &[(String, String)]) -> Sources {
     sources
 }
 
-fn log_to(config: &LogSection) -> Result<(), Stop> {
-    logging::init(config).map_err(|message| Stop { message, exit: Exit::No })
+fn log_to(config: &LogSection) -> Result<(), CommandError> {
+    logging::init(config).map_err(|message| CommandError { message, exit: Exit::No })
 }
 
-fn ended(result: anyhow::Result<()>) -> Result<Answer, Stop> {
+fn ended(result: anyhow::Result<()>) -> Result<CommandOutput, CommandError> {
     match result {
-        Ok(()) => Ok(Answer::ok("")),
-        // With its causes on the same line: one line is what ends up in front of somebody.
-        Err(error) => Err(Stop { message: format!("{error:#}"), exit: Exit::No }),
+        Ok(()) => Ok(CommandOutput::ok("")),
+        Err(error) => Err(CommandError { message: with_causes(&error), exit: Exit::No }),
+    }
+}
+
+/// A message and its causes on one line, because tools often show only the last line. Some messages
+/// contain their cause already.
+fn with_causes(error: &anyhow::Error) -> String {
+    error.chain().map(ToString::to_string).fold(String::new(), |text, cause| {
+        match (text.is_empty(), text.contains(&cause)) {
+            (true, _) => cause,
+            (false, true) => text,
+            (false, false) => format!("{text}: {cause}"),
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use anyhow::Context;
+
+    use super::*;
+
+    #[test]
+    fn each_cause_is_named_once() {
+        let denied = std::io::Error::from_raw_os_error(13);
+        let creating = pygmy_storage::Error::Io { context: "creating x".into(), source: denied };
+        let error = Err::<(), _>(creating).context("cannot start").expect_err("an error");
+        let expected = "cannot start: creating x: Permission denied (os error 13)";
+        assert_eq!(with_causes(&error), expected);
     }
 }

@@ -1,39 +1,36 @@
-//! `pygmy wait`: for scripts that start a store and go on when it answers.
+//! `pygmy wait`: polls a store until it answers, for scripts that start one.
 
-use std::io::IsTerminal;
-use std::time::{Duration, Instant};
+use std::{
+    io::IsTerminal,
+    time::{Duration, Instant},
+};
 
 use indicatif::ProgressBar;
 
-use super::args::Wait;
-use super::{Answer, Exit, Stop, say_aside};
+use super::{CommandError, CommandOutput, Exit, args::Wait, print_error};
 use crate::client::{Client, ClientError, ItemQuery, Timeouts};
 
-/// How long one question may take. Short, because the next one may find the store ready.
-const QUESTION: Duration = Duration::from_secs(2);
-/// The pause between questions.
+/// Time limit for one request. It is short, because the next request may succeed.
+const ATTEMPT: Duration = Duration::from_secs(2);
+/// Pause between requests.
 const PAUSE: Duration = Duration::from_millis(100);
 
-pub(super) async fn wait(args: Wait) -> Result<Answer, Stop> {
+pub(super) async fn wait(args: Wait) -> Result<CommandOutput, CommandError> {
     let limit = Duration::from_secs(args.timeout);
-    let question = QUESTION.min(limit);
-    let timeouts = Timeouts {
-        connect: question,
-        attempt: question,
-        total: question,
-        nobody_there: Duration::ZERO,
-    };
+    let attempt = ATTEMPT.min(limit);
+    let timeouts =
+        Timeouts { connect: attempt, attempt, total: attempt, nobody_there: Duration::ZERO };
     let client = Client::with_timeouts(&args.url, timeouts)?;
     let progress = Progress::new(args.quiet);
-    let begun = Instant::now();
+    let start = Instant::now();
     loop {
-        let answer = if args.ready { ready(&client).await } else { linearizable(&client).await };
-        let reason = match answer {
+        let result = if args.ready { ready(&client).await } else { linearizable(&client).await };
+        let reason = match result {
             Ok(()) => {
                 progress.finish();
-                let seconds = begun.elapsed().as_secs_f64();
+                let seconds = start.elapsed().as_secs_f64();
                 let what = if args.ready { "is ready" } else { "answers" };
-                return Ok(Answer::ok(if args.quiet {
+                return Ok(CommandOutput::ok(if args.quiet {
                     String::new()
                 } else {
                     format!("{} {what} after {seconds:.1} s", client.url())
@@ -41,25 +38,25 @@ pub(super) async fn wait(args: Wait) -> Result<Answer, Stop> {
             }
             Err(reason) => reason,
         };
-        let waited = begun.elapsed();
+        let waited = start.elapsed();
         if waited >= limit {
             progress.finish();
-            return Err(Stop {
+            return Err(CommandError {
                 message: format!(
-                    "{} did not answer within {} s: {reason}; look at the servers' logs, or wait \
-                    longer with --timeout",
+                    "{} did not answer within {} s: {reason}; check the logs of the servers, or \
+                     wait longer with --timeout",
                     client.url(),
                     args.timeout
                 ),
                 exit: Exit::Unavailable,
             });
         }
-        progress.say(waited, &reason);
+        progress.show(waited, &reason);
         tokio::time::sleep(PAUSE.min(limit.saturating_sub(waited))).await;
     }
 }
 
-/// Whether a linearizable read works, or why not.
+/// Sends a linearizable read; returns the reason if it fails.
 async fn linearizable(client: &Client) -> Result<(), String> {
     match client.items(&ItemQuery { limit: Some(1), ..ItemQuery::default() }).await {
         Ok(_) => Ok(()),
@@ -87,7 +84,7 @@ fn reason(error: &ClientError) -> String {
     }
 }
 
-/// A spinner on a terminal; elsewhere a line whenever the reason changes.
+/// Shows a spinner on a terminal. Otherwise, prints a line when the reason changes.
 struct Progress {
     spinner: Option<ProgressBar>,
     quiet: bool,
@@ -100,7 +97,7 @@ impl Progress {
         Self { spinner, quiet, last: std::cell::RefCell::default() }
     }
 
-    fn say(&self, waited: Duration, reason: &str) {
+    fn show(&self, waited: Duration, reason: &str) {
         let line = format!("waiting: {reason}");
         match &self.spinner {
             Some(spinner) => {
@@ -108,7 +105,7 @@ impl Progress {
                 spinner.tick();
             }
             None if !self.quiet && *self.last.borrow() != line => {
-                say_aside(&line);
+                print_error(&line);
                 self.last.replace(line);
             }
             None => {}

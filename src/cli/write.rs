@@ -1,86 +1,153 @@
-//! The subcommands that change one thing.
+//! Subcommands that write.
 
-use super::args::{
-    Buy, Cancel, CreateItem, DeleteItem, PatchItem, PutItem, Reserve, Stock, WriteNumber,
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::{
+        Amounts, Buy, Cancel, Confirm, CreateItem, DeleteItem, EraseCustomer, Extend,
+        OptionalFields, PatchItem, PatchOrder, PutItem, Reserve, Return, Stock, WriteNumber,
+    },
+    show,
 };
-use super::{Answer, Exit, Stop, show};
-use crate::api;
-use crate::client::{ClientError, Precondition};
+use crate::{
+    api,
+    client::{ClientError, Precondition},
+};
 
-pub(super) async fn buy(args: Buy) -> Result<Answer, Stop> {
+pub(super) async fn buy(args: Buy) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
-    let order = api::NewOrder {
-        lines: vec![api::NewOrderLine {
-            item: args.number,
-            quantity: args.quantity,
-            expected_price_cents: None,
-        }],
-        customer: args.customer,
-        reference: args.reference,
-    };
+    let mut line = api::NewOrderLineBody::default();
+    (line.item, line.sku, line.quantity) = (args.number, args.sku, args.quantity);
+    line.unit_price_cents = args.price;
+    let mut order = api::NewOrderBody::new([line]);
+    (order.customer, order.reference) = (args.customer, args.reference);
+    order.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
+    let Amounts { discount, shipping, tax, included_tax, total } = args.amounts;
+    (order.discount_cents, order.shipping_cents) = (discount, shipping);
+    (order.tax_cents, order.tax_included) = (tax.or(included_tax), included_tax.map(|_| true));
+    order.expected_total_cents = total;
     let placed =
-        client.place_order_with_key(&order, &args.writing.key()).await.map_err(out_of_stock)?;
-    Ok(show_order(placed, args.writing.reading.json))
+        client.place_order_details(&order, &args.writing.key()).await.map_err(out_of_stock)?;
+    Ok(show_new_order(placed, args.writing.reading.json))
 }
 
-pub(super) async fn cancel(args: Cancel) -> Result<Answer, Stop> {
+pub(super) async fn cancel(args: Cancel) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
     let cancel = api::CancelOrder { reason: args.reason };
-    let order = client.cancel_order_with_key(args.number, &cancel, &args.writing.key()).await?;
+    let order = client.cancel_order_details(args.number, &cancel, &args.writing.key()).await?;
     Ok(show_order(order, args.writing.reading.json))
 }
 
-pub(super) async fn reserve(args: Reserve) -> Result<Answer, Stop> {
+pub(super) async fn return_units(args: Return) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
-    let wanted = api::NewReservation {
-        lines: args.lines,
-        ttl_seconds: args.ttl,
-        customer: args.customer,
-        reference: args.reference,
-    };
-    let held = client.reserve_with_key(&wanted, &args.writing.key()).await.map_err(out_of_stock)?;
+    let lines = args.lines.iter().map(|line| api::ReturnedLine::new(line.item, line.quantity));
+    let mut returned = api::ReturnOrder::new(lines, !args.damaged);
+    (returned.refund_cents, returned.reason) = (args.refund, args.reason);
+    let key = args.writing.key();
+    let order = client.return_order_with_key(args.number, &returned, &key).await?;
+    Ok(show_order(order, args.writing.reading.json))
+}
+
+pub(super) async fn patch_order(args: PatchOrder) -> Result<CommandOutput, CommandError> {
+    let client = args.writing.reading.remote.client()?;
+    let mut patch = api::PatchOrder::default();
+    patch.label = args.label.map(|label| Some(label).filter(|label| !label.is_empty()));
+    patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
+    let order = client.patch_order_with_key(args.number, &patch, &args.writing.key()).await?;
+    Ok(show_order(order, args.writing.reading.json))
+}
+
+pub(super) async fn erase_customer(args: EraseCustomer) -> Result<CommandOutput, CommandError> {
+    let client = args.reading.remote.client()?;
+    let mut erase = api::EraseCustomer::new(args.customer);
+    (erase.reference, erase.metadata) = (args.reference, args.metadata);
+    let erased = client.erase_customer(&erase).await?;
+    if args.reading.json {
+        return Ok(CommandOutput::json(&erased, Exit::Ok));
+    }
+    let api::ErasedCustomer { orders, reservations, .. } = erased;
+    let kept = if args.name_only { " Their references and metadata were kept." } else { "" };
+    let text = format!("Erased from {orders} orders and {reservations} reservations.{kept}");
+    Ok(CommandOutput::ok(text))
+}
+
+pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError> {
+    let client = args.writing.reading.remote.client()?;
+    let is_single = args.lines.len() + args.sku.len() == 1;
+    let by_sku = args.sku.into_iter().map(|sku| api::NewOrderLineBody::of_sku(sku, 1));
+    let lines = args.lines.into_iter().map(api::NewOrderLineBody::from).chain(by_sku);
+    let mut wanted = api::NewReservationBody::new(lines).ttl_seconds(args.ttl);
+    (wanted.customer, wanted.reference) = (args.customer, args.reference);
+    wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
+    let held = client.reserve_details(&wanted, &args.writing.key()).await;
+    // The store's message names all refused lines.
+    let held = held.map_err(|error| if is_single { out_of_stock(error) } else { error.into() })?;
+    let id = held.id;
+    let next = format!("`pygmy confirm {id}` sells the units, `pygmy release {id}` releases them.");
+    let note = (!args.writing.reading.json).then_some(next);
+    Ok(CommandOutput { note, ..show_reservation(&held, args.writing.reading.json) })
+}
+
+pub(super) async fn extend(args: Extend) -> Result<CommandOutput, CommandError> {
+    let client = args.writing.reading.remote.client()?;
+    let extension = api::ExtendReservation::new(args.ttl);
+    let held = client.extend_details(args.number, &extension, &args.writing.key()).await?;
     Ok(show_reservation(&held, args.writing.reading.json))
 }
 
-pub(super) async fn confirm(args: WriteNumber) -> Result<Answer, Stop> {
+pub(super) async fn confirm(args: Confirm) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
-    let order = client.confirm_with_key(args.number, &args.writing.key()).await?;
-    Ok(show_order(order, args.writing.reading.json))
+    let mut confirm = api::ConfirmReservation::default();
+    let Amounts { discount, shipping, tax, included_tax, total } = args.amounts;
+    (confirm.discount_cents, confirm.shipping_cents) = (discount, shipping);
+    (confirm.tax_cents, confirm.tax_included) = (tax.or(included_tax), included_tax.map(|_| true));
+    confirm.expected_total_cents = total;
+    let order = client.confirm_details(args.number, &confirm, &args.writing.key()).await?;
+    Ok(show_new_order(order, args.writing.reading.json))
 }
 
-pub(super) async fn release(args: WriteNumber) -> Result<Answer, Stop> {
+pub(super) async fn release(args: WriteNumber) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
-    let released = client.release_with_key(args.number, &args.writing.key()).await?;
+    let released = client.release_details(args.number, &args.writing.key()).await?;
     Ok(show_reservation(&released, args.writing.reading.json))
 }
 
-fn show_order(order: api::Order, json: bool) -> Answer {
-    if json { Answer::json(&order, Exit::Ok) } else { Answer::ok(show::orders(&[order])) }
+fn show_new_order(order: api::OrderDetails, json: bool) -> CommandOutput {
+    let id = order.id;
+    let next = format!("`pygmy order {id}` shows this order, `pygmy cancel {id}` cancels it.");
+    CommandOutput { note: (!json).then_some(next), ..show_order(order, json) }
 }
 
-fn show_reservation(reservation: &api::Reservation, json: bool) -> Answer {
+fn show_order(order: api::OrderDetails, json: bool) -> CommandOutput {
     if json {
-        Answer::json(reservation, Exit::Ok)
+        CommandOutput::json(&order, Exit::Ok)
     } else {
-        Answer::ok(show::reservations(std::slice::from_ref(reservation)))
+        CommandOutput::ok(show::orders(&[order]))
     }
 }
 
-/// The one refusal that everybody meets, in plain words.
-fn out_of_stock(error: ClientError) -> Stop {
-    let words =
+fn show_reservation(reservation: &api::ReservationDetails, json: bool) -> CommandOutput {
+    if json {
+        CommandOutput::json(reservation, Exit::Ok)
+    } else {
+        CommandOutput::ok(show::reservations(std::slice::from_ref(reservation)))
+    }
+}
+
+/// Replaces the message of the most frequent refusal of a single line by a shorter one.
+fn out_of_stock(error: ClientError) -> CommandError {
+    let message =
         error.problem().filter(|problem| problem.code == "out_of_stock").and_then(|problem| {
             let (item, available) = (problem.item?, problem.available?);
             Some(format!(
-                "item {item} is out of stock: {} wanted, {available} there",
+                "item {item} is out of stock: {} requested, {available} available",
                 problem.requested?
             ))
         });
-    let stop = Stop::from(error);
-    Stop { message: words.unwrap_or(stop.message), exit: stop.exit }
+    let error = CommandError::from(error);
+    CommandError { message: message.unwrap_or(error.message), exit: error.exit }
 }
 
-pub(super) async fn put_item(args: PutItem) -> Result<Answer, Stop> {
+pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
     let condition = match args.if_version {
         Some(version) => Precondition::Version(version),
@@ -89,11 +156,17 @@ pub(super) async fn put_item(args: PutItem) -> Result<Answer, Stop> {
     };
     let mut item = api::PutItemBody::new(args.title, args.topic, args.price);
     (item.stock, item.sku) = (args.stock, args.sku);
+    (item.metadata, item.backorder_limit) = optional_fields(args.optional);
     let item = client.put_item_details(args.number, &item, condition, &args.writing.key()).await?;
     Ok(show_item(&item, args.writing.reading.json))
 }
 
-pub(super) async fn stock(args: Stock) -> Result<Answer, Stop> {
+fn optional_fields(args: OptionalFields) -> (Option<api::Metadata>, Option<u64>) {
+    let OptionalFields { metadata, backorder_limit } = args;
+    ((!metadata.is_empty()).then(|| metadata.into_iter().collect()), backorder_limit)
+}
+
+pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let change = api::ChangeStock {
@@ -107,39 +180,42 @@ pub(super) async fn stock(args: Stock) -> Result<Answer, Stop> {
     Ok(show_item(&item, args.writing.reading.json))
 }
 
-pub(super) async fn create_item(args: CreateItem) -> Result<Answer, Stop> {
+pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
     let mut item = api::NewItemBody::new(args.title, args.topic, args.price).stock(args.stock);
     item.sku = args.sku;
+    (item.metadata, item.backorder_limit) = optional_fields(args.optional);
     let item = client.create_item_details(&item, &args.writing.key()).await?;
     Ok(show_item(&item, args.writing.reading.json))
 }
 
-pub(super) async fn patch_item(args: PatchItem) -> Result<Answer, Stop> {
+pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let patch = api::PatchItem { title: args.title, topic: args.topic, price_cents: args.price };
     let mut patch = api::PatchItemBody::from(patch);
     patch.sku = args.sku.map(|sku| Some(sku).filter(|sku| !sku.is_empty()));
+    patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
+    patch.backorder_limit = args.backorder_limit.map(Some);
     let key = args.writing.key();
     let item = client.patch_item_details(args.number, &patch, condition, &key).await?;
     Ok(show_item(&item, args.writing.reading.json))
 }
 
-pub(super) async fn delete_item(args: DeleteItem) -> Result<Answer, Stop> {
+pub(super) async fn delete_item(args: DeleteItem) -> Result<CommandOutput, CommandError> {
     let client = args.writing.reading.remote.client()?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     client.delete_item_with_key(args.number, condition, &args.writing.key()).await?;
     if args.writing.reading.json {
-        return Ok(Answer::json(&serde_json::json!({ "deleted": args.number }), Exit::Ok));
+        return Ok(CommandOutput::json(&serde_json::json!({ "deleted": args.number }), Exit::Ok));
     }
-    Ok(Answer::ok(format!("Item {} is deleted.", args.number)))
+    Ok(CommandOutput::ok(format!("Item {} is deleted.", args.number)))
 }
 
-fn show_item(item: &api::ItemDetails, json: bool) -> Answer {
+fn show_item(item: &api::ItemDetails, json: bool) -> CommandOutput {
     if json {
-        Answer::json(item, Exit::Ok)
+        CommandOutput::json(item, Exit::Ok)
     } else {
-        Answer::ok(show::items(std::slice::from_ref(item)))
+        CommandOutput::ok(show::items(std::slice::from_ref(item)))
     }
 }

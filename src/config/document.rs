@@ -1,34 +1,40 @@
-//! The layers of a configuration laid over each other, each value with its origin.
+//! Merges the layers of a configuration; each value keeps its origin.
 //!
-//! Knows TOML, the environment's naming and nothing about what a key means.
+//! This module knows TOML and the names of the environment variables, but not the meaning of keys.
 
-use std::collections::BTreeMap;
-use std::fmt;
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::{
+    collections::BTreeMap,
+    fmt,
+    fs::File,
+    io::Read,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
-use toml::Spanned;
-use toml::de::{DeTable, DeValue};
+use toml::{
+    Spanned,
+    de::{DeTable, DeValue},
+};
 
-/// What every environment override begins with.
+/// Prefix of the environment variables.
 const ENV_PREFIX: &str = "PYGMY_";
-/// The largest configuration file that is read. Far above any real one.
+/// Maximum size of a configuration or a secret file, far above any real one.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// Where a configuration is read from, lowest layer first.
+/// Sources of a configuration, from the lowest layer to the highest.
 #[derive(Debug, Clone, Default)]
 pub struct Sources {
     /// The TOML file.
     pub file: Option<PathBuf>,
-    /// The environment as pairs; variables that are not `PYGMY_<SECTION>_<KEY>` are passed over,
-    /// and so are empty ones and those that Kubernetes and Docker set for a service of that name.
+    /// The environment as pairs of name and value. Ignored are variables that are empty, that are
+    /// not named `PYGMY_<SECTION>_<KEY>`, or that Kubernetes or Docker set for a service.
     pub env: Vec<(String, String)>,
-    /// Command line overrides: the flag as the user typed it, `section.key`, and the value.
+    /// Overrides from the command line: the flag as typed, `section.key`, and the value.
     pub flags: Vec<(String, String, String)>,
 }
 
 impl Sources {
-    /// A file and nothing on top of it.
+    /// A file without overrides.
     pub fn file(path: impl Into<PathBuf>) -> Self {
         Self { file: Some(path.into()), ..Self::default() }
     }
@@ -52,21 +58,20 @@ impl Sources {
     }
 }
 
-/// Why a configuration is refused: one line for each problem, each naming the place, the key and
-/// what to do.
+/// A configuration is invalid. Each problem is a line with its origin, the key, and what to change.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", .problems.join("\n"))]
 pub struct ConfigError {
-    /// The problems in the order of the file, at least one.
+    /// The problems in the order of the file; never empty.
     pub problems: Vec<String>,
 }
 
-/// Where a value comes from.
+/// Origin of a value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Origin {
-    /// The program's own default.
+    /// A built-in default.
     BuiltIn,
-    /// A file as a whole, for what is missing from it.
+    /// A file as a whole, for missing sections.
     File(Arc<str>),
     /// A line of a file.
     Line(Arc<str>, usize),
@@ -77,7 +82,7 @@ pub(super) enum Origin {
 }
 
 impl Origin {
-    /// Higher layers win over lower ones.
+    /// The layer; a higher one overrides a lower one.
     pub(super) fn layer(&self) -> u8 {
         match self {
             Self::BuiltIn => 0,
@@ -100,28 +105,28 @@ impl fmt::Display for Origin {
     }
 }
 
-/// A value as a layer gives it, before anybody says which type it must have.
+/// A value whose type has not been checked yet.
 #[derive(Debug, Clone)]
 pub(super) enum Value {
     Integer(i64),
     Bool(bool),
     Text(String),
-    /// From the environment or a flag: becomes what the key wants.
+    /// From the environment or a flag; parsed as the type of the key.
     Raw(String),
     List(Vec<Entry>),
     Table(Table),
-    /// A TOML type that no key takes, by its name.
+    /// A type that no key has, by its name.
     Other(&'static str),
 }
 
 impl Value {
-    /// The type in a reader's words.
+    /// The name of the type in messages.
     pub(super) fn type_name(&self) -> &'static str {
         match self {
             Self::Integer(_) => "a whole number",
             Self::Bool(_) => "true or false",
-            Self::Text(_) | Self::Raw(_) => "a text",
-            Self::List(_) => "a list",
+            Self::Text(_) | Self::Raw(_) => "a string",
+            Self::List(_) => "an array",
             Self::Table(_) => "a table",
             Self::Other(name) => name,
         }
@@ -135,23 +140,23 @@ pub(super) struct Entry {
     pub(super) origin: Origin,
 }
 
-/// Keys with their values.
+/// Values by key.
 pub(super) type Table = BTreeMap<String, Entry>;
 
-/// All layers laid over each other.
+/// The merged layers.
 #[derive(Debug)]
 pub(super) struct Document {
     pub(super) sections: BTreeMap<String, Table>,
-    /// Where a section's header stands, for what is missing from it.
+    /// The line of each section's header, for missing keys.
     pub(super) headers: BTreeMap<String, Origin>,
-    /// Where to send the reader when a whole section is missing.
+    /// Origin of problems with missing sections.
     pub(super) base: Origin,
-    /// Origin and message, in the order they were found.
+    /// Problems with their origins, in the order in which they were found.
     pub(super) problems: Vec<(Origin, String)>,
 }
 
 impl Document {
-    /// Lays the file, the environment and the flags over each other. `known` are the section names.
+    /// Merges the file, the environment and the flags. `known` are the names of the sections.
     pub(super) fn load(sources: &Sources, known: &[&str]) -> Result<Self, ConfigError> {
         let mut document = match &sources.file {
             Some(path) => Self::read_file(path, known)?,
@@ -177,7 +182,7 @@ impl Document {
                 _ => document.problems.push((
                     origin,
                     format!(
-                        "{key}: names no setting; write section.key with a section of {}",
+                        "{key}: is not a setting; write section.key with one of the sections {}",
                         known.join(", ")
                     ),
                 )),
@@ -193,7 +198,7 @@ impl Document {
             .insert(key.into(), Entry { value: Value::Raw(value.into()), origin });
     }
 
-    /// Adds a value where no layer has one yet.
+    /// Sets the value of a key that no layer has.
     pub(super) fn set_default(&mut self, section: &str, key: &str, value: Value) {
         self.sections
             .entry(section.into())
@@ -205,26 +210,21 @@ impl Document {
     fn read_file(path: &Path, known: &[&str]) -> Result<Self, ConfigError> {
         let shown: Arc<str> = path.display().to_string().into();
         let refuse = |problem: String| ConfigError { problems: vec![problem] };
-        let size = std::fs::metadata(path)
-            .map_err(|error| refuse(format!("{shown}: cannot be read: {error}")))?
-            .len();
-        if size > FILE_BYTES_MAX {
-            return Err(refuse(format!(
-                "{shown}: has {size} bytes; a configuration has at most {FILE_BYTES_MAX}"
-            )));
-        }
-        let text = std::fs::read_to_string(path)
-            .map_err(|error| refuse(format!("{shown}: cannot be read: {error}")))?;
+        let text = read_text(path).map_err(|problem| refuse(format!("{shown}: {problem}")))?;
         Self::parse(&text, shown, known)
     }
 
     fn parse(text: &str, file: Arc<str>, known: &[&str]) -> Result<Self, ConfigError> {
-        // The library's own display quotes the offending line, which may hold a secret: only its
-        // message and the line number are passed on.
+        // The `Display` of the library quotes the line, which may contain a secret. So only its
+        // message and the line number are shown.
         let root = DeTable::parse(text).map_err(|error| {
             let line = error.span().map_or(1, |span| line_of(text, span.start));
             let message = error.message().trim().replace('\n', ", ");
-            ConfigError { problems: vec![format!("{file}:{line}: not TOML: {message}")] }
+            let hint = match text.lines().nth(line.saturating_sub(1)) {
+                Some(line) if has_bare_text(line) => "; write the value in quotes",
+                Some(_) | None => "",
+            };
+            ConfigError { problems: vec![format!("{file}:{line}: not TOML: {message}{hint}")] }
         })?;
         let place = |start: usize| Origin::Line(file.clone(), line_of(text, start));
         let mut document = Self {
@@ -253,12 +253,12 @@ impl Document {
         Ok(document)
     }
 
-    /// Ends the reading: the problems, or nothing.
+    /// Returns all problems, if there are any.
     pub(super) fn finish(mut self) -> Result<(), ConfigError> {
         if self.problems.is_empty() {
             return Ok(());
         }
-        // By place, so that a reader goes through his file from top to bottom.
+        // In the order of the file, so that it can be corrected from top to bottom.
         self.problems.sort_by_key(|(origin, _)| match origin {
             Origin::BuiltIn | Origin::File(_) => (origin.layer(), 0),
             Origin::Line(_, line) => (origin.layer(), *line),
@@ -270,6 +270,17 @@ impl Document {
     }
 }
 
+/// Reads a text file up to the limit. A device reports no size and may be endless.
+pub(super) fn read_text(path: &Path) -> Result<String, String> {
+    let mut bytes = Vec::new();
+    let read = |file: File| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes);
+    File::open(path).and_then(read).map_err(|error| format!("cannot be read: {error}"))?;
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        return Err(format!("is larger than the limit of {FILE_BYTES_MAX} bytes"));
+    }
+    String::from_utf8(bytes).map_err(|error| format!("cannot be read: {error}"))
+}
+
 /// Splits `PYGMY_RAFT_HEARTBEAT_MS` into `raft` and `heartbeat_ms`.
 fn env_key<'a>(name: &str, known: &[&'a str]) -> Option<(&'a str, String)> {
     let rest = name.strip_prefix(ENV_PREFIX)?.to_ascii_lowercase();
@@ -279,15 +290,15 @@ fn env_key<'a>(name: &str, known: &[&'a str]) -> Option<(&'a str, String)> {
     })
 }
 
-/// Whether Kubernetes or `docker --link` has set this variable to describe a service, such as
-/// `PYGMY_FACADE_SERVICE_HOST` for one called `pygmy-facade`.
+/// Whether the variable describes a service and was set by Kubernetes or `docker --link`, for
+/// example `PYGMY_FACADE_SERVICE_HOST` for a service named `pygmy-facade`.
 fn is_service_link(key: &str, value: &str) -> bool {
     let follows = |word: &str| {
         let (start, rest) = key.split_once(word)?;
         (start.is_empty() || start.ends_with('_')).then_some(rest)
     };
     let is_port = |rest: &str| {
-        // `port_<number>_<protocol>`, alone or with the part that is meant.
+        // `port_<number>_<protocol>`, optionally with a further part.
         let mut parts = rest.strip_prefix('_').unwrap_or_default().split('_');
         parts.next().is_some_and(|number| number.parse::<u16>().is_ok())
             && matches!(parts.next(), Some("tcp" | "udp" | "sctp"))
@@ -298,7 +309,7 @@ fn is_service_link(key: &str, value: &str) -> bool {
             "" => value.contains("://"),
             _ => is_port(rest),
         })
-        // Docker's: the linked container's own variables, and its name, which has slashes.
+        // Docker sets the variables of the linked container, and its name, which has slashes.
         || key.starts_with("env_")
         || key == "name" && value.starts_with('/')
 }
@@ -335,6 +346,12 @@ fn convert(value: DeValue<'_>, place: &impl Fn(usize) -> Origin) -> Value {
         ),
         DeValue::Table(table) => Value::Table(convert_table(table, place)),
     }
+}
+
+/// Whether a line sets a string without quotes.
+fn has_bare_text(line: &str) -> bool {
+    let value = line.split_once('=').map_or("", |(_, value)| value.trim_start());
+    value.starts_with(|c: char| c.is_alphabetic() || c == '/' || c == '~')
 }
 
 fn line_of(text: &str, offset: usize) -> usize {

@@ -1,66 +1,74 @@
-//! What one facade is told: `pygmy facade`.
+//! Configuration of a facade.
 
-use std::net::SocketAddr;
+use std::{net::SocketAddr, time::Duration};
 
-use super::document::Document;
-use super::reader::Reader;
-use super::{ConfigError, LogSection, Sources};
-use crate::http::rate_limit;
+use super::{
+    ConfigError, LogSection, SHUTDOWN_DELAY, Sources, document::Document, limits, reader::Reader,
+};
+use crate::{
+    facade::Settings,
+    http::{
+        origin::Origins,
+        rate_limit::{self, RateLimit},
+        serve::Limits,
+    },
+};
 
-/// The most seed addresses; one that answers is enough.
+/// Maximum number of seed addresses; one that answers is enough.
 const SEEDS_MAX: usize = 64;
 
 const SECTIONS: [&str; 2] = ["facade", "log"];
 
-/// A facade's whole configuration, checked.
+/// Checked configuration of a facade.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FacadeConfig {
-    /// The facade itself.
+    /// `[facade]`
     pub facade: FacadeSection,
-    /// Logging.
+    /// `[log]`
     pub log: LogSection,
 }
 
-/// `[facade]`
+/// `[facade]` of a facade. Keys that it shares with `[api]` of a node mean the same.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FacadeSection {
-    /// Its name, shown in logs and replies.
+    /// The facade's name, for logs and replies.
     pub name: String,
-    /// Where it listens.
+    /// Address and port of the REST interface.
     pub listen: SocketAddr,
-    /// Whether `listen` may be reachable from other machines.
+    /// Allow an address that other machines can reach.
     pub insecure: bool,
-    /// API addresses of some members, `host:port`; the others are learned from them.
+    /// API addresses of some members, `host:port`. They name the other members.
     pub seeds: Vec<String>,
-    /// The only cluster to use; none where the seeds say which.
+    /// Id of the only cluster to use; `None` uses the cluster of the seeds.
     pub cluster_id: Option<String>,
-    /// How long a request may take with all its retries.
+    /// Time limit for a request, all attempts together.
     pub deadline_ms: u64,
-    /// How long one attempt at one node may take; at most `deadline_ms`.
+    /// Time limit for one attempt at one node; at most `deadline_ms`.
     pub attempt_timeout_ms: u64,
-    /// How long a cached reply may be used.
+    /// Time after which a cached reply expires.
     pub cache_ttl_s: u64,
-    /// The most cached replies; 0 switches the cache off.
+    /// Maximum number of cached replies; 0 disables the cache.
     pub cache_entries: usize,
-    /// Requests in work at the same time; more are answered with 503 `overloaded`.
+    /// Maximum number of requests in flight; more get a 503 `overloaded`.
     pub max_in_flight: usize,
-    /// Open connections; one more is refused and closed.
+    /// Maximum number of open connections. One more gets a 503 and is closed.
     pub max_connections: usize,
-    /// How long a client may take to send a request's headers.
+    /// Time limit for the headers of a request.
     pub header_timeout_ms: u64,
-    /// As in a node's `[api]`.
+    /// On shutdown, the time between the failure of `/readyz` and the close of the port. It applies
+    /// only if `/readyz` is polled.
     pub shutdown_delay_ms: u64,
-    /// The largest request body.
+    /// Maximum size of a request body.
     pub body_limit_bytes: usize,
-    /// Whether the original's `GET /buy/{n}/` is served.
+    /// Serve `GET /buy/{n}/` of the legacy API.
     pub legacy_get_buy: bool,
-    /// How many requests each client may send; none where it is switched off.
+    /// Rate limit of each client; `None` if there is no limit.
     pub rate_limit: Option<rate_limit::Settings>,
-    /// Origins whose web pages may use the interface, as browsers write them.
+    /// Origins whose web pages may use the interface, in the form of the `Origin` header.
     pub allowed_origins: Vec<String>,
-    /// Live feeds of changes at the same time; more are answered with 503 `overloaded`.
+    /// Maximum number of live change feeds; more get a 503 `overloaded`.
     pub max_feeds: usize,
-    /// As in a node's section.
+    /// Run the worker threads under SCHED_BATCH, as with `batch_scheduling` in `[node]`.
     pub batch_scheduling: bool,
 }
 
@@ -77,37 +85,36 @@ impl FacadeConfig {
 
 impl FacadeSection {
     fn read(mut reader: Reader<'_>) -> Self {
+        let (default, limits) = (Settings::default(), Limits::default());
         let insecure = reader.switch("insecure", false).value;
-        let name = reader.name("name", Some("facade")).value;
+        let name = reader.name("name", Some(&default.name)).value;
         let listen = reader.listen("listen", Some("127.0.0.1:8080"), insecure).value;
         let seeds = reader.addresses("seeds", SEEDS_MAX);
         let cluster_id = reader.cluster_id("cluster_id");
-        let deadline = reader.number("deadline_ms", 10_000, 1..=600_000);
-        let attempt = reader.number("attempt_timeout_ms", 2000.min(deadline.value), 1..=600_000);
+        let deadline = reader.millis("deadline_ms", default.deadline, 1..=600_000);
+        let attempt_default = default.attempt_timeout.min(Duration::from_millis(deadline.value));
+        let attempt = reader.millis("attempt_timeout_ms", attempt_default, 1..=600_000);
         if attempt.value > deadline.value {
             let what = format!(
                 "{} must not be more than facade.deadline_ms ({}), which bounds all attempts \
-                together",
+                 together",
                 attempt.value, deadline.value
             );
             reader.refuse(attempt.blame(&deadline), "attempt_timeout_ms", what);
         }
-        let cache_ttl_s = reader.number("cache_ttl_s", 100, 1..=86_400).value;
-        let mut size = |key, default, range| {
-            usize::try_from(reader.number(key, default, range).value)
-                .expect("the ranges of sizes end far below 32 bits")
-        };
-        let cache_entries = size("cache_entries", 10_000, 0..=10_000_000);
-        let max_in_flight = size("max_in_flight", 2048, 1..=1_000_000);
-        let max_connections = size("max_connections", 4096, 1..=1_000_000);
-        let body_limit_bytes = size("body_limit_bytes", 262_144, 1..=67_108_864);
-        let header_timeout_ms = reader.number("header_timeout_ms", 5000, 1..=600_000).value;
-        let shutdown_delay_ms = reader.number("shutdown_delay_ms", 5000, 0..=600_000).value;
-        let legacy_get_buy = reader.switch("legacy_get_buy", true).value;
+        let cache_ttl_s = reader.seconds("cache_ttl_s", default.cache_ttl, 1..=86_400).value;
+        let cache_entries = reader.size("cache_entries", default.cache_entries, 0..=10_000_000);
+        let max_in_flight = reader.size("max_in_flight", default.max_in_flight, 1..=1_000_000);
+        let max_connections = reader.size("max_connections", limits.max_connections, 1..=1_000_000);
+        let body_limit_bytes = reader.size("body_limit_bytes", default.body_limit, 1..=67_108_864);
+        let header_timeout_ms =
+            reader.millis("header_timeout_ms", limits.header_timeout, 1..=600_000).value;
+        let shutdown_delay_ms =
+            reader.millis("shutdown_delay_ms", SHUTDOWN_DELAY, 0..=600_000).value;
+        let legacy_get_buy = reader.switch("legacy_get_buy", default.legacy_get_buy).value;
         let rate_limit = reader.rate_limit();
         let allowed_origins = reader.allowed_origins();
-        let max_feeds = usize::try_from(reader.number("max_feeds", 2000, 0..=1_000_000).value)
-            .expect("the ranges of sizes end far below 32 bits");
+        let max_feeds = reader.size("max_feeds", default.max_feeds, 0..=1_000_000);
         let batch_scheduling = reader.switch("batch_scheduling", true).value;
         reader.finish();
         Self {
@@ -131,5 +138,31 @@ impl FacadeSection {
             max_feeds,
             batch_scheduling,
         }
+    }
+
+    /// Settings of the facade.
+    pub(crate) fn settings(&self) -> Settings {
+        let seeds = self.seeds.iter().map(String::as_str);
+        Settings {
+            name: self.name.clone(),
+            seeds: self.seeds.clone(),
+            cluster_id: self.cluster_id.clone(),
+            deadline: Duration::from_millis(self.deadline_ms),
+            attempt_timeout: Duration::from_millis(self.attempt_timeout_ms),
+            cache_ttl: Duration::from_secs(self.cache_ttl_s),
+            cache_entries: self.cache_entries,
+            max_in_flight: self.max_in_flight,
+            max_feeds: self.max_feeds,
+            body_limit: self.body_limit_bytes,
+            legacy_get_buy: self.legacy_get_buy,
+            rate_limit: self.rate_limit.clone().map(RateLimit::new),
+            origins: Origins::new(self.allowed_origins.clone(), seeds),
+            ..Settings::default()
+        }
+    }
+
+    /// Limits of the listener.
+    pub(crate) fn limits(&self) -> Limits {
+        limits(self.max_connections, self.header_timeout_ms, self.rate_limit.is_some())
     }
 }

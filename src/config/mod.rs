@@ -1,43 +1,64 @@
-//! Configuration of a node and of a facade.
+//! Configuration of nodes (`pygmy serve`) and facades (`pygmy facade`).
 //!
-//! A setting comes from the highest layer that names it: built-in default, then the TOML file, then
-//! the environment (`PYGMY_<SECTION>_<KEY>`), then the command line. Each value remembers where it
-//! came from, so that a refusal names the key together with the file and line, the variable or the
-//! flag. Everything is checked here, before a socket or a database is opened, and every problem is
-//! reported at once. What loads without an error is possible; nothing downstream checks it again.
+//! The value of a setting comes from the highest layer that has it. From low to high, the layers
+//! are the built-in defaults, the TOML file, the environment (`PYGMY_<SECTION>_<KEY>`) and the
+//! command line. Each value keeps its origin, so that an error names the key together with the file
+//! and line, the variable or the flag.
 //!
-//! Durations and sizes are whole numbers whose unit is the end of the key's name (`_ms`, `_s`,
-//! `_hours`, `_bytes`, `_mb`). Relative paths are relative to the working directory of the process.
+//! All checks happen here, before a socket or a database is opened, and all problems are reported
+//! together. Other modules rely on these checks and do not repeat them.
 //!
-//! This module never starts anything and never logs; a secret leaves it only through
-//! [`Secret::expose`].
+//! Durations and sizes are integers. The key's name ends with the unit: `_ms`, `_s`, `_minutes`,
+//! `_hours`, `_bytes`, `_mb`. Relative paths start at the working directory of the process.
+//!
+//! To add a setting, add a field and its default to the `Settings` of the layer that uses it. Then
+//! add a field, its range and its conversion to the section's file here, and describe the key in
+//! `config/cluster/node1.toml` or `config/cluster/facade.toml`.
+//!
+//! This module starts nothing and logs nothing. A secret leaves it only through [`Secret::expose`].
 
+mod api;
+mod cluster;
 mod document;
 mod facade;
 mod node;
 mod origins;
+mod policy;
+mod raft;
 mod rate_limit;
 mod reader;
 mod secret;
+mod storage;
 
-pub use document::{ConfigError, Sources};
-pub use facade::{FacadeConfig, FacadeSection};
-pub use node::{
-    ApiSection, ClusterSection, MEMBERS_MAX, MemberConfig, NodeConfig, NodeSection, PeerSection,
-    PolicySection, RaftSection, StorageSection,
+use std::time::Duration;
+
+pub use pygmy_raft::member::Role;
+
+use self::reader::Reader;
+pub use self::{
+    api::ApiSection,
+    cluster::{ClusterSection, MEMBERS_MAX, MemberConfig},
+    document::{ConfigError, Sources},
+    facade::{FacadeConfig, FacadeSection},
+    node::{NodeConfig, NodeSection, PeerSection},
+    policy::PolicySection,
+    raft::RaftSection,
+    secret::Secret,
+    storage::StorageSection,
 };
-pub use pygmy_raft::types::Role;
-pub use secret::Secret;
+use crate::http::serve::Limits;
 
-use reader::Reader;
-
-/// What is logged unless somebody says otherwise. openraft tells each retry of each peer call.
+/// The default log filter. It leaves out the warnings of openraft, which logs each retry of each
+/// call between nodes.
 const FILTER_DEFAULT: &str = "info,openraft=error";
 
-/// How a process logs; `[log]` in both kinds of file.
+/// The default of `shutdown_delay_ms` in `[api]` and `[facade]`.
+const SHUTDOWN_DELAY: Duration = Duration::from_secs(5);
+
+/// `[log]` of a node or a facade.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogSection {
-    /// Lines for people or for machines.
+    /// Format of the log lines.
     pub format: LogFormat,
     /// Which events are written, in the syntax of `tracing_subscriber::EnvFilter`.
     pub filter: String,
@@ -49,10 +70,10 @@ impl Default for LogSection {
     }
 }
 
-/// The shape of a log line.
+/// Format of a log line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LogFormat {
-    /// For people.
+    /// Text for people.
     Text,
     /// One JSON object a line.
     Json,
@@ -60,32 +81,39 @@ pub enum LogFormat {
 
 impl LogSection {
     fn read(mut reader: Reader<'_>) -> Self {
-        let format = reader.text("format", Some("text"));
-        let format_read = match format.value.as_str() {
+        let default = Self::default();
+        let name = reader.text("format", Some("text"));
+        let format = match name.value.as_str() {
             "text" => LogFormat::Text,
             "json" => LogFormat::Json,
             other => {
-                reader.refuse(
-                    &format.origin,
-                    "format",
-                    format!("{other:?} is neither \"text\" nor \"json\""),
-                );
-                LogFormat::Text
+                let problem = format!("{other:?} is neither \"text\" nor \"json\"");
+                reader.refuse(&name.origin, "format", problem);
+                default.format
             }
         };
-        let filter = reader.text("filter", Some(FILTER_DEFAULT));
+        let filter = reader.text("filter", Some(&default.filter));
         if let Err(error) = tracing_subscriber::EnvFilter::try_new(&filter.value) {
-            reader.refuse(
-                &filter.origin,
-                "filter",
-                format!(
-                    "{:?} is not a log filter ({error}); try \"info\" or \"info,pygmy=debug\"",
-                    filter.value
-                ),
+            let problem = format!(
+                "{:?} is not a log filter ({error}); try \"info\" or \"info,pygmy=debug\"",
+                filter.value
             );
+            reader.refuse(&filter.origin, "filter", problem);
         }
         reader.finish();
-        Self { format: format_read, filter: filter.value }
+        Self { format, filter: filter.value }
+    }
+}
+
+/// The limits of a listener, from the keys that `[api]` and `[facade]` have in common.
+fn limits(max_connections: usize, header_timeout_ms: u64, has_rate_limit: bool) -> Limits {
+    let header_timeout = Duration::from_millis(header_timeout_ms);
+    Limits {
+        max_connections,
+        header_timeout,
+        first_byte_timeout: header_timeout,
+        tell_peer: has_rate_limit,
+        ..Limits::default()
     }
 }
 

@@ -1,12 +1,12 @@
-//! The key that admits web pages of other origins, which a node and a facade have in common.
+//! `allowed_origins`, a key of `[api]` and `[facade]`.
 
 use super::reader::Reader;
 
-/// The most allowed origins.
+/// Maximum number of allowed origins.
 const ORIGINS_MAX: usize = 64;
 
 impl Reader<'_> {
-    /// `allowed_origins`: none where it is left out.
+    /// Reads `allowed_origins`; the default is none.
     pub(super) fn allowed_origins(&mut self) -> Vec<String> {
         const KEY: &str = "allowed_origins";
         let Some(texts) = self.texts_if_given(KEY) else { return Vec::new() };
@@ -23,7 +23,7 @@ impl Reader<'_> {
     }
 }
 
-/// Refuses what no browser sends as `Origin`: it would never be equal to one.
+/// Refuses a value that no browser sends in an `Origin` header, because it would never match.
 fn check(origin: &str) -> Result<(), String> {
     let example = "is not an origin such as \"https://shop.example\" or \"http://10.0.0.7:3000\"";
     let wrong = || Err(example.to_owned());
@@ -33,9 +33,8 @@ fn check(origin: &str) -> Result<(), String> {
     if scheme.is_empty() || !scheme.bytes().all(plain) || host.is_empty() {
         return wrong();
     }
-    if let Some(bare) = origin.strip_suffix('/')
-        && check(bare).is_ok()
-    {
+    let bare = origin.trim_end_matches('/');
+    if bare != origin && check(bare).is_ok() {
         return Err(format!("is not an origin; write \"{bare}\""));
     }
     if !host.bytes().all(is_host) {

@@ -1,28 +1,28 @@
-//! The keys of a rate limit, which a node and a facade have in common.
+//! The rate limit, whose keys `[api]` and `[facade]` have in common.
 
-use std::net::IpAddr;
-use std::num::NonZeroU32;
+use std::{net::IpAddr, num::NonZeroU32};
 
 use ipnet::IpNet;
 
 use super::reader::Reader;
 use crate::http::rate_limit::Settings;
 
-/// Requests a second that can be told from no limit.
+/// Maximum rate in requests per second; a higher one would have no effect.
 const RATE_MAX: u64 = 1_000_000;
 
-/// The most trusted proxies; a network is one.
+/// Maximum number of trusted proxies; a network counts as one.
 const TRUSTED_PROXIES_MAX: usize = 64;
 
 impl Reader<'_> {
-    /// `rate_limit_per_second`, `rate_limit_burst` and `trusted_proxies`. None where it is off.
+    /// Reads `rate_limit_per_second`, `rate_limit_burst` and `trusted_proxies`. `None` means no
+    /// limit.
     pub(super) fn rate_limit(&mut self) -> Option<Settings> {
         let rate = self.number("rate_limit_per_second", 0, 0..=RATE_MAX);
         let burst = self.number("rate_limit_burst", 0, 0..=RATE_MAX);
         let trusted_proxies = self.networks("trusted_proxies");
         if rate.value == 0 && burst.value > 0 {
             let what = format!(
-                "{} does nothing while {}.rate_limit_per_second is 0",
+                "{} has no effect while {}.rate_limit_per_second is 0",
                 burst.value,
                 self.section()
             );
@@ -37,7 +37,7 @@ impl Reader<'_> {
         })
     }
 
-    /// A list of addresses and networks, which may be left out.
+    /// An optional array of addresses and networks.
     fn networks(&mut self, key: &'static str) -> Vec<IpNet> {
         let Some(texts) = self.texts_if_given(key) else { return Vec::new() };
         let mut networks = Vec::new();

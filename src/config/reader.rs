@@ -1,17 +1,18 @@
-//! Typed reading of one section: types, ranges, and at the end the keys that nobody asked for.
+//! Reads the keys of one section: checks types and ranges, and finally refuses unknown keys.
 
-use std::collections::BTreeMap;
-use std::net::SocketAddr;
-use std::ops::RangeInclusive;
+use std::{
+    collections::BTreeMap, net::SocketAddr, ops::RangeInclusive, path::PathBuf, time::Duration,
+};
 
-use pygmy_raft::types::ClusterId;
+use pygmy_raft::member::ClusterId;
+use pygmy_storage::currency::Currency;
 
 use super::document::{Document, Entry, Origin, Table, Value};
 
-/// The longest name of a node, a cluster or a facade, in bytes: names appear in headers and paths.
+/// Maximum length of the name of a node, a cluster or a facade, which appears in headers and paths.
 const NAME_BYTES_MAX: usize = 64;
 
-/// A value that was read, with its origin for later cross-checks.
+/// A value with its origin, for checks against other values.
 #[derive(Debug, Clone)]
 pub(super) struct Setting<T> {
     pub(super) value: T,
@@ -19,7 +20,8 @@ pub(super) struct Setting<T> {
 }
 
 impl<T> Setting<T> {
-    /// The origin to blame when this value and `other` do not go together: whichever a user wrote.
+    /// The origin to name if this value and `other` contradict each other: that of the higher
+    /// layer, because a user never wrote a default.
     pub(super) fn blame<'a, U>(&'a self, other: &'a Setting<U>) -> &'a Origin {
         if other.origin.layer() > self.origin.layer() { &other.origin } else { &self.origin }
     }
@@ -29,10 +31,11 @@ impl<T> Setting<T> {
 pub(super) struct Reader<'a> {
     section: String,
     table: Table,
-    /// Where the section itself stands.
+    /// Origin of the section, for missing keys.
     header: Origin,
     problems: &'a mut Vec<(Origin, String)>,
-    asked: Vec<&'static str>,
+    /// The known keys: those that were read.
+    known: Vec<&'static str>,
 }
 
 impl Document {
@@ -43,7 +46,7 @@ impl Document {
             table: self.sections.remove(name).unwrap_or_default(),
             header: self.headers.get(name).unwrap_or(&self.base).clone(),
             problems: &mut self.problems,
-            asked: Vec::new(),
+            known: Vec::new(),
         }
     }
 }
@@ -54,12 +57,12 @@ impl Reader<'_> {
         &self.section
     }
 
-    /// Where the section stands.
+    /// Origin of the section.
     pub(super) fn header(&self) -> Origin {
         self.header.clone()
     }
 
-    /// How many problems there are so far, to see whether a reading added one.
+    /// The number of problems until now. A caller compares it to find out whether a read failed.
     pub(super) fn problem_count(&self) -> usize {
         self.problems.len()
     }
@@ -69,14 +72,14 @@ impl Reader<'_> {
         self.problems.push((origin.clone(), format!("{}.{key}: {}", self.section, what.as_ref())));
     }
 
-    /// Reports a problem with a key of another section that only shows here.
+    /// Reports a problem with a key of another section.
     pub(super) fn refuse_elsewhere(&mut self, origin: &Origin, key: &str, what: impl AsRef<str>) {
         self.problems.push((origin.clone(), format!("{key}: {}", what.as_ref())));
     }
 
-    /// Takes a key's entry, if a layer has it.
+    /// Takes the entry of a key, if a layer has it.
     pub(super) fn take(&mut self, key: &'static str) -> Option<Entry> {
-        self.asked.push(key);
+        self.known.push(key);
         self.table.remove(key)
     }
 
@@ -86,7 +89,7 @@ impl Reader<'_> {
         Setting { value: placeholder, origin }
     }
 
-    /// A number within `range`; outside it, the message says the range and the default.
+    /// An integer within `range`. An error names the range and the default.
     pub(super) fn number(
         &mut self,
         key: &'static str,
@@ -110,7 +113,39 @@ impl Reader<'_> {
         Setting { value: default, origin: entry.origin }
     }
 
-    /// As [`Reader::number`], but without a default: 0 stands in for what is refused.
+    /// [`Reader::number`] as a `usize`.
+    pub(super) fn size(
+        &mut self,
+        key: &'static str,
+        default: usize,
+        range: RangeInclusive<u64>,
+    ) -> usize {
+        let number = self.number(key, default as u64, range);
+        usize::try_from(number.value).expect("the ranges of sizes end far below 32 bits")
+    }
+
+    /// [`Reader::number`] in milliseconds.
+    pub(super) fn millis(
+        &mut self,
+        key: &'static str,
+        default: Duration,
+        range: RangeInclusive<u64>,
+    ) -> Setting<u64> {
+        let default: u64 = default.as_millis().try_into().expect("defaults are far below 2^64 ms");
+        self.number(key, default, range)
+    }
+
+    /// [`Reader::number`] in seconds.
+    pub(super) fn seconds(
+        &mut self,
+        key: &'static str,
+        default: Duration,
+        range: RangeInclusive<u64>,
+    ) -> Setting<u64> {
+        self.number(key, default.as_secs(), range)
+    }
+
+    /// [`Reader::number`] for a required key. The value is 0 if it was refused.
     pub(super) fn number_required(
         &mut self,
         key: &'static str,
@@ -151,7 +186,7 @@ impl Reader<'_> {
         Setting { value: value.unwrap_or(default), origin: entry.origin }
     }
 
-    /// A text that is not empty. Without a default it is required.
+    /// A string that is not empty. The key is required if it has no default.
     pub(super) fn text(&mut self, key: &'static str, default: Option<&str>) -> Setting<String> {
         let Some(entry) = self.take(key) else {
             return match default {
@@ -171,21 +206,43 @@ impl Reader<'_> {
                 self.refuse(
                     &entry.origin,
                     key,
-                    format!("must be a text in quotes, not {}", other.type_name()),
+                    format!("must be a string in quotes, not {}", other.type_name()),
                 );
                 Setting { value: default.unwrap_or_default().into(), origin: entry.origin }
             }
         }
     }
 
-    /// A name: short and plain, because it appears in headers, paths and tables.
+    /// The path of a directory. A leading `~` means the home directory to a shell, but not here. So
+    /// it is refused, unless there is a directory of that name.
+    pub(super) fn directory(&mut self, key: &'static str) -> Setting<PathBuf> {
+        let Setting { value, origin } = self.text(key, None);
+        let path = PathBuf::from(value);
+        if path.components().next().is_some_and(|first| first.as_os_str() == "~") && !path.exists()
+        {
+            let what = format!("{path:?} begins with ~, which only a shell replaces; write it out");
+            self.refuse(&origin, key, what);
+        }
+        Setting { value: path, origin }
+    }
+
+    /// An optional [`directory`](Self::directory).
+    pub(super) fn directory_if_given(&mut self, key: &'static str) -> Option<PathBuf> {
+        if self.table.contains_key(key) {
+            return Some(self.directory(key).value);
+        }
+        self.known.push(key);
+        None
+    }
+
+    /// A name. It appears in headers, paths and tables, so its length and characters are limited.
     pub(super) fn name(&mut self, key: &'static str, default: Option<&str>) -> Setting<String> {
         let name = self.text(key, default);
         let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
         if name.value.len() > NAME_BYTES_MAX || !name.value.bytes().all(plain) {
             let what = format!(
                 "{:?} must be 1 to {NAME_BYTES_MAX} of the characters a-z, A-Z, 0-9, '-', '_' and \
-                '.'",
+                 '.'",
                 name.value
             );
             self.refuse(&name.origin, key, what);
@@ -193,7 +250,7 @@ impl Reader<'_> {
         name
     }
 
-    /// An address to listen on. `insecure` says whether it may be one that others can reach.
+    /// An address to listen on. Only `insecure` allows one that other machines can reach.
     pub(super) fn listen(
         &mut self,
         key: &'static str,
@@ -210,15 +267,17 @@ impl Reader<'_> {
             self.refuse(
                 &text.origin,
                 key,
-                format!("{:?} is not an address and port such as \"127.0.0.1:8080\"", text.value),
+                format!(
+                    "{:?} is not an IP address and port such as \"127.0.0.1:8080\"",
+                    text.value
+                ),
             );
             return Setting { value: nowhere, origin: text.origin };
         };
         if !value.ip().is_loopback() && !insecure {
             let what = format!(
-                "{value} can be reached from other machines, and this listener has neither TLS \
-                nor tokens; \
-                 listen on 127.0.0.1 or set {}.insecure = true",
+                "{value} can be reached from other machines, and this listener has neither TLS nor \
+                 authentication; listen on 127.0.0.1 or set {}.insecure = true",
                 self.section
             );
             self.refuse(&text.origin, key, what);
@@ -226,7 +285,7 @@ impl Reader<'_> {
         Setting { value, origin: text.origin }
     }
 
-    /// The address of somebody else: `host:port`, the host a name or a number.
+    /// An address to connect to: `host:port` with a name or an IP address as the host.
     pub(super) fn address(&mut self, key: &'static str) -> Setting<String> {
         let text = self.text(key, None);
         if !text.value.is_empty() {
@@ -245,7 +304,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The id of a cluster. An empty text is as good as none.
+    /// The id of a cluster. An empty string means none.
     pub(super) fn cluster_id(&mut self, key: &'static str) -> Option<String> {
         let entry = self.take(key)?;
         let found = match &entry.value {
@@ -261,7 +320,23 @@ impl Reader<'_> {
         None
     }
 
-    /// A list of texts; from the environment or a flag, separated by commas.
+    /// The code of a currency. An empty string means none.
+    pub(super) fn currency(&mut self, key: &'static str) -> Option<String> {
+        let entry = self.take(key)?;
+        let found = match &entry.value {
+            Value::Text(text) | Value::Raw(text) if text.is_empty() => return None,
+            Value::Text(text) | Value::Raw(text) => match Currency::parse(text) {
+                Some(currency) => return Some(currency.as_str().to_owned()),
+                None => format!("{text:?}"),
+            },
+            other => other.type_name().to_owned(),
+        };
+        let wanted = "must be an ISO 4217 code of three capital letters, such as \"EUR\"";
+        self.refuse(&entry.origin, key, format!("{wanted}, not {found}"));
+        None
+    }
+
+    /// An array of strings. In the environment and in flags, commas separate them.
     pub(super) fn texts(&mut self, key: &'static str) -> Setting<Vec<Setting<String>>> {
         match self.texts_if_given(key) {
             Some(texts) => texts,
@@ -269,7 +344,7 @@ impl Reader<'_> {
         }
     }
 
-    /// As [`Reader::texts`], where the key may be left out.
+    /// [`Reader::texts`] for an optional key.
     pub(super) fn texts_if_given(
         &mut self,
         key: &'static str,
@@ -290,7 +365,7 @@ impl Reader<'_> {
                             &element.origin,
                             key,
                             format!(
-                                "must be a list of texts in quotes, but one of them is {}",
+                                "must be an array of strings in quotes, but one element is {}",
                                 other.type_name()
                             ),
                         ),
@@ -301,14 +376,14 @@ impl Reader<'_> {
                 self.refuse(
                     &entry.origin,
                     key,
-                    format!("must be a list of texts, not {}", other.type_name()),
+                    format!("must be an array of strings, not {}", other.type_name()),
                 );
             }
         }
         Some(Setting { value: texts, origin: entry.origin })
     }
 
-    /// A list of addresses, at least one.
+    /// An array of one or more addresses.
     pub(super) fn addresses(&mut self, key: &'static str, count_max: usize) -> Vec<String> {
         let problems_before = self.problems.len();
         let texts = self.texts(key);
@@ -326,8 +401,8 @@ impl Reader<'_> {
         texts.value.into_iter().map(|text| text.value).collect()
     }
 
-    /// A list of tables (`[[section.key]]`), each read by `read`. Its keys are shown with their
-    /// place in the list, from 0.
+    /// An array of tables (`[[section.key]]`), each read by `read`. Messages name its keys with the
+    /// index of the table, from 0.
     pub(super) fn tables<T>(
         &mut self,
         key: &'static str,
@@ -335,7 +410,8 @@ impl Reader<'_> {
     ) -> Setting<Vec<T>> {
         let Some(entry) = self.take(key) else { return self.missing(key, Vec::new()) };
         let Value::List(entries) = entry.value else {
-            let what = format!("must be a list of tables, each written [[{}.{key}]]", self.section);
+            let what =
+                format!("must be an array of tables, each written [[{}.{key}]]", self.section);
             self.refuse(&entry.origin, key, what);
             return Setting { value: Vec::new(), origin: entry.origin };
         };
@@ -343,7 +419,7 @@ impl Reader<'_> {
         for (place, element) in entries.into_iter().enumerate() {
             let Value::Table(table) = element.value else {
                 let what =
-                    format!("must be a list of tables, each written [[{}.{key}]]", self.section);
+                    format!("must be an array of tables, each written [[{}.{key}]]", self.section);
                 self.refuse(&element.origin, key, what);
                 continue;
             };
@@ -352,7 +428,7 @@ impl Reader<'_> {
                 table,
                 header: element.origin,
                 problems: &mut *self.problems,
-                asked: Vec::new(),
+                known: Vec::new(),
             };
             rows.push(read(&mut reader));
             reader.finish();
@@ -360,16 +436,16 @@ impl Reader<'_> {
         Setting { value: rows, origin: entry.origin }
     }
 
-    /// Refuses the keys that nobody asked for.
+    /// Refuses the keys that were not read.
     pub(super) fn finish(self) {
-        let Self { section, table, problems, asked, .. } = self;
+        let Self { section, table, problems, known, .. } = self;
         let unknown: BTreeMap<_, _> = table.into_iter().collect();
         for (key, entry) in unknown {
             problems.push((
                 entry.origin,
                 format!(
                     "{section}.{key}: unknown key; the keys of {section} are {}",
-                    asked.join(", ")
+                    known.join(", ")
                 ),
             ));
         }
@@ -384,7 +460,7 @@ fn whole_number(value: &Value) -> Result<i64, String> {
     }
 }
 
-/// A value in a message: what the user typed where that is short, its type otherwise.
+/// A value in a message: the text of an environment variable or a flag, or else the type.
 fn described(value: &Value) -> String {
     match value {
         Value::Raw(text) => format!("{text:?}"),
@@ -392,7 +468,7 @@ fn described(value: &Value) -> String {
     }
 }
 
-/// Whether `text` is `host:port` with a port that can be connected to.
+/// Whether `text` is `host:port` with a port other than 0.
 fn is_address(text: &str) -> bool {
     if let Ok(address) = text.parse::<SocketAddr>() {
         return address.port() != 0;

@@ -1,31 +1,31 @@
-//! A text that must not be shown.
+//! A string that never appears in logs or messages.
 
 use std::fmt;
 
-/// The fewest bytes a secret may have: what 16 random characters give is out of reach of guessing.
+/// Minimum length of a secret. 16 random characters cannot be guessed.
 pub(super) const SECRET_BYTES_MIN: usize = 16;
 
-/// A secret that does not show itself when it is printed for debugging.
+/// A secret whose `Debug` output hides the value.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(String);
 
 impl Secret {
-    /// Wraps a text.
+    /// Wraps a string.
     pub fn new(text: impl Into<String>) -> Self {
         Self(text.into())
     }
 
-    /// 256 random bits as hex, from the operating system's generator.
+    /// 256 random bits from the operating system, in hexadecimal.
     pub fn random() -> Self {
         use rand::TryRngCore;
         let mut bytes = [0_u8; 32];
         rand::rngs::OsRng
             .try_fill_bytes(&mut bytes)
-            .expect("the operating system gives random bytes once it has started");
+            .expect("the random generator of the operating system is initialized");
         Self(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
     }
 
-    /// The secret itself, for comparing and sending; never for a message.
+    /// The value, for comparing and sending, never for a message.
     pub fn expose(&self) -> &str {
         &self.0
     }

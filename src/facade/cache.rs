@@ -1,95 +1,98 @@
-//! Replies that are served again, until something that they depend on has changed.
+//! The cache of replies, invalidated by log index.
 //!
-//! Every entry carries the log index that its reply reflects, and every change the index at which it
-//! happened. An entry is served only if no change to what it depends on is known with a higher
-//! index. That comparison is made at the moment of serving, so the order in which replies, changes
-//! and writes come in does not matter: a reply that was on its way while its item was sold is never
-//! served, wherever the two crossed.
+//! Each entry carries the log index that its reply reflects, and each change the index at which it
+//! was applied. An entry is served only if no change with a higher index is known for the data that
+//! it depends on. The comparison takes place when the entry is served, so replies, changes and
+//! writes may arrive in any order: a reply that was in flight while its item was sold is never
+//! served.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    time::Duration,
+};
 
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
-use quick_cache::Weighter;
-use quick_cache::sync::Cache as Entries;
-use tokio::sync::Notify;
-use tokio::time::Instant;
+use quick_cache::{Weighter, sync::Cache as Entries};
+use tokio::{sync::Notify, time::Instant};
 
 use super::route::Scope;
 
-/// The longest body that is kept.
+/// The longest body that is cached.
 const BODY_BYTES_MAX: usize = 64 * 1024;
 
-/// What an entry takes besides its key and body, roughly.
+/// The approximate size of an entry without its key and body.
 const ENTRY_BYTES: u64 = 1024;
 
-/// How long after the last read changes are still followed.
-const USED_FOR: Duration = Duration::from_secs(10);
+/// How long after the last read the change feed is still followed.
+const IDLE_AFTER: Duration = Duration::from_secs(10);
 
-/// How many items' changes are remembered one by one. Beyond that all older entries are given up.
+/// The most items whose last change is recorded. Beyond that all older entries are invalidated.
 const CHANGED_ITEMS_MAX: usize = 100_000;
 
-/// A reply that may be served again.
+/// A cached reply.
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
     pub(super) body: Bytes,
+    /// The compressed body, once a client has accepted it.
+    pub(super) packed: OnceLock<Bytes>,
     /// The log index that the reply reflects.
     pub(super) index: u64,
     pub(super) scope: Scope,
     pub(super) stored_at: Instant,
-    /// When it was asked for.
-    pub(super) began: Began,
+    /// The start of the read that brought the reply.
+    pub(super) read: ReadStart,
 }
 
-/// What is known to have changed.
+/// The known changes.
 ///
-/// - `items` has the newest known change of each item, where that is above `floor`.
-/// - `newest_item` is the newest of them all.
-/// - `heard` is the index up to which every change is known.
-/// - Nothing below `floor` is served: what changed before it is not known one by one.
-/// - `epoch` counts the clusters: an index of another one means nothing.
-/// - `live` says whether changes are being heard. Without, nothing is served or stored.
-/// - `read_at` is when a read last asked.
+/// - `items` has the index of the last known change of each item, if it is above `floor`.
+/// - `newest_item` is the highest of them.
+/// - `known_up_to` is the index up to which every change is known.
+/// - Entries below `floor` are not served: earlier changes are not recorded by item.
+/// - `epoch` counts the clusters, because an index has a meaning in one cluster only.
+/// - `is_followed` is whether the change feed is up to date. If not, nothing is served or stored.
+/// - `read_at` is the time of the last read.
 #[derive(Debug, Default)]
 struct Changes {
     items: HashMap<u64, u64>,
     newest_item: u64,
-    heard: u64,
+    known_up_to: u64,
     floor: u64,
     epoch: u64,
-    live: bool,
+    is_followed: bool,
     read_at: Option<Instant>,
 }
 
 impl Changes {
+    /// Whether a reply of this scope and index is not known to be stale.
     fn allow(&self, scope: Scope, index: u64) -> bool {
         let changed = match scope {
             Scope::Item(item) => self.items.get(&item).copied().unwrap_or(0),
-            Scope::Items => self.newest_item,
+            Scope::AllItems => self.newest_item,
         };
-        self.live && index >= changed && index >= self.floor
+        self.is_followed && index >= changed && index >= self.floor
     }
 }
 
 #[derive(Debug, Clone)]
 struct Weight {
-    /// So that the number of entries is bounded too, each weighs at least its share.
-    share: u64,
+    /// The least weight of an entry. It bounds the number of entries as well as their bytes.
+    min: u64,
 }
 
 impl Weighter<String, Arc<Entry>> for Weight {
     fn weight(&self, key: &String, entry: &Arc<Entry>) -> u64 {
-        self.share.max((key.len() + entry.body.len()) as u64 + ENTRY_BYTES)
+        self.min.max((key.len() + entry.body.len()) as u64 + ENTRY_BYTES)
     }
 }
 
-/// A proof of the moment at which a read began; see [`Cache::put`].
+/// Proves when a read started; see [`Cache::put`].
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Began {
+pub(super) struct ReadStart {
     epoch: u64,
 }
 
@@ -97,18 +100,26 @@ pub(super) struct Began {
 pub(super) struct Cache {
     entries: Option<Entries<String, Arc<Entry>, Weight>>,
     changes: Mutex<Changes>,
-    /// Told when a read asks while no changes are heard.
+    /// Notified when a read starts while the change feed is not followed.
     used: Notify,
     ttl: Duration,
 }
 
+/// The key of the replies at a path without parameters. Only paths of the legacy API are the same
+/// with a trailing slash.
+pub(super) fn path_key(path: &str) -> String {
+    match path.starts_with("/v1/") {
+        true => path.to_owned(),
+        false => path.trim_end_matches('/').to_owned(),
+    }
+}
+
 impl Cache {
-    /// A cache of at most `entries_max` replies and `bytes_max` bytes; none at all if either is 0.
+    /// A cache of at most `entries_max` replies and `bytes_max` bytes; disabled if either is 0.
     pub(super) fn new(entries_max: usize, bytes_max: u64, ttl: Duration) -> Self {
-        let share = bytes_max.checked_div(entries_max as u64).filter(|share| *share > 0);
+        let min = bytes_max.checked_div(entries_max as u64).filter(|min| *min > 0);
         Self {
-            entries: share
-                .map(|share| Entries::with_weighter(entries_max, bytes_max, Weight { share })),
+            entries: min.map(|min| Entries::with_weighter(entries_max, bytes_max, Weight { min })),
             changes: Mutex::new(Changes::default()),
             used: Notify::new(),
             ttl,
@@ -116,76 +127,77 @@ impl Cache {
     }
 
     fn changes(&self) -> MutexGuard<'_, Changes> {
-        // No code panics while it holds the lock, and every state of the marks is a safe one.
+        // No code panics while it holds the lock, and each state of the fields is safe.
         self.changes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A reply that nothing is known to have outdated.
+    /// The reply under a key, unless it is known to be stale.
     pub(super) fn get(&self, key: &str) -> Option<Arc<Entry>> {
         self.get_at(key, 0)
     }
 
-    /// A reply that is still right at an index, and of which that is known.
+    /// The same, if the reply is also known to be valid at an index.
     pub(super) fn get_at(&self, key: &str, index: u64) -> Option<Arc<Entry>> {
         let entries = self.entries.as_ref()?;
         let entry = entries.get(key)?;
         let now = Instant::now();
-        let (live, valid, known) = {
+        let (is_followed, is_valid, is_known) = {
             let mut changes = self.changes();
             changes.read_at = Some(now);
-            let valid =
-                changes.epoch == entry.began.epoch && changes.allow(entry.scope, entry.index);
-            (changes.live, valid, changes.heard.max(entry.index) >= index)
+            let is_valid =
+                changes.epoch == entry.read.epoch && changes.allow(entry.scope, entry.index);
+            (changes.is_followed, is_valid, changes.known_up_to.max(entry.index) >= index)
         };
-        let fresh = now.duration_since(entry.stored_at) < self.ttl;
-        if valid && fresh {
-            return known.then_some(entry);
+        let is_fresh = now.duration_since(entry.stored_at) < self.ttl;
+        if is_valid && is_fresh {
+            return is_known.then_some(entry);
         }
-        // While no changes are heard, entries rest: what is missed is heard before they are used.
-        if live || !fresh {
+        // While the change feed is down, entries are kept but not served: the feed first replays
+        // the missed changes.
+        if is_followed || !is_fresh {
             entries.remove(key);
         }
         None
     }
 
-    /// To be taken before a reply is asked for that may be stored.
-    pub(super) fn begin(&self) -> Began {
+    /// Starts a read whose reply may be stored. Must be called before the request is sent.
+    pub(super) fn start_read(&self) -> ReadStart {
         let mut changes = self.changes();
         changes.read_at = Some(Instant::now());
-        if !changes.live {
+        if !changes.is_followed {
             self.used.notify_one();
         }
-        Began { epoch: changes.epoch }
+        ReadStart { epoch: changes.epoch }
     }
 
-    /// Whether reads have asked of late, so that it is worth while to hear of changes.
+    /// Whether a read took place within [`IDLE_AFTER`], so that the change feed must be followed.
     pub(super) fn is_used(&self) -> bool {
-        self.entries.is_some() && self.changes().read_at.is_some_and(|at| at.elapsed() < USED_FOR)
+        self.entries.is_some() && self.changes().read_at.is_some_and(|at| at.elapsed() < IDLE_AFTER)
     }
 
-    /// Waits until a read asks.
+    /// Waits for a read.
     pub(super) async fn until_used(&self) {
         while !self.is_used() {
             self.used.notified().await;
         }
     }
 
-    /// Stores a reply, unless it is outdated already or from another cluster.
+    /// Stores a reply, unless it is already stale or belongs to another cluster.
     pub(super) fn put(&self, key: String, entry: Entry) {
         let Some(entries) = &self.entries else { return };
         if entry.body.len() > BODY_BYTES_MAX {
             return;
         }
-        let wanted = {
+        let is_valid = {
             let changes = self.changes();
-            changes.epoch == entry.began.epoch && changes.allow(entry.scope, entry.index)
+            changes.epoch == entry.read.epoch && changes.allow(entry.scope, entry.index)
         };
-        if wanted {
+        if is_valid {
             entries.insert(key, Arc::new(entry));
         }
     }
 
-    /// An item changed at a log index.
+    /// Invalidates the replies that depend on an item: it changed at a log index.
     pub(super) fn item_changed(&self, item: u64, index: u64) {
         let mut changes = self.changes();
         changes.newest_item = changes.newest_item.max(index);
@@ -200,7 +212,7 @@ impl Cache {
         *newest = index.max(*newest);
     }
 
-    /// Anything may have changed up to a log index.
+    /// Invalidates all replies below a log index: any item may have changed up to it.
     pub(super) fn all_changed(&self, index: u64) {
         let mut changes = self.changes();
         changes.newest_item = changes.newest_item.max(index);
@@ -209,40 +221,41 @@ impl Cache {
         changes.items.retain(|_, changed| *changed > floor);
     }
 
-    /// Every change up to a log index has been told, of the cluster of an epoch.
-    pub(super) fn heard_up_to(&self, epoch: u64, index: u64) {
+    /// Notes that every change up to a log index is known, for the cluster of an epoch.
+    pub(super) fn note_known(&self, epoch: u64, index: u64) {
         let mut changes = self.changes();
         if changes.epoch == epoch {
-            changes.heard = changes.heard.max(index);
+            changes.known_up_to = changes.known_up_to.max(index);
         }
     }
 
     /// The log index up to which every change is known.
-    pub(super) fn heard(&self) -> u64 {
-        self.changes().heard
+    pub(super) fn known_up_to(&self) -> u64 {
+        self.changes().known_up_to
     }
 
-    /// Changes are heard from now on, of the cluster of an epoch.
+    /// Serves and stores replies from now on: the change feed of the cluster of an epoch is up to
+    /// date.
     pub(super) fn resume(&self, epoch: u64) {
         let mut changes = self.changes();
-        changes.live |= changes.epoch == epoch;
+        changes.is_followed |= changes.epoch == epoch;
     }
 
-    /// Changes are not heard for the time being.
+    /// Serves and stores no replies until [`Self::resume`]: the change feed is down.
     pub(super) fn suspend(&self) {
-        self.changes().live = false;
+        self.changes().is_followed = false;
     }
 
-    /// Nobody reads: changes are not heard, and the replies are given up. Whoever tells of changes the next time may
-    /// itself be behind them.
-    pub(super) fn rest(&self) {
+    /// Suspends the cache for lack of reads, and clears it: the next replica whose change feed is
+    /// followed may lag behind the entries.
+    pub(super) fn suspend_and_clear(&self) {
         self.suspend();
         if let Some(entries) = &self.entries {
             entries.clear();
         }
     }
 
-    /// Forgets everything: the replies, the changes, and what reads under way will bring.
+    /// Drops all replies and changes, and the replies to reads in flight.
     pub(super) fn reset(&self) {
         {
             let mut changes = self.changes();
@@ -254,13 +267,13 @@ impl Cache {
         }
     }
 
-    /// Which cluster the indexes are of: changes with [`Cache::reset`].
+    /// The cluster that the indexes belong to: [`Cache::reset`] increments it.
     pub(super) fn epoch(&self) -> u64 {
         self.changes().epoch
     }
 
-    /// Forgets the replies under these keys.
-    pub(super) fn forget(&self, keys: &[String]) {
+    /// Removes the replies under these keys.
+    pub(super) fn remove(&self, keys: &[String]) {
         if let Some(entries) = &self.entries {
             for key in keys {
                 entries.remove(key);
@@ -281,20 +294,21 @@ mod tests {
         cache
     }
 
-    fn entry(scope: Scope, index: u64, began: Began) -> Entry {
+    fn entry(scope: Scope, index: u64, read: ReadStart) -> Entry {
         Entry {
             status: StatusCode::OK,
             headers: HeaderMap::new(),
             body: Bytes::from_static(b"{}"),
+            packed: OnceLock::new(),
             index,
             scope,
             stored_at: Instant::now(),
-            began,
+            read,
         }
     }
 
     fn put(cache: &Cache, key: &str, scope: Scope, index: u64) {
-        cache.put(key.to_owned(), entry(scope, index, cache.begin()));
+        cache.put(key.to_owned(), entry(scope, index, cache.start_read()));
     }
 
     fn has(cache: &Cache, key: &str) -> bool {
@@ -302,31 +316,31 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_change_outdates_its_item_and_all_lists_only() {
+    async fn change_invalidates_its_item_and_all_lists() {
         let cache = cache();
         put(&cache, "5", Scope::Item(5), 10);
         put(&cache, "6", Scope::Item(6), 10);
-        put(&cache, "all", Scope::Items, 10);
+        put(&cache, "all", Scope::AllItems, 10);
         cache.item_changed(5, 10);
-        assert!(has(&cache, "5"), "the reply has this change in it");
+        assert!(has(&cache, "5"), "the reply reflects this change");
         cache.item_changed(5, 11);
         assert!(!has(&cache, "5") && has(&cache, "6") && !has(&cache, "all"));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_reply_that_crossed_a_change_is_not_stored() {
+    async fn reply_older_than_change_is_not_stored() {
         let cache = cache();
-        let began = cache.begin();
+        let read = cache.start_read();
         cache.item_changed(5, 11);
-        cache.put("5".into(), entry(Scope::Item(5), 10, began));
-        cache.put("all".into(), entry(Scope::Items, 10, began));
+        cache.put("5".into(), entry(Scope::Item(5), 10, read));
+        cache.put("all".into(), entry(Scope::AllItems, 10, read));
         assert!(!has(&cache, "5") && !has(&cache, "all"));
-        cache.put("5".into(), entry(Scope::Item(5), 11, began));
+        cache.put("5".into(), entry(Scope::Item(5), 11, read));
         assert!(has(&cache, "5"));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn changes_may_come_in_any_order() {
+    async fn changes_may_arrive_in_any_order() {
         let cache = cache();
         cache.item_changed(5, 20);
         cache.item_changed(5, 12);
@@ -341,23 +355,23 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_reply_counts_at_an_index_up_to_which_every_change_is_known() {
+    async fn reply_is_valid_up_to_known_index() {
         let cache = cache();
         put(&cache, "5", Scope::Item(5), 10);
         let has_at = |index| cache.get_at("5", index).is_some();
         assert!(has_at(10) && !has_at(11));
-        cache.heard_up_to(cache.epoch(), 20);
-        cache.heard_up_to(cache.epoch(), 15);
+        cache.note_known(cache.epoch(), 20);
+        cache.note_known(cache.epoch(), 15);
         assert!(has_at(20) && !has_at(21));
         cache.item_changed(6, 21);
-        cache.heard_up_to(cache.epoch(), 21);
+        cache.note_known(cache.epoch(), 21);
         assert!(has_at(21));
         cache.item_changed(5, 22);
-        assert!(!has_at(10), "it is outdated, whatever is asked for");
+        assert!(!has_at(10), "it is stale at each index");
     }
 
     #[tokio::test(start_paused = true)]
-    async fn replies_age() {
+    async fn replies_expire() {
         let cache = cache();
         put(&cache, "5", Scope::Item(5), 10);
         tokio::time::advance(TTL - Duration::from_millis(1)).await;
@@ -367,7 +381,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn without_changes_nothing_is_served_or_stored_and_what_is_there_rests() {
+    async fn suspended_cache_keeps_entries_without_serving() {
         let cache = cache();
         put(&cache, "5", Scope::Item(5), 10);
         cache.suspend();
@@ -378,53 +392,54 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_read_that_began_with_another_cluster_is_not_stored() {
+    async fn read_of_former_cluster_is_not_stored() {
         let cache = cache();
-        let began = cache.begin();
+        let read = cache.start_read();
         put(&cache, "6", Scope::Item(6), 1_000);
         cache.reset();
         cache.resume(cache.epoch());
-        cache.put("5".into(), entry(Scope::Item(5), 1_000, began));
+        cache.put("5".into(), entry(Scope::Item(5), 1_000, read));
         assert!(!has(&cache, "5") && !has(&cache, "6"));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_is_used_while_reads_come_and_for_a_while_after() {
+    async fn cache_is_used_until_idle_timeout() {
         let cache = cache();
         assert!(!cache.is_used());
-        let resting = tokio::time::timeout(2 * USED_FOR, cache.until_used()).await;
-        assert!(resting.is_err(), "nobody has read");
-        // A read that comes from the cache counts, and one that does not.
+        let unused = tokio::time::timeout(2 * IDLE_AFTER, cache.until_used()).await;
+        assert!(unused.is_err(), "no read has started");
+        // Both a cache hit and a read from a member count.
         put(&cache, "a", Scope::Item(5), 1);
-        for is_there in [false, true] {
-            match is_there {
+        for is_hit in [false, true] {
+            match is_hit {
                 true => assert!(has(&cache, "a")),
-                false => assert_eq!(cache.begin().epoch, cache.epoch()),
+                false => assert_eq!(cache.start_read().epoch, cache.epoch()),
             }
             cache.until_used().await;
-            tokio::time::advance(USED_FOR / 2).await;
+            tokio::time::advance(IDLE_AFTER / 2).await;
             assert!(cache.is_used());
-            tokio::time::advance(USED_FOR).await;
+            tokio::time::advance(IDLE_AFTER).await;
             assert!(!cache.is_used());
         }
-        // While it rests, it has nothing, and who waits is told.
-        cache.rest();
+        // It is empty then, and the next read wakes the follower of the change feed.
+        cache.suspend_and_clear();
         cache.resume(cache.epoch());
         assert!(!has(&cache, "a"));
         cache.suspend();
-        tokio::time::advance(USED_FOR).await;
-        let (began, ()) = tokio::join!(tokio::time::timeout(USED_FOR, cache.until_used()), async {
-            cache.begin();
-        });
-        began.unwrap();
+        tokio::time::advance(IDLE_AFTER).await;
+        let (woken, ()) =
+            tokio::join!(tokio::time::timeout(IDLE_AFTER, cache.until_used()), async {
+                cache.start_read();
+            });
+        woken.unwrap();
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_is_heard_of_another_cluster_does_not_count() {
+    async fn changes_of_former_cluster_are_ignored() {
         let cache = cache();
         let before = cache.epoch();
         cache.reset();
-        cache.heard_up_to(before, 1_000);
+        cache.note_known(before, 1_000);
         cache.resume(before);
         put(&cache, "5", Scope::Item(5), 10);
         assert!(!has(&cache, "5"));
@@ -434,7 +449,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn memory_is_bounded_and_forgetting_is_safe() {
+    async fn memory_is_bounded_and_eviction_is_safe() {
         let cache = Cache::new(10, 1_000_000, TTL);
         cache.resume(cache.epoch());
         for n in 0..1_000 {

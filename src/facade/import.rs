@@ -1,68 +1,69 @@
-//! Imports: passed to the leader as they come, held nowhere.
+//! Imports: their bodies are streamed to the leader and never buffered.
 //!
-//! What was passed on is gone, so an import is never tried again here: the client is told, and sends
-//! the file again, which changes nothing that is in already.
+//! A streamed body cannot be sent again, so the facade never retries an import. The client gets an
+//! error and sends the file again, which changes nothing for rows that are already imported.
 
 use std::sync::Arc;
 
-use axum::body::Body;
-use axum::response::{IntoResponse, Response};
-use http::{HeaderMap, Method};
+use axum::{
+    body::Body,
+    response::{IntoResponse, Response},
+};
 use tokio::time::Instant;
 
-use super::Core;
-use super::exchange::{Ask, Lost, send_stream};
-use super::replica::{Failure, Replica};
-use crate::api::{WriteOutcome, header};
-use crate::http::node;
-use crate::http::problem::{ApiError, Code};
+use super::{
+    Core,
+    replica::{Failure, Replica},
+    upstream::{UpstreamError, UpstreamRequest, send_stream},
+};
+use crate::{
+    api::{WriteOutcome, header},
+    http::{
+        node,
+        problem::{ApiError, Code},
+    },
+};
 
-/// Passes an import on to the leader, once there is one.
-pub(super) async fn import(
-    core: &Core,
-    target: String,
-    mut headers: HeaderMap,
-    body: Body,
-) -> Response {
+/// Streams an import to the leader; waits for one if there is none.
+pub(super) async fn import(core: &Core, mut request: UpstreamRequest, body: Body) -> Response {
     let refuse = |error: ApiError| error.outcome(WriteOutcome::NotApplied).into_response();
-    if let Err(error) = node::timeout(&headers, core.settings.deadline) {
-        return refuse(error);
-    }
-    let deadline = Instant::now() + core.settings.deadline;
+    let settings = &core.settings;
+    let limit = match node::timeout(&request.headers, settings.deadline) {
+        Ok(limit) => limit,
+        Err(error) => return refuse(error),
+    };
+    let deadline = Instant::now() + limit;
     match core.cluster(deadline).await {
-        Ok(cluster) => headers.insert(header::CLUSTER_ID, cluster),
+        Ok(cluster) => request.headers.insert(header::CLUSTER_ID, cluster),
         Err(error) => return refuse(error),
     };
     let Some(leader) = leader(core, deadline).await else {
-        let detail =
-            "No leader was found within the deadline; nothing was done. Try again shortly.";
+        let detail = "No leader within the deadline. Nothing was imported. Try again shortly.";
         return refuse(ApiError::new(Code::NoLeader, detail));
     };
     let epoch = core.cache.epoch();
-    let ask = Ask { method: Method::POST, target, headers, body: bytes::Bytes::new() };
-    let sent =
-        send_stream(&core.stream_client, &leader.address, &ask, body, core.settings.deadline);
-    match sent.await {
+    let sent = send_stream(&core.stream_client, &leader.address, &request, body, limit).await;
+    match sent {
         Ok(reply) => {
             if let Some(index) = reply.index()
                 && core.cache.epoch() == epoch
             {
                 core.members.note_seen(index);
                 core.members.note_write(index);
-                // Where an import ended in the middle, too, it has changed items.
+                // An import that failed halfway has changed items, too.
                 core.cache.all_changed(index);
             }
-            reply.into_response(&ask.method)
+            reply.into_response(&request.method)
         }
-        Err(Lost::NotSent) => {
-            core.members.failed(&leader, Failure::Out);
-            let detail = "The leader could not be reached; nothing was done. Try again shortly.";
+        Err(UpstreamError::NotSent) => {
+            core.members.note_failure(&leader, Failure::Unavailable);
+            let detail = "The leader is unreachable. Nothing was imported. Try again shortly.";
             refuse(ApiError::new(Code::NoLeader, detail))
         }
-        Err(Lost::Broken | Lost::TimedOut) => {
-            core.members.failed(&leader, Failure::Out);
-            let detail = "The member that took the import was lost. Rows may be in; send the file \
-                          again to go on: what is in is not done twice.";
+        Err(UpstreamError::Disconnected | UpstreamError::TimedOut) => {
+            core.members.note_failure(&leader, Failure::Unavailable);
+            let detail = "The connection to the leader failed. Some rows may be imported. Send the \
+                          file again: no row is imported twice.";
             ApiError::new(Code::LeadershipLost, detail)
                 .outcome(WriteOutcome::Unknown)
                 .into_response()
@@ -70,12 +71,12 @@ pub(super) async fn import(
     }
 }
 
-/// The leader, waited for within the deadline.
+/// The leader, if there is one before the deadline.
 async fn leader(core: &Core, deadline: Instant) -> Option<Arc<Replica>> {
     loop {
         let view = core.members.view();
         if let Some(leader) = view.leader()
-            && leader.is_fit()
+            && leader.is_healthy()
         {
             return Some(Arc::clone(leader));
         }

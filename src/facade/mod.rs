@@ -1,137 +1,163 @@
-//! The front end: one address for the whole store.
+//! The facade: one address for the whole store.
 //!
-//! Knows the members from the cluster itself, spreads reads over the healthy replicas of the role,
-//! takes writes to the leader and through elections, and keeps replies that may be served again. It has
-//! no state that matters: run as many as you like, and lose any of them. It must never answer for the
-//! store: what was bought, and what was not, only a member says.
+//! It learns the members from the cluster, balances reads over the healthy replicas of a role,
+//! sends writes to the leader and retries them through elections, and caches replies. It has no
+//! durable state, so any number of facades can run, and any of them can fail. It never decides the
+//! outcome of a write: only the reply of a member does.
 //!
-//! Nor does it remember its cluster across a restart: two facades that remembered different ones
-//! would sell from both. Where its seeds belong to several clusters, it uses none until one is left
-//! or the configuration names one.
+//! A facade does not remember its cluster after a restart, because two facades that remembered
+//! different ones would sell from both. If its seeds belong to several clusters, it uses none until
+//! one is left or the configuration names one.
 
 mod cache;
 mod cluster;
-mod confirm;
-mod exchange;
-mod feed;
-mod follow;
+mod event_proxy;
+mod frame_client;
+mod health;
+mod health_check;
 mod import;
-mod link;
+mod invalidation;
+mod legacy;
 mod members;
-mod own;
-mod pass;
+mod metrics;
+mod proxy;
 mod read;
+mod read_index;
+mod read_retry;
 mod replica;
 mod route;
 mod settings;
+mod upstream;
 mod view;
-mod watch;
 mod write;
 
-use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::{
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
+    time::Duration,
+};
 
-use axum::body::Body;
-use axum::extract::Request;
-use axum::response::{IntoResponse, Response};
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
-use http::request::Parts;
-use http::{HeaderValue, Method, Uri, header::ALLOW};
-use tokio::sync::Semaphore;
-use tokio::task::AbortHandle;
-use tokio::time::timeout;
+use axum::{
+    body::Body,
+    extract::Request,
+    response::{IntoResponse, Response},
+};
+use futures_util::{FutureExt, future::BoxFuture};
+use http::{HeaderValue, Method, Uri, header::ALLOW, request::Parts};
+use tokio::{sync::Semaphore, task::AbortHandle, time::timeout};
 
-use self::cache::Cache;
-use self::confirm::Confirm;
-use self::members::Members;
-use self::pass::{Pass, pass};
-use self::replica::Backoff;
-use self::route::{Route, classify};
 pub use self::settings::Settings;
-use self::view::View;
-use crate::api::{WriteOutcome, header};
-use crate::http::app::{Answer, App};
-use crate::http::node::methods_of;
-use crate::http::problem::{ApiError, Code};
-use crate::http::rate_limit::Counted;
-use crate::http::seed_gone;
-use crate::http::{around, is_write};
+use self::{
+    cache::Cache,
+    members::Members,
+    proxy::{Operation, forward},
+    read_index::ReadIndex,
+    replica::Backoff,
+    route::{Route, SEGMENTS_MAX},
+    view::ClusterView,
+};
+use crate::{
+    api::{WriteOutcome, header},
+    http::{
+        app::{Answer, App},
+        around, is_write,
+        metrics::RequestMetrics,
+        node::{methods_of, paths},
+        problem::{ApiError, Code},
+        rate_limit::Counted,
+        ui,
+    },
+};
 
-/// What all requests and the watchers share.
+/// The budget for request bodies has space for at least this many of the longest ones. Otherwise
+/// one client could use it up.
+const LONGEST_BODIES_MIN: usize = 4;
+
+/// The state that all requests and background tasks share.
 struct Core {
     settings: Settings,
-    client: exchange::HttpClient,
-    stream_client: exchange::StreamClient,
+    client: upstream::HttpClient,
+    stream_client: upstream::StreamClient,
     members: Members,
     cache: Cache,
-    confirm: Confirm,
+    cache_hits: AtomicU64,
+    metrics: RequestMetrics,
+    read_index: ReadIndex,
+    /// Permits of requests in flight.
     requests: Arc<Semaphore>,
+    /// Permits of writes in flight, which also take one of `requests`.
     writes: Arc<Semaphore>,
+    /// Permits of live feeds.
     feeds: Arc<Semaphore>,
+    /// Memory for request bodies, in units of [`proxy::BODY_UNIT`].
     body_budget: Arc<Semaphore>,
-    /// This facade in `Via`, unlike any other: a request that has it already has come around.
+    /// The unique name of this facade in `Via`: a request that carries it has returned to it.
     via: HeaderValue,
-    /// Whether a request has come around: one of the seeds leads to this facade.
-    came_around: AtomicBool,
+    /// Whether a request has returned: one of the seeds is the address of this facade.
+    loop_detected: AtomicBool,
     stopping: tokio::sync::watch::Sender<bool>,
 }
 
-/// A running front end. Its watchers end with [`Facade::shutdown`], or when it is dropped.
+/// A running facade. Its background tasks end with [`Facade::shutdown`], or when it is dropped.
 pub struct Facade {
     core: Arc<Core>,
-    watchers: Mutex<Vec<AbortHandle>>,
+    tasks: Mutex<Vec<AbortHandle>>,
 }
 
 impl Facade {
-    /// Starts the watchers. To be called within a tokio runtime.
+    /// Starts the background tasks. Must be called within a tokio runtime.
     pub fn start(settings: Settings) -> Arc<Self> {
         let backoff = Backoff { min: settings.probe_min, max: settings.probe_max };
         let writes_max = settings.max_in_flight.saturating_mul(3).div_ceil(4);
         let semaphore =
             |permits: usize| Arc::new(Semaphore::new(permits.min(Semaphore::MAX_PERMITS)));
+        let longest_bodies = settings.body_limit.saturating_mul(LONGEST_BODIES_MIN);
+        let body_budget = settings.body_budget.max(longest_bodies);
         let via = format!("1.1 pygmy-facade-{:016x}", rand::random::<u64>());
-        let (confirm, waiting) = Confirm::new();
+        let (read_index, pending_reads) = ReadIndex::new();
         let core = Arc::new(Core {
-            client: exchange::client(settings.connect_timeout, settings.max_in_flight),
-            stream_client: exchange::stream_client(settings.connect_timeout),
+            client: upstream::client(settings.connect_timeout, settings.max_in_flight),
+            stream_client: upstream::stream_client(settings.connect_timeout),
             members: Members::new(&settings.seeds, backoff),
             cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
-            confirm,
+            cache_hits: AtomicU64::new(0),
+            metrics: RequestMetrics::new(paths()),
+            read_index,
             requests: semaphore(settings.max_in_flight),
             writes: semaphore(writes_max),
             feeds: semaphore(settings.max_feeds),
-            body_budget: semaphore(settings.body_budget / pass::BODY_UNIT),
+            body_budget: semaphore(body_budget / proxy::BODY_UNIT),
             via: HeaderValue::from_str(&via).expect("letters and digits are a header value"),
-            came_around: AtomicBool::new(false),
+            loop_detected: AtomicBool::new(false),
             stopping: tokio::sync::watch::Sender::new(false),
             settings,
         });
-        let watchers = vec![
-            tokio::spawn(watch::run(Arc::clone(&core))).abort_handle(),
-            tokio::spawn(feed::run(Arc::clone(&core))).abort_handle(),
-            tokio::spawn(confirm::run(Arc::clone(&core), waiting)).abort_handle(),
+        let tasks = vec![
+            tokio::spawn(health_check::run(Arc::clone(&core))).abort_handle(),
+            tokio::spawn(invalidation::run(Arc::clone(&core))).abort_handle(),
+            tokio::spawn(read_index::run(Arc::clone(&core), pending_reads)).abort_handle(),
         ];
-        Arc::new(Self { core, watchers: Mutex::new(watchers) })
+        Arc::new(Self { core, tasks: Mutex::new(tasks) })
     }
 
-    /// The whole API, to be given to [`crate::http::serve::serve`].
+    /// The whole API, for [`crate::http::serve::serve`].
     pub fn app(self: &Arc<Self>) -> App {
         App::new(Interface(Arc::clone(self)))
     }
 
-    /// Says in `/readyz` that the facade is about to end, ends live feeds, and goes on answering.
+    /// Fails `/readyz` and ends live feeds. Other requests are still served.
     pub fn begin_shutdown(&self) {
         self.core.stopping.send_replace(true);
     }
 
-    /// Ends the watchers. To be called when no more requests are served.
+    /// Ends the background tasks. Must be called after the last request.
     pub fn shutdown(&self) {
         self.begin_shutdown();
-        let mut watchers = self.watchers.lock().unwrap_or_else(PoisonError::into_inner);
-        for watcher in watchers.drain(..) {
-            watcher.abort();
+        let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
+        for task in tasks.drain(..) {
+            task.abort();
         }
     }
 }
@@ -141,9 +167,12 @@ struct Interface(Arc<Facade>);
 impl Answer for Interface {
     fn answer(&self, request: Request) -> BoxFuture<'static, Response> {
         let facade = Arc::clone(&self.0);
-        let origins = facade.core.settings.origins.clone();
-        let answer = |request| answer(facade, request);
-        async move { around(&origins, request, answer).await }.boxed()
+        async move {
+            let core = &facade.core;
+            around(&core.settings.origins, &core.metrics, request, |request| answer(core, request))
+                .await
+        }
+        .boxed()
     }
 }
 
@@ -158,33 +187,39 @@ impl Core {
         *self.stopping.borrow()
     }
 
-    /// Forgets everything that depends on log indexes. The store's log ends before an index that this
-    /// facade has seen: it was restored from a backup, or is another one.
+    /// Drops everything that depends on log indexes. The log of the store ends before an index that
+    /// this facade has seen: the store was restored from a backup, or is another one.
     fn log_was_replaced(&self) {
-        tracing::warn!("the store's log ends before an index that this facade has seen");
+        tracing::warn!("the log of the store ends before an index that this facade has seen");
         self.cache.reset();
-        self.members.forget_indexes();
-        self.members.kick.notify_one();
+        self.members.reset_indexes();
+        self.members.poll_now.notify_one();
     }
 
-    /// Waits until the membership changes, for this long at most.
+    /// Polls the members, and waits until the membership changes or a timeout passes.
     async fn wait_for_change(&self, at_most: Duration) {
         let mut views = self.members.watch();
-        self.members.kick.notify_one();
-        // Either end of the wait is a reason to look again.
+        self.members.poll_now.notify_one();
+        // The caller reads the view again in either case.
         let _ = timeout(at_most, views.changed()).await;
     }
 
-    /// The same, and not at all if it has changed since `then`.
-    async fn wait_for_change_since(&self, then: &Arc<View>, at_most: Duration) {
+    /// Waits until the membership differs from `view` or a timeout passes.
+    async fn wait_for_change_since(&self, view: &Arc<ClusterView>, at_most: Duration) {
         let mut views = self.members.watch();
-        let changed = views.wait_for(|now| !Arc::ptr_eq(now, then));
+        let changed = views.wait_for(|now| !Arc::ptr_eq(now, view));
         let _ = timeout(at_most, changed).await;
     }
 }
 
-async fn answer(facade: Arc<Facade>, request: Request) -> Response {
-    let core = &facade.core;
+/// Classifies a request by its method and path.
+fn classify(method: &Method, uri: &Uri) -> Route {
+    let mut segments = [""; SEGMENTS_MAX];
+    let Some(segments) = route::split(uri.path(), &mut segments) else { return Route::BadPath };
+    legacy::classify(method, segments).unwrap_or_else(|| route::classify(method, segments))
+}
+
+async fn answer(core: &Arc<Core>, request: Request) -> Response {
     let (parts, body) = request.into_parts();
     let route = classify(&parts.method, &parts.uri);
     let counted = core
@@ -199,15 +234,18 @@ async fn answer(facade: Arc<Facade>, request: Request) -> Response {
     if let Some(counted) = counted {
         counted.tell(&mut response);
     }
-    sign(core, &mut response);
+    if response.headers().get(header::X_CACHE).is_some_and(|value| value == "HIT") {
+        core.cache_hits.fetch_add(1, Ordering::Relaxed);
+    }
+    add_headers(core, &mut response);
     response
 }
 
-/// An error of ours for a request of which nothing was done.
+/// The reply to a request that was not processed.
 fn refuse(route: Route, method: &Method, uri: &Uri, error: ApiError) -> Response {
     let not_applied = |error: ApiError| error.outcome(WriteOutcome::NotApplied);
     match route {
-        Route::Write(write) => write::refuse_write(write, not_applied(error)),
+        Route::Write(write) => legacy::refuse_write(write, not_applied(error)),
         _ if is_write(method, uri.path()) => not_applied(error).into_response(),
         _ => error.into_response(),
     }
@@ -215,23 +253,14 @@ fn refuse(route: Route, method: &Method, uri: &Uri, error: ApiError) -> Response
 
 async fn dispatch(core: &Arc<Core>, route: Route, parts: Parts, body: Body) -> Response {
     match route {
-        Route::Read(read) => pass(core, Pass::Read(read), parts, body).await,
-        Route::Write(write) => pass(core, Pass::Write(write), parts, body).await,
-        Route::Heartbeat => own::heartbeat(core),
-        Route::Invalidate(item) => {
-            if let Some(item) = item {
-                core.cache.forget(&read::item_keys(item));
-            }
-            own::invalidated()
-        }
-        Route::Livez => own::livez(),
-        Route::Readyz => own::readyz(core),
-        Route::Gone => gone(&parts.method, &parts.uri),
-        Route::BuyByGetOnly => {
-            let detail = "Only GET sells here; POST /v1/orders is better.";
-            let error = ApiError::new(Code::MethodNotAllowed, detail).allow("GET");
-            refuse(route, &parts.method, &parts.uri, error)
-        }
+        Route::Read(read) => forward(core, Operation::Read(read), parts, body).await,
+        Route::Write(write) => forward(core, Operation::Write(write), parts, body).await,
+        Route::Legacy(endpoint) => legacy::answer(core, endpoint, &parts.method, &parts.uri),
+        Route::Metrics => metrics::answer(core).await,
+        Route::RequestHistory => core.metrics.history(),
+        Route::Ui => ui::answer(parts.uri.path(), &parts.headers),
+        Route::Livez => health::livez(),
+        Route::Readyz => health::readyz(core),
         Route::UnknownMethod => unknown_method(route, &parts.method, &parts.uri),
         Route::BadPath => {
             let detail =
@@ -242,8 +271,8 @@ async fn dispatch(core: &Arc<Core>, route: Route, parts: Parts, body: Body) -> R
     }
 }
 
-/// Marks a reply that no member gave as ours.
-fn sign(core: &Core, response: &mut Response) {
+/// Adds the facade's name and the newest log index that it has seen, if no member gave the reply.
+fn add_headers(core: &Core, response: &mut Response) {
     let headers = response.headers_mut();
     if !headers.contains_key(header::NODE)
         && let Ok(name) = HeaderValue::from_str(&core.settings.name)
@@ -257,25 +286,20 @@ fn sign(core: &Core, response: &mut Response) {
     }
 }
 
-/// What a member would say, without asking one: it may not be safe to ask twice.
+/// The same reply as that of a node. The request is not forwarded, because it may not be safe to
+/// retry it.
 fn unknown_method(route: Route, method: &Method, uri: &Uri) -> Response {
     let path = uri.path();
     let Some(methods) = methods_of(path) else {
-        let error = ApiError::new(Code::NotFound, format!("There is nothing at {path}."));
+        let error = ApiError::new(Code::NotFound, format!("There is no route {path}."));
         return refuse(route, method, uri, error);
     };
-    let detail = format!("{path} does not take {method}.");
+    let detail = format!("{path} does not support {method}.");
     let mut response = refuse(route, method, uri, ApiError::new(Code::MethodNotAllowed, detail));
     if let Ok(methods) = HeaderValue::from_str(&methods) {
         response.headers_mut().insert(ALLOW, methods);
     }
     response
-}
-
-fn gone(method: &Method, uri: &Uri) -> Response {
-    seed_gone::replaced(method, uri.path())
-        .unwrap_or_else(|| ApiError::new(Code::Replaced, "This endpoint is not offered any more."))
-        .into_response()
 }
 
 #[cfg(test)]

@@ -1,209 +1,219 @@
-//! One member as this facade has found it to be.
+//! The health of one member, as this facade observes it: a circuit breaker.
 //!
-//! Passive health: what requests to it came to. What the cluster says of a member is elsewhere; a
-//! replica is used when both agree.
+//! Health is passive here: it follows from the results of requests. The cluster's own opinion of a
+//! member is in [`super::view`]; a replica is used when both agree.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::{
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
 
+use pygmy_raft::environment::Tokio;
 use tokio::time::Instant;
 
-use super::link::Slot;
-use super::watch::Repeats;
+use super::frame_client::FrameClient;
 
-/// How long a replica must have been well for its earlier failures to be forgotten.
-const FORGIVE_AFTER: Duration = Duration::from_secs(10);
+/// How long a replica must be healthy before its earlier failures no longer count.
+const FAILURES_RESET_AFTER: Duration = Duration::from_secs(10);
 
-/// How a request to a replica failed, where the replica itself is to blame.
+/// Log lines that are written at most once a minute for each cause.
+pub(super) type Repeats = pygmy_raft::log_throttle::LogThrottle<Tokio>;
+
+/// A failure that the replica itself may have caused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Failure {
-    /// No answer in time, or an internal error. That may be the request's fault: the replica is passed
-    /// over until it has been asked whether it is ready.
-    Doubtful,
-    /// It cannot be reached, broke off, or said itself that it cannot work.
-    Out,
+    /// No reply in time, or an internal error. The request may be the cause: the replica is suspect
+    /// until a health check succeeds.
+    Ambiguous,
+    /// It is unreachable, disconnected, or reported that it cannot serve requests.
+    Unavailable,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Health {
-    /// As far as we know, well; since when.
-    Fit(Instant),
-    /// Passed over until it has said that it is ready.
+    /// No known failure since this time.
+    Healthy(Instant),
+    /// Not used until a health check succeeds.
     Suspect,
-    /// Passed over until a probe at this time or later finds it ready.
-    Out(Instant),
+    /// Not used until a health check succeeds; the next one is due at this time.
+    Unavailable(Instant),
 }
 
 #[derive(Debug)]
-struct Record {
+struct HealthRecord {
     health: Health,
-    /// Failures since it was last well for long.
+    /// Failures since it was last healthy for [`FAILURES_RESET_AFTER`].
     failures: u32,
-    probing: bool,
-    /// Whether the last line in the log says that it is out.
-    logged_out: bool,
+    is_checking: bool,
+    /// Whether the last log line about it says that it is unavailable.
+    is_logged_unavailable: bool,
 }
 
-/// A member's REST interface.
+/// The REST interface of a member.
 #[derive(Debug)]
 pub(super) struct Replica {
     /// `host:port`.
     pub(super) address: String,
     /// The connection for frames.
-    pub(super) link: Slot,
-    outstanding: AtomicUsize,
-    record: Mutex<Record>,
+    pub(super) frames: FrameClient,
+    in_flight: AtomicUsize,
+    record: Mutex<HealthRecord>,
 }
 
 impl Replica {
     pub(super) fn new(address: &str) -> Arc<Self> {
         Arc::new(Self {
             address: address.to_owned(),
-            link: Slot::default(),
-            outstanding: AtomicUsize::new(0),
-            record: Mutex::new(Record {
-                health: Health::Fit(Instant::now()),
+            frames: FrameClient::default(),
+            in_flight: AtomicUsize::new(0),
+            record: Mutex::new(HealthRecord {
+                health: Health::Healthy(Instant::now()),
                 failures: 0,
-                probing: false,
-                logged_out: false,
+                is_checking: false,
+                is_logged_unavailable: false,
             }),
         })
     }
 
-    fn record(&self) -> MutexGuard<'_, Record> {
+    fn record(&self) -> MutexGuard<'_, HealthRecord> {
         // No code panics while it holds the lock, and the record is valid at every step.
         self.record.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether requests may be sent to it without second thoughts.
-    pub(super) fn is_fit(&self) -> bool {
-        matches!(self.record().health, Health::Fit(_))
+    /// Whether it is neither suspect nor unavailable.
+    pub(super) fn is_healthy(&self) -> bool {
+        matches!(self.record().health, Health::Healthy(_))
     }
 
-    /// Whether it is known to fail, rather than only suspected.
-    pub(super) fn is_out(&self) -> bool {
-        matches!(self.record().health, Health::Out(_))
+    /// Whether it is known to fail, and not merely suspect.
+    pub(super) fn is_unavailable(&self) -> bool {
+        matches!(self.record().health, Health::Unavailable(_))
     }
 
-    /// Requests under way.
-    pub(super) fn outstanding(&self) -> usize {
-        self.outstanding.load(Ordering::Relaxed)
+    /// The number of requests in flight.
+    pub(super) fn in_flight(&self) -> usize {
+        self.in_flight.load(Ordering::Relaxed)
     }
 
-    /// Counts a request as under way until the value is dropped.
-    pub(super) fn begin(self: &Arc<Self>) -> Outstanding {
-        self.outstanding.fetch_add(1, Ordering::Relaxed);
-        Outstanding(Arc::clone(self))
+    /// Counts a request as in flight until the returned value is dropped.
+    pub(super) fn start_request(self: &Arc<Self>) -> InFlight {
+        self.in_flight.fetch_add(1, Ordering::Relaxed);
+        InFlight(Arc::clone(self))
     }
 
-    /// A request was answered. Ends a suspicion; a replica that is out has to show that it is ready,
-    /// because the answer may be to a request from before it failed.
-    pub(super) fn answered(&self) {
+    /// Notes a reply, which clears a suspicion. An unavailable replica needs a health check: the
+    /// reply may belong to a request from before the failure.
+    pub(super) fn note_success(&self) {
         let mut record = self.record();
         if record.health == Health::Suspect {
-            record.health = Health::Fit(Instant::now());
+            record.health = Health::Healthy(Instant::now());
         }
     }
 
-    /// A probe found it ready.
-    pub(super) fn ready(&self) {
-        let mut record = self.record();
-        record.probing = false;
-        if matches!(record.health, Health::Fit(_)) {
-            return;
-        }
-        record.health = Health::Fit(Instant::now());
-    }
-
-    /// Logs whether it is passed over, where the log says something else.
-    pub(super) fn log_health(&self, repeats: &Repeats) {
-        let address = &self.address;
-        match self.unlogged_health(repeats) {
-            None => {}
-            Some(Health::Out(_)) => tracing::warn!(address, "replica is passed over"),
-            Some(_) => tracing::info!(address, "replica is used again"),
-        }
-    }
-
-    /// Its health, if a line about it is due. A replica that comes and goes has one line of each
-    /// kind a minute, and the last one is true.
-    fn unlogged_health(&self, repeats: &Repeats) -> Option<Health> {
-        let mut record = self.record();
-        let out = matches!(record.health, Health::Out(_));
-        if out == record.logged_out {
-            return None;
-        }
-        repeats.due(&format!("{} {out}", self.address))?;
-        record.logged_out = out;
-        Some(record.health)
-    }
-
-    /// A request failed through the replica's own fault.
-    pub(super) fn failed(&self, failure: Failure, backoff: Backoff) {
+    /// Notes a failure that the replica itself may have caused.
+    pub(super) fn note_failure(&self, failure: Failure, backoff: Backoff) {
         let mut record = self.record();
         match (failure, record.health) {
-            (Failure::Doubtful, Health::Fit(_)) => record.health = Health::Suspect,
-            (Failure::Doubtful, Health::Suspect | Health::Out(_)) => {}
-            // Many requests fail together: only the first counts, or one fault would look like many.
-            (Failure::Out, Health::Out(_)) => {}
-            (Failure::Out, Health::Fit(_) | Health::Suspect) => self.take_out(&mut record, backoff),
+            (Failure::Ambiguous, Health::Healthy(_)) => record.health = Health::Suspect,
+            (Failure::Ambiguous, Health::Suspect | Health::Unavailable(_)) => {}
+            // Many requests fail together. Only the first one counts, or one fault would raise the
+            // back-off as many do.
+            (Failure::Unavailable, Health::Unavailable(_)) => {}
+            (Failure::Unavailable, Health::Healthy(_) | Health::Suspect) => {
+                Self::set_unavailable(&mut record, backoff);
+            }
         }
     }
 
-    /// Whether a probe is due; the caller sends it, and reports how it went.
-    pub(super) fn start_probe(&self) -> bool {
+    /// Whether a health check is due. If so, the caller runs it and reports its result.
+    pub(super) fn start_check(&self) -> bool {
         let mut record = self.record();
         let due = match record.health {
-            Health::Fit(_) => false,
+            Health::Healthy(_) => false,
             Health::Suspect => true,
-            Health::Out(at) => at <= Instant::now(),
+            Health::Unavailable(at) => at <= Instant::now(),
         };
-        let start = due && !record.probing;
-        record.probing |= start;
+        let start = due && !record.is_checking;
+        record.is_checking |= start;
         start
     }
 
-    /// When the next probe is due, if one is.
-    pub(super) fn probe_at(&self) -> Option<Instant> {
+    /// When the next health check is due, if one is.
+    pub(super) fn next_check_at(&self) -> Option<Instant> {
         let record = self.record();
         match record.health {
-            Health::Fit(_) => None,
-            _ if record.probing => None,
+            Health::Healthy(_) => None,
+            _ if record.is_checking => None,
             Health::Suspect => Some(Instant::now()),
-            Health::Out(at) => Some(at),
+            Health::Unavailable(at) => Some(at),
         }
     }
 
-    /// A probe was not answered with "ready".
-    pub(super) fn probe_failed(&self, backoff: Backoff) {
+    /// The health check found it ready.
+    pub(super) fn check_succeeded(&self) {
         let mut record = self.record();
-        record.probing = false;
-        self.take_out(&mut record, backoff);
+        record.is_checking = false;
+        if matches!(record.health, Health::Healthy(_)) {
+            return;
+        }
+        record.health = Health::Healthy(Instant::now());
     }
 
-    fn take_out(&self, record: &mut Record, backoff: Backoff) {
-        if let Health::Fit(since) = record.health
-            && since.elapsed() > FORGIVE_AFTER
+    /// The health check failed.
+    pub(super) fn check_failed(&self, backoff: Backoff) {
+        let mut record = self.record();
+        record.is_checking = false;
+        Self::set_unavailable(&mut record, backoff);
+    }
+
+    fn set_unavailable(record: &mut HealthRecord, backoff: Backoff) {
+        if let Health::Healthy(since) = record.health
+            && since.elapsed() > FAILURES_RESET_AFTER
         {
             record.failures = 0;
         }
         record.failures = record.failures.saturating_add(1);
-        record.health = Health::Out(Instant::now() + backoff.pause(record.failures));
+        record.health = Health::Unavailable(Instant::now() + backoff.pause(record.failures));
+    }
+
+    /// Logs whether it is unavailable, if the last line about it says otherwise.
+    pub(super) fn log_health(&self, repeats: &Repeats) {
+        let address = &self.address;
+        match self.unlogged_health(repeats) {
+            None => {}
+            Some(Health::Unavailable(_)) => tracing::warn!(address, "replica marked unhealthy"),
+            Some(_) => tracing::info!(address, "replica healthy again"),
+        }
+    }
+
+    /// Its health, if a log line about it is due. For a replica that flaps there is one line of
+    /// each kind a minute, and the last one is true.
+    fn unlogged_health(&self, repeats: &Repeats) -> Option<Health> {
+        let mut record = self.record();
+        let is_unavailable = matches!(record.health, Health::Unavailable(_));
+        if is_unavailable == record.is_logged_unavailable {
+            return None;
+        }
+        repeats.due(&format!("{} {is_unavailable}", self.address))?;
+        record.is_logged_unavailable = is_unavailable;
+        Some(record.health)
     }
 }
 
-/// Counts a request as under way.
+/// Counts a request as in flight.
 #[derive(Debug)]
-pub(super) struct Outstanding(Arc<Replica>);
+pub(super) struct InFlight(Arc<Replica>);
 
-impl Drop for Outstanding {
+impl Drop for InFlight {
     fn drop(&mut self) {
-        self.0.outstanding.fetch_sub(1, Ordering::Relaxed);
+        self.0.in_flight.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-/// Pauses that double, with jitter, so that many who wait do not all come back at once.
+/// Exponential back-off. Its jitter keeps many callers from retrying at the same time.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Backoff {
     pub(super) min: Duration,
@@ -211,9 +221,10 @@ pub(super) struct Backoff {
 }
 
 impl Backoff {
-    /// The pause before try number `tries`, from 1: between half and all of `min * 2^(tries-1)`.
-    pub(super) fn pause(self, tries: u32) -> Duration {
-        let doublings = tries.saturating_sub(1).min(16);
+    /// The pause before a retry, counted from 1: between half and all of `min * 2^(retry-1)`, and
+    /// at most `max`.
+    pub(super) fn pause(self, retry: u32) -> Duration {
+        let doublings = retry.saturating_sub(1).min(16);
         let full = self.min.saturating_mul(2_u32.pow(doublings)).min(self.max);
         full.mul_f64(rand::random_range(0.5..=1.0))
     }
@@ -227,49 +238,49 @@ mod tests {
         Backoff { min: Duration::from_millis(100), max: Duration::from_secs(1) };
 
     #[tokio::test(start_paused = true)]
-    async fn a_failed_replica_is_probed_with_growing_pauses_and_comes_back() {
+    async fn unavailable_replica_is_checked_with_exponential_backoff() {
         let replica = Replica::new("a:1");
-        assert!(!replica.start_probe());
-        replica.failed(Failure::Out, BACKOFF);
-        assert!(replica.is_out() && !replica.start_probe());
+        assert!(!replica.start_check());
+        replica.note_failure(Failure::Unavailable, BACKOFF);
+        assert!(replica.is_unavailable() && !replica.start_check());
         let mut pauses = Vec::new();
         for _ in 0..8 {
-            let at = replica.probe_at().unwrap();
+            let at = replica.next_check_at().unwrap();
             pauses.push(at - Instant::now());
             tokio::time::advance(at - Instant::now()).await;
-            assert!(replica.start_probe());
-            assert!(!replica.start_probe(), "one probe at a time");
-            replica.probe_failed(BACKOFF);
+            assert!(replica.start_check());
+            assert!(!replica.start_check(), "one check at a time");
+            replica.check_failed(BACKOFF);
         }
         assert!(pauses[3] > 2 * pauses[0], "{pauses:?}");
         assert!(pauses.iter().all(|pause| *pause <= BACKOFF.max), "{pauses:?}");
-        replica.ready();
-        assert!(replica.is_fit() && replica.probe_at().is_none());
+        replica.check_succeeded();
+        assert!(replica.is_healthy() && replica.next_check_at().is_none());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_timeout_only_raises_suspicion_until_a_probe_fails() {
+    async fn timeout_makes_replica_suspect_until_check_fails() {
         let replica = Replica::new("a:1");
-        replica.failed(Failure::Doubtful, BACKOFF);
-        assert!(!replica.is_fit() && !replica.is_out());
-        assert!(replica.start_probe());
-        replica.probe_failed(BACKOFF);
-        assert!(replica.is_out());
+        replica.note_failure(Failure::Ambiguous, BACKOFF);
+        assert!(!replica.is_healthy() && !replica.is_unavailable());
+        assert!(replica.start_check());
+        replica.check_failed(BACKOFF);
+        assert!(replica.is_unavailable());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn failures_of_one_moment_count_once_and_old_ones_are_forgiven() {
+    async fn concurrent_failures_count_once_and_expire() {
         let replica = Replica::new("a:1");
         for _ in 0..50 {
-            replica.failed(Failure::Out, BACKOFF);
+            replica.note_failure(Failure::Unavailable, BACKOFF);
         }
-        assert!(replica.probe_at().unwrap() - Instant::now() <= BACKOFF.min);
-        replica.ready();
-        replica.failed(Failure::Out, BACKOFF);
+        assert!(replica.next_check_at().unwrap() - Instant::now() <= BACKOFF.min);
+        replica.check_succeeded();
+        replica.note_failure(Failure::Unavailable, BACKOFF);
         assert_eq!(replica.record().failures, 2);
-        replica.ready();
-        tokio::time::advance(FORGIVE_AFTER * 2).await;
-        replica.failed(Failure::Out, BACKOFF);
+        replica.check_succeeded();
+        tokio::time::advance(FAILURES_RESET_AFTER * 2).await;
+        replica.note_failure(Failure::Unavailable, BACKOFF);
         assert_eq!(replica.record().failures, 1);
     }
 
@@ -279,16 +290,16 @@ mod tests {
         let mut lines = Vec::new();
         let mut log = |replica: &Replica| {
             let health = replica.unlogged_health(&repeats);
-            lines.extend(health.map(|health| matches!(health, Health::Out(_))));
+            lines.extend(health.map(|health| matches!(health, Health::Unavailable(_))));
         };
         for _ in 0..119 {
-            replica.failed(Failure::Out, BACKOFF);
+            replica.note_failure(Failure::Unavailable, BACKOFF);
             log(&replica);
-            replica.ready();
+            replica.check_succeeded();
             log(&replica);
             tokio::time::advance(Duration::from_secs(1)).await;
         }
-        replica.failed(Failure::Out, BACKOFF);
+        replica.note_failure(Failure::Unavailable, BACKOFF);
         for _ in 0..120 {
             log(&replica);
             tokio::time::advance(Duration::from_secs(1)).await;
@@ -297,13 +308,13 @@ mod tests {
     }
 
     #[test]
-    fn requests_under_way_are_counted() {
+    fn requests_in_flight_are_counted() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let _entered = runtime.enter();
         let replica = Replica::new("a:1");
-        let (one, two) = (replica.begin(), replica.begin());
-        assert_eq!(replica.outstanding(), 2);
+        let (one, two) = (replica.start_request(), replica.start_request());
+        assert_eq!(replica.in_flight(), 2);
         drop((one, two));
-        assert_eq!(replica.outstanding(), 0);
+        assert_eq!(replica.in_flight(), 0);
     }
 }

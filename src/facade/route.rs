@@ -1,117 +1,143 @@
-//! What a request is to the facade: a read, a write, or one of the few things it answers itself.
+//! The kinds of requests: reads, writes, and those that the facade answers itself.
 //!
-//! Decides by method and path alone. It must never look into a body, and must never take a write for
-//! a read: reads are repeated freely.
+//! Only the method and the path decide, never the body. A write must never be classified as a read,
+//! because reads are retried freely.
 
 use http::{Method, Uri};
-pub(super) use pygmy_raft::types::Role;
+pub(super) use pygmy_raft::member::Role;
 
-/// What a cached reply depends on.
+/// The data that a reply depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scope {
     /// One item.
     Item(u64),
-    /// All items: searches and lists.
-    Items,
-}
-
-/// How fresh the client wants a read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Freshness {
-    /// One of the seed's reads, and nothing was asked for: as fresh as this facade's newest write.
-    Own,
-    /// `stale` without a bound: the cache may answer.
-    Stale,
-    /// As the store is when the read begins: the cache may answer where the store confirms it.
-    Linearizable,
-    /// Anything else. The node sees what was asked for.
-    Asked,
+    /// All items: a search or a list.
+    AllItems,
 }
 
 /// A read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Read {
-    /// The role that answers, if only one does.
+    /// The role whose replicas serve it; `None` for any.
     pub(super) role: Option<Role>,
-    /// What the reply depends on, if it may be cached at all.
+    /// The data that the reply depends on; `None` if it must not be cached.
     pub(super) scope: Option<Scope>,
-    /// Whether this is `/search` or `/lookup`, which are read at `session` level.
-    pub(super) seed: bool,
-    /// Whether the answer takes long by its nature: a whole backup, a check of everything.
+    /// Whether it is `/search` or `/lookup` of the legacy API, whose default consistency differs.
+    pub(super) legacy: bool,
+    /// Whether its reply takes long: a backup, an export, a verification.
     pub(super) long: bool,
-    /// Whether these are the changes, which there are as a live feed too.
+    /// Whether it reads the changes, which are also available as a live feed.
     pub(super) changes: bool,
 }
 
-/// What a write changes, as far as the path tells.
+/// The items that a write changes, as far as its path tells: the cached replies about them are
+/// invalidated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Touch {
+pub(super) enum Invalidates {
     /// One item.
     Item(u64),
-    /// The items in the lines of the order or reservation, or of the orders of a batch, that the
-    /// reply shows.
-    OrderInReply,
+    /// The items in the lines of the order, the reservation or the batch that the reply shows.
+    OrderedItems,
     /// The item that the reply shows.
-    ItemInReply,
+    ShownItem,
     /// No item.
     Nothing,
-    /// Anything.
-    All,
+    /// Any item.
+    Everything,
 }
 
 /// A write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Write {
-    pub(super) touch: Touch,
-    /// Whether an idempotency key makes a retry safe. Not so for membership changes and imports.
+    pub(super) invalidates: Invalidates,
+    /// Whether an idempotency key makes a retry safe. False for membership changes and imports.
     pub(super) keyed: bool,
-    /// Whether this is the seed's `GET /buy/{n}`.
-    pub(super) buy: bool,
-    /// Whether its body is a file, which is passed on as it comes.
+    /// Whether it is `GET /buy/{n}` of the legacy API.
+    pub(super) legacy_buy: bool,
+    /// Whether its body is a file, which is streamed.
     pub(super) import: bool,
 }
 
-/// What a request is.
+/// The kind of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Route {
-    /// Passed to a replica.
+    /// Forwarded to a replica.
     Read(Read),
-    /// Passed to the leader.
+    /// Forwarded to the leader.
     Write(Write),
-    /// The flags, in the seed's form.
-    Heartbeat,
-    /// Forgets what the cache has of an item.
-    Invalidate(Option<u64>),
-    /// Whether the facade's process is alive.
+    /// Answered by [`super::legacy`].
+    Legacy(LegacyEndpoint),
+    /// Whether the process of the facade is alive.
     Livez,
     /// Whether the facade reaches a member.
     Readyz,
-    /// One of the original's server-to-server endpoints.
-    Gone,
-    /// `/buy/{n}` with a method that must not sell.
-    BuyByGetOnly,
-    /// A method that nothing takes.
+    /// The facade's own metrics.
+    Metrics,
+    /// The history of the requests to the facade.
+    RequestHistory,
+    /// A file of the web pages.
+    Ui,
+    /// An unknown method.
     UnknownMethod,
-    /// A path that could mean another one to the node than it does here.
+    /// A path that the facade and a node could read differently.
     BadPath,
 }
 
-/// Says what a request is.
-pub(super) fn classify(method: &Method, uri: &Uri) -> Route {
-    let mut all = [""; SEGMENTS_MAX];
-    let Some(count) = split(uri.path(), &mut all) else { return Route::BadPath };
-    match (method, &all[..count]) {
-        (_, ["update" | "update_order" | "sync", ..]) | (&Method::PUT, ["heartbeat"]) => {
-            Route::Gone
+/// An endpoint of the legacy API that the facade answers itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum LegacyEndpoint {
+    /// The members, each with a flag for its health.
+    Heartbeat,
+    /// Removes an item from the cache.
+    Invalidate(Option<u64>),
+    /// `/buy/{n}` with any other method than GET.
+    BuyWithoutGet,
+    /// A former server-to-server endpoint.
+    Removed,
+}
+
+/// The most segments of a path that are compared: one more than in the longest route.
+pub(super) const SEGMENTS_MAX: usize = 5;
+
+/// Splits a path into its first segments. `None` for a path that a node could read differently: an
+/// HTTP client resolves dot segments, so that `/search/../buy/5` would be a read for the facade and
+/// a sale for the node.
+pub(super) fn split<'a, 'b>(
+    path: &'a str,
+    segments: &'b mut [&'a str; SEGMENTS_MAX],
+) -> Option<&'b [&'a str]> {
+    if !path.starts_with('/') || path.contains('\\') {
+        return None;
+    }
+    let mut count = 0;
+    for segment in path.trim_matches('/').split('/') {
+        if is_dot_segment(segment) {
+            return None;
         }
-        (&Method::GET | &Method::HEAD, ["heartbeat"]) => Route::Heartbeat,
+        if let Some(place) = segments.get_mut(count) {
+            *place = segment;
+            count += 1;
+        }
+    }
+    Some(&segments[..count])
+}
+
+fn is_dot_segment(segment: &str) -> bool {
+    strip_dot(segment).is_some_and(|rest| rest.is_empty() || strip_dot(rest) == Some(""))
+}
+
+fn strip_dot(segment: &str) -> Option<&str> {
+    [".", "%2e", "%2E"].iter().find_map(|dot| segment.strip_prefix(dot))
+}
+
+/// Classifies a request that does not belong to the legacy API.
+pub(super) fn classify(method: &Method, segments: &[&str]) -> Route {
+    match (method, segments) {
         (&Method::GET | &Method::HEAD, ["livez"]) => Route::Livez,
         (&Method::GET | &Method::HEAD, ["readyz"]) => Route::Readyz,
-        (&Method::DELETE, ["invalidate", item]) => Route::Invalidate(item.parse().ok()),
-        (&Method::GET, ["buy", item]) => {
-            Route::Write(Write { touch: touch_item(item), keyed: true, buy: true, import: false })
-        }
-        (_, ["buy", _]) => Route::BuyByGetOnly,
+        (&Method::GET | &Method::HEAD, ["metrics"]) => Route::Metrics,
+        (&Method::GET | &Method::HEAD, ["v1", "metrics", "requests"]) => Route::RequestHistory,
+        (&Method::GET | &Method::HEAD, ["ui", ..]) => Route::Ui,
         (&Method::GET | &Method::HEAD | &Method::OPTIONS, segments) => Route::Read(read(segments)),
         (&Method::POST | &Method::PUT | &Method::PATCH | &Method::DELETE, segments) => {
             Route::Write(write(method, segments))
@@ -120,87 +146,60 @@ pub(super) fn classify(method: &Method, uri: &Uri) -> Route {
     }
 }
 
-/// As many segments of a path as are looked at: one more than the longest that means something.
-const SEGMENTS_MAX: usize = 5;
-
-/// Gives the first segments of a path and their number, if the path reaches the node as it is. A client
-/// library on the way would resolve dot segments, so that `/search/../buy/5` would be a read here and a
-/// sale there.
-fn split<'a>(path: &'a str, first: &mut [&'a str; SEGMENTS_MAX]) -> Option<usize> {
-    if !path.starts_with('/') || path.contains('\\') {
-        return None;
-    }
-    let mut count = 0;
-    for segment in path.trim_matches('/').split('/') {
-        if is_dots(segment) {
-            return None;
-        }
-        if let Some(place) = first.get_mut(count) {
-            *place = segment;
-            count += 1;
-        }
-    }
-    Some(count)
-}
-
-fn is_dots(segment: &str) -> bool {
-    after_a_dot(segment).is_some_and(|rest| rest.is_empty() || after_a_dot(rest) == Some(""))
-}
-
-fn after_a_dot(segment: &str) -> Option<&str> {
-    [".", "%2e", "%2E"].iter().find_map(|dot| segment.strip_prefix(dot))
-}
-
 fn read(segments: &[&str]) -> Read {
     let role = match segments {
-        ["search" | "lookup", ..] | ["v1", "items" | "topics" | "changes", ..] => {
-            Some(Role::Catalog)
-        }
+        ["v1", "items" | "topics" | "changes", ..] => Some(Role::Catalog),
         ["v1", "orders" | "reservations", ..] => Some(Role::Order),
         _ => None,
     };
     let scope = match segments {
-        ["search", _] | ["v1", "items" | "topics"] => Some(Scope::Items),
-        ["lookup", item] | ["v1", "items", item] => item.parse().ok().map(Scope::Item),
+        ["v1", "items" | "topics"] => Some(Scope::AllItems),
+        ["v1", "items", item] => item.parse().ok().map(Scope::Item),
         _ => None,
     };
     Read {
         role,
         scope,
-        seed: matches!(segments, ["search" | "lookup", _]),
+        legacy: false,
         long: matches!(segments, ["v1", "verify" | "backup" | "export"]),
         changes: matches!(segments, ["v1", "changes"]),
     }
 }
 
 fn write(method: &Method, segments: &[&str]) -> Write {
-    let touch = match segments {
-        ["v1", "items"] => Touch::ItemInReply,
+    let invalidates = match segments {
+        ["v1", "items"] => Invalidates::ShownItem,
         ["v1", "orders"]
         | ["v1", "orders", "batch"]
-        | ["v1", "orders", _, "cancel"]
+        | ["v1", "orders", _, "cancel" | "return"]
         | ["v1", "reservations"]
         | ["v1", "reservations", _]
-        | ["v1", "reservations", _, "confirm"] => Touch::OrderInReply,
-        ["v1", "items", item] | ["v1", "items", item, "stock"] => touch_item(item),
-        ["v1", "policy"] | ["v1", "cluster", "maintenance" | "level"] => Touch::Nothing,
-        _ => Touch::All,
+        | ["v1", "reservations", _, "confirm"] => Invalidates::OrderedItems,
+        ["v1", "items", item] | ["v1", "items", item, "stock"] => Invalidates::item(item),
+        ["v1", "policy" | "customers", ..]
+        | ["v1", "cluster", "maintenance" | "level" | "members"]
+        | ["v1", "orders", _]
+        | ["v1", "reservations", _, "extend"] => Invalidates::Nothing,
+        _ => Invalidates::Everything,
     };
     let keyed = match segments {
         ["v1", "cluster", "maintenance" | "level"] => true,
         ["v1", "cluster" | "import", ..] => false,
         _ => true,
     };
-    // With another method it is for a member to refuse, as any request.
+    // Any other method is forwarded as usual, and a member refuses it.
     let import = *method == Method::POST && matches!(segments, ["v1", "import"]);
-    Write { touch, keyed, buy: false, import }
+    Write { invalidates, keyed, legacy_buy: false, import }
 }
 
-fn touch_item(item: &str) -> Touch {
-    item.parse().map_or(Touch::All, Touch::Item)
+impl Invalidates {
+    /// The item with the id in a segment.
+    pub(super) fn item(segment: &str) -> Self {
+        segment.parse().map_or(Self::Everything, Self::Item)
+    }
 }
 
-/// The value of a query parameter, as it stands there.
+/// The value of a query parameter, not decoded.
 pub(super) fn query_value<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
     uri.query()?.split('&').find_map(|pair| match pair.split_once('=') {
         Some((key, value)) => (key == name).then_some(value),
@@ -212,106 +211,8 @@ pub(super) fn query_value<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
 mod tests {
     use super::*;
 
-    fn route(method: Method, path: &str) -> Route {
-        classify(&method, &path.parse().unwrap())
-    }
-
-    fn role(path: &str) -> Option<Role> {
-        match route(Method::GET, path) {
-            Route::Read(read) => read.role,
-            other => panic!("{path} is {other:?}"),
-        }
-    }
-
     #[test]
-    fn reads_go_to_their_role() {
-        for path in ["/search/Misc/", "/lookup/5", "/v1/items", "/v1/items/5", "/v1/topics"] {
-            assert_eq!(role(path), Some(Role::Catalog), "{path}");
-        }
-        assert_eq!(role("/v1/changes?after=3"), Some(Role::Catalog));
-        // The ledger also tells of sales, which no change of the item announces: it is not cached.
-        let Route::Read(ledger) = route(Method::GET, "/v1/items/5/ledger?limit=3") else {
-            panic!("it is a read")
-        };
-        assert_eq!((ledger.role, ledger.scope), (Some(Role::Catalog), None));
-        // Nor are prices, of which the lowest goes up with time alone.
-        let Route::Read(prices) = route(Method::GET, "/v1/items/5/prices") else {
-            panic!("it is a read")
-        };
-        assert_eq!((prices.role, prices.scope), (Some(Role::Catalog), None));
-        for path in ["/v1/orders/5", "/v1/reservations/5", "/v1/reservations?status=held"] {
-            assert_eq!(role(path), Some(Role::Order), "{path}");
-        }
-        for path in ["/", "/openapi.json", "/v1/cluster", "/clusterz", "/v1/ordersx"] {
-            assert_eq!(role(path), None, "{path}");
-        }
-    }
-
-    #[test]
-    fn nothing_that_sells_is_a_read() {
-        for path in ["/buy/5", "/buy/5/", "/buy/5?consistency=stale", "//buy/5"] {
-            let write = Write { touch: Touch::Item(5), keyed: true, buy: true, import: false };
-            assert_eq!(route(Method::GET, path), Route::Write(write), "{path}");
-        }
-        for method in [Method::HEAD, Method::POST, Method::OPTIONS] {
-            assert_eq!(route(method, "/buy/5"), Route::BuyByGetOnly);
-        }
-        for path in ["/search/../buy/5", "/search/%2E%2e/buy/5", "/./buy/5", "/x\\..\\buy/5"] {
-            if let Ok(uri) = path.parse() {
-                assert_eq!(classify(&Method::GET, &uri), Route::BadPath, "{path}");
-            }
-        }
-        assert_eq!(route(Method::OPTIONS, "*"), Route::BadPath);
-    }
-
-    #[test]
-    fn writes_say_what_they_touch_and_whether_a_key_helps() {
-        let write = |method, path| match route(method, path) {
-            Route::Write(write) => write,
-            other => panic!("{path} is {other:?}"),
-        };
-        assert_eq!(write(Method::POST, "/v1/orders").touch, Touch::OrderInReply);
-        let batch = write(Method::POST, "/v1/orders/batch");
-        assert_eq!((batch.touch, batch.keyed), (Touch::OrderInReply, true));
-        for (method, path) in [
-            (Method::POST, "/v1/orders/7/cancel"),
-            (Method::POST, "/v1/reservations"),
-            (Method::DELETE, "/v1/reservations/7"),
-            (Method::POST, "/v1/reservations/7/confirm"),
-        ] {
-            let write = write(method, path);
-            assert_eq!((write.touch, write.keyed), (Touch::OrderInReply, true), "{path}");
-        }
-        assert_eq!(write(Method::PUT, "/v1/items/7").touch, Touch::Item(7));
-        assert_eq!(write(Method::POST, "/v1/items/7/stock").touch, Touch::Item(7));
-        assert_eq!(write(Method::PATCH, "/v1/items/7").touch, Touch::Item(7));
-        assert_eq!(write(Method::DELETE, "/v1/items/7").touch, Touch::Item(7));
-        assert_eq!(write(Method::POST, "/v1/items").touch, Touch::ItemInReply);
-        for (method, path) in
-            [(Method::PUT, "/v1/policy"), (Method::POST, "/v1/cluster/maintenance")]
-        {
-            let write = write(method, path);
-            assert_eq!((write.touch, write.keyed), (Touch::Nothing, true), "{path}");
-        }
-        assert_eq!(write(Method::POST, "/restock/").touch, Touch::All);
-        assert!(write(Method::POST, "/v1/orders").keyed);
-        assert!(!write(Method::POST, "/v1/cluster/members").keyed);
-        assert!(write(Method::POST, "/v1/import").import);
-        assert!(!write(Method::PUT, "/v1/import").import);
-    }
-
-    #[test]
-    fn what_the_facade_answers_itself() {
-        assert_eq!(route(Method::GET, "/heartbeat/"), Route::Heartbeat);
-        assert_eq!(route(Method::PUT, "/heartbeat/"), Route::Gone);
-        assert_eq!(route(Method::GET, "/sync"), Route::Gone);
-        assert_eq!(route(Method::DELETE, "/invalidate/5/"), Route::Invalidate(Some(5)));
-        assert_eq!(route(Method::GET, "/readyz?verbose"), Route::Readyz);
-        assert_eq!(route(Method::from_bytes(b"BREW").unwrap(), "/"), Route::UnknownMethod);
-    }
-
-    #[test]
-    fn query_values_are_found_by_their_whole_name() {
+    fn query_value_is_found_by_exact_name() {
         let uri: Uri = "/x?min_index=5&verbose&a=b=c".parse().unwrap();
         assert_eq!(query_value(&uri, "min_index"), Some("5"));
         assert_eq!(query_value(&uri, "verbose"), Some(""));

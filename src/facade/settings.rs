@@ -1,60 +1,62 @@
-//! What an operator can set on a facade.
+//! The settings of a facade.
 
 use std::time::Duration;
 
-use crate::http::origin::Origins;
-use crate::http::rate_limit::RateLimit;
+use crate::http::{origin::Origins, rate_limit::RateLimit};
 
 /// The settings of a facade. The defaults suit a cluster on a local network.
 #[derive(Debug, Clone)]
 pub struct Settings {
     /// The name in `Pygmy-Node` on replies that no member gave.
     pub name: String,
-    /// Addresses (`host:port`) of the REST interface of any members. Only a beginning: the others are
-    /// learned from the cluster, and these may be gone by then.
+    /// Addresses (`host:port`) of the REST interface of any members. They are needed at the start
+    /// only: the facade learns the current members from the cluster.
     pub seeds: Vec<String>,
-    /// The only cluster to use. Without one the facade uses the cluster of its seeds, and none
-    /// while they belong to several.
+    /// The only cluster to use. Without it the facade uses the cluster of its seeds, and none while
+    /// they belong to several.
     pub cluster_id: Option<String>,
-    /// How long a request may take in all, elections and retries included.
+    /// The timeout of a request, elections and retries included.
     pub deadline: Duration,
-    /// How long a write may take on one member before it is tried again, with the same key.
+    /// The timeout of a write on one member. After it the write is retried with the same key.
     pub attempt_timeout: Duration,
-    /// How long a read may take on one replica before the next one is asked.
+    /// The timeout of a read on one replica. After it the read is sent to another one.
     pub read_attempt_timeout: Duration,
-    /// How long a connection to a member may take.
+    /// The timeout of connecting to a member.
     pub connect_timeout: Duration,
-    /// How long the seed's reads wait for a replica that has this facade's newest write, before they
-    /// make do with an older answer, and linearizable ones for the word that a cached reply is still right,
-    /// before they ask for the item itself.
+    /// How long reads of the legacy API wait for a replica that has applied this facade's newest
+    /// write, before they accept an older state. Also how long linearizable reads wait for the read
+    /// index that confirms a cached reply, before they are sent to a member.
     pub session_wait: Duration,
-    /// How often the members are asked for the membership. Shorter by itself while nobody leads.
+    /// The interval at which members are polled for the membership. Shorter while there is no
+    /// leader.
     pub poll_interval: Duration,
-    /// The pause before a replica that failed is tried again, and the longest that it grows to.
+    /// The pause before the first health check of a replica that failed. It doubles with each
+    /// failure, up to `probe_max`.
     pub probe_min: Duration,
     /// See `probe_min`.
     pub probe_max: Duration,
-    /// How old a reply from the cache may be.
+    /// The longest time that a reply is served from the cache.
     pub cache_ttl: Duration,
-    /// The most replies in the cache; 0 switches it off.
+    /// The most replies in the cache; 0 disables it.
     pub cache_entries: usize,
     /// The most bytes in the cache.
     pub cache_bytes: u64,
-    /// The most requests at the same time. Writes may take three quarters of it, so that those that
-    /// wait out an election leave room for reads.
+    /// The most requests in flight. Writes get three quarters of them, so that reads are served
+    /// while writes wait for an election.
     pub max_in_flight: usize,
-    /// The most live feeds of changes at the same time; they do not count as requests.
+    /// The most live feeds of changes at the same time. They do not count as requests in flight.
     pub max_feeds: usize,
     /// The longest request body, in bytes.
     pub body_limit: usize,
-    /// The most bytes of request bodies held at the same time.
+    /// The most bytes of request bodies in memory. The facade uses at least four times
+    /// `body_limit`.
     pub body_budget: usize,
-    /// Whether `GET /buy/{n}` sells.
+    /// Whether `GET /buy/{n}` of the legacy API sells.
     pub legacy_get_buy: bool,
-    /// How many requests each client may send. The listener must tell where they come from
+    /// The rate limit of each client. The listener must tell the clients' addresses
     /// ([`tell_peer`](crate::http::serve::Limits::tell_peer)).
     pub rate_limit: Option<RateLimit>,
-    /// Which web pages may use the facade.
+    /// The web pages that may use the facade.
     pub origins: Origins,
 }
 
@@ -64,7 +66,7 @@ impl Default for Settings {
             name: "facade".to_owned(),
             seeds: Vec::new(),
             cluster_id: None,
-            deadline: Duration::from_secs(8),
+            deadline: Duration::from_secs(10),
             attempt_timeout: Duration::from_secs(2),
             read_attempt_timeout: Duration::from_secs(1),
             connect_timeout: Duration::from_millis(500),

@@ -1,154 +1,162 @@
-//! Writes: to the leader, across elections, within the deadline, with one idempotency key.
+//! Writes: sent to the leader, and retried through elections with one idempotency key.
 //!
-//! The key makes every retry safe: whichever try reaches the log first decides, and the others are
-//! told the same. An answer of the store, a refusal too, is never asked for again. At the deadline the
-//! client is told the truth: `not_applied` only if no try can have reached a log, `unknown` otherwise.
+//! The key makes each retry safe: the first attempt that reaches the log is applied, and the others
+//! get the same reply. Any reply of the store is final, also a refusal. After the deadline the
+//! outcome is `not_applied` only if no attempt can have reached the log, and otherwise `unknown`.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use http::{HeaderValue, StatusCode};
+use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
 use serde::Deserialize;
 use tokio::time::Instant;
 
-use super::Core;
-use super::exchange::{Ask, Lost, Reply, ReplyBody, WAY_BACK_MIN};
-use super::link::ask;
-use super::replica::{Backoff, Failure, Replica};
-use super::route::{Touch, Write};
-use super::view::View;
-use crate::api::{Problem, WriteOutcome, header};
-use crate::http::node;
-use crate::http::problem::{ApiError, Code};
-use crate::http::seed_gone;
+use super::{
+    Core, frame_client, legacy,
+    replica::{Backoff, Failure, Replica},
+    route::{Invalidates, Write},
+    upstream::{REPLY_RESERVE_MIN, ReplyBody, UpstreamError, UpstreamReply, UpstreamRequest},
+    view::ClusterView,
+};
+use crate::{
+    api::{Problem, WriteOutcome, header},
+    http::{
+        node,
+        problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
+    },
+};
 
-/// The pause before the next try. It ends early when the membership changes.
+/// The back-off before a retry. A change of the membership ends it early.
 const RETRY: Backoff = Backoff { min: Duration::from_millis(20), max: Duration::from_millis(250) };
 
-/// The pause while the members agree that nobody leads: they are asked often, and a new leader ends
-/// it at once.
+/// The back-off while the members agree that there is no leader. It can be longer, because members
+/// are polled often then, and a new leader ends it at once.
 const LEADERLESS: Backoff =
     Backoff { min: Duration::from_millis(100), max: Duration::from_secs(1) };
 
-/// With less time than this left no further try is made, or than a part of the whole if that is less.
-/// It would most likely be cut short, and turn a sure "not done" into doubt.
-const TRY_MIN: Duration = WAY_BACK_MIN.saturating_mul(2);
-const TRY_MIN_PART: u32 = 4;
+/// No attempt starts with less time left than this, or than this part of the whole deadline if that
+/// is shorter. It would probably time out, and turn a certain `not_applied` into `unknown`.
+const ATTEMPT_MIN: Duration = REPLY_RESERVE_MIN.saturating_mul(2);
+const ATTEMPT_MIN_PART: u32 = 4;
 
-/// How many internal errors a write may meet before the last one is passed back. A request that is
-/// poison for one member is so for the others.
-const FAULTS_MAX: u32 = 3;
+/// After this many internal errors the last one is returned to the client. A poison request fails
+/// on each member in the same way.
+const INTERNAL_ERRORS_MAX: u32 = 3;
 
-/// A write of a client.
-pub(super) struct Writing {
+/// A client's write.
+pub(super) struct PendingWrite {
     pub(super) write: Write,
-    pub(super) ask: Ask,
+    pub(super) request: UpstreamRequest,
 }
 
-/// What a try came to.
-enum Tried {
-    /// The store has answered.
-    Answered(Reply),
-    /// Refused in a way that passes; nothing was done.
+/// The result of one attempt.
+enum Attempt {
+    /// The reply of the store, which is final.
+    Final(UpstreamReply),
+    /// A temporary refusal. Nothing was applied.
     NotApplied,
-    /// The member has more to do than it takes on; nothing was done.
-    Overloaded(Reply),
-    /// Another member leads now, and there is no answer yet. It may have been done, or may yet be.
+    /// The member is overloaded. Nothing was applied.
+    Overloaded(UpstreamReply),
+    /// Another member leads now, and there is no reply yet. The write may still be applied.
     Superseded,
-    /// It may have been done, or may yet be.
+    /// The write may be applied.
     Unknown,
-    /// The same, after an error that nobody planned for.
-    Fault(Reply),
+    /// An internal error. The write may be applied.
+    InternalError(UpstreamReply),
 }
 
-impl Writing {
-    /// Sees the write through.
-    pub(super) async fn answer(mut self, core: &Core) -> Response {
-        // How long it may take is for the facade to say, but nonsense is refused as by a node.
-        if let Err(error) = node::timeout(&self.ask.headers, core.settings.deadline) {
-            return refuse_write(self.write, error.outcome(WriteOutcome::NotApplied));
-        }
+impl PendingWrite {
+    /// Sends the write until there is a final reply or the deadline passes.
+    pub(super) async fn complete(mut self, core: &Core) -> Response {
+        let limit = match node::timeout(&self.request.headers, core.settings.deadline) {
+            Ok(limit) => limit,
+            Err(error) => {
+                return legacy::refuse_write(self.write, error.outcome(WriteOutcome::NotApplied));
+            }
+        };
         let key = self.ensure_key();
-        let deadline = Instant::now() + core.settings.deadline;
-        let try_min = TRY_MIN.min(core.settings.deadline / TRY_MIN_PART);
-        let mut unsure = false;
-        let mut overloaded = false;
-        let mut faults = 0;
+        let deadline = Instant::now() + limit;
+        let attempt_min = ATTEMPT_MIN.min(limit / ATTEMPT_MIN_PART);
+        let mut may_be_applied = false;
+        let mut was_overloaded = false;
+        let mut internal_errors = 0;
         let mut avoid = None;
-        let mut tries = 0;
+        let mut attempts = 0;
         let epoch = core.cache.epoch();
-        while tries == 0 || Instant::now() + try_min < deadline {
+        while attempts == 0 || Instant::now() + attempt_min < deadline {
             match core.cluster(deadline).await {
-                Ok(cluster) => self.ask.headers.insert(header::CLUSTER_ID, cluster),
-                Err(_) if unsure => break,
+                Ok(cluster) => self.request.headers.insert(header::CLUSTER_ID, cluster),
+                Err(_) if may_be_applied => break,
                 Err(error) => {
-                    return refuse_write(self.write, error.outcome(WriteOutcome::NotApplied));
+                    let error = error.outcome(WriteOutcome::NotApplied);
+                    return legacy::refuse_write(self.write, error);
                 }
             };
             let Some((replica, view)) = target(core, avoid.as_ref()) else {
                 // Not even a seed is known: only a report can change that.
                 core.wait_for_change(RETRY.max).await;
-                tries += 1;
+                attempts += 1;
                 continue;
             };
-            let tried = self.attempt(core, &replica, &view, deadline).await;
-            match tried {
-                Tried::Answered(reply) => return self.finish(core, reply, unsure, epoch),
-                Tried::Overloaded(reply) if overloaded => {
-                    return self.finish(core, reply, unsure, epoch);
+            let attempt = self.attempt(core, &replica, &view, deadline).await;
+            match attempt {
+                Attempt::Final(reply) => return self.finish(core, reply, may_be_applied, epoch),
+                Attempt::Overloaded(reply) if was_overloaded => {
+                    return self.finish(core, reply, may_be_applied, epoch);
                 }
-                Tried::Overloaded(_) => {
-                    overloaded = true;
+                Attempt::Overloaded(_) => {
+                    was_overloaded = true;
                     avoid = None;
                 }
-                Tried::NotApplied => avoid = Some(replica),
-                Tried::Superseded => {
-                    // The new leader is asked at once, also where it has this write from before.
-                    (unsure, avoid) = (true, None);
-                    tries += 1;
+                Attempt::NotApplied => avoid = Some(replica),
+                Attempt::Superseded => {
+                    // The new leader gets the write at once. It may already have it in its log.
+                    (may_be_applied, avoid) = (true, None);
+                    attempts += 1;
                     continue;
                 }
-                Tried::Fault(reply) if faults + 1 == FAULTS_MAX || !self.write.keyed => {
+                Attempt::InternalError(reply)
+                    if internal_errors + 1 == INTERNAL_ERRORS_MAX || !self.write.keyed =>
+                {
                     return self.finish(core, reply, true, epoch);
                 }
-                Tried::Unknown | Tried::Fault(_) => {
-                    faults += u32::from(matches!(tried, Tried::Fault(_)));
-                    unsure = true;
+                Attempt::Unknown | Attempt::InternalError(_) => {
+                    internal_errors += u32::from(matches!(attempt, Attempt::InternalError(_)));
+                    may_be_applied = true;
                     avoid = Some(replica);
                     if !self.write.keyed {
                         break;
                     }
                 }
             }
-            tries += 1;
+            attempts += 1;
             let left = deadline.saturating_duration_since(Instant::now());
             let now = core.members.view();
-            // A leader that took over meanwhile is asked at once.
+            // A leader that was elected during the attempt gets the write at once.
             if now.leader.is_none() || now.term == view.term {
-                let pause = if now.leader.is_some() { RETRY } else { LEADERLESS };
-                core.wait_for_change_since(&now, pause.pause(tries).min(left)).await;
+                let backoff = if now.leader.is_some() { RETRY } else { LEADERLESS };
+                core.wait_for_change_since(&now, backoff.pause(attempts).min(left)).await;
             }
         }
-        self.give_up(unsure, key)
+        self.deadline_error(may_be_applied, key)
     }
 
-    /// Gives the write a key, if the client did not.
+    /// Adds an idempotency key, unless the client sent one.
     fn ensure_key(&mut self) -> Option<HeaderValue> {
         if !self.write.keyed {
             return None;
         }
         let name = header::IDEMPOTENCY_KEY;
-        if let Some(key) = self.ask.headers.get(&name) {
+        if let Some(key) = self.request.headers.get(&name) {
             return Some(key.clone());
         }
         let key = HeaderValue::from_str(&format!("facade-{:032x}", rand::random::<u128>()))
             .expect("letters and digits are a header value");
-        self.ask.headers.insert(name, key.clone());
-        // A batch may have keys in its body, which is not looked into here: those count then.
-        let made = header::KEY_MADE;
-        self.ask.headers.insert(made, HeaderValue::from_static("true"));
+        self.request.headers.insert(name, key.clone());
+        // A batch may have keys in its body, which the facade does not parse. This header gives
+        // them precedence.
+        self.request.headers.insert(header::KEY_MADE, HeaderValue::from_static("true"));
         Some(key)
     }
 
@@ -156,73 +164,74 @@ impl Writing {
         &self,
         core: &Core,
         replica: &Arc<Replica>,
-        view: &View,
+        view: &ClusterView,
         deadline: Instant,
-    ) -> Tried {
+    ) -> Attempt {
         let left = deadline.saturating_duration_since(Instant::now());
-        // Without a key there is no second try, so the first one may take all the time there is.
+        // Without a key there is no retry, so the first attempt gets all the time that is left.
         let limit = if self.write.keyed { core.settings.attempt_timeout } else { left };
         let timeout = limit.min(left);
-        let outstanding = Some(replica.begin());
+        let in_flight = Some(replica.start_request());
         let sent = tokio::select! {
-            sent = ask(core, replica, &self.ask, timeout, outstanding) => sent,
+            sent = frame_client::send(core, replica, &self.request, timeout, in_flight) => sent,
             () = superseded(core, replica, view), if self.write.keyed => {
-                tracing::debug!(address = replica.address, "another leader took over during a write");
-                return Tried::Superseded;
+                tracing::debug!(address = replica.address, "leader changed during a write");
+                return Attempt::Superseded;
             }
         };
         match sent {
             Ok(reply) => {
-                let tried = self.judge(core, replica, reply);
-                if matches!(tried, Tried::Answered(_)) {
-                    replica.answered();
+                let attempt = self.judge(core, replica, reply);
+                if matches!(attempt, Attempt::Final(_)) {
+                    replica.note_success();
                 }
-                tried
+                attempt
             }
-            Err(Lost::NotSent) => {
-                core.members.failed(replica, Failure::Out);
-                Tried::NotApplied
+            Err(UpstreamError::NotSent) => {
+                core.members.note_failure(replica, Failure::Unavailable);
+                Attempt::NotApplied
             }
-            Err(Lost::Broken) => {
-                core.members.failed(replica, Failure::Out);
-                Tried::Unknown
+            Err(UpstreamError::Disconnected) => {
+                core.members.note_failure(replica, Failure::Unavailable);
+                Attempt::Unknown
             }
-            Err(Lost::TimedOut) => {
-                // A member without a quorum keeps a write for long and is well: it is asked first.
-                core.members.failed(replica, Failure::Doubtful);
-                Tried::Unknown
+            Err(UpstreamError::TimedOut) => {
+                // A healthy member without a quorum holds writes, too: a health check decides.
+                core.members.note_failure(replica, Failure::Ambiguous);
+                Attempt::Unknown
             }
         }
     }
 
-    fn judge(&self, core: &Core, replica: &Replica, reply: Reply) -> Tried {
+    /// The result of an attempt that brought a reply.
+    fn judge(&self, core: &Core, replica: &Replica, reply: UpstreamReply) -> Attempt {
         if !reply.status.is_server_error() {
-            return Tried::Answered(reply);
+            return Attempt::Final(reply);
         }
-        let said = reply.said();
-        let surely_not =
-            said.outcome.unwrap_or(WriteOutcome::NotApplied) == WriteOutcome::NotApplied;
-        if said.outcome == Some(WriteOutcome::Applied) {
-            return Tried::Answered(reply);
+        let problem = reply.problem();
+        let is_not_applied =
+            problem.outcome.unwrap_or(WriteOutcome::NotApplied) == WriteOutcome::NotApplied;
+        if problem.outcome == Some(WriteOutcome::Applied) {
+            return Attempt::Final(reply);
         }
-        match said.code {
-            Some(Code::Maintenance | Code::DiskFull) => Tried::Answered(reply),
-            Some(Code::Overloaded) => Tried::Overloaded(reply),
+        match problem.code {
+            Some(Code::Maintenance | Code::DiskFull) => Attempt::Final(reply),
+            Some(Code::Overloaded) => Attempt::Overloaded(reply),
             Some(Code::NoLeader) => {
-                core.members.kick.notify_one();
-                if surely_not { Tried::NotApplied } else { Tried::Unknown }
+                core.members.poll_now.notify_one();
+                if is_not_applied { Attempt::NotApplied } else { Attempt::Unknown }
             }
             Some(Code::ShuttingDown | Code::Recovering) => {
-                core.members.failed(replica, Failure::Out);
-                if surely_not { Tried::NotApplied } else { Tried::Unknown }
+                core.members.note_failure(replica, Failure::Unavailable);
+                if is_not_applied { Attempt::NotApplied } else { Attempt::Unknown }
             }
             Some(Code::LeadershipLost | Code::Timeout) => {
-                core.members.kick.notify_one();
-                Tried::Unknown
+                core.members.poll_now.notify_one();
+                Attempt::Unknown
             }
-            None if self.write.buy && is_not_bought(&reply) => {
-                core.members.kick.notify_one();
-                Tried::NotApplied
+            None if legacy::is_refused_buy(self.write, &reply) => {
+                core.members.poll_now.notify_one();
+                Attempt::NotApplied
             }
             Some(
                 Code::Internal
@@ -240,6 +249,7 @@ impl Writing {
                 | Code::HeadersTooLarge
                 | Code::OutOfStock
                 | Code::WrongState
+                | Code::PriceChanged
                 | Code::SkuTaken
                 | Code::Replaced
                 | Code::HistoryGone
@@ -249,37 +259,44 @@ impl Writing {
                 | Code::RateLimited,
             )
             | None => {
-                core.members.failed(replica, Failure::Doubtful);
-                Tried::Fault(reply)
+                core.members.note_failure(replica, Failure::Ambiguous);
+                Attempt::InternalError(reply)
             }
         }
     }
 
-    /// Hands the store's answer on, after everything in this facade that it outdates knows of it.
-    fn finish(&self, core: &Core, mut reply: Reply, unsure: bool, epoch: u64) -> Response {
-        // An index of a cluster that is gone would be waited for in vain in the new one.
+    /// Returns the store's reply to the client, after the cache and the indexes of this facade
+    /// reflect it.
+    fn finish(
+        &self,
+        core: &Core,
+        mut reply: UpstreamReply,
+        may_be_applied: bool,
+        epoch: u64,
+    ) -> Response {
+        // Reads would wait in vain for an index of a cluster that was replaced meanwhile.
         if let Some(index) = reply.index()
             && core.cache.epoch() == epoch
         {
             core.members.note_seen(index);
             if reply.status.is_success() {
                 core.members.note_write(index);
-                self.outdate(core, &reply, index);
+                self.invalidate(core, &reply, index);
             }
         }
-        if unsure {
-            admit_doubt(&mut reply);
+        if may_be_applied {
+            set_outcome_unknown(&mut reply);
         }
-        reply.into_response(&self.ask.method)
+        reply.into_response(&self.request.method)
     }
 
-    fn outdate(&self, core: &Core, reply: &Reply, index: u64) {
-        let items = match self.write.touch {
-            Touch::Item(item) => Some(vec![item]),
-            Touch::OrderInReply => reply.whole().and_then(ordered_items),
-            Touch::ItemInReply => reply.whole().and_then(shown_item),
-            Touch::Nothing => Some(Vec::new()),
-            Touch::All => None,
+    fn invalidate(&self, core: &Core, reply: &UpstreamReply, index: u64) {
+        let items = match self.write.invalidates {
+            Invalidates::Item(item) => Some(vec![item]),
+            Invalidates::OrderedItems => reply.buffered().and_then(ordered_items),
+            Invalidates::ShownItem => reply.buffered().and_then(shown_item),
+            Invalidates::Nothing => Some(Vec::new()),
+            Invalidates::Everything => None,
         };
         match items {
             Some(items) => items.into_iter().for_each(|item| core.cache.item_changed(item, index)),
@@ -287,24 +304,22 @@ impl Writing {
         }
     }
 
-    fn give_up(&self, unsure: bool, key: Option<HeaderValue>) -> Response {
-        if !unsure {
-            let error = ApiError::new(
-                Code::NoLeader,
-                "No leader took the write within the deadline; it was not done. Try again shortly.",
-            )
-            .outcome(WriteOutcome::NotApplied);
-            return refuse_write(self.write, error);
+    fn deadline_error(&self, may_be_applied: bool, key: Option<HeaderValue>) -> Response {
+        if !may_be_applied {
+            let detail = "No leader accepted the write within the deadline. Nothing was changed. \
+                          Try again shortly.";
+            let error = ApiError::new(Code::NoLeader, detail).outcome(WriteOutcome::NotApplied);
+            return legacy::refuse_write(self.write, error);
         }
         let detail = match &key {
             Some(_) => {
-                "No answer within the deadline; the write may have been done. Send it again to find \
-                 out, with its own keys or else with the Idempotency-Key of this reply: it is never \
-                 done twice."
+                "No reply within the deadline. The write may have been applied. Send it again with \
+                 its own keys, or else with the Idempotency-Key of this reply: it is never applied \
+                 twice."
             }
             None => {
-                "No answer within the deadline; the write may have been done. Look before you \
-                 repeat it."
+                "No reply within the deadline. The write may have been applied. Check that before \
+                 you repeat it."
             }
         };
         let error = ApiError::new(Code::Timeout, detail).outcome(WriteOutcome::Unknown);
@@ -316,21 +331,14 @@ impl Writing {
     }
 }
 
-/// An error of ours for a write that was not done.
-pub(super) fn refuse_write(write: Write, error: ApiError) -> Response {
-    match write.buy {
-        true => seed_gone::buy_unavailable(error),
-        false => error.into_response(),
-    }
-}
-
-/// Whom to try: the leader; any other member, which passes it on, where the leader is unknown or has
-/// just failed us. That leads around a cut between us and the leader, and costs one hop if there is
-/// none; the try after that is the leader's again.
-fn target(core: &Core, avoid: Option<&Arc<Replica>>) -> Option<(Arc<Replica>, Arc<View>)> {
+/// The member for the next attempt: the leader, or any other member if the leader is unknown or the
+/// last attempt on it failed. That member forwards the write, which leads around a network
+/// partition between the facade and the leader and otherwise costs one hop. The attempt after that
+/// goes to the leader again.
+fn target(core: &Core, avoid: Option<&Arc<Replica>>) -> Option<(Arc<Replica>, Arc<ClusterView>)> {
     let view = core.members.view();
     if let Some(leader) = view.leader()
-        && leader.is_fit()
+        && leader.is_healthy()
         && avoid.is_none_or(|avoid| !Arc::ptr_eq(avoid, leader))
     {
         return Some((Arc::clone(leader), view));
@@ -340,38 +348,24 @@ fn target(core: &Core, avoid: Option<&Arc<Replica>>) -> Option<(Arc<Replica>, Ar
     Some((replica, view))
 }
 
-/// Resolves when another member leads than at the beginning of the try.
-async fn superseded(core: &Core, replica: &Replica, then: &View) {
+/// Resolves when another member leads than at the start of the attempt.
+async fn superseded(core: &Core, replica: &Replica, then: &ClusterView) {
     let mut views = core.members.watch();
     if views.wait_for(|now| is_superseded(&replica.address, then, now)).await.is_err() {
-        // The views end with the facade only; until then the try itself decides.
+        // Only a facade that is dropped closes this channel.
         std::future::pending().await
     }
 }
 
-/// Whether a new leader is to be asked for a write that was sent to `asked`: that member may be
-/// paused, or may have forwarded the write to one that is.
-fn is_superseded(asked: &str, then: &View, now: &View) -> bool {
+/// Whether a new leader must get a write that was sent to the member at `sent_to`: that member may
+/// be paused, or may have forwarded the write to a member that is.
+fn is_superseded(sent_to: &str, then: &ClusterView, now: &ClusterView) -> bool {
     match (&then.leader, &now.leader) {
         (_, None) => false,
         (Some(old), Some(new)) => old != new && now.term >= then.term,
-        // The member that was asked has waited for a leader, and does the write if it leads itself.
-        (None, Some(new)) => new != asked,
+        // The member has held the write until the election, and applies it if it leads itself.
+        (None, Some(new)) => new != sent_to,
     }
-}
-
-/// Whether this is the seed's way of saying that nothing was bought.
-fn is_not_bought(reply: &Reply) -> bool {
-    #[derive(Deserialize)]
-    struct Bought {
-        #[serde(rename = "Result")]
-        result: String,
-    }
-    reply.status == StatusCode::SERVICE_UNAVAILABLE
-        && reply
-            .whole()
-            .and_then(|body| serde_json::from_slice::<Bought>(body).ok())
-            .is_some_and(|bought| bought.result == "0")
 }
 
 /// The item that a reply shows.
@@ -388,12 +382,12 @@ fn shown_item(body: &Bytes) -> Option<Vec<u64>> {
 fn ordered_items(body: &Bytes) -> Option<Vec<u64>> {
     /// One order has lines, a batch has results.
     #[derive(Deserialize)]
-    struct Ordered {
+    struct Reply {
         lines: Option<Vec<Line>>,
-        results: Option<Vec<Placed>>,
+        results: Option<Vec<OrderResult>>,
     }
     #[derive(Deserialize)]
-    struct Placed {
+    struct OrderResult {
         order: Option<Order>,
     }
     #[derive(Deserialize)]
@@ -405,11 +399,12 @@ fn ordered_items(body: &Bytes) -> Option<Vec<u64>> {
         item: u64,
     }
     let lines = match serde_json::from_slice(body).ok()? {
-        Ordered { lines: Some(lines), .. } => lines,
-        Ordered { results: Some(results), .. } => {
-            results.into_iter().filter_map(|one| one.order).flat_map(|order| order.lines).collect()
+        Reply { lines: Some(lines), .. } => lines,
+        Reply { results: Some(results), .. } => {
+            let orders = results.into_iter().filter_map(|result| result.order);
+            orders.flat_map(|order| order.lines).collect()
         }
-        Ordered { lines: None, results: None } => return None,
+        Reply { lines: None, results: None } => return None,
     };
     let mut items: Vec<u64> = lines.iter().map(|line| line.item).collect();
     items.sort_unstable();
@@ -417,28 +412,25 @@ fn ordered_items(body: &Bytes) -> Option<Vec<u64>> {
     Some(items)
 }
 
-/// A refusal that the store made before the log knows only of its own try. After an earlier try
-/// that may have been done, "not applied" would be a guess.
-fn admit_doubt(reply: &mut Reply) {
-    let before_the_log =
+/// Changes the outcome of a refusal to `unknown`, after an earlier attempt that may have been
+/// applied. A refusal before the write reached the log is only about its own attempt.
+fn set_outcome_unknown(reply: &mut UpstreamReply) {
+    let is_before_log =
         reply.status.is_server_error() || reply.status == StatusCode::TOO_MANY_REQUESTS;
-    if !before_the_log || reply.said().outcome == Some(WriteOutcome::Applied) {
+    if !is_before_log || reply.problem().outcome == Some(WriteOutcome::Applied) {
         return;
     }
     reply.headers.remove(header::OUTCOME);
-    let problem = reply.whole().and_then(|body| serde_json::from_slice::<Problem>(body).ok());
-    let said = problem.unwrap_or_else(|| {
-        let code = reply.said().code.unwrap_or(Code::Timeout);
-        ApiError::new(code, "An earlier try of this write may have been done.").to_problem()
+    let document = reply.buffered().and_then(|body| serde_json::from_slice::<Problem>(body).ok());
+    let document = document.unwrap_or_else(|| {
+        let code = reply.problem().code.unwrap_or(Code::Timeout);
+        ApiError::new(code, "An earlier attempt of this write may have been applied.").to_problem()
     });
-    let problem = Problem { outcome: Some(WriteOutcome::Unknown), ..said };
+    let document = Problem { outcome: Some(WriteOutcome::Unknown), ..document };
     let body =
-        serde_json::to_vec(&problem).expect("a problem has string keys and plain values only");
-    reply.body = ReplyBody::Whole(body.into());
-    reply.headers.insert(
-        http::header::CONTENT_TYPE,
-        HeaderValue::from_static(crate::http::problem::CONTENT_TYPE_PROBLEM),
-    );
+        serde_json::to_vec(&document).expect("a problem has string keys and plain values only");
+    reply.body = ReplyBody::Buffered(body.into());
+    reply.headers.insert(CONTENT_TYPE, HeaderValue::from_static(CONTENT_TYPE_PROBLEM));
 }
 
 #[cfg(test)]
@@ -446,11 +438,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn new_leader_supersedes_a_try_elsewhere() {
-        let view = |term, leader: Option<&str>| View {
+    fn new_leader_supersedes_attempt_elsewhere() {
+        let view = |term, leader: Option<&str>| ClusterView {
             term,
             leader: leader.map(str::to_owned),
-            ..View::default()
+            ..ClusterView::default()
         };
         let led = view(1, Some("a"));
         assert!(is_superseded("a", &led, &view(2, Some("b"))));
@@ -458,14 +450,14 @@ mod tests {
         assert!(!is_superseded("a", &led, &view(2, None)));
         assert!(!is_superseded("a", &led, &view(2, Some("a"))));
         assert!(!is_superseded("b", &view(2, Some("b")), &led), "an old report");
-        // A candidate's term is that in which it leads.
+        // A candidate already reports the term in which it will lead.
         let leaderless = view(2, None);
         assert!(is_superseded("a", &leaderless, &view(2, Some("b"))));
         assert!(!is_superseded("b", &leaderless, &view(2, Some("b"))));
     }
 
     #[test]
-    fn the_items_of_an_order_and_of_a_batch_are_found_in_the_reply() {
+    fn ordered_items_are_read_from_reply() {
         let items = |body: &'static str| ordered_items(&Bytes::from_static(body.as_bytes()));
         assert_eq!(items(r#"{"id":1,"lines":[{"item":5},{"item":2}]}"#), Some(vec![2, 5]));
         let batch = r#"{"results":[{"status":"placed","order":{"lines":[{"item":7}]}},

@@ -1,29 +1,26 @@
-//! What a listener serves: a request in, a reply out, as one call.
+//! The interface between a listener and its application: one call for each request.
 //!
-//! A router can be the whole of it. What is around a router comes here and not in layers of it, because
-//! each layer costs every request a few allocations.
+//! Middleware implements [`Answer`] and is no layer of a router, because each layer costs every
+//! request a few allocations.
 
 use std::sync::Arc;
 
-use axum::Router;
-use axum::extract::Request;
-use axum::response::Response;
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
+use axum::{Router, extract::Request, response::Response};
+use futures_util::{FutureExt, future::BoxFuture};
 use tower::Service;
 
 /// Answers requests.
 pub trait Answer: Send + Sync + 'static {
-    /// Answers one. It never fails: errors are replies.
+    /// Answers one request. Errors are replies, too.
     fn answer(&self, request: Request) -> BoxFuture<'static, Response>;
 }
 
-/// What answers requests, for all who bring some. Cheap to clone.
+/// An application that several listeners can share. Cheap to clone.
 #[derive(Clone)]
 pub struct App(Arc<dyn Answer>);
 
 impl App {
-    /// Puts it to use.
+    /// Wraps an implementation of [`Answer`].
     pub fn new(answer: impl Answer) -> Self {
         Self(Arc::new(answer))
     }
@@ -42,7 +39,7 @@ impl From<Router> for App {
 
 impl Answer for Router {
     fn answer(&self, request: Request) -> BoxFuture<'static, Response> {
-        // A router is always ready.
+        // A router is always ready, so `poll_ready` is not needed.
         let answered = self.clone().call(request);
         answered.map(|answered| answered.unwrap_or_else(|never| match never {})).boxed()
     }

@@ -1,65 +1,72 @@
-//! Requests and replies as frames: how a facade passes on what is small, which is nearly everything.
+//! Requests and replies as frames: how a facade forwards short ones, which are nearly all.
 //!
-//! A request of HTTP for each of them costs both sides several calls of the system, and headers to write
-//! and to parse again; frames of many clients share those. The connection begins as an upgrade of HTTP
-//! (RFC 9110, section 7.8) at [`PATH`]; a request then takes the same way through the same app as any other. What is long, or of unknown length, goes by HTTP.
+//! As HTTP each request costs both sides several system calls, and headers to write and to parse.
+//! Frames of many clients share system calls. The connection starts as an HTTP upgrade (RFC 9110,
+//! section 7.8) at [`PATH`]. The requests on it are answered by the same app as all others. Long
+//! bodies, and those of unknown length, are sent by HTTP.
 
-use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::{
+    net::SocketAddr,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
-use axum::body::Body;
-use axum::extract::{ConnectInfo, Request};
-use axum::response::{IntoResponse, Response};
+use axum::{
+    body::Body,
+    extract::{ConnectInfo, Request},
+    response::{IntoResponse, Response},
+};
 use bytes::Bytes;
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
-use http::header::{CONNECTION, CONTENT_TYPE, ETAG, HeaderName, UPGRADE, VIA};
-use http::{HeaderMap, HeaderValue, StatusCode};
+use futures_util::{FutureExt, future::BoxFuture};
+use http::{
+    HeaderMap, HeaderValue, StatusCode,
+    header::{CONNECTION, CONTENT_TYPE, ETAG, HeaderName, UPGRADE, VIA},
+};
 use http_body_util::{BodyExt, Limited};
-use hyper::body::Body as _;
-use hyper::upgrade::OnUpgrade;
+use hyper::{body::Body as _, upgrade::OnUpgrade};
 use hyper_util::rt::TokioIo;
 use pygmy_raft::network::link::{self, Limits, Writes};
 use pygmy_storage::codec;
-use serde::ser::SerializeSeq;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use tokio::sync::watch;
-use tokio::task::JoinSet;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeSeq};
+use tokio::{sync::watch, task::JoinSet};
 
-use super::app::{Answer, App};
-use super::is_write;
-use super::problem::{ApiError, Code};
+use super::{
+    app::{Answer, App},
+    is_write,
+    problem::{ApiError, Code},
+};
 use crate::api::header;
 
-/// Where a connection for frames begins.
+/// The path of the upgrade.
 pub const PATH: &str = "/frames";
 
-/// What the connection becomes.
+/// The protocol of the upgrade.
 pub const PROTOCOL: &str = "pygmy-frames/1";
 
-/// Requests with a longer body go by HTTP: others would wait behind it.
+/// Requests with a longer body are sent by HTTP, because others would wait behind it.
 pub const REQUEST_BODY_MAX: usize = 256 << 10;
 
-/// So do reads with a longer reply.
+/// The same for reads with a longer reply.
 pub const REPLY_BODY_MAX: u64 = 1 << 20;
 
-/// The longest frame of a request: its body, its headers, its target.
+/// The longest frame of a request, with its headers and its target.
 const REQUEST_BYTES_MAX: usize = 2 * REQUEST_BODY_MAX;
 
-/// So do writes with a longer body: the reply to a batch may have 40 times as many bytes, and a write
-/// cannot be asked for again without saying that it is repeated.
+/// Writes with a longer body are sent by HTTP. The reply to a batch may be 40 times as long. If it
+/// did not fit into a frame, the write would be repeated, and its reply would be marked as a
+/// replay.
 pub const WRITE_BODY_MAX: usize = 64 << 10;
 
 /// The longest frame of a reply.
 pub const REPLY_BYTES_MAX: usize = 8 << 20;
 
-/// Headers of a request or reply, and their bytes: more than a listener lets in, and a facade adds a few.
+/// The most headers of a request or reply, and the most bytes in them. A listener accepts fewer,
+/// and a facade adds some.
 const HEADERS_MAX: usize = 128;
 const HEADER_BYTES_MAX: usize = 32 << 10;
 
-/// Names that most frames have, for which there is no need to make another one.
-static USUAL: [HeaderName; 9] = [
+/// Names of common headers, which are decoded without an allocation.
+static COMMON_NAMES: [HeaderName; 9] = [
     header::CLUSTER_ID,
     header::INDEX,
     header::NODE,
@@ -71,34 +78,35 @@ static USUAL: [HeaderName; 9] = [
     VIA,
 ];
 
-/// Requests of one connection in work at once, until their replies are written. A node takes on fewer
-/// by default and refuses more, which is better than to let them wait.
+/// The most requests in flight on one connection, until their replies are written. The default
+/// limit of a node is lower: it refuses requests, which is better than to leave them unread.
 const REQUESTS_MAX: usize = 1 << 13;
 
-/// Connections for frames at once; a facade has one to each node, and speaks HTTP where it gets none.
+/// The most connections for frames. A facade opens one to each node, and uses HTTP if it is
+/// refused.
 const CONNECTIONS_MAX: usize = 256;
 
-/// The connections for frames of one listener. They are cut when this and the app are gone.
+/// The connections for frames of one listener. They are closed when this and the app are dropped.
 pub struct Frames(Arc<Shared>);
 
 struct Shared {
     app: App,
-    ending: watch::Sender<bool>,
+    stopping: watch::Sender<bool>,
     connections: Mutex<JoinSet<()>>,
 }
 
-/// Takes requests by frames, too.
+/// Wraps an app so that it also accepts requests as frames.
 pub fn with_frames(app: App) -> (App, Frames) {
     let connections = Mutex::default();
-    let ending = watch::Sender::new(false);
-    let shared = Arc::new(Shared { app, ending, connections });
-    (App::new(Entrance(Arc::clone(&shared))), Frames(shared))
+    let stopping = watch::Sender::new(false);
+    let shared = Arc::new(Shared { app, stopping, connections });
+    (App::new(FrameUpgrade(Arc::clone(&shared))), Frames(shared))
 }
 
-/// Where connections for frames begin, and everything else goes on.
-struct Entrance(Arc<Shared>);
+/// Answers the upgrade, and leaves all other requests to the app.
+struct FrameUpgrade(Arc<Shared>);
 
-impl Answer for Entrance {
+impl Answer for FrameUpgrade {
     fn answer(&self, request: Request) -> BoxFuture<'static, Response> {
         match request.uri().path() == PATH {
             true => open(Arc::clone(&self.0), request).boxed(),
@@ -108,14 +116,17 @@ impl Answer for Entrance {
 }
 
 impl Frames {
-    /// Tells those who send requests to go elsewhere, and waits until what they sent is answered; cuts
-    /// what is left after this time. To be called when nothing new can connect.
+    /// Sends GOAWAY, so that facades use other nodes, and waits for the pending replies. Closes the
+    /// remaining connections after `within`. Must be called after the listener is closed.
     pub async fn end(self, within: Duration) {
-        self.0.ending.send_replace(true);
+        self.0.stopping.send_replace(true);
         let mut connections = std::mem::take(&mut *self.0.connections());
         let ended = async { while connections.join_next().await.is_some() {} };
         if tokio::time::timeout(within, ended).await.is_err() {
-            tracing::warn!(left = connections.len(), "cutting facades that did not finish in time");
+            tracing::warn!(
+                left = connections.len(),
+                "closing connections for frames with pending requests"
+            );
         }
     }
 }
@@ -128,34 +139,34 @@ impl Shared {
 }
 
 async fn open(frames: Arc<Shared>, mut request: Request) -> Response {
-    let asked = request.headers().get(UPGRADE).is_some_and(|protocol| protocol == PROTOCOL);
+    let is_requested = request.headers().get(UPGRADE).is_some_and(|protocol| protocol == PROTOCOL);
     let upgrade = request.extensions_mut().remove::<OnUpgrade>();
-    let Some(upgrade) = upgrade.filter(|_| asked) else {
+    let Some(upgrade) = upgrade.filter(|_| is_requested) else {
         return frames.app.answer(request).await;
     };
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().copied();
     let mut connections = frames.connections();
     while connections.try_join_next().is_some() {}
     if connections.len() >= CONNECTIONS_MAX {
-        let detail = "This node has as many connections for frames as it takes on: use HTTP.";
+        let detail = "This node has reached its limit of connections for frames. Use HTTP.";
         return ApiError::new(Code::Overloaded, detail).into_response();
     }
-    let (app, mut ending) = (frames.app.clone(), frames.ending.subscribe());
+    let (app, mut stopping) = (frames.app.clone(), frames.stopping.subscribe());
     connections.spawn(async move {
         let stream = match upgrade.await {
             Ok(stream) => TokioIo::new(stream),
-            Err(error) => return tracing::debug!(%error, "a connection could not be taken over"),
+            Err(error) => return tracing::debug!(%error, "cannot upgrade a connection"),
         };
         let answer = |frame: Bytes| Some(answer(app.clone(), frame, peer).boxed());
         let limits = Limits {
             calls_max: REQUESTS_MAX,
             call_bytes_max: REQUEST_BYTES_MAX,
             answer_bytes_max: REPLY_BYTES_MAX,
-            writes: Writes::Gathered,
+            writes: Writes::Coalesced,
         };
-        // A sender that is gone means that the node is.
-        let ended = async { drop(ending.wait_for(|ending| *ending).await) };
-        link::serve(stream, limits, ended, answer).await;
+        // The channel closes when the node is dropped.
+        let stopped = async { drop(stopping.wait_for(|stopping| *stopping).await) };
+        link::serve(stream, limits, stopped, answer).await;
     });
     drop(connections);
     let mut response = StatusCode::SWITCHING_PROTOCOLS.into_response();
@@ -164,13 +175,17 @@ async fn open(frames: Arc<Shared>, mut request: Request) -> Response {
     response
 }
 
-/// Errors: why this is not for frames. A read can be sent again, by HTTP, and a write with its key.
+/// Answers a request in a frame.
+///
+/// Errors: why it is not possible as a frame. The caller can repeat a read by HTTP, and a write
+/// with its idempotency key.
 async fn answer(
     app: App,
     frame: Bytes,
     peer: Option<ConnectInfo<SocketAddr>>,
 ) -> Result<Vec<u8>, Vec<u8>> {
-    let mut request = decode_request(&frame).ok_or_else(|| b"this is no request".to_vec())?;
+    let mut request =
+        decode_request(&frame).ok_or_else(|| b"the frame is not a request".to_vec())?;
     let is_read = !is_write(request.method(), request.uri().path());
     if let Some(peer) = peer {
         request.extensions_mut().insert(peer);
@@ -181,8 +196,7 @@ async fn answer(
     }
     let body = Limited::new(body, REPLY_BYTES_MAX / 2).collect().await;
     let body = body.map_err(|error| error.to_string().into_bytes())?.to_bytes();
-    let headers = Lines { headers: &head.headers, last: None };
-    Ok(codec::encode(&ReplyOut { status: head.status.as_u16(), headers, body: Octets(&body) }))
+    Ok(encode_reply(head.status, &head.headers, &body))
 }
 
 #[derive(Serialize)]
@@ -219,7 +233,7 @@ struct ReplyIn<'a> {
     body: Octets<'a>,
 }
 
-/// Bytes that are not written one by one.
+/// Bytes that are encoded as a whole and not one by one.
 struct Octets<'a>(&'a [u8]);
 
 impl Serialize for Octets<'_> {
@@ -234,7 +248,7 @@ impl<'a, 'de: 'a> Deserialize<'de> for Octets<'a> {
     }
 }
 
-/// Headers, and one that takes the place of all of its name.
+/// Headers. `last` replaces all others of its name.
 struct Lines<'a> {
     headers: &'a HeaderMap,
     last: Option<(&'a HeaderName, &'a HeaderValue)>,
@@ -252,7 +266,7 @@ impl Serialize for Lines<'_> {
     }
 }
 
-/// The frame of a request, with a header in the place of all of its name.
+/// Encodes a request as a frame. The header `last` replaces all others of its name.
 pub fn encode_request(
     method: &http::Method,
     target: &str,
@@ -264,7 +278,9 @@ pub fn encode_request(
     codec::encode(&RequestOut { method: method.as_str(), target, headers, body: Octets(body) })
 }
 
-fn decode_request(frame: &Bytes) -> Option<Request> {
+/// Decodes a request; `None` if the frame is invalid. Public for the fuzzer only.
+#[doc(hidden)]
+pub fn decode_request(frame: &Bytes) -> Option<Request> {
     let request: RequestIn<'_> = codec::decode(frame, "a request").ok()?;
     let body = frame.slice_ref(request.body.0);
     let mut decoded = Request::new(match body.is_empty() {
@@ -277,14 +293,21 @@ fn decode_request(frame: &Bytes) -> Option<Request> {
     Some(decoded)
 }
 
-/// A reply of a frame; `None` if it is none.
+/// Encodes a reply as a frame. Public for the fuzzer only.
+#[doc(hidden)]
+pub fn encode_reply(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Vec<u8> {
+    let headers = Lines { headers, last: None };
+    codec::encode(&ReplyOut { status: status.as_u16(), headers, body: Octets(body) })
+}
+
+/// Decodes a reply; `None` if the frame is invalid.
 pub fn decode_reply(frame: &Bytes) -> Option<(StatusCode, HeaderMap, Bytes)> {
     let reply: ReplyIn<'_> = codec::decode(frame, "a reply").ok()?;
     let status = StatusCode::from_u16(reply.status).ok()?;
     Some((status, decode_headers(frame, &reply.headers)?, frame.slice_ref(reply.body.0)))
 }
 
-/// The headers of a frame, of which their values are parts.
+/// Decodes the headers of a frame. Their values share its memory.
 fn decode_headers(frame: &Bytes, lines: &[(&str, Octets<'_>)]) -> Option<HeaderMap> {
     let bytes: usize = lines.iter().map(|(name, value)| name.len() + value.0.len()).sum();
     if lines.len() > HEADERS_MAX || bytes > HEADER_BYTES_MAX {
@@ -292,9 +315,9 @@ fn decode_headers(frame: &Bytes, lines: &[(&str, Octets<'_>)]) -> Option<HeaderM
     }
     let mut headers = HeaderMap::with_capacity(lines.len());
     for (name, value) in lines {
-        let usual = USUAL.iter().find(|usual| usual.as_str() == *name);
-        let name = match usual {
-            Some(usual) => usual.clone(),
+        let common = COMMON_NAMES.iter().find(|common| common.as_str() == *name);
+        let name = match common {
+            Some(common) => common.clone(),
             None => HeaderName::from_bytes(name.as_bytes()).ok()?,
         };
         headers.append(name, HeaderValue::from_maybe_shared(frame.slice_ref(value.0)).ok()?);
@@ -307,7 +330,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_comes_out_as_it_went_in_but_for_the_header_that_is_replaced() {
+    fn request_is_decoded_with_replaced_header() {
         let mut headers = HeaderMap::new();
         headers.append("x-many", HeaderValue::from_static("one"));
         headers.append("x-many", HeaderValue::from_bytes(b"tw\xff").unwrap());
@@ -325,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_frame_of_ours_is_refused() {
+    fn invalid_frames_are_refused() {
         let last = (HeaderName::from_static("x"), HeaderValue::from_static("y"));
         let whole = encode_request(
             &http::Method::GET,
@@ -353,9 +376,9 @@ mod tests {
         };
         assert_eq!(decoded(HEADERS_MAX, 0), Some(HEADERS_MAX));
         assert_eq!(decoded(HEADERS_MAX + 1, 0), None);
-        // Far beyond what a map of headers can hold.
+        // More than a `HeaderMap` can hold.
         assert_eq!(decoded(30_000, 0), None);
-        // Both names have one byte.
+        // Each of the two names has one byte.
         assert_eq!(decoded(2, HEADER_BYTES_MAX - 2), Some(2));
         assert_eq!(decoded(2, HEADER_BYTES_MAX - 1), None);
     }

@@ -1,19 +1,19 @@
-//! The `Host` header as HTTP/1 demands it (RFC 9112, section 3.2). hyper leaves that to its user.
+//! Validation of the `Host` header (RFC 9112, section 3.2), which hyper leaves to its user.
 
-use http::header::HOST;
-use http::uri::Authority;
-use http::{HeaderValue, Version};
+use http::{HeaderValue, Version, header::HOST, uri::Authority};
 
-use super::is_write;
-use super::problem::{ApiError, Code};
+use super::{
+    is_write,
+    problem::{ApiError, Code},
+};
 use crate::api::WriteOutcome;
 
-/// Refuses a request whose `Host` is missing, given more than once, or no host.
+/// Refuses a request whose `Host` header is missing, repeated or invalid.
 pub fn check<B>(request: &http::Request<B>) -> Result<(), ApiError> {
     let mut hosts = request.headers().get_all(HOST).iter();
     let wrong = match (hosts.next(), hosts.next()) {
-        (_, Some(_)) => "is given more than once",
-        (Some(host), None) if !is_host(host) => "is no host and port",
+        (_, Some(_)) => "is repeated",
+        (Some(host), None) if !is_host(host) => "is not a host and port",
         (None, None) if request.version() == Version::HTTP_11 => "is missing",
         (Some(_) | None, None) => return Ok(()),
     };
@@ -25,7 +25,7 @@ pub fn check<B>(request: &http::Request<B>) -> Result<(), ApiError> {
     })
 }
 
-/// It may be empty, where the request's target has no host.
+/// It may be empty if the target of the request has no host.
 fn is_host(host: &HeaderValue) -> bool {
     let bytes = host.as_bytes();
     bytes.is_empty() || (!bytes.contains(&b'@') && Authority::try_from(bytes).is_ok())

@@ -1,35 +1,39 @@
-//! Answers for a server that starts or shuts down, in front of its app.
+//! Replies of a server that is starting or shutting down, in front of its app.
 //!
-//! - While it starts, `/livez` says that the process is alive and `/readyz` that it is not ready.
-//!   Other requests wait for the app.
-//! - During the shutdown delay `/readyz` fails and everything else is served, so that load balancers
-//!   send their requests elsewhere before the port closes.
+//! - During the start, `/livez` succeeds, `/readyz` fails, and other requests wait for the app.
+//! - During the shutdown delay, `/readyz` fails and all other requests are served, so that load
+//!   balancers choose other servers before the port closes.
 
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
-use std::time::Duration;
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    time::Duration,
+};
 
-use axum::extract::Request;
-use axum::response::{IntoResponse, Response};
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
-use http::header::VIA;
-use http::{HeaderValue, StatusCode};
+use axum::{
+    extract::Request,
+    response::{IntoResponse, Response},
+};
+use futures_util::{FutureExt, future::BoxFuture};
+use http::{HeaderValue, StatusCode, header::VIA};
 use serde_json::json;
-use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::{sync::watch, time::Instant};
 
-use super::app::{Answer, App};
-use super::node::refused;
-use super::problem::{ApiError, Code};
-use super::{HEALTH, request_id};
+use super::{
+    HEALTH,
+    app::{Answer, App},
+    node::refuse,
+    problem::{ApiError, Code},
+    request_id,
+};
 use crate::api::header;
 
 const LIVEZ: &str = "/livez";
 const READYZ: &str = "/readyz";
 
-/// A load balancer is recognized by this many successful replies from `/readyz`, each some time after
-/// the one before: a script that waits for the start asks in quick succession, and stops.
+/// A load balancer is detected by this many successful polls of `/readyz`, each at least
+/// [`POLL_SPACING`] after the one before. A script that waits for the start polls faster, and
+/// stops.
 const POLLS_MIN: usize = 3;
 const POLL_SPACING: Duration = Duration::from_secs(1);
 const POLLED_WITHIN: Duration = Duration::from_secs(120);
@@ -41,7 +45,7 @@ enum Phase {
     Stopping,
 }
 
-/// What a server answers in each phase of its life. Clones are one.
+/// The phase of a server, and its replies in that phase. Clones share their state.
 #[derive(Clone)]
 pub(crate) struct Lifecycle(Arc<Shared>);
 
@@ -50,12 +54,12 @@ struct Shared {
     phase: watch::Sender<Phase>,
     polls: Mutex<VecDeque<Instant>>,
     name: HeaderValue,
-    /// How long a request waits for the end of the start.
+    /// The longest time that a request waits for the end of the start.
     start_timeout: Duration,
 }
 
 impl Lifecycle {
-    /// A server that starts.
+    /// A server that is starting.
     pub(crate) fn new(name: &str, start_timeout: Duration) -> Self {
         let name =
             HeaderValue::from_str(name).unwrap_or_else(|_| HeaderValue::from_static("unnamed"));
@@ -63,9 +67,9 @@ impl Lifecycle {
         Self(Arc::new(Shared { app: OnceLock::new(), phase, polls, name, start_timeout }))
     }
 
-    /// Ends the start: from now on `app` answers.
+    /// Ends the start: from now on `app` answers requests.
     pub(crate) fn serve(&self, app: App) {
-        // It starts once; a stop that came first stays.
+        // There is one start. A stop before its end is not undone.
         let _ = self.0.app.set(app);
         self.0.phase.send_if_modified(|phase| {
             let starting = *phase == Phase::Starting;
@@ -76,12 +80,12 @@ impl Lifecycle {
         });
     }
 
-    /// Fails `/readyz`, and all requests that wait for the end of the start.
+    /// Starts the shutdown: fails `/readyz`, and all requests that wait for the end of the start.
     pub(crate) fn stop(&self) {
         self.0.phase.send_replace(Phase::Stopping);
     }
 
-    /// Whether something polls `/readyz`, and so needs time to notice that it fails.
+    /// Whether a load balancer polls `/readyz`, and needs time to detect that it fails.
     pub(crate) fn is_polled(&self) -> bool {
         let polls = self.0.polls();
         polls.len() >= POLLS_MIN && polls.iter().all(|at| at.elapsed() < POLLED_WITHIN)
@@ -103,9 +107,9 @@ impl Shared {
         self.polls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The app, if `/readyz` does not fail already for the phase.
+    /// The app, unless `/readyz` fails because of the phase.
     fn ready(&self, request: &Request) -> Result<&App, ApiError> {
-        // As documented, a check can be excluded; the app knows the others.
+        // Clients can exclude this check, as documented. The app has the other checks.
         let excluded = request.uri().query().is_some_and(|query| query.contains("not_draining"));
         match (*self.phase.borrow(), self.app.get()) {
             (Phase::Stopping, _) if !excluded => Err(stopping()),
@@ -139,7 +143,7 @@ async fn answer(shared: Arc<Shared>, request: Request) -> Response {
         LIVEZ => None,
         READYZ => match shared.ready(&request) {
             Ok(app) => {
-                // A facade hears of the end on its own connection.
+                // A facade learns about the shutdown on its connection for frames.
                 let is_facade = request.headers().contains_key(VIA);
                 let response = app.answer(request).await;
                 if !is_facade {
@@ -156,7 +160,7 @@ async fn answer(shared: Arc<Shared>, request: Request) -> Response {
         },
     };
     let answered = request_id::around(request, async move |request| match error {
-        Some(error) => refused(error, &request),
+        Some(error) => refuse(error, &request),
         None => axum::Json(json!({ "status": "ok" })).into_response(),
     });
     let mut response = answered.await;
@@ -174,9 +178,7 @@ fn stopping() -> ApiError {
 
 #[cfg(test)]
 mod tests {
-    use axum::Router;
-    use axum::body::Body;
-    use axum::routing::get;
+    use axum::{Router, body::Body, routing::get};
 
     use super::*;
 

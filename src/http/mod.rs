@@ -1,39 +1,40 @@
-//! What every HTTP server of ours shares, and the node's own handlers.
+//! The HTTP server that nodes and facades share, and the handlers of a node.
 //!
-//! Nothing here knows the log or the engine: a handler talks to the node, and errors leave through
-//! one table.
+//! Nothing here depends on the log or the storage engine: handlers call the node, and every error
+//! is rendered by [`problem`].
 
 pub mod app;
 pub mod event_stream;
 pub mod frames;
+pub(crate) mod gzip;
 pub mod host;
+pub mod legacy_removed;
 pub(crate) mod lifecycle;
+pub(crate) mod metrics;
 pub mod node;
 pub mod origin;
 pub mod problem;
 pub mod rate_limit;
 pub mod request_id;
-pub mod seed_gone;
 pub mod serve;
+pub(crate) mod ui;
 pub mod unread;
 
-use axum::extract::Request;
-use axum::response::Response;
-use http::header::CACHE_CONTROL;
-use http::{HeaderValue, Method};
+use axum::{extract::Request, response::Response};
+use http::{HeaderValue, Method, header::CACHE_CONTROL};
 
-use self::origin::Origins;
+use self::{metrics::RequestMetrics, origin::Origins};
 
-/// The beginning of the one path where GET changes something.
+/// The prefix of the only paths where GET changes something.
 pub(crate) const BUY: &str = "/buy/";
 
-/// Whether a request can change something: its errors say whether it did.
+/// Whether a request can change something. Its errors then tell the outcome.
 pub(crate) fn is_write(method: &Method, path: &str) -> bool {
-    // A facade takes more than one slash for one.
+    // A facade treats several leading slashes as one.
     !method.is_safe() || path.trim_start_matches('/').starts_with(&BUY[1..])
 }
 
-/// Parameters that programs add to any address: to get around caches, and to follow visitors.
+/// Query parameters that programs add to any URL, to bypass caches or to track visitors.
 const TRACKING: [&str; 18] = [
     "_",
     "_ga",
@@ -55,30 +56,45 @@ const TRACKING: [&str; 18] = [
     "wbraid",
 ];
 
-/// Whether a parameter of this name says nothing about what is asked for, and is ignored.
+/// Whether a query parameter of this name is ignored, because it has no meaning for any route.
 pub(crate) fn is_tracking(name: &str) -> bool {
     name.starts_with("utm_") || TRACKING.contains(&name)
 }
 
-/// What a node and a facade do around every request: its id, the rest of its body, the web pages
-/// that may send it, and how caches may use the reply.
+/// The middleware of nodes and facades: the request id, unread request bodies, the check of the
+/// origin, compression, `Cache-Control`, and metrics.
 pub(crate) async fn around<F: Future<Output = Response>>(
     origins: &Origins,
+    metrics: &RequestMetrics,
     request: Request,
     answer: impl FnOnce(Request) -> F,
 ) -> Response {
+    let measurement = metrics.begin(&request);
     let is_versioned = request.uri().path().starts_with("/v1/");
+    let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
     let answer = |request| unread::around(request, |request| origins.around(request, answer));
     let mut response = request_id::around(request, answer).await;
-    // Without this header caches may choose how long they use a reply, 404 and 410 too (RFC 9111,
-    // section 4.2.2). With it they ask each time, which an ETag makes cheap. Replies of the legacy
-    // API stay as they were.
+    if let Some(is_accepted) = accepts_gzip
+        && gzip::is_compressible(&response)
+    {
+        response = gzip::compress(response, is_accepted).await;
+    }
+    // Without this header caches choose a lifetime themselves, also for 404 and 410 (RFC 9111,
+    // section 4.2.2). With it they revalidate each time, which an ETag makes cheap. Replies of the
+    // legacy API do not change.
     if is_versioned && !response.headers().contains_key(CACHE_CONTROL) {
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     }
+    measurement.end(&response);
     response
 }
 
-/// Paths that say how a process is. They answer also when it is full, and are never counted: what
-/// watches over a process must not be turned away by it.
-pub(crate) const HEALTH: [&str; 3] = ["/livez", "/readyz", "/clusterz"];
+/// The paths of health checks and metrics. They are served beyond the connection limit and are
+/// exempt from the rate limit, so that an overloaded process is not taken for a dead one.
+pub(crate) const HEALTH: [&str; 4] = ["/livez", "/readyz", "/clusterz", "/metrics"];
+
+/// The former name of [`legacy_removed`].
+#[deprecated(note = "use `http::legacy_removed`")]
+pub mod seed_gone {
+    pub use super::legacy_removed::{buy_switched_off, buy_unavailable, replaced};
+}

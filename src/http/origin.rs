@@ -1,57 +1,64 @@
 //! Cross-origin requests: which web pages may change something here, and CORS.
 //!
-//! A browser sends requests for any page that is open in it, also to addresses that only this
-//! machine can reach. A request that changes something is therefore refused unless it comes from a
-//! page of this server, from an origin that the configuration names, or from no browser at all.
-//! The server that the client connects to decides: a facade removes [`DECIDED_BY`] from what it
-//! forwards.
+//! A browser sends requests for each page that is open in it, also to addresses that only this
+//! machine can reach. So a request that changes something is refused unless it comes from a page of
+//! this server, from an allowed origin, or from a program that is no browser. The server that the
+//! client connects to decides: a facade removes [`DECIDED_BY`] from the requests that it forwards.
 //!
 //! The rules, in this order:
 //!
 //! 1. `Sec-Fetch-Site: same-origin` and `none` (typed by the user) are accepted. Browsers send this
 //!    header only over TLS and to loopback, where DNS rebinding does not work.
-//! 2. An origin that the configuration names is accepted. It is in `Origin`, or else in `Referer`.
+//! 2. An origin that the configuration allows is accepted. It is in `Origin`, or else in `Referer`.
 //! 3. Any other `Sec-Fetch-Site` is refused.
 //! 4. An origin that equals the request's own address is accepted, if no attacker can own the
-//!    address: an IP address, `localhost`, a name from the configuration. Any other name may have
-//!    been pointed at this machine by the page's own DNS server (DNS rebinding).
-//! 5. Any other origin is refused, and so is a browser that names none: a page can suppress
-//!    `Referer`. It cannot suppress `Accept-Language`, which marks a browser here together with the
-//!    `User-Agent` that all of them send.
-//! 6. What is left is no browser. Its `Host` does not matter.
+//!    address: an IP address, `localhost`, or a name from the configuration. Any other name may
+//!    have been pointed at this machine by the page's own DNS server (DNS rebinding).
+//! 5. Any other origin is refused, and so is a browser that names none, because a page can suppress
+//!    `Referer`. It cannot suppress `Accept-Language`. Together with the `User-Agent` of all
+//!    browsers, that header identifies one.
+//! 6. All other requests come from programs and are accepted, whatever their `Host` is.
 
-use std::net::{Ipv4Addr, Ipv6Addr};
-use std::sync::Arc;
-
-use axum::extract::Request;
-use axum::response::{IntoResponse, Response};
-use http::header::{
-    ACCEPT_LANGUAGE, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
-    ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE,
-    ACCESS_CONTROL_REQUEST_HEADERS, ACCESS_CONTROL_REQUEST_METHOD, HOST, ORIGIN, REFERER,
-    USER_AGENT, VARY,
+use std::{
+    net::{Ipv4Addr, Ipv6Addr},
+    sync::Arc,
 };
-use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri};
 
-use super::is_write;
-use super::problem::{ApiError, Code};
+use axum::{
+    extract::Request,
+    response::{IntoResponse, Response},
+};
+use http::{
+    HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri,
+    header::{
+        ACCEPT_LANGUAGE, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
+        ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE,
+        ACCESS_CONTROL_REQUEST_HEADERS, ACCESS_CONTROL_REQUEST_METHOD, HOST, ORIGIN, REFERER,
+        USER_AGENT, VARY,
+    },
+};
+
+use super::{
+    is_write,
+    problem::{ApiError, Code},
+};
 use crate::api::WriteOutcome;
 
-/// How the page that a request is for relates to the server (Fetch Metadata).
+/// The relation between the page that sent a request and the server (Fetch Metadata).
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
-/// The request headers that tell a page's request from a program's.
+/// The headers that distinguish the request of a web page from that of a program.
 pub static DECIDED_BY: [HeaderName; 4] = [SEC_FETCH_SITE, ORIGIN, REFERER, ACCEPT_LANGUAGE];
 
-/// What scripts of an allowed origin may send.
+/// The methods that scripts of an allowed origin may use.
 const METHODS: HeaderValue = HeaderValue::from_static("GET, HEAD, POST, PUT, PATCH, DELETE");
 
-/// What they may read, besides the few headers that CORS always exposes.
+/// The headers that they may read, besides those that CORS always exposes.
 pub const EXPOSED: &str = "age, allow, etag, idempotency-key, idempotent-replayed, location, \
                            pygmy-code, pygmy-index, pygmy-node, pygmy-outcome, pygmy-staleness-ms, \
                            ratelimit, ratelimit-policy, retry-after, x-cache, x-request-id";
 
-/// For how many seconds a browser may keep the answer to a preflight.
+/// The time that a browser may cache the reply to a preflight, in seconds.
 const PREFLIGHT_AGE_S: u64 = 600;
 
 /// The longest part of a foreign origin that an error repeats, in characters.
@@ -63,13 +70,13 @@ pub struct Origins(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
-    /// As browsers write them.
+    /// Origins, in the form that browsers send.
     allowed: Vec<String>,
-    /// Names of hosts that no attacker owns, in lower case.
+    /// Host names that no attacker owns, in lower case.
     own_names: Vec<String>,
 }
 
-/// The parts of an address that DNS rebinding and default ports are about.
+/// The host and port of an origin or a `Host` header.
 #[derive(Debug, Clone, Copy)]
 struct Authority<'a> {
     host: &'a str,
@@ -77,8 +84,8 @@ struct Authority<'a> {
 }
 
 impl Origins {
-    /// Allows these origins (`https://shop.example`). `addresses` (`host:port`) are the server's
-    /// own and other configured ones: their names are known not to be an attacker's.
+    /// Allows these origins (`https://shop.example`). `addresses` (`host:port`) are those of the
+    /// server and others from the configuration: no attacker owns their names.
     pub fn new<'a>(allowed: Vec<String>, addresses: impl IntoIterator<Item = &'a str>) -> Self {
         let name = |address: &str| Authority::parse(address).host.to_ascii_lowercase();
         let named = allowed.iter().filter_map(|origin| Some(name(origin.split_once("://")?.1)));
@@ -86,7 +93,7 @@ impl Origins {
         Self(Arc::new(Shared { allowed, own_names }))
     }
 
-    /// Answers a request: preflights and refusals here, everything else by `answer`.
+    /// Answers preflights, refuses forbidden requests, and leaves all others to `answer`.
     pub async fn around<F: Future<Output = Response>>(
         &self,
         request: Request,
@@ -110,7 +117,7 @@ impl Origins {
         response
     }
 
-    /// The request's `Origin`, if the configuration names it.
+    /// The `Origin` of a request, if the configuration allows it.
     fn allowed_origin(&self, headers: &HeaderMap) -> Option<HeaderValue> {
         let origin = headers.get(ORIGIN)?;
         self.allows(origin.to_str().ok()?).then(|| origin.clone())
@@ -120,7 +127,7 @@ impl Origins {
         self.0.allowed.iter().any(|allowed| allowed == origin)
     }
 
-    /// Refuses a request that would change something for a page that may not.
+    /// Refuses a request that would change something and comes from a page that is not allowed to.
     fn check(&self, request: &Request) -> Result<(), ApiError> {
         if !is_write(request.method(), request.uri().path()) {
             return Ok(());
@@ -145,7 +152,7 @@ impl Origins {
     fn is_own(&self, origin: &str, uri: &Uri, headers: &HeaderMap) -> bool {
         let Some((scheme, page)) = origin.split_once("://") else { return false };
         let host = headers.get(HOST).and_then(|value| value.to_str().ok());
-        // HTTP/2 and requests in absolute form have it there.
+        // HTTP/2 requests and those in absolute form have the host in their URI.
         let Some(host) = uri.authority().map(http::uri::Authority::as_str).or(host) else {
             return false;
         };
@@ -162,7 +169,7 @@ impl Origins {
         let address = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
         host.parse::<Ipv4Addr>().is_ok()
             || address.is_some_and(|address| address.parse::<Ipv6Addr>().is_ok())
-            // Browsers resolve these themselves, to loopback.
+            // Browsers resolve these to loopback, without DNS.
             || host == "localhost"
             || host.ends_with(".localhost")
             || self.0.own_names.iter().any(|name| name == host)
@@ -178,14 +185,15 @@ impl<'a> Authority<'a> {
     }
 }
 
-/// The origin of an address: what stands before its path.
+/// The origin of a URL: the part before its path.
 fn origin_of(address: &str) -> &str {
     let begin = address.find("://").map_or(0, |at| at + 3);
     let length = address[begin..].find(['/', '?', '#']).unwrap_or(address.len() - begin);
     &address[..begin + length]
 }
 
-/// Whether a request that names no page is a browser's. Some programs send one of these headers.
+/// Whether a request without an origin comes from a browser. Some programs send one of these
+/// headers, but not both.
 fn is_browser(headers: &HeaderMap) -> bool {
     headers.contains_key(ACCEPT_LANGUAGE)
         && headers.get(USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(b"Mozilla/"))
@@ -200,7 +208,7 @@ fn preflight(asked: &HeaderMap) -> Response {
     let mut response = StatusCode::NO_CONTENT.into_response();
     let headers = response.headers_mut();
     headers.insert(ACCESS_CONTROL_ALLOW_METHODS, METHODS);
-    // Only handlers know what they read; an origin that is named may send anything.
+    // Only the handlers know the headers that they read, so an allowed origin may send any.
     if let Some(names) = asked.get(ACCESS_CONTROL_REQUEST_HEADERS) {
         headers.insert(ACCESS_CONTROL_ALLOW_HEADERS, names.clone());
     }
@@ -213,13 +221,13 @@ fn refusal(origin: Option<&str>) -> ApiError {
         Some(origin) => {
             let origin: String = origin.chars().take(SHOWN_CHARS_MAX).collect();
             format!(
-                "A web page of {origin:?} may not change anything here. Nothing was changed. To \
-                 allow it, add its origin to allowed_origins in the server's configuration."
+                "Web pages of {origin:?} are not allowed to change anything here. Nothing was \
+                 changed. To allow them, add the origin to allowed_origins in the server's \
+                 configuration."
             )
         }
-        None => "A browser sent this request without the page that it is for, so any web page may \
-                 be behind it. Nothing was changed. Send it from a page of this server, or from a \
-                 program."
+        None => "A browser sent this request without its origin, so any web page may have caused \
+                 it. Nothing was changed. Send it from a page of this server, or from a program."
             .to_owned(),
     };
     ApiError::new(Code::CrossOrigin, detail).outcome(WriteOutcome::NotApplied)
@@ -273,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn sec_fetch_site_decides_where_it_is_sent() {
+    fn sec_fetch_site_takes_precedence() {
         let shop = ("origin", SHOP);
         for (site, own, named) in [
             ("same-origin", true, true),
@@ -292,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn own_pages_are_accepted_under_hosts_that_no_attacker_owns() {
+    fn own_pages_are_accepted_under_trusted_hosts() {
         for (host, origin, is_own) in [
             ("127.0.0.1:8080", "http://127.0.0.1:8080", true),
             ("10.0.0.5", "http://10.0.0.5", true),
@@ -303,7 +311,7 @@ mod tests {
             ("LocalHost:8080", "http://localhost:8080", true),
             ("shop.localhost", "http://shop.localhost", true),
             ("node1.internal:8101", "http://node1.internal:8101", true),
-            // The name of an origin that is allowed, on another port.
+            // The host of an allowed origin, on another port.
             ("shop.example:8080", "http://shop.example:8080", true),
             // DNS rebinding.
             ("evil.example:8080", "http://evil.example:8080", false),
@@ -321,20 +329,23 @@ mod tests {
             let page = format!("{origin}/docs?a#b");
             assert_eq!(accepts(&[host, ("referer", &page)]), is_own, "{host:?} {page}");
         }
-        assert!(!accepts(&[("origin", "http://127.0.0.1:8080")]), "no host to compare with");
+        assert!(
+            !accepts(&[("origin", "http://127.0.0.1:8080")]),
+            "there is no host to compare with"
+        );
         assert!(!accepts(&[("origin", "https://shop.example.evil.example")]));
         assert!(accepts(&[("referer", "https://shop.example/cart?item=5")]));
     }
 
     #[test]
-    fn browser_that_hides_its_page_is_refused() {
+    fn browser_without_origin_is_refused() {
         let agent = ("user-agent", "Mozilla/5.0 (X11; Linux x86_64) Firefox/130.0");
         assert!(!accepts(&[("host", "10.0.0.5:8080"), agent, ("accept-language", "en")]));
         assert!(!accepts(&[("host", "evil.example"), agent, ("accept-language", "")]));
     }
 
     #[test]
-    fn authority_of_http2_requests_is_the_host() {
+    fn http2_authority_is_the_host() {
         let own = [("origin", "http://127.0.0.1:8080")];
         let check = |uri| origins().check(&request("POST", uri, &own));
         assert!(check("http://127.0.0.1:8080/v1/orders").is_ok());
@@ -346,7 +357,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn named_origin_gets_in_with_its_preflights() {
+    async fn allowed_origin_and_its_preflight_are_accepted() {
         let asks = |origin| {
             let asks = [
                 ("origin", origin),
@@ -371,7 +382,7 @@ mod tests {
         let foreign = answered(&origins(), asks("https://evil.example")).await;
         assert_eq!(foreign.status(), 418, "the handler refuses the method");
         assert!(!foreign.headers().contains_key(ACCESS_CONTROL_ALLOW_ORIGIN));
-        assert_eq!(foreign.headers()[VARY], "origin", "caches must not mix them up");
+        assert_eq!(foreign.headers()[VARY], "origin", "the reply depends on the origin");
     }
 
     #[tokio::test]

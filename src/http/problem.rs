@@ -1,91 +1,99 @@
-//! Every error that leaves by HTTP: one enum of codes, one table, one document form.
+//! All errors of the HTTP interface: one enum of codes, one table, one document (RFC 9457).
 //!
-//! Owns the mapping from a code to status, title and "may be retried". It must never be bypassed: a
-//! handler that sets an error status by hand would drift from the interface's table.
+//! Owns the mapping from a code to its status, its title and whether a retry may succeed. Handlers
+//! never set the status of an error themselves, or they would drift from the documented table.
 
 use std::time::Duration;
 
-use axum::body::Body;
-use axum::response::{IntoResponse, Response};
-use http::header::{CONTENT_TYPE, HeaderValue, RETRY_AFTER};
-use http::{Method, StatusCode, Uri};
+use axum::{
+    body::Body,
+    response::{IntoResponse, Response},
+};
+use http::{
+    Method, StatusCode, Uri,
+    header::{CONTENT_TYPE, HeaderValue, RETRY_AFTER},
+};
 
-use crate::api::{FieldError, Problem, WriteOutcome, header};
-use crate::http::request_id;
+use crate::{
+    api::{FieldError, LineProblem, Problem, ProblemDetails, WriteOutcome, header},
+    http::request_id,
+};
 
 /// The media type of RFC 9457.
 pub const CONTENT_TYPE_PROBLEM: &str = "application/problem+json";
 
-/// Seconds in `Retry-After` when the error does not know better. An election takes about one.
+/// The default of `Retry-After` in seconds. An election takes about one.
 const RETRY_AFTER_DEFAULT_S: u64 = 1;
 
-/// What went wrong, as clients branch on it. The names in the interface are those of
-/// [`Code::as_str`] and never change.
+/// The kind of an error, on which clients branch. Its name in the interface is [`Code::as_str`] and
+/// never changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Code {
-    /// The request is not what the interface describes: not JSON, a wrong type, an unknown field.
+    /// The request does not have the documented form: no JSON, a wrong type, an unknown field.
     Malformed,
     /// The request names a log index that does not exist yet.
     IndexAhead,
-    /// No token, or one that nobody issued.
+    /// The token is missing or unknown.
     Unauthenticated,
     /// The token lacks the scope.
     Forbidden,
-    /// A web page of another origin would change something.
+    /// The request would change something and comes from a web page of another origin.
     CrossOrigin,
-    /// No such item, order, reservation or route.
+    /// The item, order, reservation or route does not exist.
     NotFound,
-    /// The route exists, but not with this method.
+    /// The route does not support this method.
     MethodNotAllowed,
-    /// None of the media types that the client accepts can be made.
+    /// The route supports none of the media types that the client accepts.
     NotAcceptable,
     /// The body is longer than the limit.
     TooLarge,
-    /// The body's media type is not one that the route reads.
+    /// The route does not support the media type of the body.
     UnsupportedMediaType,
     /// The header section is longer than the limit.
     HeadersTooLarge,
-    /// Fewer pieces are there than the order wants.
+    /// Fewer units are available than the order requests.
     OutOfStock,
-    /// The thing is not in a state that allows this.
+    /// The order or the reservation is not in a state that allows this.
     WrongState,
+    /// The price of an item is not the one that the order expects.
+    PriceChanged,
     /// Another item has the SKU.
     SkuTaken,
-    /// An endpoint of the original system that something else stands in for now.
+    /// An endpoint of the legacy API that has been replaced.
     Replaced,
-    /// The changes asked for are older than what is kept.
+    /// The requested changes are older than the retained ones.
     HistoryGone,
-    /// `If-Match` or `If-None-Match` no longer holds.
+    /// The precondition in `If-Match` or `If-None-Match` failed.
     VersionMismatch,
     /// The idempotency key belongs to another request.
     IdempotencyKeyReused,
-    /// Well-formed, but a value is out of its range.
+    /// The request is well-formed, but a value is out of range.
     Invalid,
-    /// The client sends more than it may.
+    /// The client has exceeded its rate limit.
     RateLimited,
-    /// Nobody leads the cluster at the moment; the write was not proposed.
+    /// The cluster has no leader; the write was not proposed.
     NoLeader,
-    /// The leader lost its leadership while the write was under way.
+    /// The leader lost its leadership while the write was in flight.
     LeadershipLost,
-    /// The server has as much work as it takes on.
+    /// The server has reached a limit.
     Overloaded,
-    /// The replica is further behind than the client accepts.
+    /// The replica lags further behind than the client accepts.
     TooStale,
-    /// The server is about to end.
+    /// The server is shutting down.
     ShuttingDown,
     /// An operator has closed the store for writes.
     Maintenance,
-    /// The node restarted and has not caught up with what it may have shown before.
+    /// The node has restarted and has not caught up with the state that it may have shown before.
     Recovering,
-    /// No answer within the deadline.
+    /// No reply within the deadline.
     Timeout,
-    /// The disk is full: writes are refused, reads go on.
+    /// The disk is full: writes are refused, reads are served.
     DiskFull,
-    /// A fault of ours; the log has the details.
+    /// An internal error; the log has the details.
     Internal,
 }
 
-/// A row of the table: what a [`Code`] means in HTTP.
+/// A row of the table: a [`Code`] in HTTP.
 struct Row {
     name: &'static str,
     status: StatusCode,
@@ -99,8 +107,8 @@ const fn row(name: &'static str, status: StatusCode, title: &'static str, retrya
 }
 
 impl Code {
-    /// Every code, in the order of the interface's table.
-    pub const ALL: [Self; 30] = [
+    /// All codes, in the order of the documented table.
+    pub const ALL: [Self; 31] = [
         Self::Malformed,
         Self::IndexAhead,
         Self::Unauthenticated,
@@ -114,6 +122,7 @@ impl Code {
         Self::HeadersTooLarge,
         Self::OutOfStock,
         Self::WrongState,
+        Self::PriceChanged,
         Self::SkuTaken,
         Self::Replaced,
         Self::HistoryGone,
@@ -167,6 +176,7 @@ impl Code {
             ),
             Self::OutOfStock => row("out_of_stock", S::CONFLICT, "Out of stock", false),
             Self::WrongState => row("wrong_state", S::CONFLICT, "Wrong state", false),
+            Self::PriceChanged => row("price_changed", S::CONFLICT, "Price changed", false),
             Self::SkuTaken => row("sku_taken", S::CONFLICT, "SKU taken", false),
             Self::Replaced => row("replaced", S::GONE, "Replaced", false),
             Self::HistoryGone => row("history_gone", S::GONE, "History gone", false),
@@ -211,7 +221,7 @@ impl Code {
         self.row().status
     }
 
-    /// The kind of problem in words.
+    /// The title of the problem.
     pub fn title(self) -> &'static str {
         self.row().title
     }
@@ -227,7 +237,7 @@ impl Code {
     }
 }
 
-/// An error on its way to a client. Boxed inside, so that a `Result` of it stays small.
+/// An error for a client. Boxed, so that a `Result` with it stays small.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApiError(Box<Fields>);
 
@@ -240,6 +250,8 @@ struct Fields {
     line: Option<usize>,
     requested: Option<u64>,
     available: Option<u64>,
+    price_cents: Option<u64>,
+    lines: Vec<LineProblem>,
     current_version: Option<u64>,
     state: Option<&'static str>,
     oldest_after: Option<u64>,
@@ -250,7 +262,7 @@ struct Fields {
 }
 
 impl ApiError {
-    /// An error with what went wrong here and what to do next.
+    /// An error whose detail says what failed, why, and what to do.
     pub fn new(code: Code, detail: impl Into<String>) -> Self {
         Self(Box::new(Fields {
             code,
@@ -260,6 +272,8 @@ impl ApiError {
             line: None,
             requested: None,
             available: None,
+            price_cents: None,
+            lines: Vec::new(),
             current_version: None,
             state: None,
             oldest_after: None,
@@ -270,14 +284,15 @@ impl ApiError {
         }))
     }
 
-    /// On writes: whether the write took effect.
+    /// Sets whether the write was applied.
     #[must_use]
     pub fn outcome(mut self, outcome: WriteOutcome) -> Self {
         self.0.outcome = Some(outcome);
         self
     }
 
-    /// The order line (from 0) that is short, its item, and how many were wanted and are there.
+    /// Sets the order line (from 0) that is out of stock, its item, and the units requested and
+    /// available.
     #[must_use]
     pub fn shortage(mut self, line: usize, item: u64, requested: u64, available: u64) -> Self {
         self.0.line = Some(line);
@@ -287,86 +302,115 @@ impl ApiError {
         self
     }
 
-    /// The item that the error is about.
+    /// Sets the item that the error is about.
     #[must_use]
     pub fn item(mut self, item: u64) -> Self {
         self.0.item = Some(item);
         self
     }
 
-    /// The order line (from 0) that the error is about.
+    /// Sets the order line (from 0) that the error is about.
     #[must_use]
     pub fn line(mut self, line: usize) -> Self {
         self.0.line = Some(line);
         self
     }
 
-    /// Where the order or the reservation stands.
+    /// Removes the order line, for an error of a request without lines.
+    #[must_use]
+    pub fn without_line(mut self) -> Self {
+        self.0.line = None;
+        self
+    }
+
+    /// Sets the current price of the item.
+    #[must_use]
+    pub fn price_cents(mut self, price_cents: u64) -> Self {
+        self.0.price_cents = Some(price_cents);
+        self
+    }
+
+    /// Sets all refused lines of the order. The other fields describe the first one.
+    #[must_use]
+    pub fn lines(mut self, lines: Vec<LineProblem>) -> Self {
+        self.0.lines = lines;
+        self
+    }
+
+    /// Replaces the detail.
+    #[must_use]
+    pub fn detail(mut self, detail: impl Into<String>) -> Self {
+        self.0.detail = detail.into();
+        self
+    }
+
+    /// Sets the current state of the order or the reservation.
     pub fn state(mut self, state: &'static str) -> Self {
         self.0.state = Some(state);
         self
     }
 
-    /// The version that the thing has, where a precondition named another.
+    /// Sets the current version of the object, after a precondition that named another one.
     #[must_use]
     pub fn current_version(mut self, version: u64) -> Self {
         self.0.current_version = Some(version);
         self
     }
 
-    /// The oldest index after which changes are kept.
+    /// Sets the oldest index after which changes are retained.
     #[must_use]
     pub fn oldest_after(mut self, index: u64) -> Self {
         self.0.oldest_after = Some(index);
         self
     }
 
-    /// The log index that the error reflects, in `Pygmy-Index`.
+    /// Sets the log index that the error reflects, for `Pygmy-Index`.
     #[must_use]
     pub fn index(mut self, index: u64) -> Self {
         self.0.index = Some(index);
         self
     }
 
-    /// One more place in the request that is wrong.
+    /// Adds an invalid part of the request.
     #[must_use]
     pub fn error(mut self, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
         self.0.errors.push(FieldError { pointer: pointer.into(), detail: detail.into() });
         self
     }
 
-    /// More places in the request that are wrong.
+    /// Adds invalid parts of the request.
     #[must_use]
     pub fn errors(mut self, errors: impl IntoIterator<Item = FieldError>) -> Self {
         self.0.errors.extend(errors);
         self
     }
 
-    /// When to come back, in `Retry-After`; rounded up to whole seconds.
+    /// Sets the time for `Retry-After`, rounded up to whole seconds.
     #[must_use]
     pub fn retry_after(mut self, after: Duration) -> Self {
         self.0.retry_after_s = Some(after.as_secs() + u64::from(after.subsec_nanos() > 0));
         self
     }
 
-    /// The methods that the route takes, for `Allow`; with [`Code::MethodNotAllowed`].
+    /// Sets the methods of the route, for `Allow`; with [`Code::MethodNotAllowed`].
     #[must_use]
     pub fn allow(mut self, methods: &'static str) -> Self {
         self.0.allow = Some(HeaderValue::from_static(methods));
         self
     }
 
-    /// What went wrong.
+    /// The code.
     pub fn code(&self) -> Code {
         self.0.code
     }
 
-    /// Whether the write took effect, where that was said.
+    /// Whether the write was applied, if that is set.
     pub fn write_outcome(&self) -> Option<WriteOutcome> {
         self.0.outcome
     }
 
-    /// Seconds for `Retry-After`: what was set, or the default on the statuses that want one.
+    /// The seconds for `Retry-After`: the time that was set, or the default for the statuses that
+    /// need one.
     pub fn retry_after_s(&self) -> Option<u64> {
         let status = self.0.code.status();
         let wanted =
@@ -374,7 +418,12 @@ impl ApiError {
         self.0.retry_after_s.or(wanted.then_some(RETRY_AFTER_DEFAULT_S))
     }
 
-    /// The document. `instance` is the id of the request that is being answered, if there is one.
+    /// The problem document with all fields.
+    pub fn to_details(&self) -> ProblemDetails {
+        ProblemDetails::new(self.to_problem(), self.0.price_cents, self.0.lines.clone())
+    }
+
+    /// The problem document. `instance` is the id of the current request, if there is one.
     pub fn to_problem(&self) -> Problem {
         let fields = &self.0;
         Problem {
@@ -414,10 +463,12 @@ impl From<&ApiError> for Problem {
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let body = serde_json::to_vec(&self.to_problem())
+        let body = serde_json::to_vec(&self.to_details())
             .expect("a problem has string keys and plain values only");
         let mut response = Response::new(Body::from(body));
         *response.status_mut() = self.0.code.status();
+        // For the metrics.
+        response.extensions_mut().insert(self.0.code);
         let headers = response.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static(CONTENT_TYPE_PROBLEM));
         if let Some(seconds) = self.retry_after_s() {
@@ -433,19 +484,19 @@ impl IntoResponse for ApiError {
     }
 }
 
-/// The fallback handler of a router: no such route.
+/// The fallback handler of a router.
 pub async fn no_route(method: Method, uri: Uri) -> ApiError {
     ApiError::new(
         Code::NotFound,
-        format!("There is no {method} {}; /openapi.json lists what there is.", uri.path()),
+        format!("There is no route {method} {}. /openapi.json lists all routes.", uri.path()),
     )
 }
 
-/// The handler of a known path with a method that it does not take. axum adds `Allow` by itself.
+/// The handler for an unsupported method of a route. axum adds `Allow`.
 pub async fn wrong_method(method: Method, uri: Uri) -> ApiError {
     ApiError::new(
         Code::MethodNotAllowed,
-        format!("{} does not take {method}; the Allow header lists what it takes.", uri.path()),
+        format!("{} does not support {method}. The Allow header lists its methods.", uri.path()),
     )
 }
 
@@ -454,7 +505,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_code_has_a_name_of_its_own_that_parses_back() {
+    fn code_names_are_unique_and_parse_back() {
         for code in Code::ALL {
             assert_eq!(Code::parse(code.as_str()), Some(code));
         }
@@ -466,7 +517,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_agrees_with_the_interface() {
+    fn codes_have_their_documented_statuses() {
         let expected: &[(u16, &[&str])] = &[
             (400, &["malformed", "index_ahead"]),
             (401, &["unauthenticated"]),
@@ -474,7 +525,7 @@ mod tests {
             (404, &["not_found"]),
             (405, &["method_not_allowed"]),
             (406, &["not_acceptable"]),
-            (409, &["out_of_stock", "wrong_state", "sku_taken"]),
+            (409, &["out_of_stock", "wrong_state", "price_changed", "sku_taken"]),
             (410, &["replaced", "history_gone"]),
             (412, &["version_mismatch"]),
             (413, &["too_large"]),
@@ -510,7 +561,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_document_carries_its_fields_and_nothing_empty() {
+    async fn document_omits_empty_fields() {
         let error = ApiError::new(Code::OutOfStock, "Item 5 is sold out.")
             .shortage(0, 5, 2, 1)
             .outcome(WriteOutcome::NotApplied);
@@ -532,7 +583,7 @@ mod tests {
     }
 
     #[test]
-    fn retry_after_is_there_where_http_wants_it_and_rounds_up() {
+    fn retry_after_has_default_and_rounds_up() {
         let seconds = |error: ApiError| error.retry_after_s();
         assert_eq!(seconds(ApiError::new(Code::NoLeader, "")), Some(1));
         assert_eq!(seconds(ApiError::new(Code::RateLimited, "")), Some(1));

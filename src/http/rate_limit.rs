@@ -1,68 +1,75 @@
-//! How many requests a client may send: a token bucket for each of them.
+//! Rate limits: a token bucket for each client.
 //!
-//! Limits belong to whoever the client speaks to. A facade counts its clients; a node counts those
-//! that come to it directly, and neither the requests that a facade passes on nor those that it sends
-//! for itself. What is trusted for that is the address of the connection, which nobody can make up, if it is
-//! among the configured proxies; never a header alone. From such an address:
+//! A limit is enforced by the server that the client connects to. A facade counts the requests of
+//! its clients. A node counts those of clients that connect to it directly, and neither the
+//! requests that a facade forwards nor those of the facade itself. Only the address of the
+//! connection is trusted, which cannot be forged, and only if it is among the configured proxies.
+//! From such an address:
 //!
-//! - `X-Forwarded-For` says who the client is: read from its end, the first address that is no trusted
-//!   proxy's. What stands before it is the client's own word and counts for nothing.
-//! - Without it the request is the proxy's own, and is not counted. A facade takes the header away
-//!   from what it passes on, because it has counted that already.
+//! - `X-Forwarded-For` names the client: the last address in it that is no trusted proxy. Earlier
+//!   ones come from the client itself and are ignored.
+//! - Without that header the request is the proxy's own and is not counted. A facade removes the
+//!   header from the requests that it forwards, because it has already counted them.
 //!
-//! So a reverse proxy that is trusted must set the header, or its clients are not limited. Members do not
-//! meet here at all: they have a listener of their own, without limits of this kind.
+//! So a trusted reverse proxy must set the header, or its clients are not limited. Members are not
+//! affected: they have a listener of their own, without rate limits.
 
-use std::fmt;
-use std::hash::Hash;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::num::NonZeroU32;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::{
+    fmt,
+    hash::Hash,
+    net::{IpAddr, Ipv4Addr, SocketAddr},
+    num::NonZeroU32,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
-use axum::extract::ConnectInfo;
-use axum::response::Response;
-use governor::clock::Clock;
-use governor::middleware::StateInformationMiddleware;
-use governor::nanos::Nanos;
-use governor::state::{InMemoryState, NotKeyed, StateStore};
-use governor::{Quota, RateLimiter};
+use axum::{extract::ConnectInfo, response::Response};
+use governor::{
+    Quota, RateLimiter,
+    clock::Clock,
+    middleware::StateInformationMiddleware,
+    nanos::Nanos,
+    state::{InMemoryState, NotKeyed, StateStore},
+};
 use http::{Extensions, HeaderMap, HeaderName, HeaderValue};
 use ipnet::IpNet;
 use quick_cache::sync::Cache;
 
-use super::HEALTH;
-use super::problem::{ApiError, Code};
+use super::{
+    HEALTH,
+    problem::{ApiError, Code},
+};
 use crate::api::header;
 
-/// The most callers whose buckets are kept. One more takes the place of one that is seldom seen, whose
-/// bucket is full again when it comes back: memory is bounded, and nobody is refused for it.
-const CALLERS_MAX: usize = 65_536;
+/// The most clients whose buckets are kept. One more evicts the bucket of a client with few
+/// requests, which starts with a full one the next time: memory is bounded, and no client is
+/// refused for it.
+const CLIENTS_MAX: usize = 65_536;
 
-/// Who is named by a proxy: the addresses on the request's way, the client's first.
+/// The addresses that a request has passed, that of the client first.
 const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// How many requests each client may send.
+/// The limit of each client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Settings {
-    /// Requests a second, on the whole.
+    /// Requests per second on average.
     pub per_second: NonZeroU32,
-    /// Requests at once after a pause.
+    /// The most requests at once after a pause: the size of the bucket.
     pub burst: NonZeroU32,
-    /// Where facades and reverse proxies connect from.
+    /// The addresses of facades and reverse proxies.
     pub trusted_proxies: Vec<IpNet>,
 }
 
-/// Whose bucket it is.
+/// The key of a bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Caller {
-    /// An address.
+enum ClientKey {
+    /// An IPv4 address.
     V4(Ipv4Addr),
-    /// The first 64 bits of an address: within them a client can take any address it likes.
+    /// The first 64 bits of an IPv6 address. A client can use any address with the same ones.
     V6(u64),
 }
 
-impl From<IpAddr> for Caller {
+impl From<IpAddr> for ClientKey {
     fn from(address: IpAddr) -> Self {
         match address.to_canonical() {
             IpAddr::V4(address) => Self::V4(address),
@@ -74,7 +81,7 @@ impl From<IpAddr> for Caller {
     }
 }
 
-/// The buckets, for governor. Nothing has to clean up: what is not seen any more is displaced.
+/// The buckets, for governor. Unused ones are evicted, so no cleanup is needed.
 struct Buckets<K>(Cache<K, Arc<InMemoryState>>);
 
 impl<K: Hash + Eq + Copy> StateStore for Buckets<K> {
@@ -91,7 +98,7 @@ impl<K: Hash + Eq + Copy> StateStore for Buckets<K> {
     }
 }
 
-/// The time since some moment.
+/// A clock that tells the time since a fixed instant.
 #[derive(Clone)]
 struct Ticks(Arc<dyn Fn() -> Duration + Send + Sync>);
 
@@ -103,12 +110,12 @@ impl Clock for Ticks {
     }
 }
 
-/// The limit of one listener. Cheap to clone; clones count together.
+/// The rate limit of one listener. Cheap to clone; clones share their buckets.
 #[derive(Clone)]
 pub struct RateLimit(Arc<Shared>);
 
 struct Shared {
-    limiter: RateLimiter<Caller, Buckets<Caller>, Ticks, StateInformationMiddleware>,
+    limiter: RateLimiter<ClientKey, Buckets<ClientKey>, Ticks, StateInformationMiddleware>,
     clock: Ticks,
     trusted_proxies: Vec<IpNet>,
     /// The value of `RateLimit-Policy`.
@@ -121,23 +128,23 @@ impl fmt::Debug for RateLimit {
     }
 }
 
-/// What came of counting a request.
+/// The result of counting a request.
 #[derive(Debug)]
 pub struct Counted {
     policy: HeaderValue,
     remaining: u32,
-    /// How long nothing more is taken, where this request is not.
+    /// If the request exceeds the limit: the time until the next one is accepted.
     wait: Option<Duration>,
 }
 
 impl RateLimit {
-    /// A limit by the system's clock.
+    /// A limit with the system's clock.
     pub fn new(settings: Settings) -> Self {
         let start = Instant::now();
         Self::with_clock(settings, move || start.elapsed())
     }
 
-    /// A limit by a clock that tells the time since some moment.
+    /// A limit with a clock that tells the time since a fixed instant.
     pub fn with_clock(
         settings: Settings,
         now: impl Fn() -> Duration + Send + Sync + 'static,
@@ -145,15 +152,15 @@ impl RateLimit {
         let Settings { per_second, burst, trusted_proxies } = settings;
         let clock = Ticks(Arc::new(now));
         let quota = Quota::per_second(per_second).allow_burst(burst);
-        let limiter = RateLimiter::new(quota, Buckets(Cache::new(CALLERS_MAX)), clock.clone());
-        // Rounded up: who keeps to what the header says is never refused.
+        let limiter = RateLimiter::new(quota, Buckets(Cache::new(CLIENTS_MAX)), clock.clone());
+        // Rounded up: a client that keeps to the header is never refused.
         let window_s = burst.get().div_ceil(per_second.get());
         let policy = format!("\"address\";q={burst};w={window_s}");
         let policy = HeaderValue::from_str(&policy).expect("digits are a header value");
         Self(Arc::new(Shared { limiter, clock, trusted_proxies, policy }))
     }
 
-    /// Counts a request. Nothing where it is not to be counted.
+    /// Counts a request. `None` if it is exempt.
     pub fn count(
         &self,
         path: &str,
@@ -163,20 +170,21 @@ impl RateLimit {
         if HEALTH.contains(&path) {
             return None;
         }
-        // Without an address, which a listener of ours always tells, all count as one.
+        // Without an address all requests share one bucket. Listeners with `tell_peer` always
+        // provide it.
         let peer = extensions
             .get::<ConnectInfo<SocketAddr>>()
             .map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |ConnectInfo(peer)| peer.ip());
-        let caller = self.client(peer, headers)?.into();
+        let client = self.client(peer, headers)?.into();
         let shared = &self.0;
-        let (remaining, wait) = match shared.limiter.check_key(&caller) {
+        let (remaining, wait) = match shared.limiter.check_key(&client) {
             Ok(state) => (state.remaining_burst_capacity(), None),
             Err(refused) => (0, Some(refused.wait_time_from(shared.clock.now()))),
         };
         Some(Counted { policy: shared.policy.clone(), remaining, wait })
     }
 
-    /// Whose request it is; nobody's who is counted, if it is a trusted proxy's own.
+    /// The address of the client; `None` for a trusted proxy's own request, which is exempt.
     fn client(&self, peer: IpAddr, headers: &HeaderMap) -> Option<IpAddr> {
         if !self.trusts(peer) {
             return Some(peer);
@@ -185,7 +193,8 @@ impl RateLimit {
         for value in headers.get_all(X_FORWARDED_FOR).iter().rev() {
             for hop in value.as_bytes().rsplit(|byte| *byte == b',') {
                 let Some(address) = hop_address(hop) else {
-                    // A trusted proxy has no other word for who it was: they share its bucket.
+                    // The trusted proxy does not know the client, so its unknown clients share a
+                    // bucket.
                     return Some(nearest);
                 };
                 if !self.trusts(address) {
@@ -203,7 +212,7 @@ impl RateLimit {
     }
 }
 
-/// An address as proxies write it: some add the port.
+/// Parses an address of the header. Some proxies add the port.
 fn hop_address(hop: &[u8]) -> Option<IpAddr> {
     let text = std::str::from_utf8(hop).ok()?.trim();
     let bare = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
@@ -212,16 +221,17 @@ fn hop_address(hop: &[u8]) -> Option<IpAddr> {
 }
 
 impl Counted {
-    /// The refusal of a request that was one too many.
+    /// The error, if the request exceeds the limit.
     pub fn refusal(&self) -> Option<ApiError> {
         let wait = self.wait?;
-        let detail = "You have sent more requests than one client may; RateLimit-Policy says how \
-                      many. Wait as long as Retry-After says.";
+        let detail = "This client has exceeded its rate limit, which RateLimit-Policy names. Retry \
+                      after the time in Retry-After.";
         Some(ApiError::new(Code::RateLimited, detail).retry_after(wait))
     }
 
-    /// Tells the client how it stands, in the headers of `draft-ietf-httpapi-ratelimit-headers-10`.
-    /// A bucket has no moment at which it is reset, so the optional `t` is left out.
+    /// Tells the client its limit and the remaining requests, in the headers of
+    /// `draft-ietf-httpapi-ratelimit-headers-10`. A token bucket is never reset at once, so the
+    /// optional `t` is omitted.
     pub fn tell(self, response: &mut Response) {
         let remaining = format!("\"address\";r={}", self.remaining);
         let remaining = HeaderValue::from_str(&remaining).expect("digits are a header value");

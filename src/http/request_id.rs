@@ -1,15 +1,15 @@
-//! The request's id: taken from the client or made, the same in the reply and in every log line.
+//! The id of a request: from the client or random, and the same in the reply and in each log line.
 //!
-//! It names a request for people; it must never decide anything. Idempotency has keys of its own.
+//! It identifies a request for operators only, and nothing depends on it. Idempotency has keys of
+//! its own.
 
-use axum::extract::Request;
-use axum::response::Response;
+use axum::{extract::Request, response::Response};
 use http::HeaderValue;
 use tracing::Instrument;
 
 use crate::api::header;
 
-/// The longest id that is taken from a client, in bytes.
+/// The longest id that is accepted from a client, in bytes.
 const BYTES_MAX: usize = 128;
 
 tokio::task_local! {
@@ -39,12 +39,12 @@ impl RequestId {
         (fits && bytes.iter().all(u8::is_ascii_graphic)).then(|| Self(value.clone()))
     }
 
-    /// The id as text.
+    /// The id as a string.
     pub fn as_str(&self) -> &str {
         self.0.to_str().expect("an id is visible ASCII")
     }
 
-    /// Makes a reply outside of [`around`], with this id in it.
+    /// Renders a reply outside of [`around`], with this id in it.
     pub fn answers(self, reply: impl FnOnce() -> Response) -> Response {
         let value = self.header_value();
         let mut response = CURRENT.sync_scope(self, reply);
@@ -58,18 +58,18 @@ impl RequestId {
     }
 }
 
-/// The id of the request that this task is answering, inside [`around`].
+/// The id of the request that this task answers; `None` outside of [`around`].
 pub fn current() -> Option<RequestId> {
     CURRENT.try_with(Clone::clone).ok()
 }
 
-/// The id of the request that this task is answering, for a log line; empty outside of one.
+/// The same as a string for a log line; empty outside of [`around`].
 pub fn text() -> String {
     current().map(|id| id.as_str().to_owned()).unwrap_or_default()
 }
 
-/// Answers a request under its id: see [`current`]. It is in problem documents, in the reply's header and,
-/// at the log level `debug`, in a `request` span around everything that is logged.
+/// Answers a request with its id as [`current`]. The id appears in problem documents, in the header
+/// of the reply and, at the log level `debug`, in a `request` span around each log line.
 pub async fn around<F: Future<Output = Response>>(
     request: Request,
     answer: impl FnOnce(Request) -> F,
@@ -79,7 +79,7 @@ pub async fn around<F: Future<Output = Response>>(
         .get(header::REQUEST_ID)
         .and_then(RequestId::from_client)
         .unwrap_or_else(RequestId::random);
-    // Below the usual level: a span costs as much as a read from memory.
+    // Not at the default log level: a span costs as much as a read from memory.
     let span = tracing::debug_span!(
         "request",
         id = id.as_str(),
@@ -102,13 +102,11 @@ pub async fn around<F: Future<Output = Response>>(
 
 #[cfg(test)]
 mod tests {
-    use axum::body::Body;
-    use axum::{Router, routing};
+    use axum::{Router, body::Body, routing};
     use tower::ServiceExt;
 
     use super::*;
-    use crate::api::Problem;
-    use crate::http::problem;
+    use crate::{api::Problem, http::problem};
 
     fn routes() -> Router {
         Router::new().route("/id", routing::get(|| async { text() })).fallback(problem::no_route)
@@ -128,7 +126,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_good_id_of_the_client_is_kept_everywhere() {
+    async fn valid_client_id_is_kept() {
         let longest = vec![b'x'; BYTES_MAX];
         for id in [&b"abc-123"[..], &longest] {
             let text = String::from_utf8(id.to_vec()).unwrap();
@@ -137,7 +135,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_bad_or_missing_id_is_replaced_by_a_new_one() {
+    async fn invalid_or_missing_id_is_replaced() {
         let too_long = vec![b'x'; BYTES_MAX + 1];
         for id in [None, Some(&b""[..]), Some(b"a b"), Some(b"\xff"), Some(&too_long)] {
             let (reply_id, seen) = ask("/id", id).await;
@@ -147,7 +145,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_problem_names_the_request() {
+    async fn problem_names_its_request() {
         let (_, body) = ask("/nowhere", Some(b"abc")).await;
         let problem: Problem = serde_json::from_str(&body).unwrap();
         assert_eq!(problem.instance.as_deref(), Some("abc"));

@@ -1,74 +1,81 @@
-//! The accept loop of every public listener.
+//! The accept loop of each listener, its limits and its graceful stop.
 //!
-//! Owns the limits that a server must set against clients that are slow, silent or too many, and the
-//! graceful stop. It must never wait for one client while others wait for it, and never queue
-//! connections: one too many is told so and closed. Health checks are answered beyond the limit, or a
-//! supervisor would end a process that is only full.
+//! Slow, silent and excess clients are closed, and none delays the others. Connections are never
+//! queued: one beyond the limit gets an error and is closed. Health checks are served beyond the
+//! limit, or a supervisor would kill a process that is merely full.
 
-mod activity;
+mod admission;
 mod body;
 mod connection;
 mod io;
 mod spare;
 #[cfg(test)]
 mod tests;
-mod turns;
+mod watchdog;
 
-use std::future::Future;
-use std::io::{Error, ErrorKind, Result};
-use std::sync::Arc;
-use std::time::Duration;
+use std::{
+    future::Future,
+    io::{Error, ErrorKind, Result},
+    sync::Arc,
+    time::Duration,
+};
+
+use pygmy_raft::sabotage;
+use tokio::{
+    net::TcpListener,
+    sync::{Semaphore, watch},
+    task::{JoinError, JoinSet},
+    time::Instant,
+};
 
 pub(crate) use self::body::TimedBody;
-use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, watch};
-use tokio::task::{JoinError, JoinSet};
-use tokio::time::Instant;
-
 use self::spare::{SpareFiles, is_shortage};
 use super::app::App;
 
-/// The shortest and the longest pause after a failed accept.
+/// The shortest and the longest back-off after a failed accept.
 const ACCEPT_BACKOFF_MIN: Duration = Duration::from_millis(10);
 const ACCEPT_BACKOFF_MAX: Duration = Duration::from_secs(1);
 
-/// Failed accepts in a row after which the listener counts as broken: about a minute of them.
+/// The listener counts as broken after this many failed accepts in a row, which take about a
+/// minute.
 const ACCEPT_FAILURES_MAX: u32 = 64;
 
-/// A shortage of descriptors or memory is logged once in this time.
+/// The interval between two log lines about a shortage of file descriptors or memory.
 const SHORTAGE_LOG_INTERVAL: Duration = Duration::from_secs(60);
 
-/// What one client, and all of them together, may take.
+/// The limits of a listener, for one client and for all of them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
-    /// Connections at the same time, upgraded ones included. One more is closed after one reply: to a
-    /// health check the usual one, to anything else a 503.
+    /// The most open connections, upgraded ones included. Further ones are closed after one reply:
+    /// the usual one to a health check, and a 503 to any other request.
     pub max_connections: usize,
-    /// Connections beyond that which are answered at the same time. More get the 503 unread.
+    /// The most connections beyond that limit whose request is read. Further ones get the 503 at
+    /// once.
     pub max_refusals: usize,
-    /// How long a new connection may stay silent.
+    /// The timeout for the first byte on a new connection.
     pub first_byte_timeout: Duration,
-    /// How long a header section may take from its first byte to its last.
+    /// The timeout for a header section, from its first byte to its last.
     pub header_timeout: Duration,
-    /// How long a connection may stay open between two requests. Longer than the clients' own
-    /// pools keep connections, so that it is seldom the server who closes one that is wanted.
+    /// The longest time between two requests on a connection. It is longer than the idle timeout of
+    /// most clients, so that the server seldom closes a connection that a client is about to use.
     pub idle_timeout: Duration,
-    /// How long a request's body may pause.
+    /// The longest pause within the body of a request.
     pub body_timeout: Duration,
-    /// Bytes a second that a request's body must reach on the whole, after one such pause.
+    /// The least average rate of a request's body in bytes per second, after one such pause.
     pub body_rate_min: u32,
-    /// How long a client may leave a reply unread.
+    /// The longest time that a client may leave a reply unread.
     pub write_timeout: Duration,
-    /// Bytes of request line and headers together. At least 4096 to be of use.
+    /// The most bytes in the request line and the headers. Useful values are at least 4096.
     pub header_bytes_max: usize,
-    /// Header lines of a request, 100 at most.
+    /// The most headers of a request; at most 100.
     pub header_count_max: usize,
-    /// Requests at the same time on one HTTP/2 connection.
+    /// The most concurrent requests on one HTTP/2 connection.
     pub http2_streams_max: u32,
-    /// Whether connections are served during a shortage of descriptors as well: those of members.
+    /// Whether connections are served also during a shortage of file descriptors. True for the
+    /// listener of the other members.
     pub essential: bool,
-    /// Whether each request is told the address that it came from, as axum's `ConnectInfo`. It costs
-    /// every request an allocation, and only a rate limit asks.
+    /// Whether requests carry the address of the client, as axum's `ConnectInfo`. It costs an
+    /// allocation for each request, and only the rate limit needs it.
     pub tell_peer: bool,
 }
 
@@ -92,14 +99,14 @@ impl Default for Limits {
     }
 }
 
-/// Serves `app` on `listener` until `stop` resolves, then lets the requests that are under way finish
-/// for at most `drain`, cuts what is left, and returns.
+/// Serves `app` on `listener` until `stop` resolves. Then waits up to `drain` for the requests in
+/// flight, closes the remaining connections, and returns.
 ///
-/// Dropping the future cuts every connection at once.
+/// Dropping the future closes all connections at once.
 ///
 /// # Errors
 ///
-/// When the listener fails to accept for about a minute on end.
+/// The listener has failed to accept connections for about a minute.
 pub async fn serve(
     listener: TcpListener,
     app: impl Into<App>,
@@ -109,7 +116,7 @@ pub async fn serve(
 ) -> Result<()> {
     let (stopping, stopped) = watch::channel(false);
     let server = Arc::new(connection::Server::new(app.into(), limits, stopped));
-    let places = Arc::new(Semaphore::new(max_permits(server.limits().max_connections)));
+    let permits = Arc::new(Semaphore::new(max_permits(server.limits().max_connections)));
     let refusals = Arc::new(Semaphore::new(max_permits(server.limits().max_refusals)));
     let mut spare = SpareFiles::default();
     spare.fill();
@@ -117,11 +124,12 @@ pub async fn serve(
     let (mut failures, mut pauses) = (0, 0);
     let mut shortage_logged: Option<Instant> = None;
     tokio::pin!(stop);
-    // A task of its own, or its turn would come whenever a client connects. It ends with this one.
-    let mut renewing = JoinSet::new();
-    renewing.spawn({
+    // A task of its own, because this one also runs whenever a client connects. Dropping the set
+    // ends it.
+    let mut replenishing = JoinSet::new();
+    replenishing.spawn({
         let server = Arc::clone(&server);
-        async move { server.turns().renew().await }
+        async move { server.admission().replenish().await }
     });
     let broken = loop {
         let accepted = tokio::select! {
@@ -136,19 +144,20 @@ pub async fn serve(
         match accepted {
             Ok((stream, peer)) => {
                 (failures, pauses) = (0, 0);
-                // A reserve that stays incomplete is for health checks, unless all here is essential.
-                let open = spare.fill() || server.limits().essential;
-                let place = open.then(|| Arc::clone(&places).try_acquire_owned().ok());
-                if let Some(place) = place.flatten() {
-                    connections.spawn(Arc::clone(&server).run(stream, peer, place));
-                } else if let Ok(place) = Arc::clone(&refusals).try_acquire_owned() {
-                    tokio::spawn(Arc::clone(&server).refuse(stream, peer, place));
+                // During a shortage the reserve is for health checks and essential connections.
+                let is_open = spare.fill() || server.limits().essential;
+                let permit = is_open.then(|| Arc::clone(&permits).try_acquire_owned().ok());
+                if let Some(permit) = permit.flatten() {
+                    connections.spawn(Arc::clone(&server).run(stream, peer, permit));
+                } else if let Ok(permit) = Arc::clone(&refusals).try_acquire_owned() {
+                    tokio::spawn(Arc::clone(&server).refuse(stream, peer, permit));
                 } else {
                     connection::refuse_unread(stream);
                 }
             }
-            // The client went away while it waited: nothing is wrong with the listener.
+            // The client disconnected before the accept, which is no fault of the listener.
             Err(error) if is_of_one_connection(&error) => {}
+            Err(error) if sabotage::active(sabotage::IGNORE_FILE_LIMIT) => break Some(error),
             Err(error) => {
                 if is_shortage(&error) {
                     if shortage_logged.is_none_or(|at| at.elapsed() > SHORTAGE_LOG_INTERVAL) {
@@ -163,7 +172,7 @@ pub async fn serve(
                     if failures >= ACCEPT_FAILURES_MAX {
                         break Some(error);
                     }
-                    tracing::warn!(%error, failures, "cannot accept a connection, trying again");
+                    tracing::warn!(%error, failures, "cannot accept a connection, retrying");
                 }
                 pauses += 1;
                 tokio::select! {
@@ -173,9 +182,9 @@ pub async fn serve(
             }
         }
     };
-    // From here on the system refuses new connections, and clients go elsewhere at once.
+    // From now on the kernel refuses new connections, and clients try another server at once.
     drop(listener);
-    server.turns().open();
+    server.admission().disable();
     stopping.send_replace(true);
     let drained = async {
         while let Some(ended) = connections.join_next().await {
@@ -183,7 +192,7 @@ pub async fn serve(
         }
     };
     if tokio::time::timeout(drain, drained).await.is_err() {
-        tracing::warn!(left = connections.len(), "cutting connections that did not finish in time");
+        tracing::warn!(left = connections.len(), "closing connections with requests in flight");
         connections.shutdown().await;
     }
     broken.map_or(Ok(()), Err)

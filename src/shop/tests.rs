@@ -1,16 +1,22 @@
-//! The shop as its visitors see it: what they type, and what they read.
+//! Sessions of the menu: input and output.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::{
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
 
 use serde_json::json;
 
 use super::*;
-use crate::client::Timeouts;
-use crate::client::mock::{Mock, Say, order};
+use crate::client::{
+    Timeouts,
+    mock::{Mock, MockReply, item, order},
+};
 
-/// A writer that can be read afterwards.
+/// A writer whose output can be read later.
 #[derive(Clone, Default)]
 struct Shared(Arc<Mutex<Vec<u8>>>);
 
@@ -24,7 +30,7 @@ impl Write for Shared {
     }
 }
 
-/// What a visitor who types `input` sees.
+/// The output of a session with this input.
 async fn visit(url: &str, input: &str) -> String {
     let timeouts =
         Timeouts { total: Duration::from_millis(100), ..Timeouts::within(Duration::from_secs(5)) };
@@ -39,23 +45,33 @@ async fn visit(url: &str, input: &str) -> String {
 
 async fn store() -> Mock {
     Mock::start(|seen| match seen.line.as_str() {
-        "GET /search/Misc/" => Say::json(
+        "GET /v1/topics" => {
+            let topics =
+                ["DistributedSystems", "Misc"].map(|topic| json!({"topic": topic, "items": 2}));
+            MockReply::json(200, json!({"topics": topics}))
+        }
+        "GET /v1/items?topic=Misc&limit=1000" => {
+            let items = [item(6, "Why theory classes are so hard", 1), item(10, "Another", 1)];
+            MockReply::json(200, json!({"items": items, "next_cursor": null}))
+        }
+        "GET /v1/items?q=theory" => {
+            let items = [item(6, "Why theory classes are so hard", 1)];
+            MockReply::json(200, json!({"items": items, "next_cursor": null}))
+        }
+        line if line.starts_with("GET /v1/items?q=") => {
+            MockReply::json(200, json!({"items": [], "next_cursor": null}))
+        }
+        "GET /lookup/5/" => MockReply::json(
             200,
-            json!({"items": {"Why theory classes are so \
-            hard": "6", "Another": "10"}}),
-        ),
-        line if line.starts_with("GET /search/") => Say::json(200, json!({"items": {}})),
-        "GET /lookup/5/" => Say::json(
-            200,
-            json!({"ItemNumber": "5", "Title": "How to finish Project 3 on \
-            time", "Topic": "DistributedSystems",
+            json!({"ItemNumber": "5", "Title": "How to finish Project 3 on time",
+                   "Topic": "DistributedSystems",
                    "Cost": "9.99", "Stock": "4", "Time": "Wed, 24 Apr 2019 22:43:09 GMT"}),
         ),
-        line if line.starts_with("GET /lookup/") => Say::json(200, json!({})),
+        line if line.starts_with("GET /lookup/") => MockReply::json(200, json!({})),
         "POST /v1/orders" => match seen.body["lines"][0]["item"].as_u64() {
-            Some(2) => Say::json(201, order(12, 2)),
-            Some(7) => Say::problem(409, "out_of_stock", Some("not_applied"), false),
-            _ => Say::problem(404, "not_found", Some("not_applied"), false),
+            Some(2) => MockReply::json(201, order(12, 2)),
+            Some(7) => MockReply::problem(409, "out_of_stock", Some("not_applied"), false),
+            _ => MockReply::problem(404, "not_found", Some("not_applied"), false),
         },
         other => panic!("{other}"),
     })
@@ -63,9 +79,9 @@ async fn store() -> Mock {
 }
 
 #[tokio::test]
-async fn a_visit_reads_like_the_original() {
+async fn session_shows_menu_and_replies() {
     let mock = store().await;
-    let seen = visit(&mock.url, "2\n5\nb\n1\nMisc\nb\nq\n").await;
+    let seen = visit(&mock.url, "2\n5\nb\n1\nMisc\n2\ntheory\nb\nq\n").await;
     let expected = "\
 Welcome to Pygmy.com, the world's smallest book store!
 
@@ -94,12 +110,29 @@ Please select one of the following indices:
  3. Buy a title
 If you wish to leave press q
 > 1
-Please enter a topic you wish to search for:
+Please enter a topic you wish to search for, its number, or words of a title:
+ 1. DistributedSystems
+ 2. Misc
 If you wish to go to the main menu press b
 > Misc
      6  Why theory classes are so hard
     10  Another
-Please enter a topic you wish to search for:
+Please enter a topic you wish to search for, its number, or words of a title:
+ 1. DistributedSystems
+ 2. Misc
+If you wish to go to the main menu press b
+> 2
+     6  Why theory classes are so hard
+    10  Another
+Please enter a topic you wish to search for, its number, or words of a title:
+ 1. DistributedSystems
+ 2. Misc
+If you wish to go to the main menu press b
+> theory
+     6  Why theory classes are so hard
+Please enter a topic you wish to search for, its number, or words of a title:
+ 1. DistributedSystems
+ 2. Misc
 If you wish to go to the main menu press b
 > b
 
@@ -109,13 +142,37 @@ Please select one of the following indices:
  3. Buy a title
 If you wish to leave press q
 > q
-Goodbye!
+Thank you for your visit.
 ";
     assert_eq!(seen, expected);
 }
 
 #[tokio::test]
-async fn every_answer_to_a_purchase_is_said_in_plain_words() {
+async fn number_of_unlisted_topic_is_word() {
+    let mock = Mock::start(|seen| match seen.line.as_str() {
+        "GET /v1/topics" => {
+            let topic = |number: u32| json!({"topic": format!("Topic {number}"), "items": 1});
+            MockReply::json(200, json!({"topics": (1..=25).map(topic).collect::<Vec<_>>()}))
+        }
+        "GET /v1/items?q=22" => {
+            let items = [item(6, "Catch-22 \u{202e}", 1)];
+            MockReply::json(200, json!({"items": items, "next_cursor": "i6"}))
+        }
+        other => panic!("{other}"),
+    })
+    .await;
+    let seen = visit(&mock.url, "1\n22\nq\n").await;
+    for line in [
+        "    and 5 more topics",
+        "     6  Catch-22 \\u{202e}",
+        "There are more titles; another word finds fewer.",
+    ] {
+        assert!(seen.lines().any(|seen| seen == line), "{line:?} is not in\n{seen}");
+    }
+}
+
+#[tokio::test]
+async fn refusals_are_explained() {
     let mock = store().await;
     let seen = visit(&mock.url, "3\n2\n7\n8\nfive\nb\n1\nNothing\nb\n2\n99\n").await;
     for line in [
@@ -123,25 +180,27 @@ async fn every_answer_to_a_purchase_is_said_in_plain_words() {
         "Sorry, item 7 is sold out. Nothing was bought.",
         "There is no item 8. Nothing was bought.",
         "\"five\" is not an item number; please enter digits, such as 5.",
-        "There are no titles under \"Nothing\". Topics are written like DistributedSystems, \
-        GraduateSchool or Misc.",
+        "There are no titles with \"Nothing\".",
         "There is no item 99.",
     ] {
         assert!(seen.lines().any(|seen| seen == line), "{line:?} is not in\n{seen}");
     }
-    assert!(seen.ends_with("> \nGoodbye!\n"), "the end of the input ends the visit:\n{seen}");
+    assert!(
+        seen.ends_with("> \nThank you for your visit.\n"),
+        "the end of the input ends the session:\n{seen}"
+    );
 }
 
 #[tokio::test]
-async fn a_store_that_is_away_is_said_in_plain_words() {
-    let mock = Mock::start(|_| Say::problem(503, "no_leader", Some("not_applied"), true)).await;
-    let seen = visit(&mock.url, "1\nMisc\nb\n3\n2\nb\n9\n").await;
+async fn unreachable_store_is_explained() {
+    let mock =
+        Mock::start(|_| MockReply::problem(503, "no_leader", Some("not_applied"), true)).await;
+    let seen = visit(&mock.url, "1\n3\n2\nb\n9\n").await;
     for line in [
         "The store cannot be reached right now. Please try again in a moment. (this is no_leader \
-        (no_leader))",
+         (no_leader))",
         "The store cannot be reached right now, so nothing was bought. Please try again in a \
-        moment. \
-         (this is no_leader (no_leader))",
+         moment. (this is no_leader (no_leader))",
         "\"9\" is not on the menu; please press 1, 2, 3 or q.",
     ] {
         assert!(seen.lines().any(|seen| seen == line), "{line:?} is not in\n{seen}");
@@ -149,27 +208,26 @@ async fn a_store_that_is_away_is_said_in_plain_words() {
 }
 
 #[tokio::test]
-async fn an_unknown_outcome_is_asked_again_under_the_same_key() {
+async fn unknown_outcome_is_retried_with_same_key() {
     let calls = AtomicUsize::new(0);
     let healthy = Arc::new(Mutex::new(false));
     let switch = healthy.clone();
     let mock = Mock::start(move |_| {
         calls.fetch_add(1, Ordering::Relaxed);
         if *switch.lock().expect("not poisoned") {
-            Say::json(201, order(12, 2))
+            MockReply::json(201, order(12, 2))
         } else {
-            Say::problem(504, "timeout", Some("unknown"), true)
+            MockReply::problem(504, "timeout", Some("unknown"), true)
         }
     })
     .await;
     let seen = visit(&mock.url, "3\n2\nb\nb\n").await;
-    assert!(seen.contains("The store did not say whether it took your order."), "{seen}");
+    assert!(seen.contains("The store did not confirm whether it placed your order."), "{seen}");
     let key = mock.seen()[0].headers["idempotency-key"].clone();
     assert!(seen.contains(&format!("pygmy buy 2 --key {key}")), "{seen}");
 
     let before = mock.seen().len();
-    let answering = healthy.clone();
-    let input = HealOnSecondLine { lines: vec!["", "2", "3"], heal: answering };
+    let input = RecoverOnEmptyLine { lines: vec!["", "2", "3"], healthy };
     let output = Shared::default();
     let timeouts =
         Timeouts { total: Duration::from_millis(100), ..Timeouts::within(Duration::from_secs(5)) };
@@ -185,24 +243,24 @@ async fn an_unknown_outcome_is_asked_again_under_the_same_key() {
     assert!(keys.len() >= 2 && keys.iter().all(|key| *key == keys[0]), "{keys:?}");
 }
 
-/// Types its lines from the last to the first; the empty one comes when the store is well again.
-struct HealOnSecondLine {
+/// Returns its lines from the last to the first. The store recovers before the empty line.
+struct RecoverOnEmptyLine {
     lines: Vec<&'static str>,
-    heal: Arc<Mutex<bool>>,
+    healthy: Arc<Mutex<bool>>,
 }
 
-impl Input for HealOnSecondLine {
+impl Input for RecoverOnEmptyLine {
     fn line(&mut self, _: &str) -> io::Result<Option<String>> {
         let line = self.lines.pop();
         if line == Some("") {
-            *self.heal.lock().expect("not poisoned") = true;
+            *self.healthy.lock().expect("not poisoned") = true;
         }
         Ok(line.map(str::to_owned))
     }
 }
 
 #[test]
-fn a_pipe_drops_what_is_too_long_and_ends_at_the_end() {
+fn pipe_truncates_long_lines() {
     let input = format!("{}\nnext\r\nlast", "x".repeat(10_000));
     let mut shown = Vec::new();
     let mut pipe = Pipe::new(io::Cursor::new(input), &mut shown);

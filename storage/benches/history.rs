@@ -1,15 +1,16 @@
-//! Finding orders and stock movements among ten million orders on disk:
+//! Measures listings of orders and stock movements with ten million orders on disk:
 //! `cargo bench -p pygmy-storage --bench history`.
 //!
-//! Takes a few minutes to build what it measures on. Each page is asked for somewhere else than the one
-//! before, so that the few decoded chunks that are kept are of no help.
+//! The data takes a few minutes to build. Each request is for a random page, so the small cache of
+//! decoded chunks does not help.
 
 use std::{hint::black_box, sync::Arc};
 
 use criterion::Criterion;
 use pygmy_storage::{
     apply::{Effects, apply},
-    checkpoint::Dirty,
+    apply_state::ApplyState,
+    checkpoint::DirtyPages,
     chunk_index::{ChunkIndex, Summary},
     command::{
         BatchOrder, Command, PlaceOrder, PlaceOrderLine, PlaceOrders, Precondition, Proposal,
@@ -19,35 +20,34 @@ use pygmy_storage::{
     state::Packed,
     store::StateStore,
     volume::{DirVolume, Volume},
-    working::Working,
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 const ORDERS: u64 = 10_000_000;
-/// A checkpoint after so many.
+/// Orders between two checkpoints.
 const CHECKPOINT_ORDERS: u64 = 100_000;
 const BATCH: u64 = 100;
 const ITEMS: u64 = 10_000;
-/// Each has ten orders or so.
+/// Each one has about ten orders.
 const CUSTOMERS: u64 = 1_000_000;
-/// The log time of an order: this many milliseconds after the one before.
-const PACE_MS: u64 = 10;
+/// Log time between two orders, in milliseconds.
+const ORDER_INTERVAL_MS: u64 = 10;
 
 fn customer(number: u64) -> String {
     format!("customer {number}")
 }
 
-/// Fills a volume as a node does it.
+/// Fills a volume like a node does.
 fn fill(volume: Arc<dyn Volume>) -> View {
     let (mut store, view, _) = StateStore::open(volume).expect("a new store");
-    let mut working = Working::new(view.state);
+    let mut apply_state = ApplyState::new(view.state);
     let mut random = ChaCha8Rng::seed_from_u64(1);
     let mut index = 0;
-    let mut dirty = Dirty::default();
-    let mut run = |working: &mut Working, dirty: &mut Dirty, stamp_ms, command| {
+    let mut dirty = DirtyPages::default();
+    let mut run = |apply_state: &mut ApplyState, dirty: &mut DirtyPages, stamp_ms, command| {
         let mut effects = Effects::default();
-        apply(working, index, &Proposal { stamp_ms, key: None, command }, &mut effects);
+        apply(apply_state, index, &Proposal { stamp_ms, key: None, command }, &mut effects);
         index += 1;
         dirty.take(&mut effects);
     };
@@ -63,30 +63,30 @@ fn fill(volume: Arc<dyn Volume>) -> View {
             precondition,
             ..PutItem::default()
         };
-        run(&mut working, &mut dirty, 0, Command::PutItem(put));
+        run(&mut apply_state, &mut dirty, 0, Command::PutItem(put));
     }
     for placed in (0..ORDERS / BATCH).map(|batch| batch * BATCH) {
         let orders = (0..BATCH).map(|_| {
             let lines = (0..random.random_range(1..=2)).map(|_| {
-                // Item 1 is in every fifth order, the others are alike.
+                // Item 1 is in every fifth order. The others have equal shares.
                 let common = random.random_bool(0.2);
                 let item = if common { 1 } else { random.random_range(2..=ITEMS) };
-                PlaceOrderLine { item, quantity: 1, expected_price_cents: None }
+                PlaceOrderLine { item, quantity: 1, ..PlaceOrderLine::default() }
             });
             let lines = lines.collect();
             let customer = Some(customer(random.random_range(0..CUSTOMERS)));
-            BatchOrder { key: None, order: PlaceOrder { lines, customer, reference: None } }
+            BatchOrder { key: None, order: PlaceOrder { lines, customer, ..PlaceOrder::default() } }
         });
         let command = Command::PlaceOrders(PlaceOrders { orders: orders.collect() });
-        run(&mut working, &mut dirty, placed * PACE_MS, command);
+        run(&mut apply_state, &mut dirty, placed * ORDER_INTERVAL_MS, command);
         if (placed + BATCH).is_multiple_of(CHECKPOINT_ORDERS) {
             let packed =
-                store.checkpoint(working.state(), &dirty, &mut || ()).expect("a checkpoint");
+                store.checkpoint(apply_state.state(), &dirty, &mut || ()).expect("a checkpoint");
             dirty.clear();
-            working.forget_packed(packed);
+            apply_state.evict_packed(packed);
         }
     }
-    View { state: working.state().clone(), history: view.history }
+    View { state: apply_state.state().clone(), history: view.history }
 }
 
 fn pages(criterion: &mut Criterion, view: &View) {
@@ -99,7 +99,7 @@ fn pages(criterion: &mut Criterion, view: &View) {
             view.orders(&filter, None, 100).expect("a page")
         });
     });
-    group.bench_function("a customer that never ordered", |bench| {
+    group.bench_function("a customer without orders", |bench| {
         bench.iter(|| {
             let customer = Some(customer(CUSTOMERS + random.random_range(0..CUSTOMERS)));
             let filter = OrderFilter { customer, ..OrderFilter::default() };
@@ -114,13 +114,13 @@ fn pages(criterion: &mut Criterion, view: &View) {
     });
     group.bench_function("100 orders of an hour", |bench| {
         bench.iter(|| {
-            let from_ms = random.random_range(0..ORDERS * PACE_MS);
+            let from_ms = random.random_range(0..ORDERS * ORDER_INTERVAL_MS);
             let to_ms = Some(from_ms + 3_600_000);
             let filter = OrderFilter { from_ms: Some(from_ms), to_ms, ..OrderFilter::default() };
             view.orders(&filter, None, 100).expect("a page")
         });
     });
-    group.bench_function("100 orders, whichever", |bench| {
+    group.bench_function("100 orders without a filter", |bench| {
         bench.iter(|| {
             let after = Some(random.random_range(0..ORDERS));
             view.orders(&OrderFilter::default(), after, 100).expect("a page")
@@ -132,7 +132,7 @@ fn pages(criterion: &mut Criterion, view: &View) {
     group.finish();
 }
 
-/// What a start reads, and what it costs where summaries are missing.
+/// Measures the load of the index at a start, and the steps to rebuild a missing summary.
 fn index(criterion: &mut Criterion, view: &View) {
     let mut random = ChaCha8Rng::seed_from_u64(3);
     let mut group = criterion.benchmark_group("index of ten million orders");
@@ -140,14 +140,15 @@ fn index(criterion: &mut Criterion, view: &View) {
     group.bench_function("loaded", |bench| {
         let packed = Packed { orders: view.state.order_count(), ..Packed::default() };
         bench.iter(|| {
-            ChunkIndex::load(&**view.history.engine(), packed, &mut || ()).expect("an index")
+            let (engine, level) = (&**view.history.engine(), view.state.level());
+            ChunkIndex::load(engine, packed, level, &mut || ()).expect("an index")
         });
     });
     group.bench_function("a chunk read and decoded", |bench| {
         bench.iter(|| view.history.order_chunk(random.random_range(0..9_000)).expect("a chunk"));
     });
     let chunk = view.history.order_chunk(1).expect("a chunk");
-    group.bench_function("a chunk summed up", |bench| {
+    group.bench_function("a chunk summarized", |bench| {
         bench.iter(|| Summary::of(black_box(&*chunk)));
     });
     group.finish();

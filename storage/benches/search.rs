@@ -1,4 +1,4 @@
-//! What a page of a million items costs, and what the index does:
+//! Measures pages of listings with a million items, and the search index:
 //! `cargo bench -p pygmy-storage --bench search`.
 
 use std::{
@@ -10,22 +10,22 @@ use std::{
 use criterion::Criterion;
 use pygmy_storage::{
     apply::{Effects, apply},
+    apply_state::ApplyState,
     command::{Command, Precondition, Proposal, PutItem},
     engine::MemoryEngine,
     history::History,
     query::View,
     search::{Index, Listing, Position, Sort, Words},
-    working::Working,
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 const ITEMS: u64 = 1_000_000;
 const PAGE: usize = 20;
-/// Words of titles besides the usual ones, by falling frequency.
+/// Number of words in titles besides the common ones, by falling frequency.
 const VOCABULARY: usize = 60_000;
-/// The words of every other title, the most frequent first.
-const USUAL: [&str; 32] = [
+/// Common words of titles, by falling frequency.
+const COMMON_WORDS: [&str; 32] = [
     "The",
     "of",
     "and",
@@ -65,7 +65,7 @@ const SYLLABLES: [&str; 40] = [
     "ra", "ren", "ro", "sen", "sol", "stra", "ta", "tor", "ul", "ver", "win", "zen",
 ];
 
-/// A word of this rank: the same for every run, and of its own.
+/// The word with this frequency rank. Distinct for each rank, and equal in every run.
 fn word(rank: usize) -> String {
     let (mut rest, mut word) = (rank + SYLLABLES.len(), String::new());
     while rest > 0 {
@@ -75,8 +75,8 @@ fn word(rank: usize) -> String {
     word
 }
 
-/// A rank below `most`, low ones more often, in the way of words of natural languages.
-// Cutting off what comes after the point is what is meant.
+/// A random rank below `most`. Low ranks are more frequent, as in natural languages.
+// Truncation is intended.
 #[allow(clippy::cast_possible_truncation)]
 fn rank(random: &mut ChaCha8Rng, most: usize) -> usize {
     (f64::powf(most as f64, random.random::<f64>()) - 1.0) as usize
@@ -84,22 +84,22 @@ fn rank(random: &mut ChaCha8Rng, most: usize) -> usize {
 
 fn title(random: &mut ChaCha8Rng) -> String {
     let words = (0..random.random_range(3..9)).map(|_| match random.random_bool(0.45) {
-        true => USUAL[rank(random, USUAL.len())].to_owned(),
+        true => COMMON_WORDS[rank(random, COMMON_WORDS.len())].to_owned(),
         false => word(rank(random, VOCABULARY)),
     });
     words.collect::<Vec<_>>().join(" ")
 }
 
-fn catalog() -> (Working, View) {
+fn catalog() -> (ApplyState, View) {
     let mut random = ChaCha8Rng::seed_from_u64(1);
-    let (mut working, mut effects) = (Working::default(), Effects::default());
+    let (mut apply_state, mut effects) = (ApplyState::default(), Effects::default());
     for id in 1..=ITEMS {
         let mut put = PutItem {
             id,
             title: title(&mut random),
             topic: format!(
                 "{} {}",
-                USUAL[7 + random.random_range(0..20)],
+                COMMON_WORDS[7 + random.random_range(0..20)],
                 random.random_range(0..10)
             ),
             price_cents: random.random_range(100..10_000),
@@ -107,7 +107,8 @@ fn catalog() -> (Working, View) {
             precondition: Precondition::None,
             ..PutItem::default()
         };
-        // What is not spread evenly: words at one end of an order only, and never sold out.
+        // Uneven distributions: some words occur only at one end of the sort order, or only in
+        // items that are never sold out.
         match put.price_cents {
             ..1_000 => put.title.push_str(" Pocket"),
             9_500.. => {
@@ -117,20 +118,20 @@ fn catalog() -> (Working, View) {
             _ => {}
         }
         let proposal = Proposal { stamp_ms: id, key: None, command: Command::PutItem(put) };
-        black_box(apply(&mut working, id, &proposal, &mut effects));
+        black_box(apply(&mut apply_state, id, &proposal, &mut effects));
         effects.items.clear();
     }
-    let view = view(&working);
-    (working, view)
+    let view = view(&apply_state);
+    (apply_state, view)
 }
 
-fn view(working: &Working) -> View {
+fn view(apply_state: &ApplyState) -> View {
     let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));
-    View { state: working.state().clone(), history }
+    View { state: apply_state.state().clone(), history }
 }
 
-/// Runs something once and says how long it took.
-// A bench may look at the clock.
+/// Runs something once and prints the duration.
+// Benchmarks may read the clock.
 #[allow(clippy::disallowed_methods)]
 fn once<T>(what: &str, run: impl FnOnce() -> T) -> T {
     let begun = Instant::now();
@@ -145,9 +146,9 @@ fn main() {
         .warm_up_time(Duration::from_secs(1))
         .measurement_time(Duration::from_secs(2))
         .configure_from_args();
-    let (mut working, old) = catalog();
+    let (mut apply_state, old) = catalog();
     let index = once("index of a million items", || Index::advance(None, &old.state));
-    let index = index.expect("there was none before");
+    let index = index.expect("a new index");
     println!("the index has {:.1} MB", index.bytes() as f64 / 1e6);
 
     let rare = word(VOCABULARY - 7);
@@ -228,7 +229,7 @@ fn main() {
     };
     once("rare, without an index", || old.listing(None, &scanned, None, PAGE));
     once("common, by price, without an index", || old.listing(None, &by_price, None, PAGE));
-    // What an import leaves to searches and to the index between two looks of it.
+    // The changes of an import that the index does not have yet.
     let mut random = ChaCha8Rng::seed_from_u64(2);
     for n in 1..=10_000 {
         let put = PutItem {
@@ -241,16 +242,16 @@ fn main() {
             ..PutItem::default()
         };
         let proposal = Proposal { stamp_ms: ITEMS, key: None, command: Command::PutItem(put) };
-        black_box(apply(&mut working, ITEMS + n, &proposal, &mut Effects::default()));
+        black_box(apply(&mut apply_state, ITEMS + n, &proposal, &mut Effects::default()));
     }
-    let new = view(&working);
+    let new = view(&apply_state);
     once("rare, 10000 changes behind", || new.listing(Some(&index), &scanned, None, PAGE));
     once("common, by price, 10000 changes behind", || {
         new.listing(Some(&index), &by_price, None, PAGE)
     });
     let advanced =
         once("10000 changes into the index", || Index::advance(Some(&index), &new.state));
-    let advanced = advanced.expect("there was something new");
+    let advanced = advanced.expect("a newer index");
     once("rare, with them", || new.listing(Some(&advanced), &scanned, None, PAGE));
     once("common, by price, with them", || new.listing(Some(&advanced), &by_price, None, PAGE));
     criterion.final_summary();

@@ -1,10 +1,11 @@
-//! What an entry costs in apply, and what a read costs: `cargo bench -p pygmy-storage`.
+//! Measures `apply` and reads: `cargo bench -p pygmy-storage`.
 
 use std::{cell::RefCell, hint::black_box, sync::Arc};
 
 use criterion::{BatchSize, BenchmarkGroup, Criterion, Throughput, measurement::WallTime};
 use pygmy_storage::{
     apply::{Effects, apply},
+    apply_state::ApplyState,
     command::{
         BatchOrder, Command, KeyClaim, KeyHash, PlaceOrder, PlaceOrderLine, PlaceOrders, Policy,
         Precondition, Proposal, PutItem,
@@ -13,29 +14,29 @@ use pygmy_storage::{
     history::History,
     query::{OrderFilter, View},
     state::Packed,
-    working::Working,
 };
 
 const ITEMS: u64 = 10_000;
 /// More than any run sells.
 const STOCK: u64 = 1_000_000_000;
-/// Idempotency records kept, as many as by default: a keyed entry forgets one for each that it adds, and waits
-/// for memory as in a store that is in use.
+/// Number of idempotency records, equal to the default limit. So each entry with a key also prunes
+/// one, and has the cache misses of a store in use.
 const KEYS: u64 = 1_000_000;
-/// Orders after which memory is freed as a checkpoint would do it.
-const FORGET_EVERY: u64 = 8_192;
+/// Orders between two evictions of packed history, which a checkpoint would do.
+const EVICTION_INTERVAL: u64 = 8_192;
 const BATCH: u64 = 50;
 
-/// A store with its catalog, and what was asked of it so far.
+/// A store with a catalog.
 struct Store {
-    working: Working,
+    apply_state: ApplyState,
     effects: Effects,
-    asked: u64,
+    requests: u64,
 }
 
 impl Store {
     fn new() -> Self {
-        let mut store = Self { working: Working::default(), effects: Effects::default(), asked: 0 };
+        let mut store =
+            Self { apply_state: ApplyState::default(), effects: Effects::default(), requests: 0 };
         let policy = Policy { key_limit: KEYS, ..Policy::default() };
         store.apply(&proposal(None, Command::SetPolicy(policy)));
         for id in 1..=ITEMS {
@@ -53,7 +54,7 @@ impl Store {
         store
     }
 
-    /// One that has as many idempotency records as it keeps.
+    /// A store with the maximum number of idempotency records.
     fn filled() -> Self {
         let mut store = Self::new();
         for _ in 0..KEYS / BATCH {
@@ -72,26 +73,30 @@ impl Store {
     }
 
     fn apply(&mut self, proposal: &Proposal) {
-        let index = self.working.state().applied().map_or(0, |index| index + 1);
-        black_box(apply(&mut self.working, index, proposal, &mut self.effects));
+        let index = self.apply_state.state().applied().map_or(0, |index| index + 1);
+        black_box(apply(&mut self.apply_state, index, proposal, &mut self.effects));
         self.effects.items.clear();
         self.effects.reservations.clear();
-        let orders = self.working.state().order_count();
-        if orders.is_multiple_of(FORGET_EVERY) {
-            self.working.forget_packed(Packed { orders, changes: 2 * orders, ..Packed::default() });
+        let orders = self.apply_state.state().order_count();
+        if orders.is_multiple_of(EVICTION_INTERVAL) {
+            self.apply_state.evict_packed(Packed {
+                orders,
+                changes: 2 * orders,
+                ..Packed::default()
+            });
         }
     }
 
-    /// The next of the items, in an order that meets all of them.
+    /// The next item, in a sequence that includes all of them.
     fn next_item(&mut self) -> u64 {
-        self.asked += 1;
-        self.asked.wrapping_mul(7_919) % ITEMS + 1
+        self.requests += 1;
+        self.requests.wrapping_mul(7_919) % ITEMS + 1
     }
 
-    /// A claim that was never used.
+    /// A claim with an unused key.
     fn next_claim(&mut self) -> KeyClaim {
-        self.asked += 1;
-        let key = u128::from(self.asked).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
+        self.requests += 1;
+        let key = u128::from(self.requests).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
         KeyClaim { key: KeyHash(key.to_le_bytes()), fingerprint: [7; 16] }
     }
 }
@@ -102,13 +107,13 @@ fn proposal(key: Option<KeyClaim>, command: Command) -> Proposal {
 
 fn order(item: u64) -> PlaceOrder {
     PlaceOrder {
-        lines: vec![PlaceOrderLine { item, quantity: 1, expected_price_cents: None }],
+        lines: vec![PlaceOrderLine { item, quantity: 1, ..PlaceOrderLine::default() }],
         customer: Some("ada".to_owned()),
-        reference: None,
+        ..PlaceOrder::default()
     }
 }
 
-/// Measures the apply of proposals, which are made outside of what is measured.
+/// Measures `apply` for a proposal, without the creation of the proposal.
 fn measure(
     group: &mut BenchmarkGroup<'_, WallTime>,
     store: &RefCell<Store>,
@@ -147,7 +152,7 @@ fn queries(criterion: &mut Criterion) {
     for item in 1..=1_000 {
         store.apply(&proposal(None, Command::PlaceOrder(order(item))));
     }
-    let state = store.working.state().clone();
+    let state = store.apply_state.state().clone();
     let view = View { state, history: Arc::new(History::new(Arc::new(MemoryEngine::new()))) };
     let mut group = criterion.benchmark_group("query");
     group.bench_function("item", |bench| bench.iter(|| view.item(store.next_item())));

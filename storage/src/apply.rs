@@ -1,58 +1,63 @@
 //! `(State, entry) -> (State, Outcome)`: the only place where a command has an effect.
 //!
-//! Depends on the state and the entry and on nothing else: no clock, no randomness, no environment,
-//! no I/O, no iteration in random order. Every replica runs this over the same entries and must get
-//! the same state, whatever the borders of its batches.
+//! The result depends on the state and the entry alone: no clock, no randomness, no environment, no
+//! I/O, no iteration in random order. Every replica applies the same entries and must reach the
+//! same state, however the entries are divided into batches.
 
+mod amend;
 mod batch;
 mod cancel;
+mod erase;
+mod idempotency;
 mod items;
+mod orders;
+mod refused_lines;
 mod reservations;
+mod returns;
 
-use std::sync::Arc;
-
-use self::items::recount;
 use crate::{
-    catalog::ItemId,
-    changes::{ChangeKind, ChangeWhat},
-    command::{
-        Applied, Command, KeyClaim, LogIndex, Outcome, PlaceOrder, PlaceOrderLine, Policy,
-        Proposal, Rejection,
-    },
-    orders::{KeyRecord, Order, OrderId, OrderLine},
-    reservations::ReservationId,
+    apply_state::ApplyState,
+    changes::{ChangeAction, ChangeKind},
+    command::{Applied, Command, Outcome, Policy, Proposal, Rejection},
+    ids::{ItemId, LogIndex, OrderId, ReservationId},
     sequence::CHUNK_ROWS,
     state::State,
-    working::Working,
 };
 
-pub use batch::REFUSALS_TOLD_MAX;
-pub use items::IMPORT_REFUSALS_TOLD_MAX;
+pub use batch::BATCH_REFUSALS_MAX;
+pub use items::IMPORT_REFUSALS_MAX;
 
-/// The most records of a kind forgotten with an entry that adds few, so that none takes long.
-const FORGOTTEN_MAX: u64 = 8;
-/// Records forgotten for each that an entry adds, where that is more: otherwise batches would outgrow
-/// the limit.
-const FORGOTTEN_FOR_EACH: u64 = 2;
+/// Old records of a kind that an entry may prune, whatever it adds. Bounds the time that an entry
+/// takes.
+const PRUNED_PER_ENTRY: u64 = 8;
+/// Old records that an entry may prune for each one that it adds, if that is more. With fewer,
+/// batches would exceed the limits.
+const PRUNED_PER_ADDED: u64 = 2;
 
-/// What an entry changed, for whoever keeps something that hangs off the state, as checkpoints do.
+/// The records that entries changed, for structures derived from the state, such as checkpoints.
 /// Not part of the state.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Effects {
-    /// Items that changed, in the order in which they did.
+    /// The changed items, in the order of the changes.
     pub items: Vec<(LogIndex, ItemId)>,
-    /// Reservations that changed, or are forgotten.
+    /// The changed or pruned reservations.
     pub reservations: Vec<ReservationId>,
+    /// The amended orders.
+    pub amendments: Vec<OrderId>,
+    /// The orders from which personal data was erased.
+    pub erased: Vec<OrderId>,
+    /// The rows of changed idempotency records.
+    pub keys: Vec<u64>,
 }
 
-/// How many records there are of the kinds that are forgotten in time.
-struct Kept {
+/// Numbers of records of the kinds that are pruned.
+struct RecordCounts {
     keys: u64,
     ended: u64,
     changes: u64,
 }
 
-impl Kept {
+impl RecordCounts {
     fn of(state: &State) -> Self {
         let ended = state.ended.len() as u64;
         Self { keys: state.keys.next(), ended, changes: state.changes.next() }
@@ -61,134 +66,82 @@ impl Kept {
 
 /// Applies an entry that carries a proposal.
 pub fn apply(
-    working: &mut Working,
+    target: &mut ApplyState,
     index: LogIndex,
     proposal: &Proposal,
     effects: &mut Effects,
 ) -> Applied {
-    let state = &mut working.state;
-    debug_assert!(state.applied.is_none_or(|applied| applied < index), "entries come in order");
+    let state = &mut target.state;
+    debug_assert!(
+        state.applied.is_none_or(|applied| applied < index),
+        "entries are applied in log order"
+    );
     state.log_time_ms = state.log_time_ms.max(proposal.stamp_ms);
-    let before = Kept::of(state);
+    let before = RecordCounts::of(state);
     reservations::expire(state, index, effects);
-    let applied = match replay_of(working, index, proposal) {
+    let applied = match idempotency::replay(target, index, proposal) {
         Some(applied) => applied,
-        // Not remembered under the key: the same request may be made when it is over.
-        None if stopped_by_maintenance(working, &proposal.command) => {
+        // Without an idempotency record, so that the same request can succeed after the
+        // maintenance.
+        None if is_refused_in_maintenance(target, &proposal.command) => {
             let outcome = Outcome::Rejected(Rejection::Maintenance);
             Applied { index, replayed: false, outcome }
         }
         None => {
-            let outcome = execute(working, index, &proposal.command, effects);
+            let outcome = execute(target, index, &proposal.command, effects);
             if let Some(claim) = proposal.key {
-                remember(working, index, claim, outcome.clone());
+                idempotency::store_record(target, index, claim, outcome.clone());
             }
             Applied { index, replayed: false, outcome }
         }
     };
-    forget(working, &before, effects);
-    working.state.finish_entry(index);
+    prune(target, &before, effects);
+    target.state.finish_entry(index);
     applied
 }
 
-/// Applies an entry that carries nothing for the state: a blank one, a membership change.
-pub fn apply_blank(working: &mut Working, index: LogIndex) {
-    working.state.finish_entry(index);
+/// Applies an entry without a command: a blank one or a membership change.
+pub fn apply_blank(target: &mut ApplyState, index: LogIndex) {
+    target.state.finish_entry(index);
 }
 
-/// What the proposal's key says of it, if anything.
-fn replay_of(working: &Working, index: LogIndex, proposal: &Proposal) -> Option<Applied> {
-    if let Some(applied) = proposal.key.and_then(|claim| replay(working, index, &claim)) {
-        return Some(applied);
-    }
-    // The order that carries the batch's own key may have met one that was used already.
-    let Command::PlaceOrderOf(one) = &proposal.command else { return None };
-    let record = remembered(working, &one.batch)?;
-    (record.fingerprint != one.batch.fingerprint).then_some(Applied {
-        index,
-        replayed: false,
-        outcome: Outcome::Rejected(Rejection::KeyReused),
-    })
-}
-
-fn stopped_by_maintenance(working: &Working, command: &Command) -> bool {
-    if !working.state.maintenance || command.is_upkeep() {
+fn is_refused_in_maintenance(target: &ApplyState, command: &Command) -> bool {
+    if !target.state.maintenance || command.is_allowed_in_maintenance() {
         return false;
     }
     match command {
-        // Nothing in it is new: it is a replay.
-        Command::PlaceOrders(batch) => !batch::is_known(working, batch),
+        // A replay changes nothing.
+        Command::PlaceOrders(batch) => !batch::is_replay(target, batch),
         _ => true,
     }
 }
 
-/// The record of a key, if it is still remembered.
-fn remembered<'a>(working: &'a Working, claim: &KeyClaim) -> Option<&'a KeyRecord> {
-    working.key(&claim.key).filter(|record| !expired(&working.state, record))
-}
-
-/// Remembers what came of a request.
-fn remember(working: &mut Working, index: LogIndex, claim: KeyClaim, outcome: Outcome) {
-    let record = record_of(working, index, claim, outcome);
-    working.push_key(record);
-}
-
-fn record_of(working: &Working, index: LogIndex, claim: KeyClaim, outcome: Outcome) -> KeyRecord {
-    let KeyClaim { key, fingerprint } = claim;
-    KeyRecord { key, fingerprint, outcome, index, at_ms: working.state.log_time_ms }
-}
-
-/// The outcome of an earlier entry with this key, if it is still remembered.
-fn replay(working: &Working, index: LogIndex, claim: &KeyClaim) -> Option<Applied> {
-    let record = remembered(working, claim)?;
-    let (index, replayed, outcome) = match record.fingerprint == claim.fingerprint {
-        true => (record.index, true, record.outcome.clone()),
-        false => (index, false, Outcome::Rejected(Rejection::KeyReused)),
-    };
-    Some(Applied { index, replayed, outcome })
-}
-
-fn expired(state: &State, record: &KeyRecord) -> bool {
-    record.at_ms.saturating_add(state.policy.key_retention_ms) <= state.log_time_ms
-}
-
-/// Forgets what is over its time or over its limit, oldest first. How much at once depends on the
-/// state and the entry alone, so every replica forgets the same with it.
-fn forget(working: &mut Working, before: &Kept, effects: &mut Effects) {
-    let at_most = |added: u64| FORGOTTEN_MAX.max(added * FORGOTTEN_FOR_EACH);
-    let now = Kept::of(&working.state);
-    forget_keys(working, at_most(now.keys - before.keys));
-    let state = &mut working.state;
-    reservations::forget(state, at_most(now.ended - before.ended), effects);
-    for _ in 0..=(now.changes - before.changes) * FORGOTTEN_FOR_EACH / CHUNK_ROWS {
+/// Prunes expired records and those over their limits, oldest first. The number depends on the
+/// state and the entry alone, so every replica prunes the same records.
+fn prune(target: &mut ApplyState, before: &RecordCounts, effects: &mut Effects) {
+    let at_most = |added: u64| PRUNED_PER_ENTRY.max(added * PRUNED_PER_ADDED);
+    let now = RecordCounts::of(&target.state);
+    idempotency::prune_keys(target, at_most(now.keys - before.keys));
+    let state = &mut target.state;
+    reservations::prune(state, at_most(now.ended - before.ended), effects);
+    for _ in 0..=(now.changes - before.changes) * PRUNED_PER_ADDED / CHUNK_ROWS {
         if !state.pop_changes() {
             return;
         }
     }
 }
 
-fn forget_keys(working: &mut Working, at_most: u64) {
-    for _ in 0..at_most {
-        let state = &working.state;
-        let Some(oldest) = state.keys.get(state.keys.base()) else { return };
-        if state.key_count() <= state.policy.key_limit && !expired(state, oldest) {
-            return;
-        }
-        working.state.pop_key();
-    }
-}
-
 fn execute(
-    working: &mut Working,
+    target: &mut ApplyState,
     index: LogIndex,
     command: &Command,
     effects: &mut Effects,
 ) -> Outcome {
-    let state = &mut working.state;
+    let state = &mut target.state;
     let result = match command {
-        Command::PlaceOrder(order) => place_order(state, index, order, effects),
-        Command::PlaceOrderOf(one) => place_order(state, index, &one.order, effects),
-        Command::PlaceOrders(batch) => Ok(batch::place_orders(working, index, batch, effects)),
+        Command::PlaceOrder(order) => orders::place_order(state, index, order, effects),
+        Command::PlaceOrderOfBatch(one) => orders::place_order(state, index, &one.order, effects),
+        Command::PlaceOrders(batch) => Ok(batch::place_orders(target, index, batch, effects)),
         Command::PutItem(put) => items::put(state, index, put, effects),
         Command::CreateItem(create) => items::create(state, index, create, effects),
         Command::PatchItem(patch) => items::patch(state, index, patch, effects),
@@ -197,14 +150,28 @@ fn execute(
         Command::ChangeStock(change) => items::change_stock(state, index, change, effects),
         Command::Restock => Ok(items::restock(state, index, effects)),
         Command::CancelOrder(cancel) => cancel::cancel_order(state, index, cancel, effects),
-        Command::Reserve(wanted) => reservations::reserve(state, index, wanted, effects),
+        Command::Reserve(request) => reservations::reserve(state, index, request, effects),
         Command::ConfirmReservation { id } => reservations::confirm(state, index, *id, effects),
+        Command::ConfirmCharged(confirm) => {
+            reservations::confirm_charged(state, index, confirm, effects)
+        }
         Command::ReleaseReservation { id } => reservations::release(state, index, *id, effects),
+        Command::ExtendReservation { id, ttl_ms } => {
+            reservations::extend(state, index, (*id, *ttl_ms), effects)
+        }
+        Command::AmendOrder(amend) => amend::amend_order(state, index, amend, effects),
+        Command::ReturnUnits(request) => returns::return_units(state, index, request, effects),
+        Command::Erase(erase) => Ok(erase::erase(state, index, erase, effects)),
         Command::SetPolicy(policy) => Ok(set_policy(state, index, policy)),
         Command::SetPolicyIf { version, policy } => match state.policy_index {
             Some(current) if current == *version => Ok(set_policy(state, index, policy)),
             current => Err(Rejection::VersionMismatch { current }),
         },
+        Command::SetCurrency(currency) => {
+            state.policy.currency = *currency;
+            state.push_change(index, ChangeKind::Policy, 0, ChangeAction::Changed);
+            Ok(Outcome::PolicySet)
+        }
         Command::SetMaintenance(on) => {
             state.maintenance = *on;
             Ok(Outcome::MaintenanceSet(*on))
@@ -224,133 +191,9 @@ fn execute(
 }
 
 fn set_policy(state: &mut State, index: LogIndex, policy: &Policy) -> Outcome {
-    state.policy = policy.clone();
+    let currency = policy.currency.or(state.policy.currency);
+    state.policy = Policy { currency, ..policy.clone() };
     state.policy_index = Some(index);
-    state.push_change(index, ChangeKind::Policy, 0, ChangeWhat::Changed);
+    state.push_change(index, ChangeKind::Policy, 0, ChangeAction::Changed);
     Outcome::PolicySet
-}
-
-/// An order line with the lines of the same item summed.
-struct Wanted {
-    sum: OrderLine,
-    /// The first of the lines.
-    line: u32,
-    /// Pieces that can be sold now.
-    available: u64,
-}
-
-/// What an order comes to, before any of it happens.
-struct Plan {
-    /// The lines, at the titles and prices of now.
-    lines: Vec<OrderLine>,
-    total_cents: u64,
-}
-
-fn place_order(
-    state: &mut State,
-    index: LogIndex,
-    order: &PlaceOrder,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
-    let plan = plan(state, &order.lines, |_| 0)?;
-    // From here on nothing is refused: all of it happens.
-    for line in &plan.lines {
-        sell(state, index, line.item, line.quantity, effects);
-    }
-    Ok(Outcome::Ordered(book(state, index, order, plan)))
-}
-
-/// Checks lines against the stock, less what is `taken` of an item already.
-fn plan(
-    state: &State,
-    lines: &[PlaceOrderLine],
-    taken: impl Fn(ItemId) -> u64,
-) -> Result<Plan, Rejection> {
-    let wanted = sum_lines(state, lines)?;
-    let mut total_cents = 0u64;
-    for Wanted { sum, line, available } in &wanted {
-        let available = available.saturating_sub(taken(sum.item));
-        if sum.quantity > available {
-            return Err(Rejection::OutOfStock {
-                line: *line,
-                item: sum.item,
-                requested: sum.quantity,
-                available,
-            });
-        }
-        total_cents = sum
-            .quantity
-            .checked_mul(sum.unit_price_cents)
-            .and_then(|cents| cents.checked_add(total_cents))
-            .ok_or(Rejection::Overflow)?;
-    }
-    Ok(Plan { lines: wanted.into_iter().map(|wanted| wanted.sum).collect(), total_cents })
-}
-
-/// Takes pieces of an item that were checked to be there.
-fn sell(state: &mut State, index: LogIndex, item: ItemId, pieces: u64, effects: &mut Effects) {
-    recount(state, index, item, effects, |item| {
-        item.sell(pieces).expect("availability was checked in the plan");
-    });
-}
-
-/// Adds the order of a plan, and gives its number.
-fn book(state: &mut State, index: LogIndex, order: &PlaceOrder, plan: Plan) -> OrderId {
-    let id = state.order_count() + 1;
-    push_order(
-        state,
-        Order {
-            id,
-            total_cents: plan.total_cents,
-            lines: plan.lines,
-            customer: order.customer.as_deref().map(Arc::from),
-            reference: order.reference.as_deref().map(Arc::from),
-            index,
-            placed_ms: state.log_time_ms,
-            reservation: None,
-        },
-    );
-    id
-}
-
-fn push_order(state: &mut State, order: Order) {
-    state.push_change(order.index, ChangeKind::Order, order.id, ChangeWhat::Created);
-    state.push_order(Arc::new(order));
-}
-
-fn sum_lines(state: &State, lines: &[PlaceOrderLine]) -> Result<Vec<Wanted>, Rejection> {
-    let mut wanted: Vec<Wanted> = Vec::with_capacity(lines.len());
-    for (line, asked) in (0u32..).zip(lines) {
-        let item = state
-            .items
-            .get(&asked.item)
-            .ok_or(Rejection::UnknownItem { line, item: asked.item })?;
-        if let Some(expected_cents) = asked.expected_price_cents
-            && expected_cents != item.price_cents
-        {
-            return Err(Rejection::PriceChanged {
-                line,
-                item: asked.item,
-                expected_cents,
-                current_cents: item.price_cents,
-            });
-        }
-        // Orders have few lines (the interface bounds them), so a search beats a map.
-        match wanted.iter_mut().find(|wanted| wanted.sum.item == asked.item) {
-            Some(Wanted { sum, .. }) => {
-                sum.quantity =
-                    sum.quantity.checked_add(asked.quantity).ok_or(Rejection::Overflow)?;
-            }
-            None => {
-                let sum = OrderLine {
-                    item: asked.item,
-                    title: item.title.clone(),
-                    quantity: asked.quantity,
-                    unit_price_cents: item.price_cents,
-                };
-                wanted.push(Wanted { sum, line, available: item.available() });
-            }
-        }
-    }
-    Ok(wanted)
 }

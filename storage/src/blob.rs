@@ -1,8 +1,7 @@
-//! Values of any size in an engine that wants them small.
+//! Records of any size in an engine that accepts only small values.
 //!
-//! sled keeps a value near or above its segment size in a side file that its sync never reaches, so
-//! no record may come close to that (see `engine`). A blob is split into parts below the limit; the
-//! first part says how many there are, and all are written in one atomic batch.
+//! The limit comes from sled (see [`VALUE_BYTES_MAX`]). A record is split into parts below the
+//! limit. The first part has their number, and all are written in one atomic batch.
 
 use crate::{
     codec::{self, Record},
@@ -12,12 +11,13 @@ use crate::{
     level::Level,
 };
 
-/// Bytes of a blob in one part: below the engine's limit, with room for both headers.
+/// Bytes of a record in one part: the engine's limit without the headers.
 const PART_BYTES: usize = VALUE_BYTES_MAX - 64;
-/// The most parts a blob may have: about 4 GiB.
+/// The most parts of a record: about 2 GiB.
 const PARTS_MAX: usize = u16::MAX as usize;
 
-/// Adds the writes that make `key` hold a record to a batch, whatever it held before.
+/// Adds the writes that store a record under `key` to a batch, and deletes leftover parts of the
+/// old one.
 pub fn put(engine: &dyn Engine, batch: &mut Batch, key: Key, record: &Record) -> Result<()> {
     let before = stored_parts(engine, key)?;
     let parts = put_parts(batch, key, record)?;
@@ -27,7 +27,7 @@ pub fn put(engine: &dyn Engine, batch: &mut Batch, key: Key, record: &Record) ->
     Ok(())
 }
 
-/// The same for a key that holds nothing, or nothing larger than one part: reads nothing first.
+/// Like [`put`], for a key without a record, or with one of a single part. Does not read first.
 pub fn put_new(batch: &mut Batch, key: Key, record: &Record) -> Result<()> {
     put_parts(batch, key, record).map(|_| ())
 }
@@ -52,7 +52,7 @@ fn put_parts(batch: &mut Batch, key: Key, record: &Record) -> Result<usize> {
     Ok(parts)
 }
 
-/// Adds the deletes that remove `key` to a batch.
+/// Adds the deletes that remove the record under `key` to a batch.
 pub fn delete(engine: &dyn Engine, batch: &mut Batch, key: Key) -> Result<()> {
     for part in 0..stored_parts(engine, key)? {
         batch.delete(key.encode(part_number(part)));
@@ -60,20 +60,20 @@ pub fn delete(engine: &dyn Engine, batch: &mut Batch, key: Key) -> Result<()> {
     Ok(())
 }
 
-/// Reads what [`put`] wrote, checksums verified.
+/// Reads a record and checks its checksums.
 pub fn get(engine: &dyn Engine, key: Key) -> Result<Option<Record>> {
     let Some(first) = engine.get(&key.encode(0))? else { return Ok(None) };
     join(key, &first, |part| engine.get(&key.encode(part))).map(Some)
 }
 
-/// All blobs whose keys lie in the family of `key`, in order.
+/// All records whose keys have the tag of `key`, in key order.
 pub fn scan(engine: &dyn Engine, key: Key) -> impl Iterator<Item = Result<(Key, Record)>> {
     let range = key.family();
     let mut pairs = engine.scan(&range);
     std::iter::from_fn(move || pairs.next().map(|first| whole(first?, &mut pairs)))
 }
 
-/// Joins a blob's first part with the parts that follow it in a scan.
+/// Joins a record's first part with the parts that follow it in a scan.
 fn whole(first: Pair, pairs: &mut dyn Iterator<Item = Result<Pair>>) -> Result<(Key, Record)> {
     let Some((key, 0)) = Key::decode(&first.0) else {
         return Err(Error::corrupt("a key of the state database", format!("{:?}", first.0)));
@@ -85,7 +85,7 @@ fn whole(first: Pair, pairs: &mut dyn Iterator<Item = Result<Pair>>) -> Result<(
     Ok((key, record))
 }
 
-/// Joins a blob's first part with the others, which `next` gives by number.
+/// Joins a record's first part with the others, which `next` returns by number.
 fn join<T: AsRef<[u8]>>(
     key: Key,
     first: &[u8],
@@ -99,7 +99,7 @@ fn join<T: AsRef<[u8]>>(
         };
         let part = open_part(key, sealed.as_ref())?;
         if (part.parts, part.level) != (parts, level) {
-            return Err(Error::corrupt(format!("{key:?}"), "its parts are of different writes"));
+            return Err(Error::corrupt(format!("{key:?}"), "its parts are from different writes"));
         }
         bytes.extend_from_slice(part.slice);
     }
@@ -114,7 +114,7 @@ fn stored_parts(engine: &dyn Engine, key: Key) -> Result<usize> {
 }
 
 struct Part<'a> {
-    /// How many parts the blob has.
+    /// Number of parts of the record.
     parts: usize,
     level: Level,
     slice: &'a [u8],
@@ -124,7 +124,7 @@ fn open_part(key: Key, sealed: &[u8]) -> Result<Part<'_>> {
     let what = format!("{key:?}");
     let (level, body) = codec::unseal_body(sealed, &what)?;
     let Some((count, slice)) = body.split_at_checked(2) else {
-        return Err(Error::corrupt(what, "a part without its count"));
+        return Err(Error::corrupt(what, "a part has no count"));
     };
     let parts = usize::from(u16::from_le_bytes([count[0], count[1]]));
     Ok(Part { parts, level, slice })
@@ -140,7 +140,7 @@ mod tests {
     use crate::engine::MemoryEngine;
 
     #[test]
-    fn a_blob_of_any_size_reads_back_and_shrinks_without_leftovers() {
+    fn record_of_any_size_is_stored_without_leftovers() {
         let engine = MemoryEngine::new();
         for size in [0, 1, PART_BYTES, PART_BYTES + 1, 5 * PART_BYTES + 17, 3] {
             let bytes = (0..=250u8).cycle().take(size).collect();

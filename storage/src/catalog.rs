@@ -1,42 +1,41 @@
-//! Items: what they are and what always holds of them.
+//! Items, and the changes of their stock other than sales.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    command::{LogIndex, LogTimeMs},
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId},
     level::Since,
-    orders::OrderId,
+    metadata::Metadata,
 };
-
-/// An item's number. Given by who creates it, or by the store.
-pub type ItemId = u64;
 
 /// An item.
 ///
-/// Invariants, at every index:
-/// - `reserved <= stock`: what is available is never negative.
-/// - `received == stock + sold + written_off`: every piece is accounted for.
+/// Invariants, at every log index:
+///
+/// - `received + owed == stock + sold + written_off`: every unit is accounted for.
+/// - Without back-orders `reserved <= stock` and `owed == 0`: nothing is promised that is not in
+///   stock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
-    /// Its number.
+    /// The item's number.
     pub id: ItemId,
-    /// Its title.
+    /// The title.
     pub title: Arc<str>,
-    /// The topic it is listed under.
+    /// The topic.
     pub topic: Arc<str>,
-    /// Price of a piece in cents.
+    /// Price of a unit in cents.
     pub price_cents: u64,
-    /// Pieces in the store, reserved ones included.
+    /// Units in stock, including reserved ones.
     pub stock: u64,
-    /// Pieces held by reservations.
+    /// Units held by reservations.
     pub reserved: u64,
-    /// Pieces that ever came in.
+    /// Units ever received.
     pub received: u64,
-    /// Pieces that were sold.
+    /// Units sold.
     pub sold: u64,
-    /// Pieces that went otherwise.
+    /// Units removed other than by a sale.
     pub written_off: u64,
     /// Log index of the last change.
     pub version: LogIndex,
@@ -46,99 +45,179 @@ pub struct Item {
     pub created_ms: LogTimeMs,
     /// Log time of the last change.
     pub updated_ms: LogTimeMs,
-    /// The shop's own stock keeping unit. No two items have the same one.
+    /// The shop's own stock keeping unit. Unique among the items.
     #[serde(with = "Since::<2>")]
     pub sku: Option<Arc<str>>,
+    /// The shop's own strings.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
+    /// Units that may be sold or reserved beyond the stock. `None` if there were never any: an item
+    /// that owes units keeps its limit, even if that is 0.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: Option<u64>,
+    /// Units sold beyond the stock. The next units received are theirs, so it is 0 while there is
+    /// stock.
+    #[serde(with = "Since::<4>")]
+    pub owed: u64,
 }
 
 impl Item {
-    /// Pieces that can be sold now.
+    /// Units in stock that can be sold now.
     pub fn available(&self) -> u64 {
-        self.stock - self.reserved
+        self.stock.saturating_sub(self.reserved)
+    }
+
+    /// Units sold or reserved beyond the stock.
+    pub fn backordered(&self) -> u64 {
+        self.owed.saturating_add(self.reserved).saturating_sub(self.stock)
+    }
+
+    /// Units that can be sold or reserved now: those available, and those that may be back-ordered.
+    pub fn sellable(&self) -> u64 {
+        let beyond = self.backorder_limit.unwrap_or(0).saturating_sub(self.backordered());
+        // Reserved units will be sold, and the number of sold units must not overflow then.
+        let countable = u64::MAX.saturating_sub(self.sold).saturating_sub(self.reserved);
+        self.available().saturating_add(beyond).min(countable)
     }
 
     /// Whether the invariants hold.
     pub fn is_consistent(&self) -> bool {
-        self.reserved <= self.stock
-            && self.stock.checked_add(self.sold).and_then(|sum| sum.checked_add(self.written_off))
-                == Some(self.received)
+        let sum = |counts: &[u64]| counts.iter().copied().map(u128::from).sum::<u128>();
+        let has_no_backorders = self.owed == 0 && self.reserved <= self.stock;
+        sum(&[self.received, self.owed]) == sum(&[self.stock, self.sold, self.written_off])
+            && (self.stock == 0 || self.owed == 0)
+            && (self.backorder_limit.is_some() || has_no_backorders)
     }
 
-    /// Adds pieces. `None` when a count would overflow; nothing is changed then.
-    pub(crate) fn receive(&mut self, pieces: u64) -> Option<()> {
-        let received = self.received.checked_add(pieces)?;
-        self.stock = self.stock.checked_add(pieces)?;
+    /// Sets the number of units that may be sold beyond the stock. Units beyond a lower limit stay
+    /// sold or reserved.
+    pub(crate) fn limit_backorders(&mut self, limit: u64) {
+        if limit != self.backorder_limit.unwrap_or(0) {
+            let keeps_limit = limit > 0 || self.backordered() > 0;
+            self.backorder_limit = keeps_limit.then_some(limit);
+        }
+    }
+
+    /// Adds units to the stock, after those that are owed. `None` if a counter would overflow; then
+    /// nothing changes.
+    pub(crate) fn receive(&mut self, units: u64) -> Option<()> {
+        let received = self.received.checked_add(units)?;
+        let delivered = units.min(self.owed);
+        self.stock = self.stock.checked_add(units - delivered)?;
+        self.owed -= delivered;
         self.received = received;
         Some(())
     }
 
-    /// Takes pieces away other than by a sale. `None` when there are not so many unreserved ones.
-    pub(crate) fn write_off(&mut self, pieces: u64) -> Option<()> {
-        if pieces > self.available() {
+    /// Removes units other than by a sale. `None` if fewer are available.
+    pub(crate) fn write_off(&mut self, units: u64) -> Option<()> {
+        if units > self.available() {
             return None;
         }
-        self.stock -= pieces;
-        self.written_off += pieces;
+        self.stock -= units;
+        self.written_off += units;
         Some(())
     }
 
-    /// Sells pieces. `None` when there are not so many unreserved ones.
-    pub(crate) fn sell(&mut self, pieces: u64) -> Option<()> {
-        if pieces > self.available() {
+    /// Sells units. `None` if fewer are sellable.
+    pub(crate) fn sell(&mut self, units: u64) -> Option<()> {
+        if units > self.sellable() {
             return None;
         }
-        self.stock -= pieces;
-        self.sold += pieces;
+        self.count_as_sold(units);
         Some(())
     }
 
-    /// Takes pieces back that were sold. `None` when not so many were.
-    pub(crate) fn take_back(&mut self, pieces: u64) -> Option<()> {
-        self.sold = self.sold.checked_sub(pieces)?;
-        // No more than came in ever, so it cannot overflow.
-        self.stock += pieces;
+    /// Sells reserved units. `None` if fewer are reserved. A back-order that was reserved is sold,
+    /// even if the limit is lower now.
+    pub(crate) fn sell_reserved(&mut self, units: u64) -> Option<()> {
+        self.release(units)?;
+        self.count_as_sold(units);
         Some(())
     }
 
-    /// Holds pieces. `None` when there are not so many unreserved ones.
-    pub(crate) fn reserve(&mut self, pieces: u64) -> Option<()> {
-        if pieces > self.available() {
+    /// Counts units as sold: those in stock, then those to be delivered later.
+    fn count_as_sold(&mut self, units: u64) {
+        let in_stock = units.min(self.stock);
+        self.stock -= in_stock;
+        self.owed += units - in_stock;
+        self.sold += units;
+    }
+
+    /// Returns sold units to the stock, after those that are owed. `None` if fewer were sold.
+    pub(crate) fn take_back(&mut self, units: u64) -> Option<()> {
+        self.sold = self.sold.checked_sub(units)?;
+        let owed = units.min(self.owed);
+        self.owed -= owed;
+        // Never more than `received`, so it cannot overflow.
+        self.stock += units - owed;
+        Some(())
+    }
+
+    /// Writes off sold units that were returned but cannot be sold again. `None` if fewer were
+    /// delivered.
+    pub(crate) fn write_off_sold(&mut self, units: u64) -> Option<()> {
+        if units > self.delivered() {
             return None;
         }
-        self.reserved += pieces;
+        self.written_off = self.written_off.checked_add(units)?;
+        self.sold -= units;
         Some(())
     }
 
-    /// Holds pieces no longer. `None` when not so many are held.
-    pub(crate) fn release(&mut self, pieces: u64) -> Option<()> {
-        self.reserved = self.reserved.checked_sub(pieces)?;
+    /// Sold units that customers have.
+    pub(crate) fn delivered(&self) -> u64 {
+        self.sold.saturating_sub(self.owed)
+    }
+
+    /// Reserves units. `None` if fewer are sellable.
+    pub(crate) fn reserve(&mut self, units: u64) -> Option<()> {
+        if units > self.sellable() {
+            return None;
+        }
+        self.reserved += units;
+        Some(())
+    }
+
+    /// Reserves units again that were set aside while the stock was counted. Those that are missing
+    /// become back-orders.
+    pub(crate) fn reserve_counted(&mut self, units: u64) {
+        self.reserved += units;
+        if self.reserved > self.stock && self.backorder_limit.is_none() {
+            self.backorder_limit = Some(0);
+        }
+    }
+
+    /// Ends the reservation of units. `None` if fewer are reserved.
+    pub(crate) fn release(&mut self, units: u64) -> Option<()> {
+        self.reserved = self.reserved.checked_sub(units)?;
         Some(())
     }
 }
 
-/// Why stock changed, other than by a sale.
+/// The reason of a stock change other than a sale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StockReason {
-    /// A delivery; also the first stock of an item.
+    /// A delivery, or the first stock of an item.
     Received,
-    /// Somebody counted.
+    /// A stocktaking.
     Count,
-    /// Pieces are spoilt.
+    /// Damaged units.
     Damaged,
-    /// A customer brought pieces back.
+    /// Units returned by a customer.
     Returned,
-    /// An earlier entry was wrong.
+    /// Correction of an earlier change.
     Correction,
-    /// Sold out, and restocked by the store itself.
+    /// Automatic restock of a sold-out item.
     Restock,
-    /// The item was deleted with what there was of it.
+    /// The remaining stock of a deleted item.
     Deleted,
-    /// An order was taken back.
+    /// A cancelled order.
     Cancelled,
 }
 
 impl StockReason {
-    /// The name in the interface.
+    /// The name in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Received => "received",
@@ -152,7 +231,7 @@ impl StockReason {
         }
     }
 
-    /// The reason with this name, if a client may give it.
+    /// The reason with this name, if clients may use it.
     pub fn parse(name: &str) -> Option<Self> {
         [Self::Received, Self::Count, Self::Damaged, Self::Returned, Self::Correction]
             .into_iter()
@@ -160,22 +239,22 @@ impl StockReason {
     }
 }
 
-/// A change of stock other than by a sale. Sales are not written twice: a line of an order *is* the
-/// ledger row of its sale, so the two can never disagree.
+/// A change of stock other than a sale. A sale has no row of its own: the line of the order *is*
+/// its ledger row, so the two cannot disagree.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LedgerRow {
-    /// Which item.
+    /// The item's number.
     pub item: ItemId,
-    /// How many pieces more, or fewer.
+    /// Units added, or removed if negative.
     pub delta: i64,
-    /// Why.
+    /// The reason.
     pub reason: StockReason,
-    /// The caller's own reference.
+    /// The client's own reference.
     pub reference: Option<Arc<str>>,
     /// Log index of the change.
     pub index: LogIndex,
     /// Log time of the change.
     pub at_ms: LogTimeMs,
-    /// The order that was taken back by it.
+    /// The order whose cancellation returned the units, or whose units a customer returned.
     pub order: Option<OrderId>,
 }

@@ -1,27 +1,27 @@
-//! What changed, in log order: for feeds, and for caches that hang off the state.
+//! The change history: the changes of the state in log order, for feeds and caches.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    command::LogIndex,
+    ids::LogIndex,
     sequence::{CHUNK_ROWS, Sequence},
-    state::{Kind, record_hash},
+    state_hash::{RecordKind, record_hash},
 };
 
-/// Something that changed.
+/// A change of an item, an order, a reservation or the policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// At which log index.
+    /// The log index of the change.
     pub index: LogIndex,
-    /// What kind of thing.
+    /// The kind of the changed object.
     pub kind: ChangeKind,
-    /// Its number; 0 for what there is only one of.
+    /// The object's number; 0 for the policy.
     pub id: u64,
-    /// What became of it.
-    pub what: ChangeWhat,
+    /// The change.
+    pub action: ChangeAction,
 }
 
-/// What kind of thing changed.
+/// The kind of a changed object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ChangeKind {
     /// An item.
@@ -35,10 +35,10 @@ pub enum ChangeKind {
 }
 
 impl ChangeKind {
-    /// Every kind.
+    /// All kinds.
     pub const ALL: [Self; 4] = [Self::Item, Self::Order, Self::Reservation, Self::Policy];
 
-    /// The name in the interface.
+    /// The name in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Item => "item",
@@ -49,27 +49,27 @@ impl ChangeKind {
     }
 }
 
-/// What became of a thing.
+/// A change of an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ChangeWhat {
-    /// It is new.
+pub enum ChangeAction {
+    /// The object was created.
     Created,
-    /// It is another than before.
+    /// The object was changed.
     Changed,
-    /// It is gone.
+    /// The item was deleted.
     Deleted,
-    /// An order was taken back.
+    /// The order was cancelled.
     Cancelled,
-    /// A reservation was sold.
+    /// The reservation was confirmed: its units were sold.
     Confirmed,
-    /// A reservation was given back.
+    /// The reservation was released.
     Released,
-    /// A reservation's time was up.
+    /// The reservation expired.
     Expired,
 }
 
-impl ChangeWhat {
-    /// The name in the interface.
+impl ChangeAction {
+    /// The name in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Created => "created",
@@ -83,44 +83,44 @@ impl ChangeWhat {
     }
 }
 
-/// A span of changes.
+/// A page of the change history.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChangePage {
     /// The changes, in log order.
     pub changes: Vec<Change>,
-    /// What to ask for next: complete up to here.
+    /// The next page starts after this index. All changes up to it have been returned.
     pub next_after: LogIndex,
 }
 
-/// What came of asking for changes.
+/// The result of a request for changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Changes {
-    /// They are these.
+    /// A page of changes.
     Page(ChangePage),
-    /// Some of them are not kept any more.
+    /// Some of the requested changes were pruned.
     Gone {
-        /// The lowest index after which all of them are kept.
+        /// The lowest index after which all changes are retained.
         oldest: LogIndex,
     },
 }
 
-/// The changes that are kept, whole chunks of them: what is forgotten may have left memory, and how
-/// far that goes must not depend on it.
+/// The retained changes. They are pruned in whole chunks, because rows that have left memory cannot
+/// be counted one by one, and the number pruned must not depend on which rows are in memory.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ChangeLog {
-    /// Those in memory.
+    /// The rows in memory.
     pub(crate) rows: Sequence<Change>,
-    /// The oldest chunk that is kept.
+    /// The oldest retained chunk.
     first_chunk: u64,
-    /// Complete after this index: that of the newest change that was forgotten.
+    /// The log index of the newest pruned change. All later changes are retained.
     complete_after: LogIndex,
-    /// Derived: the chunks that are full.
+    /// Derived: the full chunks.
     full: imbl::Vector<FullChunk>,
-    /// Derived: the sum over the rows of the one that is not.
+    /// Derived: the sum over the rows of the last chunk, which is not full.
     open_sum: u128,
 }
 
-/// What is known of a full chunk without reading it.
+/// Facts about a full chunk that must be known without reading it.
 #[derive(Debug, Clone, Copy)]
 struct FullChunk {
     sum: u128,
@@ -128,8 +128,8 @@ struct FullChunk {
 }
 
 impl ChangeLog {
-    /// The changes from a chunk on, none of them yet.
-    pub(crate) fn beginning(first_chunk: u64, complete_after: LogIndex) -> Self {
+    /// An empty history that starts with this chunk.
+    pub(crate) fn starting_at(first_chunk: u64, complete_after: LogIndex) -> Self {
         let rows = Sequence::with_rows(first_chunk * CHUNK_ROWS, []);
         Self { rows, first_chunk, complete_after, ..Self::default() }
     }
@@ -138,7 +138,7 @@ impl ChangeLog {
         self.first_chunk
     }
 
-    /// The number that the next change will get.
+    /// The number of the next change.
     pub(crate) fn next(&self) -> u64 {
         self.rows.next()
     }
@@ -147,14 +147,14 @@ impl ChangeLog {
         self.complete_after
     }
 
-    /// How many are kept.
+    /// The number of retained changes.
     pub(crate) fn count(&self) -> u64 {
         self.next() - self.first_chunk * CHUNK_ROWS
     }
 
-    /// Adds a change, and gives its hash.
+    /// Adds a change and returns its hash.
     pub(crate) fn push(&mut self, change: Change) -> u128 {
-        let hash = record_hash(Kind::Change, &change);
+        let hash = record_hash(RecordKind::Change, &change);
         self.open_sum = self.open_sum.wrapping_add(hash);
         let number = self.rows.push(change);
         if (number + 1).is_multiple_of(CHUNK_ROWS) {
@@ -164,7 +164,8 @@ impl ChangeLog {
         hash
     }
 
-    /// Forgets the oldest chunk if at least `keep` changes are left, and gives the sum over it.
+    /// Prunes the oldest chunk if at least `keep` changes remain. Returns the sum over the pruned
+    /// rows.
     pub(crate) fn pop_chunk(&mut self, keep: u64) -> Option<u128> {
         if self.count().saturating_sub(CHUNK_ROWS) < keep {
             return None;
@@ -176,7 +177,7 @@ impl ChangeLog {
         Some(oldest.sum)
     }
 
-    /// The chunk in which the first change after an index is, or would be.
+    /// The chunk with the first change after an index, or the one that the next change will be in.
     pub(crate) fn chunk_after(&self, after: LogIndex) -> u64 {
         let (mut low, mut high) = (0, self.full.len());
         while low < high {
@@ -189,13 +190,13 @@ impl ChangeLog {
         self.first_chunk + low as u64
     }
 
-    /// The newest index of which a full chunk has a change.
+    /// The log index of the last change of a full chunk.
     pub(crate) fn last_index_of(&self, chunk: u64) -> Option<LogIndex> {
         let offset = usize::try_from(chunk.checked_sub(self.first_chunk)?).ok()?;
         self.full.get(offset).map(|full| full.last_index)
     }
 
-    /// Whether the sums are those of the rows that `sums` were made from, chunk by chunk.
+    /// Whether these are the sums over each chunk.
     pub(crate) fn has_sums(&self, sums: &[u128]) -> bool {
         let full = self.full.iter().map(|chunk| chunk.sum);
         let open = (!self.next().is_multiple_of(CHUNK_ROWS)).then_some(self.open_sum);

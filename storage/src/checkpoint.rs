@@ -1,38 +1,40 @@
-//! The state on disk: written behind the apply, few records at a time, and read back at a start.
+//! Checkpoints: the state in the state database, written incrementally after entries are applied.
 //!
-//! A checkpoint is one atomic batch: the pages of the items that changed, the chunks of history that
-//! grew, and one meta record with everything else, last applied and membership among it. After a
-//! crash the newest checkpoint is loaded and the log replays the rest.
+//! A checkpoint is one atomic batch: the pages with changed items, the new chunks of history, and
+//! one meta record with everything else, including the last applied entry and the membership. After
+//! a crash the newest checkpoint is loaded, and the log replays the entries after it.
 
 use std::{collections::BTreeSet, ops::RangeInclusive, sync::Arc};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
+    amendments::Amendment,
     apply::Effects,
     blob,
-    catalog::{Item, ItemId},
+    catalog::Item,
+    changed_items::ChangedItems,
     changes::{Change, ChangeLog},
-    chunk_index::ChunkIndex,
     codec::{self, Record},
-    command::{LogIndex, LogTimeMs, Policy},
+    command::Policy,
     engine::{Batch, Engine},
+    erasure::{Rewrite, unfinished},
     error::{Error, Result},
-    history::read_chunk,
+    history::History,
+    ids::{ItemId, LogIndex, LogTimeMs, ReservationId},
     key::Key,
     level::{Level, Since},
-    orders::Cancellation,
+    orders::{Cancellation, UsedFields},
     prices::PriceHistory,
-    reservations::{Reservation, ReservationId},
-    search::Relisted,
+    reservations::Reservation,
     sequence::{CHUNK_ROWS, Chunk, Sequence},
     state::{
-        PAGE_IDS, Packed, RECENT_CANCELLATIONS, RECENT_CHANGES, RECENT_LEDGER, RECENT_ORDERS,
-        State, StateHash,
+        PAGE_IDS, Packed, RECENT_CANCELLATIONS, RECENT_CHANGES, RECENT_LEDGER, RECENT_ORDERS, State,
     },
+    state_hash::StateHash,
 };
 
-/// Everything of a state that is in no page and no chunk. Fields are only ever appended.
+/// The parts of a state that are in no page and no chunk. Fields are only ever appended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Meta {
     pub(crate) applied: Option<LogIndex>,
@@ -57,9 +59,12 @@ pub(crate) struct Meta {
     pub(crate) changes_complete_after: LogIndex,
     #[serde(with = "Since::<2>")]
     pub(crate) level: Level,
+    #[serde(with = "Since::<4>")]
+    pub(crate) order_fields: UsedFields,
 }
 
-/// The highest count or log index that is read. No store reaches it, and no sum with one overflows.
+/// The highest count or log index that is accepted. No store reaches it, and sums with it do not
+/// overflow.
 const COUNT_MAX: u64 = 1 << 53;
 
 impl Meta {
@@ -78,7 +83,9 @@ impl Meta {
             meta.changes_next,
         ];
         match counts.into_iter().find(|count| *count > COUNT_MAX) {
-            Some(count) => Err(Error::corrupt(what, format!("it counts to {count}"))),
+            Some(count) => {
+                Err(Error::corrupt(what, format!("its count {count} exceeds the limit")))
+            }
             None => Ok(meta),
         }
     }
@@ -106,11 +113,12 @@ impl Meta {
             changes_next: state.changes.next(),
             changes_complete_after: state.changes.complete_after(),
             level: state.level,
+            order_fields: state.order_fields,
         }
     }
 }
 
-/// The page that an item or a reservation is on.
+/// The page of an item or a reservation.
 pub fn page_of(id: u64) -> u64 {
     id / PAGE_IDS
 }
@@ -120,7 +128,7 @@ fn ids_of(page: u64) -> RangeInclusive<u64> {
     first..=first + (PAGE_IDS - 1)
 }
 
-/// The items of a page, with the histories of those whose price changed.
+/// The items of a page, with the price histories of those that have one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ItemPage {
     /// The items.
@@ -129,84 +137,128 @@ pub struct ItemPage {
     pub prices: Vec<(ItemId, Arc<PriceHistory>)>,
 }
 
-/// An item page of a state; `None` when nothing is on it.
+/// An item page of a state; `None` if it is empty.
 pub(crate) fn item_page(state: &State, page: u64) -> Option<ItemPage> {
     let items: Vec<_> = state.items.range(ids_of(page)).map(|(_, item)| item.clone()).collect();
     let prices = state.prices.range(ids_of(page)).map(|(id, prices)| (*id, prices.clone()));
     (!items.is_empty()).then(|| ItemPage { items, prices: prices.collect() })
 }
 
-/// A reservation page of a state; `None` when nothing is on it.
+/// A reservation page of a state; `None` if it is empty.
 pub(crate) fn reservation_page(state: &State, page: u64) -> Option<Vec<&Arc<Reservation>>> {
     let rows: Vec<_> = state.reservations.range(ids_of(page)).map(|(_, row)| row).collect();
     (!rows.is_empty()).then_some(rows)
 }
 
-/// The pages with something that changed since the last checkpoint.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Dirty {
-    items: BTreeSet<u64>,
-    reservations: BTreeSet<u64>,
+/// A page of amendments of a state; `None` if it is empty.
+pub(crate) fn amendment_page(state: &State, page: u64) -> Option<Vec<&Arc<Amendment>>> {
+    let rows: Vec<_> = state.amendments.range(ids_of(page)).map(|(_, row)| row).collect();
+    (!rows.is_empty()).then_some(rows)
 }
 
-impl Dirty {
-    /// Adds what entries changed, and leaves nothing of it in `effects`.
+/// The pages and chunks that changed since the last checkpoint.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct DirtyPages {
+    items: BTreeSet<u64>,
+    reservations: BTreeSet<u64>,
+    amendments: BTreeSet<u64>,
+    /// The chunks of orders with newly erased data.
+    erased: BTreeSet<u64>,
+    /// The chunks of idempotency records that changed in place.
+    keys: BTreeSet<u64>,
+}
+
+impl DirtyPages {
+    /// Adds the pages of these effects, and clears the effects.
     pub fn take(&mut self, effects: &mut Effects) {
         self.items.extend(effects.items.drain(..).map(|(_, item)| page_of(item)));
         self.reservations.extend(effects.reservations.drain(..).map(page_of));
+        self.amendments.extend(effects.amendments.drain(..).map(page_of));
+        // Order `n` is in row `n - 1`.
+        self.erased.extend(effects.erased.drain(..).map(|order| (order - 1) / CHUNK_ROWS));
+        self.keys.extend(effects.keys.drain(..).map(|row| row / CHUNK_ROWS));
     }
 
-    /// Adds what changed besides.
+    /// Adds the pages of another set.
     pub fn merge(&mut self, other: Self) {
         self.items.extend(other.items);
         self.reservations.extend(other.reservations);
+        self.amendments.extend(other.amendments);
+        self.erased.extend(other.erased);
+        self.keys.extend(other.keys);
     }
 
-    /// Nothing changed any more.
+    /// Removes all pages.
     pub fn clear(&mut self) {
         *self = Self::default();
     }
 }
 
-/// Writes what changed since the last checkpoint and syncs. `packed` is what the last checkpoint
-/// returned; the new value is returned. Changes are deleted below the chunk `changes_from` only.
-/// `index` takes in the chunks that were completed before it is. Rests after each piece.
+/// Writes the changes since the last checkpoint and syncs. `packed` is the value that the last
+/// checkpoint returned; the new value is returned. The index of the history gets the summaries of
+/// newly completed chunks. Pruned changes are deleted, and erased data is removed from packed
+/// orders, unless an older view is pinned. `throttle` is called after every `PAGES_PER_PAUSE` pages
+/// and every chunk.
 ///
 /// Errors: one that [is full](Error::is_full) wrote nothing.
 pub fn write(
-    engine: &dyn Engine,
+    history: &History,
     state: &State,
-    dirty: &Dirty,
+    dirty: &DirtyPages,
     packed: Packed,
-    index: &ChunkIndex,
-    changes_from: u64,
-    rest: &mut dyn FnMut(),
+    throttle: &mut dyn FnMut(),
 ) -> Result<Packed> {
+    let (engine, index) = (&**history.engine(), history.index());
+    let changes_from = history.prune_changes(state.changes.first_chunk());
     let packer = codec::Packer::new()?;
-    let mut pieces = Pieces { engine, batch: Batch::default(), packer, pages: 0, rest };
+    let mut writer = BatchWriter { engine, batch: Batch::default(), packer, pages: 0, throttle };
     for &page in &dirty.items {
-        pieces.page(Key::ItemPage(page), item_page(state, page).as_ref())?;
+        writer.page(Key::ItemPage(page), item_page(state, page).as_ref())?;
     }
     for &page in &dirty.reservations {
-        pieces.page(Key::ReservationPage(page), reservation_page(state, page).as_ref())?;
+        writer.page(Key::ReservationPage(page), reservation_page(state, page).as_ref())?;
     }
-    pieces.pack(&state.orders, packed.orders, Key::Orders)?;
-    pieces.pack(&state.ledger, packed.ledger, Key::Ledger)?;
-    pieces.pack(&state.cancellations, packed.cancellations, Key::Cancellations)?;
-    // Of these, chunks may have been forgotten whole since: before or after they were packed.
-    pieces.delete_chunks(state.keys.base() / CHUNK_ROWS, Key::Keys)?;
+    for &page in &dirty.amendments {
+        writer.page(Key::AmendmentPage(page), amendment_page(state, page).as_ref())?;
+    }
+    writer.pack(&state.orders, packed.orders, Key::Orders)?;
+    writer.pack(&state.ledger, packed.ledger, Key::Ledger)?;
+    writer.pack(&state.cancellations, packed.cancellations, Key::Cancellations)?;
+    // Whole chunks of these may have been pruned since the last checkpoint, packed or not.
+    writer.delete_chunks(state.keys.base() / CHUNK_ROWS, Key::Keys)?;
     let changes_begin = state.changes.first_chunk();
-    pieces.delete_chunks(changes_from.min(changes_begin), Key::Changes)?;
+    writer.delete_chunks(changes_from.min(changes_begin), Key::Changes)?;
     let unpacked = packed.changes.max(changes_begin * CHUNK_ROWS);
-    pieces.pack(&state.changes.rows, unpacked, Key::Changes)?;
-    pieces.pack(&state.keys, packed.keys.max(state.keys.base()), Key::Keys)?;
-    let mut batch = pieces.batch;
-    let completed = index.complete(&mut batch, state)?;
+    writer.pack(&state.changes.rows, unpacked, Key::Changes)?;
+    writer.pack(&state.keys, packed.keys.max(state.keys.base()), Key::Keys)?;
+    for number in state.keys.chunks_from(state.keys.base()) {
+        if dirty.keys.contains(&number) {
+            writer.chunk(&state.keys, number, Key::Keys(number))?;
+        }
+    }
+    let BatchWriter { mut batch, mut packer, throttle, .. } = writer;
+    let summaries = index.orders();
+    let mut new_summaries = index.add_summaries(engine, &mut batch, state, throttle)?;
+    let mut erased = unfinished(engine)?;
+    erased.extend(&dirty.erased);
+    let mut is_left = false;
+    if !erased.is_empty() {
+        let rewrite = Rewrite {
+            state,
+            summaries: &summaries,
+            replaced: &new_summaries.replaced,
+            may_rewrite: history.allow_rewrite(state.applied.unwrap_or(0)),
+        };
+        let (replaced, left) = rewrite.add(engine, &mut batch, &mut packer, &erased)?;
+        new_summaries.replaced.extend(replaced);
+        is_left = left > 0;
+    }
     blob::put(engine, &mut batch, Key::Meta, &Record::of(&Meta::of(state)))?;
     engine.allocate(batch.bytes() as u64)?;
     engine.write(batch)?;
     engine.sync()?;
-    index.extend(completed);
+    index.extend(new_summaries);
+    history.end_rewrite(&erased, is_left);
     Ok(all_packed(state))
 }
 
@@ -220,25 +272,25 @@ fn all_packed(state: &State) -> Packed {
     }
 }
 
-/// Pages that are written between two rests.
-const PAGES: usize = 32;
+/// Pages between two calls of `throttle`.
+const PAGES_PER_PAUSE: usize = 32;
 
-/// The batch of a checkpoint, as it grows.
-struct Pieces<'a> {
+/// Builds the batch of a checkpoint.
+struct BatchWriter<'a> {
     engine: &'a dyn Engine,
     batch: Batch,
     packer: codec::Packer,
-    /// Pages since the last rest.
+    /// Pages since the last call of `throttle`.
     pages: usize,
-    rest: &'a mut dyn FnMut(),
+    throttle: &'a mut dyn FnMut(),
 }
 
-impl Pieces<'_> {
+impl BatchWriter<'_> {
     fn page<T: Serialize>(&mut self, key: Key, page: Option<&T>) -> Result<()> {
         self.pages += 1;
-        if self.pages >= PAGES {
+        if self.pages >= PAGES_PER_PAUSE {
             self.pages = 0;
-            (self.rest)();
+            (self.throttle)();
         }
         match page {
             None => blob::delete(self.engine, &mut self.batch, key),
@@ -256,14 +308,24 @@ impl Pieces<'_> {
             return Ok(());
         }
         for number in sequence.chunks_from(packed) {
-            let record = self.packer.pack(&sequence.chunk(number))?;
-            blob::put(self.engine, &mut self.batch, key(number), &record)?;
-            (self.rest)();
+            self.chunk(sequence, number, key(number))?;
         }
         Ok(())
     }
 
-    /// Deletes the chunks below one, whose numbers have no gaps.
+    fn chunk<T: Serialize + Clone>(
+        &mut self,
+        sequence: &Sequence<T>,
+        number: u64,
+        key: Key,
+    ) -> Result<()> {
+        let record = self.packer.pack(&sequence.chunk(number))?;
+        blob::put(self.engine, &mut self.batch, key, &record)?;
+        (self.throttle)();
+        Ok(())
+    }
+
+    /// Deletes the chunks below one. Their numbers have no gaps.
     fn delete_chunks(&mut self, below: u64, key: impl Fn(u64) -> Key) -> Result<()> {
         let oldest = self.engine.scan(&key(0).family()).next().transpose()?;
         let Some((first, _)) = oldest else { return Ok(()) };
@@ -277,11 +339,11 @@ impl Pieces<'_> {
     }
 }
 
-/// Reads the newest checkpoint. `None` when the engine holds none: it is new, or an import into it
-/// was cut off. Rests after each piece.
+/// Reads the newest checkpoint. `None` if the engine has none: it is new, or an import into it was
+/// aborted. `throttle` is called after every `PAGES_PER_PAUSE` pages and every chunk.
 ///
-/// Errors: [`Error::Corrupt`] when anything is missing, damaged, or does not add up to the hashes.
-pub fn load(engine: &dyn Engine, rest: &mut dyn FnMut()) -> Result<Option<(State, Packed)>> {
+/// Errors: [`Error::Corrupt`] if anything is missing or damaged, or does not match the stored hash.
+pub fn load(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<(State, Packed)>> {
     let Some(record) = blob::get(engine, Key::Meta)? else { return Ok(None) };
     let meta = Meta::read(&record, "the meta record")?;
     let mut state = State {
@@ -295,8 +357,9 @@ pub fn load(engine: &dyn Engine, rest: &mut dyn FnMut()) -> Result<Option<(State
         maintenance: meta.maintenance,
         reservation_count: meta.reservation_count,
         level: meta.level,
-        changes: ChangeLog::beginning(meta.changes_first_chunk, meta.changes_complete_after),
+        changes: ChangeLog::starting_at(meta.changes_first_chunk, meta.changes_complete_after),
         orders: load_tail(engine, meta.orders_next, RECENT_ORDERS, Key::Orders)?,
+        order_fields: meta.order_fields,
         ledger: load_tail(engine, meta.ledger_next, RECENT_LEDGER, Key::Ledger)?,
         keys: Sequence::with_rows(meta.keys_base, []),
         ring: meta.ring.into_iter().collect(),
@@ -307,8 +370,8 @@ pub fn load(engine: &dyn Engine, rest: &mut dyn FnMut()) -> Result<Option<(State
         let page: ItemPage = record.decode(&format!("{key:?}"))?;
         page.items.into_iter().for_each(|item| state.put_item(item));
         page.prices.into_iter().for_each(|(id, prices)| state.put_prices(id, prices));
-        if usize::is_multiple_of(count, PAGES) {
-            rest();
+        if usize::is_multiple_of(count, PAGES_PER_PAUSE) {
+            throttle();
         }
     }
     for page in blob::scan(engine, Key::ReservationPage(0)) {
@@ -316,53 +379,65 @@ pub fn load(engine: &dyn Engine, rest: &mut dyn FnMut()) -> Result<Option<(State
         let rows: Vec<Arc<Reservation>> = record.decode(&format!("{key:?}"))?;
         rows.into_iter().for_each(|row| state.put_reservation(row));
     }
-    load_whole_history(engine, &mut state, (meta.cancellations_next, meta.changes_next), rest)?;
-    // What a load puts in place is no news: a search index begins with the whole.
-    state.relisted = Relisted::default();
+    for (count, page) in (1..).zip(blob::scan(engine, Key::AmendmentPage(0))) {
+        let (key, record) = page?;
+        let rows: Vec<Amendment> = record.decode(&format!("{key:?}"))?;
+        rows.into_iter().for_each(|row| state.put_amendment(row));
+        if usize::is_multiple_of(count, PAGES_PER_PAUSE) {
+            throttle();
+        }
+    }
+    // The packed orders may still have erased data.
+    for (order, fields) in &state.erased.clone() {
+        state.clear_order(*order, *fields);
+    }
+    load_whole_history(engine, &mut state, (meta.cancellations_next, meta.changes_next), throttle)?;
+    // Loaded items are not changes: a search index starts from the whole state.
+    state.changed_items = ChangedItems::default();
     for chunk in Sequence::<()>::with_rows(meta.keys_next, []).chunks_from(meta.keys_base) {
-        let chunk = read_chunk(engine, Key::Keys(chunk))?;
+        let chunk = Chunk::read(engine, Key::Keys(chunk))?;
         for (number, row) in (chunk.first..).zip(chunk.rows) {
             if number == state.keys.next() {
                 state.push_key(row);
             }
         }
-        rest();
+        throttle();
     }
-    // Those were added up anew; the sums over orders and ledger are taken over, `verify` adds them
-    // up too.
+    // The other sums were computed again above. Those over orders and ledger rows are taken from
+    // the record, because most of the rows were not read; `verify` checks them.
     state.hash = StateHash { orders: meta.hash.orders, ledger: meta.hash.ledger, ..state.hash };
     let next = (state.keys.next(), state.cancellations.next(), state.changes.next());
     let stored = (meta.keys_next, meta.cancellations_next, meta.changes_next);
     let found = (state.items.len() as u64, next, state.hash);
     if found != (meta.item_count, stored, meta.hash) {
-        return Err(Error::corrupt("the state", "its records do not add up to the stored hash"));
+        return Err(Error::corrupt("the state", "its records do not match the stored hash"));
     }
     let packed = all_packed(&state);
     Ok(Some((state, packed)))
 }
 
-/// Reads the histories of which something is derived, from their beginning.
+/// Reads the histories that derived fields depend on, from their start.
 fn load_whole_history(
     engine: &dyn Engine,
     state: &mut State,
     (cancellations_next, changes_next): (u64, u64),
-    rest: &mut dyn FnMut(),
+    throttle: &mut dyn FnMut(),
 ) -> Result<()> {
     for number in 0..cancellations_next.div_ceil(CHUNK_ROWS) {
-        let chunk: Chunk<Arc<Cancellation>> = read_chunk(engine, Key::Cancellations(number))?;
+        let chunk: Chunk<Arc<Cancellation>> = Chunk::read(engine, Key::Cancellations(number))?;
         chunk.rows.into_iter().for_each(|row| state.push_cancellation(row));
         let upto = state.cancellations.next();
-        state.cancellations.forget_packed(upto, RECENT_CANCELLATIONS);
-        rest();
+        state.cancellations.evict_packed(upto, RECENT_CANCELLATIONS);
+        throttle();
     }
     for number in state.changes.first_chunk()..changes_next.div_ceil(CHUNK_ROWS) {
-        let chunk: Chunk<Change> = read_chunk(engine, Key::Changes(number))?;
+        let chunk: Chunk<Change> = Chunk::read(engine, Key::Changes(number))?;
         for change in &chunk.rows {
-            state.push_change(change.index, change.kind, change.id, change.what);
+            state.push_change(change.index, change.kind, change.id, change.action);
         }
         let upto = state.changes.next();
-        state.changes.rows.forget_packed(upto, RECENT_CHANGES);
-        rest();
+        state.changes.rows.evict_packed(upto, RECENT_CHANGES);
+        throttle();
     }
     Ok(())
 }
@@ -376,13 +451,15 @@ fn load_tail<T: DeserializeOwned + Clone>(
     let base = next.saturating_sub(recent) / CHUNK_ROWS * CHUNK_ROWS;
     let mut rows = Vec::new();
     for number in base / CHUNK_ROWS..next.div_ceil(CHUNK_ROWS) {
-        let chunk: Chunk<T> = read_chunk(engine, key(number))?;
+        let chunk: Chunk<T> = Chunk::read(engine, key(number))?;
         rows.extend(chunk.rows);
     }
     let sequence = Sequence::with_rows(base, rows);
     match sequence.next() == next {
         true => Ok(sequence),
-        false => Err(Error::corrupt("the history", format!("{} rows of {next}", sequence.next()))),
+        false => {
+            Err(Error::corrupt("the history", format!("it has {} of {next} rows", sequence.next())))
+        }
     }
 }
 
@@ -392,7 +469,7 @@ mod tests {
     use crate::engine::MemoryEngine;
 
     #[test]
-    fn counts_that_no_store_reaches_are_damage() {
+    fn impossible_counts_are_damage() {
         let load_with = |change: fn(&mut Meta)| {
             let mut meta = Meta::of(&State::default());
             change(&mut meta);

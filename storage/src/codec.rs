@@ -1,10 +1,10 @@
-//! How records become bytes, on disk and between peers: a format version, a checksum, then bincode.
-//! The only file that names bincode.
+//! The encoding of records, on disk and between members: a format version, a checksum, then
+//! bincode. The only file that names bincode.
 //!
-//! A sealed record is `version: u8 | checksum: u64 LE (XXH3 of version and body) | body`. The version
-//! is the [`Level`] of the body's form. Decoding refuses unknown versions, wrong checksums, trailing
-//! bytes, and anything that claims to be larger than [`RECORD_BYTES_MAX`]; it never panics and never
-//! allocates more than the input justifies.
+//! A sealed record is `version: u8 | checksum: u64 LE (XXH3 of version and body) | body`. The
+//! version is the [`Level`] of the body's form. Decoding refuses unknown versions, wrong checksums,
+//! trailing bytes, and lengths over [`RECORD_BYTES_MAX`]. It never panics, and allocates no more
+//! than the input justifies.
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128_with_seed};
@@ -14,9 +14,10 @@ use crate::{
     level::{self, Level, Written},
 };
 
-/// The most a decoder accepts, in bytes. Larger things are split before they are encoded.
+/// The largest record that decoders accept, in bytes. Larger values are split before they are
+/// encoded.
 ///
-/// The largest record is a chunk of orders that each have the most lines with the longest titles.
+/// The largest record is a chunk of orders that all have the most lines and the longest titles.
 pub const RECORD_BYTES_MAX: usize = 256 << 20;
 /// Bytes before the body of a sealed record.
 pub const HEADER_BYTES: usize = 9;
@@ -31,7 +32,7 @@ fn config() -> Config {
     bincode::config::standard().with_limit::<RECORD_BYTES_MAX>()
 }
 
-/// A value's bytes, with the level of their form. They are in the oldest form that holds the value.
+/// An encoded value with the level of its form, which is the oldest one that can hold it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
     /// The level of the form.
@@ -48,22 +49,23 @@ impl Record {
         Self { level, bytes }
     }
 
-    /// Decodes the value. `what` names it in the error.
+    /// Decodes the value. `what` names the record in errors.
     pub fn decode<T: DeserializeOwned>(&self, what: &str) -> Result<T> {
         decode_form(self.level, &self.bytes, what)
     }
 
-    /// Decodes what a [`Packer`] made.
+    /// Decodes a value that a [`Packer`] encoded.
     pub fn unpack<T: DeserializeOwned>(&self, what: &str) -> Result<T> {
-        // A frame that claims more than this is refused before anything is allocated for it.
+        // A frame with a larger content size is refused before memory is allocated.
         let bytes = zstd::bulk::decompress(&self.bytes, RECORD_BYTES_MAX)
             .map_err(|e| Error::corrupt(what, e.to_string()))?;
         decode_form(self.level, &bytes, what)
     }
 }
 
-/// Encodes a value without the level of its form: for hashing, and for types that never change.
-/// A form above the first ends with the number of its level, so that equal bytes mean equal values.
+/// Encodes a value without the level of its form: for hashes, and for types that never change. A
+/// form above the first one ends with the number of its level, so that equal bytes mean equal
+/// values.
 pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(128);
     let level = encode_into(value, &mut bytes);
@@ -73,8 +75,8 @@ pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Appends the encoding of a value to a buffer, in the oldest form that holds it, and gives the level
-/// of that form.
+/// Appends an encoded value to a buffer, in the oldest form that can hold it. Returns the level of
+/// that form.
 pub fn encode_into<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Level {
     let begin = bytes.len();
     let mut level = Level::FIRST;
@@ -89,21 +91,22 @@ pub fn encode_into<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Lev
 }
 
 fn encode_form<T: Serialize + ?Sized>(level: Level, value: &T, bytes: &mut Vec<u8>) -> Written {
-    // Writing to a Vec cannot fail, the limit of the configuration is for decoding only, and our
-    // types have no serializer that refuses (no unsized sequences, no untagged enums).
+    // Cannot fail: a Vec accepts every write, the limit of the configuration applies to decoding,
+    // and these types have no serializer that fails (no unsized sequences, no untagged enums).
     let write = || bincode::serde::encode_into_std_write(value, bytes, config());
     let (encoded, written) = level::write_form(level, write);
     encoded.expect("encoding one of our own types into memory cannot fail");
     written
 }
 
-/// Decodes what [`encode`] made of a type that never changes; it may borrow from there. `what` names
-/// it in the error.
+/// Decodes the output of [`encode`] for a type that never changes. The value may borrow from the
+/// input. `what` names the record in errors.
 pub fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8], what: &str) -> Result<T> {
     decode_form(Level::FIRST, bytes, what)
 }
 
-/// Decodes a value in the form of a level; it may borrow from there. `what` names it in the error.
+/// Decodes a value in the form of a level. The value may borrow from the input. `what` names the
+/// record in errors.
 pub fn decode_form<'a, T: Deserialize<'a>>(level: Level, bytes: &'a [u8], what: &str) -> Result<T> {
     if bytes.len() > RECORD_BYTES_MAX {
         return Err(Error::TooLarge {
@@ -121,25 +124,26 @@ pub fn decode_form<'a, T: Deserialize<'a>>(level: Level, bytes: &'a [u8], what: 
     Ok(value)
 }
 
-/// How hard records of the history are compressed: the fastest of zstd's regular levels.
+/// The compression level for history: the fastest of zstd's regular levels.
 const PACK_LEVEL: i32 = 1;
 
-/// Encodes and compresses values that are written once, kept long, and much alike (RFC 8878). Keeps
-/// its tables for the next value: creating them takes longer than compressing many a chunk.
+/// Encodes and compresses values that are written once, kept for long and similar to each other
+/// (RFC 8878). Reuses its tables, because their creation takes longer than the compression of
+/// several chunks.
 pub struct Packer {
     compressor: zstd::bulk::Compressor<'static>,
     encoded: Vec<u8>,
 }
 
 impl Packer {
-    /// One that has packed nothing yet.
+    /// A packer for the first value.
     pub fn new() -> Result<Self> {
         let compressor = zstd::bulk::Compressor::new(PACK_LEVEL);
         let compressor = compressor.map_err(|e| Error::io("preparing to compress records", e))?;
         Ok(Self { compressor, encoded: Vec::new() })
     }
 
-    /// The packed bytes of a value, for [`Record::unpack`].
+    /// Encodes and compresses a value, for [`Record::unpack`].
     pub fn pack<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<Record> {
         self.encoded.clear();
         let level = encode_into(value, &mut self.encoded);
@@ -149,15 +153,15 @@ impl Packer {
     }
 }
 
-/// Sixteen bytes as they are, for `#[serde(with)]`: what serde makes of an array of them, which it takes
-/// byte by byte, at ten times the cost. For bincode alone.
+/// For `#[serde(with)]`: sixteen bytes with the same encoding as an array of them, which serde
+/// handles byte by byte at ten times the cost. For bincode only.
 pub(crate) mod bytes16 {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
     pub(crate) fn serialize<S: Serializer>(bytes: &[u8; 16], to: S) -> Result<S::Ok, S::Error> {
         let value = u128::from_le_bytes(*bytes);
-        // Integers have a length that varies with their value. A float is written as the eight bytes that
-        // it is, whatever they would mean as a number.
+        // bincode encodes integers with variable length, but a float as its eight bytes, whatever
+        // number they represent.
         #[allow(clippy::cast_possible_truncation)]
         let halves = [value as u64, (value >> 64) as u64];
         halves.map(f64::from_bits).serialize(to)
@@ -177,8 +181,8 @@ pub fn seal<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Encodes a value for a reader that knows forms up to a level. Fields of later levels are left out.
-/// `None` when the value has something else that the reader cannot know.
+/// Encodes a value for a reader that supports forms up to a level. Fields of later levels are left
+/// out. `None` if the value has other content that the reader cannot decode.
 pub fn seal_for<T: Serialize + ?Sized>(reader: Level, value: &T) -> Option<Vec<u8>> {
     let mut bytes = empty_header();
     let mut level = encode_into(value, &mut bytes);
@@ -193,7 +197,7 @@ pub fn seal_for<T: Serialize + ?Sized>(reader: Level, value: &T) -> Option<Vec<u
     Some(bytes)
 }
 
-/// Puts version and checksum in front of a body that is encoded already, in the form of a level.
+/// Adds version and checksum in front of an encoded body in the form of a level.
 pub fn seal_body(level: Level, body: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(HEADER_BYTES + body.len());
     bytes.resize(HEADER_BYTES, 0);
@@ -214,7 +218,7 @@ fn write_header(level: Level, bytes: &mut [u8]) {
     bytes[1..HEADER_BYTES].copy_from_slice(&sum.to_le_bytes());
 }
 
-/// Checks version and checksum, and gives the body with the level of its form.
+/// Checks version and checksum. Returns the body and the level of its form.
 pub fn unseal_body<'a>(bytes: &'a [u8], what: &str) -> Result<(Level, &'a [u8])> {
     let Some((header, body)) = bytes.split_at_checked(HEADER_BYTES) else {
         return Err(Error::corrupt(what, format!("only {} bytes long", bytes.len())));
@@ -226,7 +230,7 @@ pub fn unseal_body<'a>(bytes: &'a [u8], what: &str) -> Result<(Level, &'a [u8])>
     Ok((Level::LATEST.allow(header[0], what)?, body))
 }
 
-/// Decodes what [`seal`] made.
+/// Decodes the output of [`seal`].
 pub fn unseal<T: DeserializeOwned>(bytes: &[u8], what: &str) -> Result<T> {
     let (level, body) = unseal_body(bytes, what)?;
     decode_form(level, body, what)
@@ -236,24 +240,25 @@ fn checksum(version: u8, body: &[u8]) -> u64 {
     xxh3_64(body) ^ u64::from(version).wrapping_mul(0x9e37_79b9_7f4a_7c15)
 }
 
-/// Hashes the encoding of a value: several times for each entry, so without asking for memory where
-/// the value is small, as most are.
+/// Hashes an encoded value. Called several times for each log entry, so it does not allocate memory
+/// for small values, which most are.
 pub fn hash_of<T: Serialize + ?Sized>(tag: u8, value: &T) -> u128 {
     let mut small = [0; 256];
     let write = || bincode::serde::encode_into_slice(value, &mut small, config());
     match level::write_form(Level::FIRST, write) {
         (Ok(length), Written { complete: Level::FIRST, .. }) => hash128(tag, &small[..length]),
-        // It did not fit, or has a later form.
+        // The buffer is too small, or the value has a later form.
         _ => hash128(tag, &encode(value)),
     }
 }
 
-/// A 128-bit hash of a tagged value, for the state hash. Stable across builds and machines.
+/// A 128-bit hash of a tagged value, for the state hash. Equal in all builds and on all machines.
 pub fn hash128(tag: u8, bytes: &[u8]) -> u128 {
     xxh3_128_with_seed(bytes, u64::from(tag))
 }
 
-/// A 64-bit hash of a tagged value, for the filters of the history. Stable across builds and machines.
+/// A 64-bit hash of a tagged value, for the filters of the history. Equal in all builds and on all
+/// machines.
 pub fn hash64(tag: u8, bytes: &[u8]) -> u64 {
     xxh3_64_with_seed(bytes, u64::from(tag))
 }
@@ -263,7 +268,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hashes_are_stable_and_the_same_whatever_the_length() {
+    fn hashes_are_stable_for_every_length() {
         assert_eq!(hash128(1, b"pygmy"), 0x78a3_28ee_c156_375a_acc6_d013_ff0a_a8c7);
         assert_ne!(hash128(1, b"pygmy"), hash128(2, b"pygmy"));
         for length in [0, 1, 200, 250, 253, 254, 255, 256, 257, 300, 1000] {
@@ -274,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sealed_record_has_stable_bytes() {
+    fn sealed_record_has_stable_bytes() {
         let sealed = seal(&(7u64, "books".to_owned()));
         assert_eq!(sealed[0], Level::FIRST.number());
         assert_eq!(&sealed[HEADER_BYTES..], &[7, 5, b'b', b'o', b'o', b'k', b's']);
@@ -282,10 +287,10 @@ mod tests {
     }
 
     #[test]
-    fn sixteen_bytes_are_written_as_an_array_of_them_is() {
+    fn bytes16_has_encoding_of_array() {
         #[derive(Debug, PartialEq, Serialize, Deserialize)]
         struct Quick(u64, #[serde(with = "bytes16")] [u8; 16], u64);
-        // The last two are no numbers as floats, of either kind.
+        // As floats, the last two are a signaling and a quiet NaN.
         let patterns = [0u128, 1, u128::MAX, 0x7ff0_0000_0000_0001 << 64 | 0xfff4_0000_0000_0000];
         let mixed = patterns.map(u128::to_le_bytes).into_iter().chain([*b"0123456789abcdef"]);
         for bytes in mixed {
@@ -297,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn every_flipped_bit_and_every_cut_is_noticed() {
+    fn flipped_bit_and_truncation_are_detected() {
         let sealed = seal(&(1u64, vec![1u32, 2, 3], "title".to_owned()));
         for bit in 0..sealed.len() * 8 {
             let mut damaged = sealed.clone();
@@ -310,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn trailing_bytes_and_other_versions_are_refused() {
+    fn trailing_bytes_and_unknown_versions_are_refused() {
         let mut body = encode(&5u64);
         body.push(0);
         let error = unseal::<u64>(&seal_body(Level::FIRST, &body), "test").unwrap_err();
@@ -323,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_packed_is_smaller_and_damage_is_an_error() {
+    fn packed_record_is_smaller_and_detects_damage() {
         let value: Vec<String> = (0..1000).map(|n| format!("Distributed systems {n}")).collect();
         let mut packer = Packer::new().unwrap();
         assert!(packer.pack("another value").is_ok());
@@ -338,8 +343,9 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_that_claims_to_be_huge_is_refused_unread() {
-        // A frame header (RFC 8878, section 3.1.1) with a content size of 2^63, and no content.
+    fn frame_with_huge_size_is_refused() {
+        // A frame header (RFC 8878, section 3.1.1) with a content size of 2^63 bytes, and no
+        // content.
         let mut frame = vec![0x28, 0xb5, 0x2f, 0xfd, 0xe0];
         frame.extend_from_slice(&(1u64 << 63).to_le_bytes());
         let record = Record { level: Level::FIRST, bytes: frame };
@@ -347,8 +353,8 @@ mod tests {
     }
 
     #[test]
-    fn a_length_that_lies_does_not_allocate() {
-        // A vector that claims 2^60 elements, with none behind it.
+    fn false_length_does_not_allocate() {
+        // A vector with a length of 2^60 and no elements.
         let mut body = vec![253];
         body.extend_from_slice(&(1u64 << 60).to_le_bytes());
         assert!(decode::<Vec<u64>>(&body, "test").is_err());

@@ -1,65 +1,62 @@
-//! The log format: what is proposed, and what comes of it.
+//! The log format: the commands that clients and nodes propose, and their outcomes.
 //!
-//! Variants and fields are only ever appended: their order *is* the format of every log on disk.
-//! The golden bytes in the tests below say so.
+//! Variants and fields are only ever appended, because their order *is* the format of every log on
+//! disk. The golden bytes in `tests.rs` prove it.
 
+mod claim;
 mod outcome;
 
-use std::{fmt, sync::LazyLock};
-
-use blake3::hazmat::{ContextKey, HasherExt, hash_derive_key_context};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    catalog::{ItemId, StockReason},
+    catalog::StockReason,
+    charges::Charges,
     codec,
+    currency::Currency,
+    erasure::PersonalFields,
     error::Result,
-    level::{Level, Since},
-    orders::{Order, OrderId},
-    reservations::ReservationId,
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
+    level::{Added, Level, Since},
+    metadata::{Metadata, MetadataPatch},
+    orders::Order,
+    refunds::Sold,
 };
 
+pub use claim::{KeyClaim, KeyHash};
 pub use outcome::{
     Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
-    Rejection, WrongState,
+    RefusedLine, Rejection, WrongState,
 };
 
-/// Position in the log. The first entry has index 0 in openraft's counting; 0 as a version means
-/// "never".
-pub type LogIndex = u64;
-
-/// Log time: milliseconds since the Unix epoch, as stamped by leaders and never falling.
-pub type LogTimeMs = u64;
-
-/// What a client asks for, as it stands in the log.
+/// A command as a log entry stores it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Proposal {
-    /// The proposing leader's clock. The state machine takes the greater of this and the log time
-    /// it has, so a clock that jumps back changes nothing.
+    /// The proposing leader's clock. The state machine uses the greater of this and its log time,
+    /// so a clock that jumps back has no effect.
     pub stamp_ms: LogTimeMs,
-    /// The idempotency key, where the client or the facade gave one.
+    /// The idempotency key, if the client or the facade sent one.
     pub key: Option<KeyClaim>,
-    /// What to do.
+    /// The command.
     pub command: Command,
 }
 
 impl Proposal {
-    /// The bytes that go into a log entry.
+    /// The bytes of a log entry.
     pub fn encode(&self) -> Vec<u8> {
         Self::encode_parts(self.stamp_ms, self.key.as_ref(), &self.command)
     }
 
-    /// The bytes of a proposal that is made of these.
+    /// The bytes of a proposal with these fields.
     pub fn encode_parts(stamp_ms: LogTimeMs, key: Option<&KeyClaim>, command: &Command) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(96);
         bytes.push(0);
-        // Its fields in their order.
+        // The fields in their order.
         let level = codec::encode_into(&(stamp_ms, key, command), &mut bytes);
         bytes[0] = level.number();
         bytes
     }
 
-    /// Reads the bytes of a log entry. The log's own records carry the checksum.
+    /// Decodes the bytes of a log entry. They have no checksum: the log's records have one.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let what = "a log entry";
         match bytes.split_first() {
@@ -71,144 +68,101 @@ impl Proposal {
     }
 }
 
-/// BLAKE3 of an idempotency key, cut to 128 bits: what is kept of it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct KeyHash(#[serde(with = "codec::bytes16")] pub [u8; 16]);
-
-impl fmt::Debug for KeyHash {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "KeyHash({:032x})", u128::from_be_bytes(self.0))
-    }
-}
-
-/// An idempotency key together with what it was used for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeyClaim {
-    /// Which key.
-    pub key: KeyHash,
-    /// BLAKE3 of the request, cut to 128 bits: the same key with another one is refused.
-    #[serde(with = "codec::bytes16")]
-    pub fingerprint: [u8; 16],
-}
-
-impl KeyClaim {
-    /// A claim of `key` for `command`.
-    pub fn new(key: &str, command: &Command) -> Self {
-        Self {
-            key: KeyHash(hash16(&KEYS, key.as_bytes())),
-            fingerprint: hash16(&REQUESTS, &asked(command)),
-        }
-    }
-}
-
-/// What of a command the client asked for, encoded.
-fn asked(command: &Command) -> Vec<u8> {
-    match command {
-        // Lines and index are read off the order by whoever proposes it.
-        Command::CancelOrder(CancelOrder { order, reason, .. }) => {
-            codec::encode(&Command::CancelOrder(CancelOrder {
-                order: *order,
-                lines: Vec::new(),
-                placed_index: 0,
-                reason: reason.clone(),
-            }))
-        }
-        _ => codec::encode(command),
-    }
-}
-
-/// What separates hashes of one purpose from those of all others, derived once of its name.
-type Domain = LazyLock<ContextKey>;
-
-static KEYS: Domain = Domain::new(|| hash_derive_key_context("pygmy idempotency key"));
-static REQUESTS: Domain = Domain::new(|| hash_derive_key_context("pygmy request fingerprint"));
-static BATCHES: Domain =
-    Domain::new(|| hash_derive_key_context("pygmy separate batch fingerprint"));
-static KEYS_IN_BATCHES: Domain =
-    Domain::new(|| hash_derive_key_context("pygmy idempotency key in a batch"));
-
-fn hash16(domain: &Domain, bytes: &[u8]) -> [u8; 16] {
-    let hash = blake3::Hasher::new_from_context_key(domain).update(bytes).finalize();
-    let mut cut = [0; 16];
-    cut.copy_from_slice(&hash.as_bytes()[..16]);
-    cut
-}
-
-/// What a log entry does to the state.
+/// The effect of a log entry on the state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
-    /// Sells: stock falls and the order exists, or neither.
+    /// Sells items: the stock decreases and the order is created, or neither.
     PlaceOrder(PlaceOrder),
     /// Creates or replaces an item.
     PutItem(PutItem),
-    /// Changes how many pieces of an item there are.
+    /// Changes the stock of an item.
     ChangeStock(ChangeStock),
-    /// Sets every item that has no stock to the policy's restock quantity.
+    /// Restocks every sold-out item to the policy's quantity.
     Restock,
     /// Replaces the policy.
     SetPolicy(Policy),
-    /// Hands out a node id that was never used, and never will be again.
+    /// Reserves a node id that was never used and will not be reserved again.
     ReserveNodeId {
-        /// The lowest id that is free as far as the membership tells.
+        /// The lowest id that is free according to the membership.
         at_least: u64,
     },
-    /// Sells several orders at once: all that are new exist, or none of them.
+    /// Places several orders atomically: all new ones, or none.
     PlaceOrders(PlaceOrders),
-    /// Sells one order of a batch whose orders stand each for itself, under the batch's key.
-    PlaceOrderOf(PlaceOrderOf),
-    /// Creates an item under a number that the store gives.
+    /// Places one order of a non-atomic batch, under the key of the batch.
+    PlaceOrderOfBatch(PlaceOrderOfBatch),
+    /// Creates an item with a number that the store assigns.
     CreateItem(CreateItem),
-    /// Changes some of what an item says of itself.
+    /// Changes some attributes of an item.
     PatchItem(PatchItem),
-    /// Takes an item out of the catalog.
+    /// Deletes an item.
     DeleteItem(DeleteItem),
-    /// Creates or replaces items, each for itself: a part of an import.
+    /// Creates or replaces items, each one independently: a part of an import.
     PutItems(PutItems),
-    /// Takes an order back: its pieces return.
+    /// Cancels an order: its units return to the stock.
     CancelOrder(CancelOrder),
-    /// Holds stock for a time, at the prices of now.
+    /// Reserves stock for a limited time, at the current prices.
     Reserve(Reserve),
-    /// Sells what a reservation holds.
+    /// Sells the units of a reservation.
     ConfirmReservation {
-        /// Which one.
+        /// The reservation's number.
         id: ReservationId,
     },
-    /// Gives back what a reservation holds.
+    /// Releases the units of a reservation.
     ReleaseReservation {
-        /// Which one.
+        /// The reservation's number.
         id: ReservationId,
     },
-    /// Switches maintenance on or off: while it is on, clients' commands are refused.
+    /// Switches maintenance on or off. During maintenance, clients' commands are refused.
     SetMaintenance(bool),
-    /// Moves log time on, so that what is due happens though nobody writes.
+    /// Advances log time, so that reservations expire without other writes.
     Tick,
-    /// Replaces the policy if nobody else has in the meantime.
+    /// Replaces the policy if it was not changed in the meantime.
     SetPolicyIf {
-        /// The index at which the policy must have been set last.
+        /// The log index at which the policy must have been set last.
         version: LogIndex,
-        /// The new one.
+        /// The new policy.
         policy: Policy,
     },
-    /// Raises the feature level of the cluster. Every member must know the new one.
+    /// Raises the feature level of the cluster. Every member must support the new level.
     RaiseLevel(Level),
+    /// Sells the units of a reservation for amounts that the shop gives.
+    ConfirmCharged(#[serde(with = "Added::<4>")] ConfirmCharged),
+    /// Sets or removes the currency in the policy. Existing orders keep theirs.
+    SetCurrency(#[serde(with = "Added::<4>")] Option<Currency>),
+    /// Changes the shop's label and metadata of an order.
+    AmendOrder(#[serde(with = "Added::<4>")] AmendOrder),
+    /// Records that a customer has returned units of an order.
+    ReturnUnits(#[serde(with = "Added::<4>")] ReturnUnits),
+    /// Prolongs a reservation.
+    ExtendReservation {
+        /// The reservation's number.
+        #[serde(with = "Added::<4>")]
+        id: ReservationId,
+        /// Time until it expires, in milliseconds of log time. It never expires earlier than
+        /// before.
+        ttl_ms: u64,
+    },
+    /// Erases a customer's personal data.
+    Erase(#[serde(with = "Added::<4>")] Erase),
 }
 
 impl Command {
-    /// Whether it goes on in maintenance.
-    pub fn is_upkeep(&self) -> bool {
+    /// Whether it is executed during maintenance.
+    pub fn is_allowed_in_maintenance(&self) -> bool {
         match self {
             Self::SetMaintenance(_)
             | Self::SetPolicy(_)
             | Self::SetPolicyIf { .. }
             | Self::ReserveNodeId { .. }
             | Self::RaiseLevel(_)
+            | Self::SetCurrency(_)
             | Self::Tick => true,
             Self::PlaceOrder(_)
             | Self::PutItem(_)
             | Self::ChangeStock(_)
             | Self::Restock
             | Self::PlaceOrders(_)
-            | Self::PlaceOrderOf(_)
+            | Self::PlaceOrderOfBatch(_)
             | Self::CreateItem(_)
             | Self::PatchItem(_)
             | Self::DeleteItem(_)
@@ -216,93 +170,82 @@ impl Command {
             | Self::CancelOrder(_)
             | Self::Reserve(_)
             | Self::ConfirmReservation { .. }
-            | Self::ReleaseReservation { .. } => false,
+            | Self::ConfirmCharged(_)
+            | Self::ReleaseReservation { .. }
+            | Self::AmendOrder(_)
+            | Self::ReturnUnits(_)
+            | Self::ExtendReservation { .. }
+            | Self::Erase(_) => false,
         }
     }
 }
 
 /// See [`Command::PlaceOrder`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlaceOrder {
-    /// What is ordered. Lines of the same item are summed.
+    /// The lines. Those of the same item are merged.
     pub lines: Vec<PlaceOrderLine>,
-    /// Who orders.
+    /// The customer.
     pub customer: Option<String>,
-    /// The caller's own reference.
+    /// The client's own reference.
     pub reference: Option<String>,
+    /// The amounts that the shop gives. `None`: the customer pays the prices of the catalog.
+    #[serde(with = "Since::<4>")]
+    pub charges: Option<Charges>,
+    /// The total that the client expects, in cents. Another total refuses the order.
+    #[serde(with = "Since::<4>")]
+    pub expected_total_cents: Option<u64>,
+    /// The shop's own strings.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
 }
 
 /// One line of a [`PlaceOrder`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlaceOrderLine {
-    /// Which item.
+    /// The item's number. Ignored if there is a SKU.
     pub item: ItemId,
-    /// Pieces, at least 1; checked before the log.
+    /// Units, at least 1. Checked before the command is proposed.
     pub quantity: u64,
-    /// Refuse when the price is another, in cents.
+    /// The price that the client expects, in cents. Another price refuses the order.
     pub expected_price_cents: Option<u64>,
+    /// The item's SKU. `apply` finds the item, so that a SKU that moves to another item meanwhile
+    /// cannot sell the wrong one, and a retry has the same fingerprint.
+    #[serde(with = "Since::<4>")]
+    pub sku: Option<String>,
 }
 
 /// See [`Command::PlaceOrders`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlaceOrders {
-    /// The orders. What several of them want of an item counts together, in this order.
+    /// The orders. Each one sees the stock that the orders before it leave.
     pub orders: Vec<BatchOrder>,
 }
 
 /// One order of a [`PlaceOrders`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchOrder {
-    /// The order's own idempotency key, claimed for this order as a [`Command::PlaceOrder`]: alone
-    /// or in any batch it is placed once.
+    /// The order's own idempotency key, with the fingerprint of a [`Command::PlaceOrder`]. So the
+    /// order is placed once, alone or in any batch.
     pub key: Option<KeyClaim>,
     /// The order.
     pub order: PlaceOrder,
 }
 
-/// See [`Command::PlaceOrderOf`].
+/// See [`Command::PlaceOrderOfBatch`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PlaceOrderOf {
-    /// The claim of the batch, which its first order carries. Where the key belongs to another
-    /// request, this order is refused as that first one is.
+pub struct PlaceOrderOfBatch {
+    /// The claim of the batch, which its first order has. If another request has used the key, this
+    /// order is refused as the first one is.
     pub batch: KeyClaim,
     /// The order.
     pub order: PlaceOrder,
 }
 
-impl PlaceOrders {
-    /// The orders each for itself, as they are proposed where they do not depend on one another:
-    /// with their own keys, or under the key of the batch, or under none.
-    ///
-    /// With a key of the batch, the first order carries it and the others carry keys derived from
-    /// it and their position; all claim it for the whole batch. So a retry replays each order, and
-    /// the key used for anything else is refused for all of them.
-    pub fn separately(self, key: Option<&str>) -> Vec<(Option<KeyClaim>, Command)> {
-        let Some(key) = key else {
-            let each = self.orders.into_iter();
-            return each.map(|one| (one.key, Command::PlaceOrder(one.order))).collect();
-        };
-        let batch = KeyClaim {
-            key: KeyHash(hash16(&KEYS, key.as_bytes())),
-            fingerprint: hash16(&BATCHES, &codec::encode(&self)),
-        };
-        let each = (0u64..).zip(self.orders).map(|(position, BatchOrder { order, .. })| {
-            if position == 0 {
-                return (Some(batch), Command::PlaceOrder(order));
-            }
-            let derived = [key.as_bytes(), &position.to_le_bytes()].concat();
-            let derived = KeyHash(hash16(&KEYS_IN_BATCHES, &derived));
-            let claim = KeyClaim { key: derived, ..batch };
-            (Some(claim), Command::PlaceOrderOf(PlaceOrderOf { batch, order }))
-        });
-        each.collect()
-    }
-}
-
 /// See [`Command::PutItem`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutItem {
-    /// Which item.
+    /// The item's number.
     pub id: ItemId,
     /// The title.
     pub title: String,
@@ -310,13 +253,19 @@ pub struct PutItem {
     pub topic: String,
     /// Price in cents.
     pub price_cents: u64,
-    /// Pieces there are; `None` keeps what is there, and is 0 for a new item.
+    /// Units in stock. `None` keeps the current stock, or means 0 for a new item.
     pub stock: Option<u64>,
-    /// What must hold for it to happen.
+    /// The condition for the change.
     pub precondition: Precondition,
     /// The SKU; `None` keeps the current one.
     #[serde(with = "Since::<2>")]
     pub sku: Option<String>,
+    /// The metadata; `None` keeps the current one.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Option<Metadata>,
+    /// Units that may be sold beyond the stock; `None` keeps the current limit.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: Option<u64>,
 }
 
 /// See [`Command::CreateItem`].
@@ -328,18 +277,24 @@ pub struct CreateItem {
     pub topic: String,
     /// Price in cents.
     pub price_cents: u64,
-    /// Pieces there are.
+    /// Units in stock.
     pub stock: u64,
     /// The SKU.
     #[serde(with = "Since::<2>")]
     pub sku: Option<String>,
+    /// The metadata.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
+    /// Units that may be sold beyond the stock.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: u64,
 }
 
-/// See [`Command::PatchItem`]. What is `None` stays as it is; where nothing is another than before,
-/// the version stays too.
+/// See [`Command::PatchItem`]. `None` keeps a value. If no value changes, the version stays the
+/// same.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PatchItem {
-    /// Which item.
+    /// The item's number.
     pub id: ItemId,
     /// The new title.
     pub title: Option<String>,
@@ -347,19 +302,28 @@ pub struct PatchItem {
     pub topic: Option<String>,
     /// The new price in cents.
     pub price_cents: Option<u64>,
-    /// What must hold for it to happen.
+    /// The condition for the change.
     pub precondition: Precondition,
     /// The new SKU; `Some(None)` removes the current one.
     #[serde(with = "Since::<2>")]
     pub sku: Option<Option<String>>,
+    /// Changes of the metadata; `Some(None)` removes all of it.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Option<Option<MetadataPatch>>,
+    /// The new number of units that may be sold beyond the stock.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: Option<u64>,
+    /// The new stock, in units.
+    #[serde(with = "Since::<4>")]
+    pub stock: Option<u64>,
 }
 
 /// See [`Command::DeleteItem`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteItem {
-    /// Which item.
+    /// The item's number.
     pub id: ItemId,
-    /// What must hold for it to happen.
+    /// The condition for the change.
     pub precondition: Precondition,
 }
 
@@ -368,14 +332,14 @@ pub struct DeleteItem {
 pub struct PutItems {
     /// The items, in this order.
     pub rows: Vec<PutItemsRow>,
-    /// Whose stock is set.
+    /// The items whose stock is set.
     pub stock: ImportStock,
 }
 
 /// One item of a [`PutItems`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutItemsRow {
-    /// Which item.
+    /// The item's number.
     pub id: ItemId,
     /// The title.
     pub title: String,
@@ -383,121 +347,226 @@ pub struct PutItemsRow {
     pub topic: String,
     /// Price in cents.
     pub price_cents: u64,
-    /// Pieces there are; `None` keeps what is there, and is 0 for a new item.
+    /// Units in stock. `None` keeps the current stock, or means 0 for a new item.
     pub stock: Option<u64>,
     /// The SKU; `None` keeps the current one.
     #[serde(with = "Since::<2>")]
     pub sku: Option<String>,
-    /// The row is for the item with its SKU, or for a new one. `id` is ignored.
+    /// The row is for the item that has its SKU, or else for a new one. `id` is ignored.
     #[serde(with = "Since::<2>")]
     pub by_sku: bool,
+    /// The metadata; `None` keeps the current one.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Option<Metadata>,
+    /// Units that may be sold beyond the stock; `None` keeps the current limit.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: Option<u64>,
+    /// The fields that the file does not have.
+    #[serde(with = "Since::<4>")]
+    pub absent: AbsentFields,
 }
 
-/// Whose stock an import sets.
+/// The fields that a [`PutItemsRow`] does not have: the item keeps its own. With any of them, the
+/// row changes an existing item only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AbsentFields {
+    /// The row has no title.
+    pub title: bool,
+    /// The row has no topic.
+    pub topic: bool,
+    /// The row has no price.
+    pub price: bool,
+}
+
+impl AbsentFields {
+    /// Whether a field is absent.
+    pub fn any(self) -> bool {
+        self.title || self.topic || self.price
+    }
+}
+
+/// The items whose stock an import sets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ImportStock {
-    /// That of new items. What was counted of the others since the file was made stands.
+    /// New items only. The others keep their stock, which may have changed since the file was
+    /// written.
     OnlyNew,
-    /// That of every item whose row names it.
+    /// Every item whose row has a stock.
     Set,
 }
 
 /// See [`Command::CancelOrder`].
 ///
-/// An order never changes, so whoever proposes this reads it first and says what it was: apply must
-/// not depend on what has left memory.
+/// `apply` must not depend on data that may have left memory, so the proposer reads the order and
+/// sends the parts that `apply` needs. They are correct at any later time, because orders never
+/// change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CancelOrder {
-    /// Which order.
+    /// The order's number.
     pub order: OrderId,
-    /// Its lines: item and pieces.
+    /// Its lines: the item's number and the units.
     pub lines: Vec<(ItemId, u64)>,
-    /// The index at which it was placed.
+    /// The log index at which it was placed.
     pub placed_index: LogIndex,
-    /// Why.
+    /// The client's reason.
     pub reason: Option<String>,
 }
 
 impl CancelOrder {
-    /// The command that takes an order back.
+    /// The command that cancels an order.
     pub fn of(order: &Order, reason: Option<String>) -> Self {
         let lines = order.lines.iter().map(|line| (line.item, line.quantity));
         Self { order: order.id, lines: lines.collect(), placed_index: order.index, reason }
     }
 }
 
+/// See [`Command::AmendOrder`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AmendOrder {
+    /// The order's number.
+    pub order: OrderId,
+    /// The new label; `Some(None)` removes it.
+    pub label: Option<Option<String>>,
+    /// Changes of the metadata; `Some(None)` removes all of it.
+    pub metadata: Option<Option<MetadataPatch>>,
+    /// The metadata of the sale, which the proposer adds for the reason given at [`CancelOrder`].
+    pub sold: Metadata,
+}
+
+/// See [`Command::ReturnUnits`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReturnUnits {
+    /// The order's number.
+    pub order: OrderId,
+    /// The returned items: the number of each, and the units.
+    pub lines: Vec<(ItemId, u64)>,
+    /// Whether the units go back to the stock. Otherwise they are written off.
+    pub restock: bool,
+    /// The refunded amount in cents; `None` for the one that follows from the sale.
+    pub refund_cents: Option<u64>,
+    /// The client's reason.
+    pub reason: Option<String>,
+    /// The sale, which the proposer adds for the reason given at [`CancelOrder`].
+    pub sold: Sold,
+}
+
+/// See [`Command::Erase`]. The proposer finds the records for the reason given at [`CancelOrder`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Erase {
+    /// The fields to erase.
+    pub fields: PersonalFields,
+    /// The orders.
+    pub orders: Vec<ErasedOrder>,
+    /// The reservations.
+    pub reservations: Vec<ReservationId>,
+    /// The rows of the idempotency records whose outcomes show a reservation of the customer.
+    pub keys: Vec<u64>,
+}
+
+/// An order in an [`Erase`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ErasedOrder {
+    /// The order's number.
+    pub order: OrderId,
+    /// The fields that were erased before. If this is no longer true, the order stays as it is.
+    pub before: PersonalFields,
+    /// The hash of the record without the fields, minus the present one.
+    pub hash_change: u128,
+}
+
 /// See [`Command::Reserve`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reserve {
-    /// What is held. Lines of the same item are summed.
+    /// The lines. Those of the same item are merged.
     pub lines: Vec<PlaceOrderLine>,
-    /// For how long, in milliseconds of log time; at least 1.
+    /// Time until it expires, in milliseconds of log time; at least 1.
     pub ttl_ms: u64,
-    /// For whom.
+    /// The customer.
     pub customer: Option<String>,
-    /// The caller's own reference.
+    /// The client's own reference.
     pub reference: Option<String>,
+    /// The shop's own strings.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
+}
+
+/// See [`Command::ConfirmCharged`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConfirmCharged {
+    /// The reservation's number.
+    pub id: ReservationId,
+    /// The items of the lines in `charges`. The others keep the prices of the reservation.
+    pub items: Vec<ItemId>,
+    /// The amounts that the shop gives. `None`: the customer pays the prices of the reservation.
+    pub charges: Option<Charges>,
+    /// The total that the client expects, in cents. Another total refuses the confirmation.
+    pub expected_total_cents: Option<u64>,
 }
 
 /// See [`Command::ChangeStock`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeStock {
-    /// Which item.
+    /// The item's number.
     pub item: ItemId,
-    /// By how much, or to what.
+    /// The change.
     pub change: StockChange,
-    /// Why; kept in the ledger.
+    /// The reason, for the ledger.
     pub reason: StockReason,
-    /// The caller's own reference; kept in the ledger.
+    /// The client's own reference, for the ledger.
     pub reference: Option<String>,
-    /// What must hold for it to happen.
+    /// The condition for the change.
     pub precondition: Precondition,
 }
 
 /// A change of stock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StockChange {
-    /// So many more, or fewer.
+    /// Adds units, or removes them if negative.
     Delta(i64),
-    /// So many.
+    /// Sets the stock to this number of units.
     Set(u64),
 }
 
-/// What must hold of an item for a write to happen (RFC 9110, section 13).
+/// The condition on an item for a write (RFC 9110, section 13).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Precondition {
-    /// Nothing.
+    /// No condition.
     #[default]
     None,
-    /// It has this version (`If-Match: "v"`).
+    /// The item has this version (`If-Match: "v"`).
     Version(LogIndex),
-    /// It exists (`If-Match: *`).
+    /// The item exists (`If-Match: *`).
     Exists,
-    /// It does not exist (`If-None-Match: *`).
+    /// The item does not exist (`If-None-Match: *`).
     Absent,
 }
 
-/// What changes outcomes: replicated, so that it is the same on every node.
+/// The settings that outcomes depend on. They are replicated, so that they are equal on every node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Policy {
-    /// How long an idempotency record is kept, in milliseconds of log time.
+    /// How long an idempotency record is retained, in milliseconds of log time.
     pub key_retention_ms: u64,
-    /// The most idempotency records kept; the oldest go first.
+    /// The most idempotency records. The oldest are pruned first.
     pub key_limit: u64,
-    /// What a sold-out item is restocked to.
+    /// The stock of an item after an automatic restock, in units.
     pub restock_quantity: u64,
-    /// How often the leader restocks, in milliseconds; `None` for never.
+    /// The interval of automatic restocks, in milliseconds; `None` for none.
     pub restock_interval_ms: Option<u64>,
-    /// How many rows of the change history are kept at least; the oldest go, a chunk at a time.
+    /// The fewest rows of the change history to retain. The oldest are pruned in whole chunks.
     pub change_history: u64,
-    /// The most prices kept of an item, the one in force among them; the oldest go first.
+    /// The most prices to retain for an item, including the current one. The oldest are pruned
+    /// first.
     pub price_history: u64,
-    /// The most reservations held at a time.
+    /// The most reservations held at the same time.
     pub reservation_limit: u64,
-    /// The most ended reservations kept; those that ended first go first.
+    /// The most ended reservations to retain. The earliest ended are pruned first.
     pub reservation_history: u64,
-    /// The longest that a reservation may hold, in milliseconds of log time.
+    /// The longest duration of a reservation, in milliseconds of log time.
     pub reservation_ttl_max_ms: u64,
+    /// The currency of all amounts. `None` in a [`Command::SetPolicy`] keeps the current one,
+    /// because clients that replace the policy may not know it.
+    #[serde(with = "Since::<4>")]
+    pub currency: Option<Currency>,
 }
 
 impl Default for Policy {
@@ -512,6 +581,7 @@ impl Default for Policy {
             reservation_limit: 100_000,
             reservation_history: 100_000,
             reservation_ttl_max_ms: 24 * 60 * 60 * 1000,
+            currency: None,
         }
     }
 }

@@ -1,37 +1,43 @@
-//! Corrects a snapshot whose log time lies in the future: later times become the present time.
+//! Corrects a snapshot whose log time is in the future: times later than the present are set to the
+//! present.
 //!
-//! Log time never falls, and histories, keys and summaries rely on it. So a store is not corrected
-//! in place: a copy of its snapshot is. The first pass over the frames computes the change of the
-//! state hash, because the meta frame with the hash comes first. The second pass writes the copy.
-//! Both hold one frame at a time.
+//! Log time never decreases, and histories, keys and summaries rely on that. So no store is
+//! corrected in place: a copy of its snapshot is. A first pass over the frames computes the change
+//! of the state hash, because the meta frame comes first and contains the hash. A second pass
+//! writes the copy. Both passes hold one frame at a time in memory.
 
 use std::sync::Arc;
 
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
+    amendments::Amendment,
     catalog::{Item, LedgerRow},
     checkpoint::{ItemPage, Meta},
     chunk_index::Summary,
     codec::{Packer, Record},
-    command::{LogTimeMs, Outcome},
+    command::Outcome,
     error::Result,
+    idempotency::KeyRecord,
+    ids::LogTimeMs,
     key::Key,
-    orders::{Cancellation, KeyRecord, Order},
+    orders::{Cancellation, Order},
     reservations::Reservation,
     sequence::Chunk,
-    state::{Kind, StateHash, record_hash},
+    state_hash::{RecordKind, StateHash, record_hash},
 };
 
-/// The correction of one snapshot.
+/// The correction for one snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Correction {
     times: Times,
-    /// The sums over the corrected records less those over the records before.
+    /// The sums over the corrected records minus the sums over the original ones.
     change: StateHash,
+    /// The time of the oldest record, before its correction.
+    oldest_ms: LogTimeMs,
 }
 
-/// The log time of a snapshot, and the present time, which is earlier.
+/// The log time of a snapshot and the present time, which is earlier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Times {
     log_time_ms: LogTimeMs,
@@ -44,7 +50,7 @@ impl Times {
         at_ms.min(self.now_ms)
     }
 
-    /// The corrected time of an expiry: what was left of the time is left from now on.
+    /// The corrected time of an expiry: the remaining time is counted from the present.
     fn expiry(self, at_ms: LogTimeMs) -> LogTimeMs {
         match at_ms.checked_sub(self.log_time_ms) {
             Some(left) => self.now_ms.saturating_add(left),
@@ -54,28 +60,36 @@ impl Times {
 }
 
 impl Correction {
-    /// The correction of a snapshot with a log time, before any of its records.
+    /// A correction from this log time to the present, before the first record.
     pub(crate) fn new(log_time_ms: LogTimeMs, now_ms: LogTimeMs) -> Self {
-        Self { times: Times { log_time_ms, now_ms }, change: StateHash::default() }
+        let times = Times { log_time_ms, now_ms };
+        Self { times, change: StateHash::default(), oldest_ms: LogTimeMs::MAX }
     }
 
-    /// The same correction, before any of the records.
+    /// The same correction, before the first record.
     pub(crate) fn restarted(&self) -> Self {
-        Self { change: StateHash::default(), ..*self }
+        Self::new(self.times.log_time_ms, self.times.now_ms)
     }
 
-    /// The corrected meta record, once all other records were corrected.
+    /// Whether there are records, and all of them are later than the present. Then the store never
+    /// had the right time, or the present time is wrong.
+    pub fn changes_all(&self) -> bool {
+        self.times.now_ms < self.oldest_ms && self.oldest_ms < LogTimeMs::MAX
+    }
+
+    /// The corrected meta record. All other records must have been corrected before.
     pub(crate) fn meta(&self, meta: Meta) -> Meta {
         Meta {
             log_time_ms: self.times.now_ms,
             hash: meta.hash.plus(self.change),
-            // Hashes of states that the corrected store never had.
+            // These are hashes of states that the corrected store never had.
             ring: Vec::new(),
             ..meta
         }
     }
 
-    /// Corrects a record other than the meta record. `None` when it has no later time.
+    /// Corrects a record other than the meta record. `None` if none of its times is later than the
+    /// present.
     pub(crate) fn record(
         &mut self,
         key: Key,
@@ -88,14 +102,19 @@ impl Correction {
                 let mut rows: Vec<Reservation> = record.decode(&format!("{key:?}"))?;
                 Ok(self.rows(&mut rows).then(|| Record::of(&rows)))
             }
+            Key::AmendmentPage(_) => {
+                let mut rows: Vec<Amendment> = record.decode(&format!("{key:?}"))?;
+                Ok(self.rows(&mut rows).then(|| Record::of(&rows)))
+            }
             Key::Orders(_) => self.chunk::<Order>(key, record, packer),
             Key::Ledger(_) => self.chunk::<LedgerRow>(key, record, packer),
             Key::Cancellations(_) => self.chunk::<Cancellation>(key, record, packer),
             Key::Keys(_) => self.chunk::<KeyRecord>(key, record, packer),
             Key::OrderSummary(_) | Key::LedgerSummary(_) => self.summary(key, record),
-            // Changes have no times, and the log is in no snapshot.
+            // Changes have no times, and snapshots contain neither the log nor erased data.
             Key::Meta
             | Key::Changes(_)
+            | Key::ErasedData(_)
             | Key::LogEntries(_)
             | Key::LogVote
             | Key::LogCommitted
@@ -139,7 +158,7 @@ impl Correction {
         Ok(corrected.then(|| Record::of(&Summary { first_ms, last_ms, ..before })))
     }
 
-    /// Corrects rows. Whether one of them had a later time.
+    /// Corrects rows. Returns whether one of them changed.
     fn rows<T: Dated>(&mut self, rows: &mut [T]) -> bool {
         let mut corrected = false;
         for row in rows {
@@ -149,6 +168,7 @@ impl Correction {
     }
 
     fn row<T: Dated>(&mut self, row: &mut T) -> bool {
+        self.oldest_ms = self.oldest_ms.min(row.created_ms());
         let before = row.clone();
         row.correct(self.times);
         if *row == before {
@@ -163,19 +183,26 @@ impl Correction {
 
 /// A record with times.
 trait Dated: Clone + PartialEq + Serialize {
-    const KIND: Kind;
+    const KIND: RecordKind;
 
     /// The sum over the records of this kind.
     fn sum(hash: &mut StateHash) -> &mut u128;
+
+    /// The earliest time in the record.
+    fn created_ms(&self) -> LogTimeMs;
 
     fn correct(&mut self, times: Times);
 }
 
 impl Dated for Item {
-    const KIND: Kind = Kind::Item;
+    const KIND: RecordKind = RecordKind::Item;
 
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.items
+    }
+
+    fn created_ms(&self) -> LogTimeMs {
+        self.created_ms
     }
 
     fn correct(&mut self, times: Times) {
@@ -185,10 +212,14 @@ impl Dated for Item {
 }
 
 impl Dated for Order {
-    const KIND: Kind = Kind::Order;
+    const KIND: RecordKind = RecordKind::Order;
 
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.orders
+    }
+
+    fn created_ms(&self) -> LogTimeMs {
+        self.placed_ms
     }
 
     fn correct(&mut self, times: Times) {
@@ -197,10 +228,14 @@ impl Dated for Order {
 }
 
 impl Dated for LedgerRow {
-    const KIND: Kind = Kind::Ledger;
+    const KIND: RecordKind = RecordKind::Ledger;
 
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.ledger
+    }
+
+    fn created_ms(&self) -> LogTimeMs {
+        self.at_ms
     }
 
     fn correct(&mut self, times: Times) {
@@ -209,10 +244,14 @@ impl Dated for LedgerRow {
 }
 
 impl Dated for Cancellation {
-    const KIND: Kind = Kind::Cancellation;
+    const KIND: RecordKind = RecordKind::Cancellation;
 
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.cancellations
+    }
+
+    fn created_ms(&self) -> LogTimeMs {
+        self.at_ms
     }
 
     fn correct(&mut self, times: Times) {
@@ -220,11 +259,33 @@ impl Dated for Cancellation {
     }
 }
 
+impl Dated for Amendment {
+    const KIND: RecordKind = RecordKind::Amendment;
+
+    fn sum(hash: &mut StateHash) -> &mut u128 {
+        &mut hash.amendments
+    }
+
+    fn created_ms(&self) -> LogTimeMs {
+        self.returns.first().map_or(LogTimeMs::MAX, |first| first.at_ms)
+    }
+
+    fn correct(&mut self, times: Times) {
+        for one in &mut self.returns {
+            one.at_ms = times.event(one.at_ms);
+        }
+    }
+}
+
 impl Dated for Reservation {
-    const KIND: Kind = Kind::Reservation;
+    const KIND: RecordKind = RecordKind::Reservation;
 
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.reservations
+    }
+
+    fn created_ms(&self) -> LogTimeMs {
+        self.created_ms
     }
 
     fn correct(&mut self, times: Times) {
@@ -240,10 +301,14 @@ impl Dated for Reservation {
 }
 
 impl Dated for KeyRecord {
-    const KIND: Kind = Kind::Key;
+    const KIND: RecordKind = RecordKind::Key;
 
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.keys
+    }
+
+    fn created_ms(&self) -> LogTimeMs {
+        self.at_ms
     }
 
     fn correct(&mut self, times: Times) {
@@ -262,7 +327,9 @@ impl Dated for KeyRecord {
             | Outcome::Imported(_)
             | Outcome::MaintenanceSet(_)
             | Outcome::Ticked
-            | Outcome::Level(_) => {}
+            | Outcome::Level(_)
+            | Outcome::Amended(_)
+            | Outcome::Erased { .. } => {}
         }
     }
 }

@@ -1,56 +1,58 @@
-//! What can go wrong below the state machine. Every variant is a *node fault*: never an outcome,
-//! never answered as applied; the layers above stop the process on it or rebuild from elsewhere.
+//! Errors of the storage layer. Each one is a *node fault* and never an outcome of a request: the
+//! layers above stop the process, or rebuild the data from a snapshot or another node.
 
 use std::io;
 
-/// A fault of the storage layer.
+/// An error of the storage layer.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The operating system refused to read or write.
+    /// A read or write failed in the operating system.
     #[error("{context}: {source}")]
     Io {
-        /// What was being done, with the file where there is one.
+        /// The failed operation, with the file if there is one.
         context: String,
-        /// The system's own error.
+        /// The operating system's error.
         #[source]
         source: io::Error,
     },
-    /// Bytes were read that this program never wrote: a checksum, a length or an invariant is off.
+    /// The stored bytes are not what this program writes: a checksum, a length or an invariant is
+    /// wrong.
     #[error("{what} is damaged: {detail}")]
     Corrupt {
-        /// Which record or file.
+        /// The record or file.
         what: String,
-        /// What about it is wrong.
+        /// The fault found.
         detail: String,
     },
-    /// A record carries a format version that this build does not know; a newer build wrote it.
+    /// The record has a format version that this build does not know: a newer build wrote it.
     #[error(
         "{what} has format version {version}, which this build does not know; run a newer build"
     )]
     UnknownFormat {
-        /// Which record or file.
+        /// The record or file.
         what: String,
         /// The version found.
         version: u8,
     },
     /// A value is larger than the format allows. Raised before anything is written.
-    #[error("{what} is {bytes} bytes, over the limit of {limit}")]
+    #[error("{what} has {bytes} bytes; the limit is {limit}")]
     TooLarge {
-        /// Which value.
+        /// The value.
         what: String,
-        /// Its size.
+        /// Its size in bytes.
         bytes: usize,
-        /// The limit.
+        /// The limit in bytes.
         limit: usize,
     },
     /// Another process has the directory open.
-    #[error("{path} is in use by another process; stop that one first, or use another directory")]
+    #[error("{path} is in use by another process; stop that process or use another directory")]
     Locked {
         /// The directory.
         path: String,
     },
-    /// An earlier write or sync failed; what is on disk is unknown, so nothing more is accepted.
-    #[error("the storage engine failed earlier and accepts nothing more: {detail}")]
+    /// An earlier write or sync failed. The content of the disk is unknown, so the engine accepts
+    /// no more writes.
+    #[error("the storage engine accepts no more writes after an earlier failure: {detail}")]
     Failed {
         /// The first failure.
         detail: String,
@@ -58,17 +60,18 @@ pub enum Error {
     /// The directory is not the one that was opened.
     #[error(
         "the data directory {path} was deleted, moved, replaced or unmounted while it was in use. \
-         What is written now would be lost. Bring the directory back, or start this node again \
-         with `--join`: it then comes back as a new member and gets everything from the others"
+         New writes would be lost. Restore the directory, or restart this node with `--join`: it \
+         then joins as a new member and copies all data from the others"
     )]
     Replaced {
         /// The directory.
         path: String,
     },
-    /// History that a view needs was given up meanwhile: it is too old. A newer one has what is kept.
-    #[error("{what} is not kept any more; it was asked of a view that is too old")]
+    /// History that a view needs was pruned since the view was made. A newer view has all retained
+    /// history.
+    #[error("{what} was pruned since this view was made; retry with a newer view")]
     Gone {
-        /// Which history.
+        /// The pruned history.
         what: &'static str,
     },
 }
@@ -77,7 +80,7 @@ pub enum Error {
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 impl Error {
-    /// An [`Error::Io`] with what was being done.
+    /// An [`Error::Io`] with the failed operation.
     pub fn io(context: impl Into<String>, source: io::Error) -> Self {
         Self::Io { context: context.into(), source }
     }
@@ -87,8 +90,8 @@ impl Error {
         Self::Corrupt { what: what.into(), detail: detail.into() }
     }
 
-    /// Whether the disk is full. Where an operation promises that this loses nothing, it may be
-    /// tried again once there is room; see [`Engine::allocate`](crate::engine::Engine::allocate).
+    /// Whether the disk is full. An operation that documents this error changed nothing and may be
+    /// retried when there is space; see [`Engine::allocate`](crate::engine::Engine::allocate).
     pub fn is_full(&self) -> bool {
         match self {
             Self::Io { source, .. } => {
@@ -104,12 +107,12 @@ impl Error {
         }
     }
 
-    /// Whether a file does not exist.
+    /// Whether the error is a missing file.
     pub fn is_missing(&self) -> bool {
         matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::NotFound)
     }
 
-    /// Whether the bytes on disk are at fault, so that a copy from elsewhere would mend it.
+    /// Whether the bytes on disk are damaged, so that a copy from another place would help.
     pub fn is_damage(&self) -> bool {
         match self {
             Self::Corrupt { .. } => true,

@@ -1,8 +1,8 @@
-//! A split-block Bloom filter: says of a key that it is surely not there, or that it may be.
+//! A split-block Bloom filter: a set that answers "certainly not" or "maybe".
 //!
-//! As Parquet has it: a key's upper half chooses a block of 256 bits, its lower half sets one bit in
-//! each of the block's eight words, so that a question costs one cache line. With 16 bits a key one
-//! question in a thousand is answered "may be" wrongly.
+//! The layout is that of Parquet. The upper half of a key selects a block of 256 bits. The lower
+//! half sets one bit in each of the block's eight words, so that a lookup reads one cache line.
+//! With 16 bits for each key, one lookup in a thousand is a false positive.
 
 use std::fmt;
 
@@ -10,9 +10,9 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 const BLOCK_WORDS: usize = 8;
 const BLOCK_BYTES: usize = BLOCK_WORDS * 4;
-/// Keys for which one block is made: 16 bits each.
+/// Keys for each block: 16 bits each.
 const BLOCK_KEYS: usize = 16;
-/// Odd numbers that make eight hashes of one. Part of the format.
+/// Odd numbers that derive eight hashes from one. Part of the format.
 const SALTS: [u32; BLOCK_WORDS] = [
     0x47b6_137b,
     0x4497_4d91,
@@ -26,7 +26,7 @@ const SALTS: [u32; BLOCK_WORDS] = [
 
 type Block = [u32; BLOCK_WORDS];
 
-/// A set of keys that forgets most about them. Keys are hashes already.
+/// A Bloom filter. The keys must be hashes.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Filter {
     /// At least one.
@@ -34,25 +34,25 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// The filter of these keys. The same keys give the same filter.
+    /// The filter of these keys. It does not depend on their order.
     pub fn of(mut keys: Vec<u64>) -> Self {
-        // Equal ones take no room of their own.
+        // Duplicates take no space.
         keys.sort_unstable();
         keys.dedup();
         let count = keys.len().div_ceil(BLOCK_KEYS).max(1);
         let mut filter = Self { blocks: vec![Block::default(); count].into() };
         for key in keys {
-            let place = filter.place(key);
-            for (word, bit) in filter.blocks[place].iter_mut().zip(bits(key)) {
+            let block = filter.block_of(key);
+            for (word, bit) in filter.blocks[block].iter_mut().zip(bits(key)) {
                 *word |= bit;
             }
         }
         filter
     }
 
-    /// Whether a key may be in the set. `false` is certain.
-    pub fn may_hold(&self, key: u64) -> bool {
-        self.blocks[self.place(key)].iter().zip(bits(key)).all(|(word, bit)| word & bit != 0)
+    /// Whether the set may contain a key. `false` is certain.
+    pub fn may_contain(&self, key: u64) -> bool {
+        self.blocks[self.block_of(key)].iter().zip(bits(key)).all(|(word, bit)| word & bit != 0)
     }
 
     /// Bytes in memory and on disk.
@@ -61,7 +61,7 @@ impl Filter {
     }
 
     /// The block of a key: its upper half, scaled to the number of blocks.
-    fn place(&self, key: u64) -> usize {
+    fn block_of(&self, key: u64) -> usize {
         let scaled = u128::from(key >> 32) * self.blocks.len() as u128;
         usize::try_from(scaled >> 32).expect("less than a length in memory")
     }
@@ -122,20 +122,20 @@ mod tests {
     use crate::codec;
 
     #[test]
-    fn what_is_in_is_found_and_little_else_is() {
+    fn filter_has_few_false_positives() {
         let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
         for count in [0, 1, 16, 17, 500, 2048, 20_000] {
             let keys: Vec<u64> = (0..count).map(|_| random.random()).collect();
             let filter = Filter::of([&keys[..], &keys[..]].concat());
             assert!(filter.bytes() <= 2 * keys.len() + BLOCK_BYTES);
-            assert!(keys.iter().all(|key| filter.may_hold(*key)));
-            let wrong = (0..100_000).filter(|_| filter.may_hold(random.random())).count();
+            assert!(keys.iter().all(|key| filter.may_contain(*key)));
+            let wrong = (0..100_000).filter(|_| filter.may_contain(random.random())).count();
             assert!(wrong < 200, "{count} keys: {wrong} of 100,000 are found wrongly");
         }
     }
 
     #[test]
-    fn a_filter_of_a_wrong_length_is_refused() {
+    fn filter_of_wrong_length_is_refused() {
         let encoded = codec::encode(&Filter::of(vec![7]));
         assert_eq!(encoded.len(), 1 + BLOCK_BYTES);
         assert_eq!(codec::decode::<Filter>(&encoded, "test").unwrap(), Filter::of(vec![7]));

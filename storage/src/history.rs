@@ -1,52 +1,59 @@
-//! The history that left memory: packed chunks in the engine, read back by number, and what is in
-//! which.
+//! Reads the history that left memory: packed chunks in the engine, and the index over them.
 
 use std::{
-    collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    collections::{BTreeSet, VecDeque},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
-use serde::de::DeserializeOwned;
-
 use crate::{
-    blob,
     catalog::LedgerRow,
     changes::Change,
     chunk_index::{ChunkIndex, Indexed},
     engine::Engine,
+    erasure::unfinished,
     error::{Error, Result},
+    ids::LogIndex,
     key::Key,
+    level::Level,
     orders::{Cancellation, Order},
     sequence::{CHUNK_ROWS, Chunk, SharedChunk},
     state::Packed,
 };
 
-/// Decoded chunks of each kind kept for readers: a few megabytes of orders.
+/// Decoded chunks cached for each kind of record: a few megabytes of orders.
 const CACHED_CHUNKS: usize = 16;
-/// Of these, how many a walk over the history goes through: the others stay for whoever comes back.
-const PASSING_CHUNKS: usize = 4;
+/// Cached chunks that a scan may replace. The others stay for repeated reads.
+const SCAN_CHUNKS: usize = 4;
 
-/// Reads packed history. Only rows below a state's window are asked of it, and those lie in whole
-/// chunks, which never change.
+/// Reads packed history. Callers ask only for rows that have left a state's memory. These are in
+/// full chunks, which never change.
 #[derive(Debug)]
 pub struct History {
     engine: Arc<dyn Engine>,
     index: ChunkIndex,
     orders: Cache<Order>,
     ledger: Cache<LedgerRow>,
-    changes: Mutex<ChangesKept>,
+    retained: Mutex<Retained>,
+    /// Whether some chunks of orders still have erased data.
+    has_erased_data: AtomicBool,
 }
 
-/// How much of the change history is in the engine. All other history stays for ever.
+/// The history that views can still read as it was. Only the oldest changes are deleted, and only
+/// chunks of orders with erased data are rewritten.
 #[derive(Debug, Default)]
-struct ChangesKept {
-    /// Chunks below this one are deleted, or about to be.
+struct Retained {
+    /// Chunks of changes below this one are deleted, or will be by the current checkpoint.
     from: u64,
-    /// How many views rely on what there is.
+    /// The log index of the newest state whose checkpoint has rewritten orders, or will.
+    rewritten: LogIndex,
+    /// The number of pinned views.
     pins: usize,
 }
 
-/// While it lives, nothing is deleted of the history of the view that it was made for.
+/// Prevents changes of the history that a view needs, until it is dropped.
 #[derive(Debug)]
 pub struct Pin {
     history: Arc<History>,
@@ -54,111 +61,144 @@ pub struct Pin {
 
 impl Drop for Pin {
     fn drop(&mut self) {
-        self.history.changes_kept().pins -= 1;
+        self.history.retained().pins -= 1;
     }
 }
 
 impl History {
-    /// The history in an engine that holds none yet.
+    /// The history of an engine without any.
     pub fn new(engine: Arc<dyn Engine>) -> Self {
         Self {
             engine,
             index: ChunkIndex::default(),
             orders: Cache::default(),
             ledger: Cache::default(),
-            changes: Mutex::default(),
+            retained: Mutex::default(),
+            has_erased_data: AtomicBool::new(false),
         }
     }
 
-    /// The history in an engine, so far as it is packed. Rests after each piece.
-    pub fn open(engine: Arc<dyn Engine>, packed: Packed, rest: &mut dyn FnMut()) -> Result<Self> {
-        let index = ChunkIndex::load(&*engine, packed, rest)?;
-        Ok(Self { index, ..Self::new(engine) })
+    /// The packed history of an engine, in a cluster of this feature level. `throttle` is called
+    /// after each rebuilt summary.
+    pub fn open(
+        engine: Arc<dyn Engine>,
+        packed: Packed,
+        level: Level,
+        throttle: &mut dyn FnMut(),
+    ) -> Result<Self> {
+        let index = ChunkIndex::load(&*engine, packed, level, throttle)?;
+        let has_erased_data = AtomicBool::new(!unfinished(&*engine)?.is_empty());
+        Ok(Self { index, has_erased_data, ..Self::new(engine) })
     }
 
-    fn changes_kept(&self) -> MutexGuard<'_, ChangesKept> {
-        self.changes.lock().unwrap_or_else(PoisonError::into_inner)
+    fn retained(&self) -> MutexGuard<'_, Retained> {
+        self.retained.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Keeps the changes from a chunk on. `None` when some of them are deleted already.
-    pub(crate) fn pin_changes(self: &Arc<Self>, from: u64) -> Option<Pin> {
-        let mut kept = self.changes_kept();
-        if from < kept.from {
+    /// Prevents the deletion of the changes from a chunk on, and changes of orders that a view at
+    /// this log index does not have. `None` if that has happened before.
+    pub(crate) fn pin(self: &Arc<Self>, changes_from: u64, index: LogIndex) -> Option<Pin> {
+        let mut retained = self.retained();
+        if changes_from < retained.from || index < retained.rewritten {
             return None;
         }
-        kept.pins += 1;
-        drop(kept);
+        retained.pins += 1;
+        drop(retained);
         Some(Pin { history: self.clone() })
     }
 
-    /// Gives up the changes below a chunk, unless somebody relies on them, and says below which one
-    /// they may be deleted.
-    pub(crate) fn give_up_changes(&self, below: u64) -> u64 {
-        let mut kept = self.changes_kept();
-        if kept.pins == 0 {
-            kept.from = kept.from.max(below);
+    /// Allows the deletion of the changes below a chunk, unless a view is pinned. Returns the chunk
+    /// below which they may be deleted.
+    pub(crate) fn prune_changes(&self, below: u64) -> u64 {
+        let mut retained = self.retained();
+        if retained.pins == 0 {
+            retained.from = retained.from.max(below);
         }
-        kept.from
+        retained.from
+    }
+
+    /// Allows a checkpoint of the state at this log index to remove erased data from orders, unless
+    /// a view is pinned: it may be from before the erasure.
+    pub(crate) fn allow_rewrite(&self, index: LogIndex) -> bool {
+        let mut retained = self.retained();
+        let is_allowed = retained.pins == 0;
+        if is_allowed {
+            retained.rewritten = retained.rewritten.max(index);
+        }
+        is_allowed
+    }
+
+    /// Ends the checkpoint that has rewritten chunks of orders, if `chunks` is not empty.
+    pub(crate) fn end_rewrite(&self, chunks: &BTreeSet<u64>, has_erased_data: bool) {
+        self.has_erased_data.store(has_erased_data, Ordering::Release);
+        if !chunks.is_empty() {
+            self.orders.remove(chunks);
+        }
+    }
+
+    /// Whether some chunks of orders still have erased data, which the next checkpoints remove.
+    pub fn has_erased_data(&self) -> bool {
+        self.has_erased_data.load(Ordering::Acquire)
     }
 
     /// The cancellations of a chunk.
     pub fn cancellation_chunk(&self, number: u64) -> Result<Chunk<Arc<Cancellation>>> {
-        read_chunk(&*self.engine, Key::Cancellations(number))
+        Chunk::read(&*self.engine, Key::Cancellations(number))
     }
 
-    /// The changes of a chunk; `None` when it is deleted, which happens under views that are not
+    /// The changes of a chunk; `None` if it was deleted, which can happen to views that are not
     /// pinned.
     pub fn change_chunk(&self, number: u64) -> Result<Option<Chunk<Change>>> {
-        // A chunk that is gone before it is looked for was given up; one that goes meanwhile too.
-        match read_chunk(&*self.engine, Key::Changes(number)) {
-            Err(_) if number < self.changes_kept().from => Ok(None),
+        // The chunk may be deleted before the read or during it.
+        match Chunk::read(&*self.engine, Key::Changes(number)) {
+            Err(_) if number < self.retained().from => Ok(None),
             read => read.map(Some),
         }
     }
 
-    /// The engine it reads.
+    /// The engine with the packed chunks.
     pub fn engine(&self) -> &Arc<dyn Engine> {
         &self.engine
     }
 
-    /// What is in which chunk.
+    /// The summaries of the chunks.
     pub fn index(&self) -> &ChunkIndex {
         &self.index
     }
 
-    /// The order in a row.
+    /// The order in this row. It may have data that was erased since.
     pub fn order(&self, row: u64) -> Result<Arc<Order>> {
-        let chunk = self.orders.get(&*self.engine, row / CHUNK_ROWS, Visit::Again)?;
+        let chunk = self.orders.get(&*self.engine, row / CHUNK_ROWS, Access::Repeated)?;
         let offset = usize::try_from(row % CHUNK_ROWS).expect("less than a chunk's rows");
         chunk.rows.get(offset).cloned().ok_or_else(|| {
             Error::corrupt(format!("{:?}", Key::Orders(row / CHUNK_ROWS)), "it has too few rows")
         })
     }
 
-    /// The orders of a chunk, for one who goes on to the next.
+    /// The orders of a chunk, for a scan. They may have data that was erased since.
     pub fn order_chunk(&self, number: u64) -> Result<SharedChunk<Order>> {
-        self.orders.get(&*self.engine, number, Visit::Passing)
+        self.orders.get(&*self.engine, number, Access::Sequential)
     }
 
-    /// The ledger rows of a chunk, for one who goes on to the next.
+    /// The ledger rows of a chunk, for a scan.
     pub fn ledger_chunk(&self, number: u64) -> Result<SharedChunk<LedgerRow>> {
-        self.ledger.get(&*self.engine, number, Visit::Passing)
+        self.ledger.get(&*self.engine, number, Access::Sequential)
     }
 }
 
-/// How a chunk is looked at.
+/// The kind of an access to a chunk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Visit {
-    /// It is likely to be asked for again.
-    Again,
-    /// Others come after it.
-    Passing,
+enum Access {
+    /// A repeated read is likely.
+    Repeated,
+    /// A scan, which continues with the next chunk.
+    Sequential,
 }
 
-/// Decoded chunks.
+/// A cache of decoded chunks.
 #[derive(Debug)]
 struct Cache<T> {
-    /// The next one to go first.
+    /// In the order of eviction.
     chunks: Mutex<VecDeque<(u64, SharedChunk<T>)>>,
 }
 
@@ -168,14 +208,21 @@ impl<T> Default for Cache<T> {
     }
 }
 
+impl<T> Cache<T> {
+    fn remove(&self, numbers: &BTreeSet<u64>) {
+        let mut chunks = self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
+        chunks.retain(|(number, _)| !numbers.contains(number));
+    }
+}
+
 impl<T: Indexed> Cache<T> {
-    fn get(&self, engine: &dyn Engine, number: u64, visit: Visit) -> Result<SharedChunk<T>> {
+    fn get(&self, engine: &dyn Engine, number: u64, access: Access) -> Result<SharedChunk<T>> {
         let lock = || self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
         {
             let mut cached = lock();
             if let Some(at) = cached.iter().position(|(n, _)| *n == number) {
                 let chunk = cached[at].1.clone();
-                if visit == Visit::Again
+                if access == Access::Repeated
                     && let Some(entry) = cached.remove(at)
                 {
                     cached.push_back(entry);
@@ -183,31 +230,17 @@ impl<T: Indexed> Cache<T> {
                 return Ok(chunk);
             }
         }
-        let chunk = Arc::new(read_chunk(engine, T::chunk(number))?);
+        let chunk = Arc::new(Chunk::read(engine, T::chunk(number))?);
         let mut cached = lock();
         if cached.len() >= CACHED_CHUNKS {
             cached.pop_front();
         }
-        let place = match visit {
-            Visit::Again => cached.len(),
-            Visit::Passing => cached.len().min(PASSING_CHUNKS - 1),
+        let place = match access {
+            Access::Repeated => cached.len(),
+            Access::Sequential => cached.len().min(SCAN_CHUNKS - 1),
         };
         cached.insert(place, (number, chunk.clone()));
         Ok(chunk)
-    }
-}
-
-/// Reads a packed chunk.
-pub(crate) fn read_chunk<T: DeserializeOwned>(engine: &dyn Engine, key: Key) -> Result<Chunk<T>> {
-    let name = format!("{key:?}");
-    let Some(record) = blob::get(engine, key)? else {
-        return Err(Error::corrupt(name, "it is missing"));
-    };
-    let chunk: Chunk<T> = record.unpack(&name)?;
-    let rows_max = CHUNK_ROWS - chunk.first % CHUNK_ROWS;
-    match chunk.first / CHUNK_ROWS == key.number() && chunk.rows.len() as u64 <= rows_max {
-        true => Ok(chunk),
-        false => Err(Error::corrupt(name, "it has rows of other chunks")),
     }
 }
 
@@ -215,29 +248,12 @@ pub(crate) fn read_chunk<T: DeserializeOwned>(engine: &dyn Engine, key: Key) -> 
 mod tests {
     use super::*;
     use crate::{
-        codec,
+        blob, codec,
         engine::{Batch, MemoryEngine},
     };
 
     #[test]
-    fn chunk_with_rows_of_another_is_damage() {
-        let read = |first, rows: u64| {
-            let engine = MemoryEngine::new();
-            let chunk = Chunk { first, rows: (0..rows).collect() };
-            let packed = codec::Packer::new().unwrap().pack(&chunk).unwrap();
-            let mut batch = Batch::default();
-            blob::put_new(&mut batch, Key::Keys(1), &packed).unwrap();
-            engine.write(batch).unwrap();
-            read_chunk::<u64>(&engine, Key::Keys(1))
-        };
-        assert!(read(1024, 1024).is_ok() && read(2047, 1).is_ok());
-        for (first, rows) in [(0, 1), (2048, 1), (u64::MAX, 1), (1024, 1025), (2047, 2)] {
-            assert!(read(first, rows).unwrap_err().is_damage(), "{rows} rows from {first} on");
-        }
-    }
-
-    #[test]
-    fn whoever_walks_over_the_history_leaves_the_others_their_chunks() {
+    fn scan_evicts_few_cached_chunks() {
         let engine = MemoryEngine::new();
         let mut batch = Batch::default();
         let mut packer = codec::Packer::new().unwrap();
@@ -248,21 +264,21 @@ mod tests {
         }
         engine.write(batch).unwrap();
         let cache = Cache::<LedgerRow>::default();
-        let get = |number, visit| {
-            let chunk = cache.get(&engine, number, visit).unwrap();
+        let get = |number, access| {
+            let chunk = cache.get(&engine, number, access).unwrap();
             assert_eq!(chunk.first, number * CHUNK_ROWS);
         };
         for number in 0..16 {
-            get(number, Visit::Again);
+            get(number, Access::Repeated);
         }
         for number in 20..100 {
-            get(number, Visit::Passing);
+            get(number, Access::Sequential);
         }
         let held =
             || -> Vec<u64> { cache.chunks.lock().unwrap().iter().map(|(n, _)| *n).collect() };
         assert_eq!(held(), [96, 97, 98, 99, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]);
-        get(97, Visit::Again);
-        get(50, Visit::Passing);
+        get(97, Access::Repeated);
+        get(50, Access::Sequential);
         assert_eq!(held(), [98, 99, 4, 50, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 97]);
     }
 }

@@ -1,16 +1,18 @@
-//! The layout of keys in the state database and in the log: order-preserving, one enum.
+//! The keys of the state database and of the log.
 //!
-//! A key is a tag byte, a number in big-endian (so that keys sort as numbers do), and the number of
-//! the part, because a value that is too large for one record is split (see [`crate::blob`]).
+//! A key is a tag byte, a number in big-endian order (so that keys sort like numbers), and the
+//! number of a part, because records that are too large for one value are split (see
+//! [`crate::blob`]).
 
 use std::ops::RangeInclusive;
 
-/// A record of the state database, or (names with `Log`) of the log database.
+/// The key of a record in the state database, or in the log for names with `Log`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Key {
-    /// Everything that is not listed below: counters, policy, last applied, membership, hashes.
+    /// Everything without a key of its own: counters, policy, last applied entry, membership,
+    /// hashes.
     Meta,
-    /// The items whose ids lie on this page.
+    /// The items on this page.
     ItemPage(u64),
     /// The orders of this chunk.
     Orders(u64),
@@ -18,17 +20,21 @@ pub enum Key {
     Ledger(u64),
     /// The idempotency records of this chunk.
     Keys(u64),
-    /// What this chunk of orders is about.
+    /// The summary of this chunk of orders.
     OrderSummary(u64),
-    /// What this chunk of the ledger is about.
+    /// The summary of this chunk of the ledger.
     LedgerSummary(u64),
-    /// The reservations whose ids lie on this page.
+    /// The reservations on this page.
     ReservationPage(u64),
     /// The cancellations of this chunk.
     Cancellations(u64),
     /// The changes of this chunk.
     Changes(u64),
-    /// The log entries from this index on, as many as the record holds.
+    /// The amendments of the orders on this page.
+    AmendmentPage(u64),
+    /// Marks a chunk of orders that still has erased data.
+    ErasedData(u64),
+    /// Log entries from this index on, as many as the record holds.
     LogEntries(u64),
     /// The vote.
     LogVote,
@@ -54,6 +60,8 @@ impl Key {
             Self::ReservationPage(page) => (b'r', page),
             Self::Cancellations(chunk) => (b'x', chunk),
             Self::Changes(chunk) => (b'h', chunk),
+            Self::AmendmentPage(page) => (b'a', page),
+            Self::ErasedData(chunk) => (b'E', chunk),
             Self::LogEntries(first) => (b'e', first),
             Self::LogVote => (b'v', 0),
             Self::LogCommitted => (b'c', 0),
@@ -61,12 +69,12 @@ impl Key {
         }
     }
 
-    /// The number of its page or chunk.
+    /// The number of the page, chunk or entry.
     pub fn number(self) -> u64 {
         self.parts().1
     }
 
-    /// The key of one part of this record's value.
+    /// The encoded key of one part of the record.
     pub fn encode(self, part: u16) -> [u8; KEY_BYTES] {
         let (tag, number) = self.parts();
         let mut bytes = [0; KEY_BYTES];
@@ -76,7 +84,7 @@ impl Key {
         bytes
     }
 
-    /// Reads a key back. `None` when it is none of ours.
+    /// Decodes a key. `None` if it is not one of these.
     pub fn decode(bytes: &[u8]) -> Option<(Self, u16)> {
         let bytes: &[u8; KEY_BYTES] = bytes.try_into().ok()?;
         let number = u64::from_be_bytes(bytes[1..9].try_into().ok()?);
@@ -92,6 +100,8 @@ impl Key {
             b'r' => Self::ReservationPage(number),
             b'x' => Self::Cancellations(number),
             b'h' => Self::Changes(number),
+            b'a' => Self::AmendmentPage(number),
+            b'E' => Self::ErasedData(number),
             b'e' => Self::LogEntries(number),
             b'v' if number == 0 => Self::LogVote,
             b'c' if number == 0 => Self::LogCommitted,
@@ -101,7 +111,7 @@ impl Key {
         Some((key, part))
     }
 
-    /// All keys with this key's tag.
+    /// The range of all keys with this key's tag.
     pub fn family(self) -> RangeInclusive<[u8; KEY_BYTES]> {
         let (tag, _) = self.parts();
         let mut first = [0; KEY_BYTES];
@@ -117,11 +127,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_sort_as_their_numbers_do_and_read_back() {
+    fn keys_sort_by_number_and_decode() {
         let keys = [
+            Key::ErasedData(1),
             Key::LedgerSummary(3),
             Key::OrderSummary(2),
             Key::OrderSummary(300),
+            Key::AmendmentPage(6),
             Key::LogCommitted,
             Key::LogEntries(7),
             Key::LogEntries(1 << 40),

@@ -1,31 +1,30 @@
-//! The movements of an item's stock: the rows of the ledger and the sales, as one list.
+//! The movements of an item's stock: ledger rows and sales in one list.
 
 use std::sync::Arc;
 
 use crate::{
-    catalog::{ItemId, LedgerRow, StockReason},
+    catalog::{LedgerRow, StockReason},
     chunk_index::{Indexed, item_key},
-    command::{LogIndex, LogTimeMs},
     error::Result,
-    orders::{Order, OrderId},
+    history_scan::{ChunkBudget, Criteria, HistoryScan, ScanOrder, Step},
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
+    orders::Order,
     query::View,
-    reservations::ReservationId,
     sequence::SharedChunk,
-    walk::{Budget, Criteria, Start, Step, Walk},
 };
 
-/// A change of an item's stock, sales among them.
+/// A change of an item's stock, including sales.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Movement {
-    /// How many pieces more, or fewer.
+    /// Units added, or removed if negative.
     pub delta: i64,
-    /// Why.
+    /// The reason.
     pub reason: MovementReason,
-    /// The reference of whoever changed it, or of the order.
+    /// The client's reference for the change or the order.
     pub reference: Option<Arc<str>>,
-    /// The order that was the sale, or that was cancelled.
+    /// The order that sold or returned the units.
     pub order: Option<OrderId>,
-    /// The reservation that was sold.
+    /// The reservation that the order confirmed.
     pub reservation: Option<ReservationId>,
     /// Log index of the change.
     pub index: LogIndex,
@@ -33,17 +32,17 @@ pub struct Movement {
     pub at_ms: LogTimeMs,
 }
 
-/// Why stock changed.
+/// The reason of a movement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MovementReason {
-    /// By a sale: a line of an order.
+    /// A sale: a line of an order.
     Sold,
-    /// Otherwise: a row of the ledger.
+    /// Another change: a row of the ledger.
     Stock(StockReason),
 }
 
 impl MovementReason {
-    /// The name in the interface.
+    /// The name in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Sold => "sold",
@@ -52,30 +51,31 @@ impl MovementReason {
     }
 }
 
-/// Where a page of movements ended: in the orders and in the ledger. Rows are numbered in log order
-/// and for ever, so it stays valid whatever is added.
+/// The end of a page of movements: a position in the orders and one in the ledger. It stays valid
+/// when rows are added, because rows are numbered in log order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LedgerCursor {
-    /// Orders in rows below this one are not told yet.
+    /// The next page starts below this row of the orders.
     pub orders: u64,
-    /// Ledger rows below this one are not told yet.
+    /// The next page starts below this row of the ledger.
     pub ledger: u64,
 }
 
-/// A page of movements, and where the next one begins.
+/// A page of movements.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LedgerPage {
     /// The movements, newest first.
     pub rows: Vec<Movement>,
-    /// Where the next page begins; `None` on the last one.
+    /// The start of the next page; `None` on the last one.
     pub next: Option<LedgerCursor>,
 }
 
 impl View {
-    /// The movements of an item's stock, newest first, those before a cursor. Of an item that is
-    /// gone they are still told.
+    /// The movements of an item's stock before a cursor, newest first. Deleted items have them as
+    /// well.
     ///
-    /// Opens a bounded number of packed chunks: see [`CHUNKS_OPENED_MAX`](crate::walk::CHUNKS_OPENED_MAX).
+    /// Reads a limited number of packed chunks: see
+    /// [`CHUNKS_READ_MAX`](crate::history_scan::CHUNKS_READ_MAX).
     pub fn ledger(
         &self,
         item: ItemId,
@@ -83,34 +83,34 @@ impl View {
         limit: usize,
     ) -> Result<LedgerPage> {
         let before = before.unwrap_or(LedgerCursor { orders: u64::MAX, ledger: u64::MAX });
-        let criteria = Criteria { keys: vec![item_key(item)], from_ms: 0, to_ms: None };
+        let criteria = Criteria { keys: vec![item_key(item)], ..Criteria::default() };
         let (state, history) = (&self.state, &*self.history);
-        let mut sales = Head::new(Walk::new(
+        let mut sales = Head::new(HistoryScan::new(
             &state.orders,
             history.index().orders(),
-            |number| history.order_chunk(number),
+            |number| self.order_chunk(number),
             criteria.clone(),
-            Start::Newest,
+            ScanOrder::NewestFirst,
             0..before.orders,
         ));
-        let mut changes = Head::new(Walk::new(
+        let mut changes = Head::new(HistoryScan::new(
             &state.ledger,
             history.index().ledger(),
             |number| history.ledger_chunk(number),
             criteria,
-            Start::Newest,
+            ScanOrder::NewestFirst,
             0..before.ledger,
         ));
-        let mut budget = Budget::of_page(limit);
+        let mut budget = ChunkBudget::of_page(limit);
         let mut rows = Vec::new();
         let more = loop {
             let sold = |order: &Order| order.lines.iter().any(|line| line.item == item);
-            let there = sales.fill(&mut budget, sold)?
+            let within_budget = sales.fill(&mut budget, sold)?
                 && changes.fill(&mut budget, |row| row.item == item)?;
-            if !there {
+            if !within_budget {
                 break true;
             }
-            // Of the same entry the sale comes first; which does not matter, but always the same.
+            // For one log entry the sale comes first. Any fixed order would do.
             let sale_is_newer = match (&sales.row, &changes.row) {
                 (None, None) => break false,
                 (Some((_, sale)), Some((_, change))) => sale.index >= change.index,
@@ -125,45 +125,45 @@ impl View {
             };
             rows.extend(movement);
         };
-        let next = LedgerCursor { orders: sales.border(), ledger: changes.border() };
+        let next = LedgerCursor { orders: sales.boundary(), ledger: changes.boundary() };
         Ok(LedgerPage { rows, next: more.then_some(next) })
     }
 }
 
-/// A walk with the row that comes next.
+/// A scan with its next row.
 struct Head<'a, T, R> {
-    walk: Walk<'a, T, R>,
+    scan: HistoryScan<'a, T, R>,
     row: Option<(u64, Arc<T>)>,
 }
 
 impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> Head<'a, T, R> {
-    fn new(walk: Walk<'a, T, R>) -> Self {
-        Self { walk, row: None }
+    fn new(scan: HistoryScan<'a, T, R>) -> Self {
+        Self { scan, row: None }
     }
 
-    /// Looks for the next row where there is none yet. `false` when that is over the budget.
-    fn fill(&mut self, budget: &mut Budget, matches: impl Fn(&T) -> bool) -> Result<bool> {
+    /// Reads the next row if there is none. `false` if that exceeds the budget.
+    fn fill(&mut self, budget: &mut ChunkBudget, matches: impl Fn(&T) -> bool) -> Result<bool> {
         if self.row.is_none() {
-            match self.walk.next(budget, matches)? {
+            match self.scan.next(budget, matches)? {
                 Step::Row(number, row) => self.row = Some((number, row)),
                 Step::End => {}
-                Step::Paused => return Ok(false),
+                Step::OverBudget => return Ok(false),
             }
         }
         Ok(true)
     }
 
-    /// The row below which nothing was taken.
-    fn border(&self) -> u64 {
-        self.row.as_ref().map_or(self.walk.border(), |(number, _)| number + 1)
+    /// The row below which none was returned.
+    fn boundary(&self) -> u64 {
+        self.row.as_ref().map_or(self.scan.boundary(), |(number, _)| number + 1)
     }
 }
 
-/// The sale of an item by an order. An order has one line for an item at most.
+/// The sale of an item by an order, which has at most one line for it.
 fn sale_of(order: &Order, item: ItemId) -> Option<Movement> {
     let line = order.lines.iter().find(|line| line.item == item)?;
     Some(Movement {
-        delta: i64::try_from(line.quantity).map_or(i64::MIN, |pieces| -pieces),
+        delta: i64::try_from(line.quantity).map_or(i64::MIN, |units| -units),
         reason: MovementReason::Sold,
         reference: order.reference.clone(),
         order: Some(order.id),

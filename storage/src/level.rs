@@ -1,14 +1,14 @@
-//! Feature levels: which fields, commands and messages a cluster may use, so that members of
+//! Feature levels: the fields, commands and messages that a cluster may use, so that members of
 //! different versions can work together.
 //!
-//! Every encoded record says the level of its form. A record is written in the *oldest form that
-//! holds it*: a field of a later level that has its default value is left out, as if it did not
-//! exist. New content enters the state through commands alone, and the leader accepts a command of a
-//! later level only after the cluster was raised to it. Therefore everything that is written below
-//! that level, log entries, checkpoints, snapshots and messages, can be read by earlier versions.
+//! Every encoded record has the *form* of a level. It is written in the oldest form that can hold
+//! it: a field that a later level added is left out if it has its default value. New content enters
+//! the state through commands alone, and the leader accepts a command of a later level only after
+//! the cluster was raised to it. So earlier versions can read everything that is written below that
+//! level: log entries, checkpoints, snapshots and messages.
 //!
-//! The form does not depend on the version that writes it, so hashes over encoded records (the state
-//! hash, the fingerprint of a request) are equal on members of all versions.
+//! The form does not depend on the version that writes it. So hashes over encoded records (the
+//! state hash, the fingerprint of a request) are equal on members of all versions.
 
 use std::{cell::Cell, fmt};
 
@@ -16,24 +16,25 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::error::{Error, Result};
 
-/// A feature level. The first one is that of the first release.
+/// A feature level. Level 1 is that of the first release.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Level(u8);
 
 impl Level {
-    /// The level of the first release, and of everything that names none.
+    /// The level of the first release, and of records without a level.
     pub const FIRST: Self = Self(1);
-    /// The newest level that this build knows.
-    pub const LATEST: Self = Self(3);
+    /// The newest level that this build supports.
+    pub const LATEST: Self = Self(4);
 
-    /// The level with a number.
+    /// The level with this number.
     pub const fn new(number: u8) -> Self {
         Self(number)
     }
 
-    /// The level whose number stands in front of a record, for a reader that can do up to this one.
+    /// The level of a record by the number in front of it, for a reader that supports levels up to
+    /// this one.
     ///
-    /// Errors: [`Error::UnknownFormat`], a later version wrote the record.
+    /// Errors: [`Error::UnknownFormat`] if a later version wrote the record.
     pub fn allow(self, number: u8, what: &str) -> Result<Self> {
         match (Self::FIRST..=self).contains(&Self(number)) {
             true => Ok(Self(number)),
@@ -41,7 +42,7 @@ impl Level {
         }
     }
 
-    /// Its number.
+    /// The level's number.
     pub const fn number(self) -> u8 {
         self.0
     }
@@ -65,8 +66,8 @@ impl fmt::Debug for Level {
     }
 }
 
-/// A record that names a level has at least the form of that level, so that a version that does not
-/// know the level refuses the record.
+/// A record that contains a level has at least the form of that level, so that versions without
+/// support for the level refuse the record.
 impl Serialize for Level {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         require(*self);
@@ -80,14 +81,14 @@ impl<'de> Deserialize<'de> for Level {
     }
 }
 
-/// What the encoding under way has met. Serde's derives take no context, so it is kept here while
-/// [`write_form`] or [`read_form`] runs.
+/// The state of the current encoding or decoding. Serde's derives pass no context, so it is stored
+/// here while [`write_form`] or [`read_form`] runs.
 #[derive(Clone, Copy)]
 struct Form {
     level: Level,
-    /// The lowest level whose form loses nothing, as far as is known.
+    /// The lowest level whose form loses no data, according to the fields encoded so far.
     complete: Level,
-    /// The lowest level whose form can be read, though optional fields may be missing.
+    /// The lowest level whose form can be decoded, possibly without optional fields.
     readable: Level,
 }
 
@@ -98,17 +99,17 @@ impl Form {
 }
 
 thread_local! {
-    /// Outside of the codec, for instance in a test's output, nothing is left out.
+    /// Outside of the codec, for example in the output of a test, nothing is left out.
     static FORM: Cell<Form> = const { Cell::new(Form::of(Level(u8::MAX))) };
 }
 
-/// What a form of a level was enough for.
+/// The levels that an encoded value needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Written {
-    /// A form of this level loses nothing. Where it is above the level that was written, fields
-    /// were left out, and what they hold may need an even higher one.
+    /// A form of this level loses no data. If it is above the written level, fields were left out,
+    /// and their content may need an even higher one.
     pub(crate) complete: Level,
-    /// A form of this level can be read.
+    /// A form of this level can be decoded.
     pub(crate) readable: Level,
 }
 
@@ -134,12 +135,12 @@ fn require(level: Level) {
 
 /// For a field that a later level added: `#[serde(with = "Since::<2>")]`.
 ///
-/// Forms of earlier levels do not have the field; it is read from them as its default. The default
-/// must mean what the store did before the field existed.
+/// Forms of earlier levels do not have the field, and decoding them yields its default. The default
+/// must mean the behaviour of the store before the field existed.
 pub struct Since<const LEVEL: u8>;
 
 impl<const LEVEL: u8> Since<LEVEL> {
-    /// Writes the field, or nothing in a form of an earlier level.
+    /// Writes the field, or nothing in the form of an earlier level.
     pub fn serialize<T, S>(value: &T, to: S) -> Result<S::Ok, S::Error>
     where
         T: Serialize + Default + PartialEq,
@@ -151,12 +152,12 @@ impl<const LEVEL: u8> Since<LEVEL> {
         }
         match form.level >= added {
             true => value.serialize(to),
-            // Zero bytes.
+            // This writes no bytes.
             false => to.serialize_unit(),
         }
     }
 
-    /// Reads the field, or gives its default where the form has none.
+    /// Reads the field, or returns its default for the form of an earlier level.
     pub fn deserialize<'de, T, D>(from: D) -> Result<T, D::Error>
     where
         T: Deserialize<'de> + Default,
@@ -169,8 +170,8 @@ impl<const LEVEL: u8> Since<LEVEL> {
     }
 }
 
-/// For the content of an enum's variant that a later level added: `#[serde(with = "Added::<2>")]`.
-/// Earlier versions cannot read a record that has it.
+/// For the content of an enum variant that a later level added: `#[serde(with = "Added::<2>")]`.
+/// Earlier versions refuse a record with this variant.
 pub struct Added<const LEVEL: u8>;
 
 impl<const LEVEL: u8> Added<LEVEL> {
@@ -193,14 +194,14 @@ mod tests {
     use super::*;
     use crate::codec::{self, Record};
 
-    /// A record as the first release had it.
+    /// A record of the first release.
     #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
     struct First {
         id: u64,
         rows: Vec<(u8, String)>,
     }
 
-    /// The same record, with fields that later levels added at two depths.
+    /// The same record with fields that later levels added, directly and in a nested type.
     #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
     struct Today {
         id: u64,
@@ -244,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn unused_fields_leave_the_form_unchanged() {
+    fn unused_field_keeps_form() {
         let record = Record::of(&today(None));
         assert_eq!(record, Record::of(&first()));
         assert_eq!(record.level, Level::FIRST);
@@ -253,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn records_have_the_oldest_form_that_loses_nothing() {
+    fn record_has_oldest_lossless_form() {
         let labelled = Today { label: Some("l".to_owned()), ..today(None) };
         for (value, level) in [(labelled, 2), (today(detail(0)), 2), (today(detail(9)), 3)] {
             let record = Record::of(&value);
@@ -265,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn readers_of_earlier_levels_miss_only_optional_fields() {
+    fn earlier_reader_misses_only_optional_fields() {
         let value = today(detail(9));
         let read = |level| {
             let sealed = codec::seal_for(Level::new(level), &value).unwrap();
@@ -280,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn added_variants_and_levels_need_their_form() {
+    fn added_variant_requires_its_level() {
         assert!(codec::seal_for(Level::FIRST, &Message::Old(1)).is_some());
         assert_eq!(codec::seal_for(Level::FIRST, &Message::New(1)), None);
         assert!(codec::seal_for(Level::new(2), &Message::New(1)).is_some());
@@ -290,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_left_out_outside_of_the_codec() {
+    fn no_field_is_left_out_outside_codec() {
         assert_eq!(Record::of(&today(None)).level, Level::FIRST);
         assert_eq!(FORM.get().level, Level::new(u8::MAX));
     }

@@ -1,13 +1,25 @@
-//! What Pygmy keeps, and what a command does to it.
+//! The state of a Pygmy node, how log entries change it, and how it is stored.
 //!
 //! Pure and synchronous: no async runtime, no Raft, no HTTP, no clock, no randomness, no
 //! environment. From the bottom up:
 //!
-//! - [`engine`], [`volume`]: bytes on disk, real or simulated. [`codec`], [`key`], [`blob`]: records.
-//!   [`level`]: how their forms change from version to version.
+//! - [`engine`], [`volume`]: bytes on disk, real or simulated.
+//! - [`codec`], [`key`], [`blob`]: records and their keys. [`level`]: how records evolve between
+//!   versions.
+//! - [`ids`], [`metadata`], [`catalog`], [`orders`], [`amendments`], [`reservations`], [`prices`],
+//!   [`changes`], [`idempotency`]: the stored types. [`charges`], [`refunds`], [`currency`]:
+//!   amounts of money. [`command`]: the log format. [`erasure`]: how personal data is erased.
+//! - [`state`]: the working state as one value. [`state_hash`]: its hash. [`apply`]: the effect of
+//!   a log entry. [`apply_state`]: what `apply` needs besides the state.
+//! - [`sequence`], [`history`], [`chunk_index`], [`filter`], [`history_scan`]: orders, stock
+//!   movements and changes that left memory.
+//! - [`checkpoint`], [`snapshot`], [`store`]: the state on disk. [`correction`]: a snapshot with
+//!   log times in the future. [`verify`]: derives everything a second time.
+//! - [`query`], [`ledger`], [`search`]: reads.
 
 pub mod blob;
 pub mod codec;
+mod disk_space;
 pub mod engine;
 pub mod error;
 pub mod key;
@@ -16,25 +28,36 @@ pub mod volume;
 
 pub use error::{Error, Result};
 
+pub mod amendments;
 pub mod apply;
+pub mod apply_state;
 pub mod catalog;
+mod changed_items;
 pub mod changes;
+pub mod charges;
 pub mod checkpoint;
 pub mod chunk_index;
 pub mod command;
 pub mod correction;
+pub mod currency;
+pub mod erasure;
 pub mod filter;
 pub mod history;
+pub mod history_scan;
+pub mod idempotency;
+pub mod ids;
 pub mod ledger;
+pub mod metadata;
 pub mod orders;
 pub mod prices;
 pub mod query;
+pub mod refunds;
 pub mod reservations;
 pub mod search;
 pub mod sequence;
 pub mod snapshot;
 pub mod state;
+pub mod state_hash;
 pub mod store;
+mod throttle;
 pub mod verify;
-pub mod walk;
-pub mod working;

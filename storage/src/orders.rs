@@ -1,33 +1,33 @@
-//! Orders, and the records that make requests idempotent.
+//! Orders and their cancellations.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    catalog::ItemId,
-    codec,
-    command::{KeyHash, LogIndex, LogTimeMs, Outcome},
-    reservations::ReservationId,
+    amendments::Amendment,
+    charges::Charged,
+    currency::Currency,
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
+    level::Since,
+    metadata::Metadata,
 };
 
-/// An order's number: dense, from 1, in log order.
-pub type OrderId = u64;
-
-/// Where an order stands. Not part of its record, which never changes: the cancellations say it.
+/// The status of an order. It is derived from the cancellations, because an order's record never
+/// changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OrderStatus {
     /// Sold.
     Placed,
-    /// Taken back.
+    /// Cancelled.
     Cancelled,
 }
 
 impl OrderStatus {
-    /// The names of all in the interface.
+    /// All names in the API.
     pub const NAMES: [&str; 2] = ["placed", "cancelled"];
 
-    /// The name in the interface.
+    /// The name in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Placed => "placed",
@@ -41,66 +41,104 @@ impl OrderStatus {
     }
 }
 
-/// A sale. Titles and prices are those of its moment.
+/// A sale, with the titles and prices at that time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Order {
-    /// Its number.
+    /// The order's number.
     pub id: OrderId,
-    /// What was sold, one line an item, in the order in which the items were first named.
+    /// The items sold: one line for each, in the order in which the request first named them.
     pub lines: Vec<OrderLine>,
-    /// Sum of the lines in cents.
+    /// Sum of the lines in cents, at the prices of the catalog.
     pub total_cents: u64,
-    /// Who ordered.
+    /// The customer.
     pub customer: Option<Arc<str>>,
-    /// The caller's own reference.
+    /// The client's own reference.
     pub reference: Option<Arc<str>>,
     /// Log index of the sale.
     pub index: LogIndex,
     /// Log time of the sale.
     pub placed_ms: LogTimeMs,
-    /// The reservation that was confirmed by it.
+    /// The reservation that was confirmed by this order.
     pub reservation: Option<ReservationId>,
+    /// The amounts that the shop gave. `None`: the customer pays the prices of the catalog.
+    #[serde(with = "Since::<4>")]
+    pub charged: Option<Box<Charged>>,
+    /// The currency of the store at the time of the sale.
+    #[serde(with = "Since::<4>")]
+    pub currency: Option<Currency>,
+    /// The shop's own strings.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
+}
+
+impl Order {
+    /// The total that the customer pays, in cents.
+    pub fn paid_cents(&self) -> u64 {
+        self.charged.as_ref().map_or(self.total_cents, |charged| charged.total_cents)
+    }
+}
+
+/// The optional fields that at least one order has had. Exports have columns for these only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UsedFields {
+    /// [`Order::charged`].
+    pub charged: bool,
+    /// [`Order::currency`].
+    pub currency: bool,
+    /// [`Order::metadata`].
+    pub metadata: bool,
+    /// [`Amendment::label`].
+    pub label: bool,
+    /// [`Amendment::returns`].
+    pub returns: bool,
+}
+
+impl UsedFields {
+    /// Adds the fields of an order.
+    pub(crate) fn add(&mut self, order: &Order) {
+        self.charged |= order.charged.is_some();
+        self.currency |= order.currency.is_some();
+        self.metadata |= !order.metadata.is_empty();
+    }
+
+    /// Adds the fields of an amended order.
+    pub(crate) fn amend(&mut self, amendment: &Amendment) {
+        self.metadata |= amendment.metadata.as_ref().is_some_and(|metadata| !metadata.is_empty());
+        self.label |= amendment.label.is_some();
+        self.returns |= !amendment.returns.is_empty();
+    }
+
+    /// Whether these can be the fields of a state whose orders and amendments have the `current`
+    /// ones. Labels and metadata may have been removed since.
+    pub(crate) fn include(self, current: Self) -> bool {
+        let metadata = self.metadata || current.metadata;
+        let label = self.label || current.label;
+        self == Self { metadata, label, ..current }
+    }
 }
 
 /// One line of an [`Order`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderLine {
-    /// Which item.
+    /// The item's number.
     pub item: ItemId,
-    /// Its title at the sale.
+    /// Title at the time of the sale.
     pub title: Arc<str>,
-    /// Pieces sold.
+    /// Units sold.
     pub quantity: u64,
-    /// Price of a piece at the sale, in cents.
+    /// Price of a unit in the catalog at the time of the sale, in cents.
     pub unit_price_cents: u64,
 }
 
-/// That an order was taken back. The order itself stays as it was.
+/// The cancellation of an order. The order's record stays as it is.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cancellation {
-    /// Which order.
+    /// The order's number.
     pub order: OrderId,
-    /// Why.
+    /// The client's reason.
     pub reason: Option<Arc<str>>,
     /// Log index of the cancellation.
     pub index: LogIndex,
     /// Log time of the cancellation.
-    pub at_ms: LogTimeMs,
-}
-
-/// What the store remembers of a request that carried an idempotency key. Written in the same entry
-/// as the effect, so that the effect happens once.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeyRecord {
-    /// Which key.
-    pub key: KeyHash,
-    /// For which request.
-    #[serde(with = "codec::bytes16")]
-    pub fingerprint: [u8; 16],
-    /// What came of it.
-    pub outcome: Outcome,
-    /// At which index.
-    pub index: LogIndex,
-    /// At which log time; retention counts from here.
     pub at_ms: LogTimeMs,
 }

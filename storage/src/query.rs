@@ -1,69 +1,88 @@
-//! Every read: over a state and the history behind it, which together are one [`View`].
+//! Reads from a [`View`]: a state together with its history.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use crate::{
-    catalog::{Item, ItemId},
+    amendments::Amendment,
+    catalog::Item,
     changes::{Change, ChangePage, Changes},
-    chunk_index::{customer_key, item_key},
-    command::{LogIndex, LogTimeMs},
+    chunk_index::{customer_key, item_key, reference_key},
+    erasure::PersonalFields,
     error::{Error, Result},
     history::{History, Pin},
-    orders::{Cancellation, Order, OrderId, OrderStatus},
+    history_scan::{ChunkBudget, Criteria, HistoryScan, ScanOrder, Step},
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
+    orders::{Cancellation, Order, OrderStatus},
     prices::Prices,
-    reservations::{Reservation, ReservationId},
+    reservations::Reservation,
     sequence::CHUNK_ROWS,
     state::State,
-    walk::{Budget, Criteria, Start, Step, Walk},
 };
 
-/// The most reservations that are looked at for a page of them.
-const RESERVATIONS_LOOKED_AT_MAX: usize = 10_000;
+/// Reservations that one page may check.
+const RESERVATIONS_SCANNED_MAX: usize = 10_000;
 
-/// A state at one index with the history that belongs to it. What the state machine publishes.
+/// A state at one log index with its history. The state machine publishes views.
 #[derive(Debug, Clone)]
 pub struct View {
     /// The working state.
     pub state: State,
-    /// What left memory.
+    /// The history that left memory.
     pub history: Arc<History>,
 }
 
-/// Where an order is.
+/// The location of an order.
 #[derive(Debug, Clone)]
-pub enum Found {
-    /// Nowhere: there is no such order.
-    None,
-    /// In memory.
-    Recent(Arc<Order>),
-    /// In this row of the history: reading it may wait for the disk.
-    Packed(u64),
+pub enum OrderLocation {
+    /// The order does not exist.
+    Missing,
+    /// The order is in memory.
+    InMemory(Arc<Order>),
+    /// The order is in the packed history. Reading it may wait for the disk.
+    InHistory {
+        /// Its row.
+        row: u64,
+        /// The personal data that was erased since.
+        erased: PersonalFields,
+    },
 }
 
-impl Found {
-    /// The order, from the history if it is there.
-    pub fn or_history(self, history: &History) -> Result<Option<Arc<Order>>> {
+impl OrderLocation {
+    /// The order. Reads the history if necessary.
+    pub fn load(self, history: &History) -> Result<Option<Arc<Order>>> {
         match self {
-            Self::None => Ok(None),
-            Self::Recent(order) => Ok(Some(order)),
-            Self::Packed(row) => history.order(row).map(Some),
+            Self::Missing => Ok(None),
+            Self::InMemory(order) => Ok(Some(order)),
+            Self::InHistory { row, erased } => {
+                let order = history.order(row)?;
+                let cleared = order.without(erased).map(Arc::new);
+                Ok(Some(cleared.unwrap_or(order)))
+            }
         }
     }
 }
 
 impl State {
-    /// Where an order is, without waiting for anything.
-    pub fn find_order(&self, id: OrderId) -> Found {
+    /// The location of an order. Does not wait for the disk.
+    pub fn find_order(&self, id: OrderId) -> OrderLocation {
         match id.checked_sub(1).filter(|row| *row < self.orders.next()) {
-            None => Found::None,
+            None => OrderLocation::Missing,
             Some(row) => match self.orders.get(row) {
-                Some(order) => Found::Recent(order.clone()),
-                None => Found::Packed(row),
+                Some(order) => OrderLocation::InMemory(order.clone()),
+                None => {
+                    let erased = self.erased.get(&id).copied().unwrap_or_default();
+                    OrderLocation::InHistory { row, erased }
+                }
             },
         }
     }
 
-    /// Where an order stands at this index.
+    /// The changes of an order since its sale, except for its cancellation.
+    pub fn amendment(&self, order: OrderId) -> Option<&Arc<Amendment>> {
+        self.amendments.get(&order)
+    }
+
+    /// The status of an order at this log index.
     pub fn status_of(&self, order: &Order) -> OrderStatus {
         match self.cancelled.contains_key(&order.id) {
             true => OrderStatus::Cancelled,
@@ -71,7 +90,7 @@ impl State {
         }
     }
 
-    /// Where the order with a number stands, without waiting for anything.
+    /// The status of the order with this number. Does not wait for the disk.
     pub fn order_status(&self, id: OrderId) -> Option<OrderStatus> {
         if !(1..=self.order_count()).contains(&id) {
             return None;
@@ -82,28 +101,40 @@ impl State {
         })
     }
 
-    /// Whether the changes after an index are in memory, so that asking for them waits for nothing.
-    pub fn changes_are_recent(&self, after: LogIndex) -> bool {
+    /// Whether the changes after an index are in memory, so that reading them does not wait for the
+    /// disk.
+    pub fn changes_are_in_memory(&self, after: LogIndex) -> bool {
         self.changes.chunk_after(after) * CHUNK_ROWS >= self.changes.rows.base()
     }
 
-    /// The lowest index after which all changes are kept.
+    /// The lowest log index after which all changes are retained.
     pub fn changes_complete_after(&self) -> LogIndex {
         self.changes.complete_after()
     }
 }
 
-/// A page of a listing, and where the next one begins.
+/// A page of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page<T> {
     /// The rows.
     pub rows: Vec<Arc<T>>,
-    /// The number after which the next page begins; `None` on the last one.
+    /// The next page continues after this number; `None` on the last one.
     pub next_after: Option<u64>,
 }
 
+/// The optional fields that at least one item has. Exports have columns for these only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct UsedItemFields {
+    /// [`Item::sku`].
+    pub sku: bool,
+    /// [`Item::metadata`].
+    pub metadata: bool,
+    /// [`Item::backorder_limit`], unless it is 0.
+    pub backorder_limit: bool,
+}
+
 impl View {
-    /// The index that answers from this view reflect; 0 before the first entry.
+    /// The log index of this view; 0 before the first entry.
     pub fn index(&self) -> LogIndex {
         self.state.applied().unwrap_or(0)
     }
@@ -113,12 +144,25 @@ impl View {
         self.state.items.get(&id)
     }
 
+    /// The optional fields of the items. Reads all items, unless the first ones have all fields.
+    pub fn item_fields(&self) -> UsedItemFields {
+        let mut used = UsedItemFields { sku: self.state.has_skus(), ..UsedItemFields::default() };
+        for item in self.state.items.values() {
+            used.metadata |= !item.metadata.is_empty();
+            used.backorder_limit |= item.backorder_limit.unwrap_or(0) > 0;
+            if used.metadata && used.backorder_limit {
+                break;
+            }
+        }
+        used
+    }
+
     /// The item with a SKU.
     pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
         self.item(*self.state.skus.get(sku)?)
     }
 
-    /// Items in the order of their numbers, those after a number, of one topic or all.
+    /// Items with numbers above `after`, sorted by number: those of one topic, or all.
     pub fn items(&self, topic: Option<&str>, after: Option<ItemId>, limit: usize) -> Page<Item> {
         let from = match after {
             Some(ItemId::MAX) => return Page { rows: Vec::new(), next_after: None },
@@ -147,12 +191,12 @@ impl View {
         self.state.topics.iter().map(|(topic, ids)| (&**topic, ids.len()))
     }
 
-    /// An order. Reads the engine for one that left memory.
+    /// An order. Reads the engine if it left memory.
     pub fn order(&self, id: OrderId) -> Result<Option<Arc<Order>>> {
-        self.state.find_order(id).or_history(&self.history)
+        self.state.find_order(id).load(&self.history)
     }
 
-    /// How an order was taken back, if it was. Reads the engine for one that left memory.
+    /// The cancellation of an order, if there is one. Reads the engine if it left memory.
     pub fn cancellation(&self, order: OrderId) -> Result<Option<Arc<Cancellation>>> {
         let Some(&row) = self.state.cancelled.get(&order) else { return Ok(None) };
         if let Some(cancellation) = self.state.cancellations.get(row) {
@@ -166,8 +210,8 @@ impl View {
         }
     }
 
-    /// How each of these orders was taken back, if it was. Reads the engine for those that left
-    /// memory, each chunk once: those of neighbouring orders mostly stand together.
+    /// The cancellation of each order, if there is one. Reads each packed chunk once: cancellations
+    /// of neighbouring orders are often in the same chunk.
     pub fn cancellations_of(
         &self,
         orders: &[Arc<Order>],
@@ -198,58 +242,62 @@ impl View {
         Ok(found)
     }
 
-    /// A reservation, unless it ended so long ago that it is forgotten.
+    /// A reservation, unless it was pruned after its end.
     pub fn reservation(&self, id: ReservationId) -> Option<&Arc<Reservation>> {
         self.state.reservations.get(&id)
     }
 
-    /// Reservations by number, those after a number, that stand so as a name says or all.
+    /// Reservations with numbers above `after`, sorted by number: those with this status and this
+    /// customer, or all.
     ///
-    /// Looks at a bounded number of them: a page that is over the bound is short, and still says
-    /// where the next one begins.
+    /// Checks a limited number of reservations. A page that reaches the limit ends early and still
+    /// has the start of the next one.
     pub fn reservations(
         &self,
         status: Option<&str>,
+        customer: Option<&str>,
         after: Option<ReservationId>,
         limit: usize,
     ) -> Page<Reservation> {
         let from = after.unwrap_or(0).saturating_add(1);
         let mut rows: Vec<Arc<Reservation>> = Vec::new();
-        for (looked_at, (id, reservation)) in self.state.reservations.range(from..).enumerate() {
-            if rows.len() == limit || looked_at == RESERVATIONS_LOOKED_AT_MAX {
-                // All before this one were looked at.
+        for (scanned, (id, reservation)) in self.state.reservations.range(from..).enumerate() {
+            if rows.len() == limit || scanned == RESERVATIONS_SCANNED_MAX {
+                // All reservations before this one were checked.
                 return Page { rows, next_after: Some(id - 1) };
             }
-            if status.is_none_or(|name| reservation.status.as_str() == name) {
+            if status.is_none_or(|name| reservation.status.as_str() == name)
+                && customer.is_none_or(|name| reservation.customer.as_deref() == Some(name))
+            {
                 rows.push(reservation.clone());
             }
         }
         Page { rows, next_after: None }
     }
 
-    /// What an item cost when.
+    /// The retained prices of an item.
     pub fn prices(&self, id: ItemId) -> Option<Prices> {
         let item = self.item(id)?;
         let history = self.state.prices.get(&id);
         Some(Prices::of(item, history.map(|history| &**history), self.state.log_time_ms))
     }
 
-    /// The changes after an index, about `limit` of them: those of one index are never split. Reads
-    /// the engine for what left memory.
+    /// The changes after an index, about `limit` of them: those of one log index stay together.
+    /// Reads the engine for rows that left memory.
     pub fn changes(&self, after: LogIndex, limit: usize) -> Result<Changes> {
         let log = &self.state.changes;
         if after < log.complete_after() {
             return Ok(Changes::Gone { oldest: log.complete_after() });
         }
-        let mut page = PageOfChanges { after, limit, changes: Vec::new() };
+        let mut page = ChangePageBuilder { after, limit, changes: Vec::new() };
         for chunk in log.chunk_after(after)..log.rows.base() / CHUNK_ROWS {
             let Some(packed) = self.history.change_chunk(chunk)? else {
-                // This view is old, and what it kept is given up meanwhile.
+                // The view is old, and its changes were pruned.
                 let oldest = log.last_index_of(chunk).unwrap_or_else(|| self.index());
                 return Ok(Changes::Gone { oldest });
             };
             if !packed.rows.iter().all(|change| page.take(change)) {
-                return Ok(page.cut());
+                return Ok(page.partial());
             }
         }
         let from = log.rows.partition_point(|change| change.index <= after);
@@ -258,97 +306,134 @@ impl View {
                 let next_after = self.index().max(after);
                 Ok(Changes::Page(ChangePage { changes: page.changes, next_after }))
             }
-            false => Ok(page.cut()),
+            false => Ok(page.partial()),
         }
     }
 
-    /// Keeps all that this view's history has in the engine as long as the pin lives.
+    /// Prevents changes of this view's history until the pin is dropped.
     ///
-    /// Errors: [`Error::Gone`] when some of it was given up already. The newest view has all.
+    /// Errors: [`Error::Gone`] if some of it was deleted. The newest view always has all retained
+    /// history.
     pub fn pin(&self) -> Result<Pin> {
-        let pinned = self.history.pin_changes(self.state.changes.first_chunk());
-        pinned.ok_or(Error::Gone { what: "the change history" })
+        let pinned = self.history.pin(self.state.changes.first_chunk(), self.index());
+        pinned.ok_or(Error::Gone { what: "the history" })
     }
 
-    /// Orders by number, those after a number and of a filter.
+    /// Orders with numbers above `after` that match a filter, sorted by number.
     ///
-    /// Opens a bounded number of packed chunks: see [`CHUNKS_OPENED_MAX`](crate::walk::CHUNKS_OPENED_MAX).
-    /// A page that is over the bound is short, and still says where the next one begins.
+    /// Reads a limited number of packed chunks: see
+    /// [`CHUNKS_READ_MAX`](crate::history_scan::CHUNKS_READ_MAX). A page that reaches the limit
+    /// ends early and still has the start of the next one.
     pub fn orders(
         &self,
         filter: &OrderFilter,
         after: Option<OrderId>,
         limit: usize,
     ) -> Result<Page<Order>> {
-        let mut rows = Vec::new();
-        let mut budget = Budget::of_page(limit);
-        // Row `n` is order `n + 1`, so the row after an order has the order's number.
-        let mut walk = Walk::new(
+        // Order `n` is in row `n - 1`, so the row after it has its number.
+        self.scan_orders(filter, ScanOrder::OldestFirst, after.unwrap_or(0)..u64::MAX, limit)
+    }
+
+    /// Like [`View::orders`], but newest first: orders with numbers below `before`.
+    pub fn newest_orders(
+        &self,
+        filter: &OrderFilter,
+        before: Option<OrderId>,
+        limit: usize,
+    ) -> Result<Page<Order>> {
+        let end = before.map_or(u64::MAX, |before| before.saturating_sub(1));
+        self.scan_orders(filter, ScanOrder::NewestFirst, 0..end, limit)
+    }
+
+    fn scan_orders(
+        &self,
+        filter: &OrderFilter,
+        direction: ScanOrder,
+        rows: Range<u64>,
+        limit: usize,
+    ) -> Result<Page<Order>> {
+        let mut scan = HistoryScan::new(
             &self.state.orders,
             self.history.index().orders(),
-            |number| self.history.order_chunk(number),
-            filter.criteria(),
-            Start::Oldest,
-            after.unwrap_or(0)..u64::MAX,
+            |number| self.order_chunk(number),
+            filter.criteria(&self.state),
+            direction,
+            rows,
         );
+        let mut rows = Vec::new();
+        let mut budget = ChunkBudget::of_page(limit);
         let matches = |order: &Order| filter.matches(&self.state, order);
         let next_after = loop {
-            match walk.next(&mut budget, matches)? {
+            match scan.next(&mut budget, matches)? {
                 Step::Row(_, order) if rows.len() < limit => rows.push(order),
                 Step::Row(..) => break rows.last().map(|order: &Arc<Order>| order.id),
                 Step::End => break None,
-                Step::Paused => break Some(walk.border()),
+                Step::OverBudget => {
+                    break Some(match direction {
+                        ScanOrder::OldestFirst => scan.boundary(),
+                        // The newest of the remaining rows is the order below this number.
+                        ScanOrder::NewestFirst => scan.boundary() + 1,
+                    });
+                }
             }
         };
         Ok(Page { rows, next_after })
     }
 }
 
-/// Which orders are asked for: those for which all holds that is given.
+/// A filter for orders. All conditions must match.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OrderFilter {
-    /// A line of it is of this item.
+    /// Orders with this item.
     pub item: Option<ItemId>,
-    /// This customer ordered.
+    /// Orders of this customer.
     pub customer: Option<String>,
-    /// It stands so.
+    /// Orders with this reference of the client.
+    pub reference: Option<String>,
+    /// Orders with this status.
     pub status: Option<OrderStatus>,
-    /// Placed at this log time or after.
+    /// Orders with this label of the shop.
+    pub label: Option<String>,
+    /// Orders placed at this log time or later.
     pub from_ms: Option<LogTimeMs>,
-    /// Placed before this log time.
+    /// Orders placed before this log time.
     pub to_ms: Option<LogTimeMs>,
 }
 
 impl OrderFilter {
-    /// What of it the summary of a chunk can tell.
-    fn criteria(&self) -> Criteria {
+    /// The conditions that can be checked without reading the orders.
+    fn criteria(&self, state: &State) -> Criteria {
+        let labelled = |label: &str| state.labels.get(label).cloned().unwrap_or_default();
         let item = self.item.map(item_key);
         let customer = self.customer.as_deref().map(customer_key);
         Criteria {
             keys: item.into_iter().chain(customer).collect(),
+            reference: self.reference.as_deref().map(reference_key),
             from_ms: self.from_ms.unwrap_or(0),
             to_ms: self.to_ms,
+            rows: self.label.as_deref().map(labelled),
         }
     }
 
     fn matches(&self, state: &State, order: &Order) -> bool {
         self.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
-            && self.customer.as_deref().is_none_or(|who| order.customer.as_deref() == Some(who))
+            && self.customer.as_deref().is_none_or(|name| order.customer.as_deref() == Some(name))
+            && self.reference.as_deref().is_none_or(|text| order.reference.as_deref() == Some(text))
             && self.status.is_none_or(|status| state.status_of(order) == status)
             && self.from_ms.is_none_or(|from_ms| order.placed_ms >= from_ms)
             && self.to_ms.is_none_or(|to_ms| order.placed_ms < to_ms)
     }
 }
 
-/// A page of changes in the making.
-struct PageOfChanges {
+/// Builds a page of changes.
+struct ChangePageBuilder {
     after: LogIndex,
     limit: usize,
     changes: Vec<Change>,
 }
 
-impl PageOfChanges {
-    /// Takes the next change; `false` when it belongs on the next page.
+impl ChangePageBuilder {
+    /// Adds a change; `false` if it belongs to the next page.
     fn take(&mut self, change: &Change) -> bool {
         if change.index <= self.after {
             return true;
@@ -361,14 +446,14 @@ impl PageOfChanges {
         true
     }
 
-    /// The page, with more behind it.
-    fn cut(self) -> Changes {
+    /// The page, followed by another one.
+    fn partial(self) -> Changes {
         let next_after = self.changes.last().map_or(self.after, |last| last.index);
         Changes::Page(ChangePage { changes: self.changes, next_after })
     }
 }
 
-/// Cuts a row more than asked for, which says that there is a next page.
+/// Removes the extra row, which exists only to show that there is a next page.
 fn page<T>(mut rows: Vec<Arc<T>>, limit: usize, number: impl Fn(&T) -> u64) -> Page<T> {
     let more = rows.len() > limit;
     rows.truncate(limit);

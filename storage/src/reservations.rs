@@ -1,57 +1,67 @@
-//! Reservations: stock that is held for somebody, until it is sold, given back, or the time is up.
+//! Reservations: stock that is held for a customer until it is sold or released, or the reservation
+//! expires.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    command::{LogIndex, LogTimeMs},
-    orders::{OrderId, OrderLine},
+    currency::Currency,
+    ids::{LogIndex, LogTimeMs, OrderId, ReservationId},
+    level::Since,
+    metadata::Metadata,
+    orders::OrderLine,
 };
 
-/// A reservation's number: dense, from 1, in log order.
-pub type ReservationId = u64;
-
-/// Pieces of items, held at the titles and prices of the moment.
+/// Units of items, held at the titles and prices of the time of the reservation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reservation {
-    /// Its number.
+    /// The reservation's number.
     pub id: ReservationId,
-    /// What is held, one line an item, in the order in which the items were first named.
+    /// The items held: one line for each, in the order in which the request first named them.
     pub lines: Vec<OrderLine>,
     /// Sum of the lines in cents.
     pub total_cents: u64,
-    /// Where it stands.
+    /// The current status.
     pub status: ReservationStatus,
-    /// For whom.
+    /// The customer.
     pub customer: Option<Arc<str>>,
-    /// The caller's own reference.
+    /// The client's own reference.
     pub reference: Option<Arc<str>>,
     /// Log index of the creation.
     pub index: LogIndex,
     /// Log time of the creation.
     pub created_ms: LogTimeMs,
-    /// Log time at which it ends by itself.
+    /// Log time at which the reservation expires.
     pub expires_ms: LogTimeMs,
-    /// Log index and log time of its end; `None` while it holds.
+    /// Log index and log time of its end; `None` while it is held.
     pub ended: Option<(LogIndex, LogTimeMs)>,
+    /// The currency of the store at the time of the reservation, for the order that confirms it.
+    #[serde(with = "Since::<4>")]
+    pub currency: Option<Currency>,
+    /// The shop's own strings, for the order that confirms it.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
+    /// Log index of the last change that did not end it.
+    #[serde(with = "Since::<4>")]
+    pub changed: Option<LogIndex>,
 }
 
-/// Where a reservation stands.
+/// The status of a reservation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReservationStatus {
-    /// It holds its pieces.
+    /// Its units are reserved.
     Held,
-    /// They were sold, in this order.
+    /// Its units were sold with this order.
     Confirmed(OrderId),
-    /// They were given back.
+    /// Its units were released by a client.
     Released,
-    /// The time was up.
+    /// Its units were released when it expired.
     Expired,
 }
 
 impl ReservationStatus {
-    /// The name in the interface.
+    /// The name in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Held => "held",
@@ -61,10 +71,10 @@ impl ReservationStatus {
         }
     }
 
-    /// The names in the interface.
+    /// All names in the API.
     pub const NAMES: [&str; 4] = ["held", "confirmed", "released", "expired"];
 
-    /// The order that came of it.
+    /// The order that sold the reserved units.
     pub fn order(self) -> Option<OrderId> {
         match self {
             Self::Confirmed(order) => Some(order),

@@ -1,30 +1,55 @@
-//! A history that only grows at its end: the newest rows in memory, the rest packed in the engine.
+//! An append-only history: the newest rows are in memory, the others are packed in the engine.
 
 use std::{ops::Range, sync::Arc};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-/// Rows in one packed chunk of the engine. A sale costs a thousandth of a record.
+use crate::{
+    blob,
+    engine::Engine,
+    error::{Error, Result},
+    key::Key,
+};
+
+/// Rows in one packed chunk of the engine, so that an order costs a thousandth of a record.
 pub const CHUNK_ROWS: u64 = 1024;
 
-/// Rows of one chunk, as they are packed.
+/// The rows of one chunk, as it is packed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chunk<T> {
-    /// The number of the first row: the beginning of the chunk, or later where rows are forgotten.
+    /// The number of the first row: the start of the chunk, or later if rows were pruned.
     pub first: u64,
     /// The rows.
     pub rows: Vec<T>,
 }
 
-/// A chunk that its readers share, and its rows with it.
+impl<T: DeserializeOwned> Chunk<T> {
+    /// Reads a packed chunk.
+    pub(crate) fn read(engine: &dyn Engine, key: Key) -> Result<Self> {
+        let name = format!("{key:?}");
+        let Some(record) = blob::get(engine, key)? else {
+            return Err(Error::corrupt(name, "it is missing"));
+        };
+        let chunk: Self = record.unpack(&name)?;
+        let rows_max = CHUNK_ROWS - chunk.first % CHUNK_ROWS;
+        match chunk.first / CHUNK_ROWS == key.number() && chunk.rows.len() as u64 <= rows_max {
+            true => Ok(chunk),
+            false => Err(Error::corrupt(name, "it has rows of other chunks")),
+        }
+    }
+}
+
+/// A chunk that readers share, with shared rows.
 pub type SharedChunk<T> = Arc<Chunk<Arc<T>>>;
 
-/// Rows numbered without gaps, of which the newest are in memory.
+/// Rows numbered without gaps, the newest of which are in memory.
 ///
-/// Row `n` is in chunk `n / CHUNK_ROWS`. Rows from `base` on are here. Rows below it are in the
-/// engine only, where `base` is the beginning of a chunk, or (of idempotency records) are forgotten.
-/// Cloning the sequence costs nothing. A row is copied now and then as others come, so a large one is held
-/// by an `Arc`, and a small one as it is.
+/// Row `n` is in chunk `n / CHUNK_ROWS`. Rows from `base` on are in memory. Rows below `base` are
+/// only in the engine, and `base` is the start of a chunk. Idempotency records below `base` are
+/// pruned instead.
+///
+/// A clone costs a few pointers. Rows are copied occasionally when others are added, so large ones
+/// are stored in an `Arc` and small ones directly.
 #[derive(Debug, Clone)]
 pub struct Sequence<T> {
     base: u64,
@@ -38,7 +63,7 @@ impl<T> Default for Sequence<T> {
 }
 
 impl<T: Clone> Sequence<T> {
-    /// A sequence whose rows below `base` are in the engine.
+    /// A sequence with these rows in memory, the first of which has the number `base`.
     pub fn with_rows(base: u64, rows: impl IntoIterator<Item = T>) -> Self {
         Self { base, rows: rows.into_iter().collect() }
     }
@@ -48,12 +73,12 @@ impl<T: Clone> Sequence<T> {
         self.base
     }
 
-    /// The number that the next row will get.
+    /// The number of the next row.
     pub fn next(&self) -> u64 {
         self.base + self.rows.len() as u64
     }
 
-    /// Adds a row and gives its number.
+    /// Adds a row and returns its number.
     pub fn push(&mut self, row: T) -> u64 {
         let number = self.next();
         self.rows.push_back(row);
@@ -66,15 +91,21 @@ impl<T: Clone> Sequence<T> {
         self.rows.get(usize::try_from(offset).ok()?)
     }
 
-    /// Rows in memory from a number on.
+    /// A row in memory, to be changed in place.
+    pub fn get_mut(&mut self, number: u64) -> Option<&mut T> {
+        let offset = number.checked_sub(self.base)?;
+        self.rows.get_mut(usize::try_from(offset).ok()?)
+    }
+
+    /// The rows in memory from a number on.
     pub fn from(&self, number: u64) -> impl Iterator<Item = &T> {
         let offset = number.saturating_sub(self.base).min(self.rows.len() as u64);
         let offset = usize::try_from(offset).expect("bounded by a length in memory");
         self.rows.focus().narrow(offset..).into_iter()
     }
 
-    /// The number of the first row in memory for which this does not hold, where it holds for all
-    /// rows before it and none after.
+    /// The number of the first row in memory for which `holds` is false. It must be true for all
+    /// rows before that one and false for all after it.
     pub fn partition_point(&self, holds: impl Fn(&T) -> bool) -> u64 {
         let (mut low, mut high) = (self.base, self.next());
         while low < high {
@@ -87,7 +118,7 @@ impl<T: Clone> Sequence<T> {
         low
     }
 
-    /// The chunks that hold the rows from a number on.
+    /// The chunks with the rows from a number on.
     pub fn chunks_from(&self, number: u64) -> Range<u64> {
         number / CHUNK_ROWS..self.next().div_ceil(CHUNK_ROWS)
     }
@@ -100,24 +131,23 @@ impl<T: Clone> Sequence<T> {
         Chunk { first, rows: self.from(first).take(count).cloned().collect() }
     }
 
-    /// Drops rows from memory: those of whole chunks below `packed`, as long as `keep` newer rows
-    /// stay. The caller has packed them. Not an effect of the log: which rows are in memory is
-    /// nobody's outcome.
-    pub fn forget_packed(&mut self, packed: u64, keep: u64) {
+    /// Evicts whole chunks below `packed` from memory, but leaves at least the `keep` newest rows.
+    /// The caller has packed them. No outcome may depend on which rows are in memory.
+    pub fn evict_packed(&mut self, packed: u64, keep: u64) {
         let target = packed.min(self.next().saturating_sub(keep)) / CHUNK_ROWS * CHUNK_ROWS;
         if target > self.base {
             self.drop_below(target);
         }
     }
 
-    /// Drops the oldest row from memory, and gives it with its number.
+    /// Removes the oldest row and returns it with its number.
     pub fn pop(&mut self) -> Option<(u64, T)> {
         let row = self.rows.pop_front()?;
         self.base += 1;
         Some((self.base - 1, row))
     }
 
-    /// Drops rows below a number from memory.
+    /// Removes the rows below a number from memory.
     pub fn drop_below(&mut self, number: u64) {
         let target = number.min(self.next());
         if let Some(count) = target.checked_sub(self.base) {
@@ -131,14 +161,35 @@ impl<T: Clone> Sequence<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{
+        codec,
+        engine::{Batch, MemoryEngine},
+    };
 
     #[test]
-    fn rows_keep_their_numbers_while_old_ones_leave() {
+    fn chunk_with_foreign_rows_is_damage() {
+        let read = |first, rows: u64| {
+            let engine = MemoryEngine::new();
+            let chunk = Chunk { first, rows: (0..rows).collect() };
+            let packed = codec::Packer::new().unwrap().pack(&chunk).unwrap();
+            let mut batch = Batch::default();
+            blob::put_new(&mut batch, Key::Keys(1), &packed).unwrap();
+            engine.write(batch).unwrap();
+            Chunk::<u64>::read(&engine, Key::Keys(1))
+        };
+        assert!(read(1024, 1024).is_ok() && read(2047, 1).is_ok());
+        for (first, rows) in [(0, 1), (2048, 1), (u64::MAX, 1), (1024, 1025), (2047, 2)] {
+            assert!(read(first, rows).unwrap_err().is_damage(), "{rows} rows from {first} on");
+        }
+    }
+
+    #[test]
+    fn rows_keep_numbers_after_eviction() {
         let mut sequence = Sequence::default();
         for n in 0..5000u64 {
             assert_eq!(sequence.push(n), n);
         }
-        sequence.forget_packed(4500, 1000);
+        sequence.evict_packed(4500, 1000);
         assert_eq!(sequence.base(), 3072, "whole chunks only, and a thousand rows stay");
         assert_eq!(sequence.get(3071), None);
         assert_eq!(sequence.get(3072).copied(), Some(3072));
@@ -149,8 +200,8 @@ mod tests {
         assert_eq!(sequence.partition_point(|n| *n < 4321), 4321);
         assert_eq!(sequence.partition_point(|_| false), 3072);
         assert_eq!(sequence.partition_point(|_| true), 5000);
-        sequence.forget_packed(0, 0);
-        assert_eq!(sequence.base(), 3072, "what is not packed stays");
+        sequence.evict_packed(0, 0);
+        assert_eq!(sequence.base(), 3072, "unpacked rows stay");
         assert_eq!(sequence.pop(), Some((3072, 3072)));
         assert_eq!((sequence.base(), sequence.next()), (3073, 5000));
     }

@@ -1,156 +1,116 @@
 //! The whole working state as one immutable value.
 //!
-//! A clone costs a few pointers (persistent maps), so readers, checkpoints and snapshots each keep the
-//! one they began with. What no clone holds is changed where it stands.
+//! It consists of persistent maps, so a clone costs a few pointers. Readers, checkpoints and
+//! snapshots each keep the version they started with. Data that no clone shares is changed in
+//! place.
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::{
-    catalog::{Item, ItemId, LedgerRow},
-    changes::{Change, ChangeKind, ChangeLog, ChangeWhat},
-    codec,
-    command::{LogIndex, LogTimeMs, Policy},
+    amendments::Amendment,
+    catalog::{Item, LedgerRow},
+    changed_items::ChangedItems,
+    changes::{Change, ChangeAction, ChangeKind, ChangeLog},
+    command::Policy,
+    erasure::PersonalFields,
+    idempotency::KeyRecord,
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     level::{Level, Since},
-    orders::{Cancellation, KeyRecord, Order, OrderId},
+    orders::{Cancellation, Order, UsedFields},
     prices::{PriceHistory, PriceSpan},
-    reservations::{Reservation, ReservationId},
-    search::Relisted,
+    reservations::Reservation,
     sequence::Sequence,
+    state_hash::{RecordKind, StateHash, record_hash},
 };
 
-/// Entries between two hashes of the [`State::hash_ring`].
-pub const RING_EVERY: u64 = 1024;
-/// Hashes that the ring keeps.
-pub const RING_LENGTH: usize = 64;
-/// Orders that stay in memory at least, however many are packed.
+/// Log entries between two hashes in the [`State::hash_ring`].
+pub const HASH_RING_INTERVAL: u64 = 1024;
+/// Number of hashes in the ring.
+pub const HASH_RING_LENGTH: usize = 64;
+/// The fewest orders that stay in memory after they are packed.
 pub const RECENT_ORDERS: u64 = 4096;
-/// Ledger rows that stay in memory at least.
+/// The fewest ledger rows that stay in memory.
 pub const RECENT_LEDGER: u64 = 1024;
-/// Cancellations that stay in memory at least.
+/// The fewest cancellations that stay in memory.
 pub const RECENT_CANCELLATIONS: u64 = 1024;
-/// Changes that stay in memory at least.
+/// The fewest changes that stay in memory.
 pub const RECENT_CHANGES: u64 = 4096;
-/// Item ids, or reservation ids, on one page of the checkpoint.
+/// Item or reservation ids on one page of a checkpoint.
 pub const PAGE_IDS: u64 = 32;
 
 /// The working state: a value. Changed only by [`crate::apply`].
 ///
-/// Invariants, at every index:
-/// - every item keeps those of [`Item`];
-/// - what is derived says what it is derived to say;
-/// - of each item as much is reserved as the held reservations hold;
-/// - `hash` is the sum over all records; the numbers of orders and reservations are dense from 1.
+/// Invariants, at every log index:
+///
+/// - Every item has the invariants of [`Item`].
+/// - Every derived field equals what its source yields.
+/// - The reserved units of an item are the sum over the held reservations.
+/// - `hash` is the sum over all records. Orders and reservations are numbered from 1 without gaps.
 #[derive(Debug, Clone, Default)]
 pub struct State {
-    /// The newest entry that is in this state.
+    /// The newest applied log entry.
     pub(crate) applied: Option<LogIndex>,
-    /// What Raft wants to find again with the state (last applied log id, membership): opaque here.
+    /// Raft's own data at this index (last applied log id, membership). Opaque here.
     pub(crate) raft: Arc<[u8]>,
     pub(crate) log_time_ms: LogTimeMs,
     pub(crate) policy: Policy,
-    /// Index at which the policy was last set; `None` while it is the built-in one.
+    /// Log index at which the policy was last set; `None` for the built-in one.
     pub(crate) policy_index: Option<LogIndex>,
     pub(crate) next_node_id: u64,
-    /// No id below it is given to a new item.
+    /// New items get this number or a higher one.
     pub(crate) next_item_id: ItemId,
     pub(crate) maintenance: bool,
-    /// What the cluster may use: raised by a command, never lowered.
+    /// The feature level in force. Raised by a command, never lowered.
     pub(crate) level: Level,
     pub(crate) items: imbl::OrdMap<ItemId, Arc<Item>>,
     /// Derived: the items of each topic.
     pub(crate) topics: imbl::OrdMap<Arc<str>, imbl::OrdSet<ItemId>>,
     /// Derived: the item of each SKU.
     pub(crate) skus: imbl::OrdMap<Arc<str>, ItemId>,
-    /// Derived: the items with no stock.
+    /// Derived: the items without stock.
     pub(crate) sold_out: imbl::OrdSet<ItemId>,
-    /// Derived: the items that changed lately, other than in stock, for the search index to catch up
-    /// with.
-    pub(crate) relisted: Relisted,
-    /// Of the items whose price changed since they were created.
+    /// Derived: the items that changed recently in more than their stock. The search index catches
+    /// up from it.
+    pub(crate) changed_items: ChangedItems,
+    /// The price histories of the items whose price has changed.
     pub(crate) prices: imbl::OrdMap<ItemId, Arc<PriceHistory>>,
-    /// Those that hold, and the newest of those that ended.
+    /// The held reservations, and the newest ended ones.
     pub(crate) reservations: imbl::OrdMap<ReservationId, Arc<Reservation>>,
-    /// The number of reservations ever made, which is also the newest one's number.
+    /// The number of reservations ever made, which is also the newest reservation's number.
     pub(crate) reservation_count: ReservationId,
-    /// Derived: the reservations that hold, by their end.
+    /// Derived: the held reservations, by expiry time.
     pub(crate) expiries: imbl::OrdSet<(LogTimeMs, ReservationId)>,
-    /// Derived: the reservations that ended, by the index of their end.
+    /// Derived: the ended reservations, by the log index of their end.
     pub(crate) ended: imbl::OrdSet<(LogIndex, ReservationId)>,
     /// Row `n` is order `n + 1`.
     pub(crate) orders: Sequence<Arc<Order>>,
+    /// Derived: the optional fields of the orders.
+    pub(crate) order_fields: UsedFields,
     pub(crate) ledger: Sequence<Arc<LedgerRow>>,
     pub(crate) cancellations: Sequence<Arc<Cancellation>>,
-    /// Derived: the row of each cancelled order's cancellation.
+    /// Derived: for each cancelled order, the row of its cancellation.
     pub(crate) cancelled: imbl::OrdMap<OrderId, u64>,
+    /// The orders that have changed since their sale, except for cancellations.
+    pub(crate) amendments: imbl::OrdMap<OrderId, Arc<Amendment>>,
+    /// Derived: for each label, the rows of the orders that have it.
+    pub(crate) labels: imbl::OrdMap<Arc<str>, imbl::OrdSet<u64>>,
+    /// Derived: the orders from which personal data was erased.
+    pub(crate) erased: imbl::OrdMap<OrderId, PersonalFields>,
     pub(crate) changes: ChangeLog,
     pub(crate) keys: Sequence<KeyRecord>,
     pub(crate) hash: StateHash,
     pub(crate) ring: imbl::Vector<(LogIndex, u128)>,
 }
 
-/// Order-independent sums over the records of each kind. Equal on every replica at the same index.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct StateHash {
-    /// Over the items.
-    pub items: u128,
-    /// Over all orders ever.
-    pub orders: u128,
-    /// Over all ledger rows ever.
-    pub ledger: u128,
-    /// Over the idempotency records.
-    pub keys: u128,
-    /// Over the price histories.
-    pub prices: u128,
-    /// Over the reservations that are kept.
-    pub reservations: u128,
-    /// Over all cancellations ever.
-    pub cancellations: u128,
-    /// Over the changes that are kept.
-    pub changes: u128,
-}
-
-impl StateHash {
-    /// The sums over the records of both.
-    pub(crate) fn plus(self, other: Self) -> Self {
-        Self {
-            items: self.items.wrapping_add(other.items),
-            orders: self.orders.wrapping_add(other.orders),
-            ledger: self.ledger.wrapping_add(other.ledger),
-            keys: self.keys.wrapping_add(other.keys),
-            prices: self.prices.wrapping_add(other.prices),
-            reservations: self.reservations.wrapping_add(other.reservations),
-            cancellations: self.cancellations.wrapping_add(other.cancellations),
-            changes: self.changes.wrapping_add(other.changes),
-        }
-    }
-}
-
-/// Tags of the record kinds in the state hash.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Kind {
-    Item = 1,
-    Order = 2,
-    Ledger = 3,
-    Key = 4,
-    Rest = 5,
-    Prices = 6,
-    Reservation = 7,
-    Cancellation = 8,
-    Change = 9,
-}
-
-/// What is hashed of the state besides [`StateHash`] and the counters of the first release.
+/// Hashed fields that were added after the first release.
 #[derive(Serialize)]
-struct AddedRest {
+struct AddedFields {
     #[serde(with = "Since::<2>")]
     level: Level,
-}
-
-/// The hash of one record.
-pub(crate) fn record_hash<T: Serialize>(kind: Kind, record: &T) -> u128 {
-    codec::hash_of(kind as u8, record)
+    #[serde(with = "Since::<4>")]
+    order_fields: UsedFields,
 }
 
 impl State {
@@ -159,12 +119,12 @@ impl State {
         self.applied
     }
 
-    /// What Raft stored with the state.
+    /// Raft's own data, as stored by [`State::set_raft`].
     pub fn raft(&self) -> &[u8] {
         &self.raft
     }
 
-    /// Stores what Raft wants to find again with the state at this index.
+    /// Stores Raft's own data at this index.
     pub fn set_raft(&mut self, bytes: Arc<[u8]>) {
         self.raft = bytes;
     }
@@ -174,17 +134,17 @@ impl State {
         self.log_time_ms
     }
 
-    /// The policy in force.
+    /// The current policy.
     pub fn policy(&self) -> &Policy {
         &self.policy
     }
 
-    /// Whether somebody set the policy, or it is still the built-in one.
+    /// Whether the policy was set by a command. Otherwise the built-in one is in force.
     pub fn policy_is_set(&self) -> bool {
         self.policy_index.is_some()
     }
 
-    /// The index at which the policy was last set.
+    /// The log index at which the policy was last set.
     pub fn policy_index(&self) -> Option<LogIndex> {
         self.policy_index
     }
@@ -199,7 +159,7 @@ impl State {
         self.level
     }
 
-    /// Whether an item is sold out, so that a restock would do something.
+    /// Whether an item is sold out, so that a restock has an effect.
     pub fn has_sold_out(&self) -> bool {
         !self.sold_out.is_empty()
     }
@@ -214,7 +174,12 @@ impl State {
         self.orders.next()
     }
 
-    /// The number of changes ever: of items, orders, reservations and the policy.
+    /// The optional fields that at least one order has had.
+    pub fn order_fields(&self) -> UsedFields {
+        self.order_fields
+    }
+
+    /// The number of changes ever made to items, orders, reservations and the policy.
     pub fn change_count(&self) -> u64 {
         self.changes.next()
     }
@@ -224,23 +189,23 @@ impl State {
         self.items.len()
     }
 
-    /// The number of reservations ever made, which is also the newest one's number.
+    /// The number of reservations ever made, which is also the newest reservation's number.
     pub fn reservation_count(&self) -> ReservationId {
         self.reservation_count
     }
 
-    /// The number of reservations that hold.
+    /// The number of held reservations.
     pub fn held_count(&self) -> u64 {
         self.expiries.len() as u64
     }
 
-    /// The items of which pieces are held, some of them more than once.
+    /// The items with reserved units. An item may occur more than once.
     pub(crate) fn held_items(&self) -> impl Iterator<Item = ItemId> + '_ {
         let held = self.expiries.iter().filter_map(|(_, id)| self.reservations.get(id));
         held.flat_map(|reservation| reservation.lines.iter().map(|line| line.item))
     }
 
-    /// The log time at which the next reservation ends by itself.
+    /// The log time at which the next reservation expires.
     pub fn next_expiry_ms(&self) -> Option<LogTimeMs> {
         self.expiries.get_min().map(|(expires_ms, _)| *expires_ms)
     }
@@ -250,7 +215,16 @@ impl State {
         self.keys.next() - self.keys.base()
     }
 
-    /// The state hash: over every record and every counter, but not over Raft's own bytes.
+    /// How long idempotency records are kept, if `key_limit` removes them before their retention
+    /// ends: the age of the oldest one.
+    pub fn shortened_key_retention_ms(&self) -> Option<LogTimeMs> {
+        let age_ms = self.log_time_ms.saturating_sub(self.keys.get(self.keys.base())?.at_ms);
+        let is_shortened =
+            self.key_count() >= self.policy.key_limit && age_ms < self.policy.key_retention_ms;
+        is_shortened.then_some(age_ms)
+    }
+
+    /// The state hash: over every record and every counter, except Raft's own data.
     pub fn state_hash(&self) -> u128 {
         let rest = (
             (self.applied, self.log_time_ms, &self.policy, self.policy_index, self.next_node_id),
@@ -259,34 +233,34 @@ impl State {
             (self.cancellations.next(), self.changes.first_chunk(), self.changes.next()),
             self.changes.complete_after(),
             self.hash,
-            AddedRest { level: self.level },
+            AddedFields { level: self.level, order_fields: self.order_fields },
         );
-        record_hash(Kind::Rest, &rest)
+        record_hash(RecordKind::Fields, &rest)
     }
 
-    /// State hashes at fixed earlier indexes, oldest first.
+    /// State hashes at earlier indexes, one every [`HASH_RING_INTERVAL`] entries, oldest first.
     pub fn hash_ring(&self) -> impl Iterator<Item = (LogIndex, u128)> + '_ {
         self.ring.iter().copied()
     }
 
-    /// Puts an item in place, replacing the one with its number, and keeps what is derived from it.
+    /// Stores an item, replacing the one with its number, and updates the derived fields.
     pub(crate) fn put_item(&mut self, item: Arc<Item>) {
         let id = item.id;
-        self.hash.items = self.hash.items.wrapping_add(record_hash(Kind::Item, &item));
+        self.hash.items = self.hash.items.wrapping_add(record_hash(RecordKind::Item, &item));
         let before = self.items.insert(id, item.clone());
         let is_listed_as = |before: &Item| {
             (before.price_cents, &before.title, &before.topic)
                 == (item.price_cents, &item.title, &item.topic)
         };
         if !before.as_deref().is_some_and(is_listed_as) {
-            self.relisted.push(id);
+            self.changed_items.push(id);
         }
         if let Some(before) = &before {
-            self.hash.items = self.hash.items.wrapping_sub(record_hash(Kind::Item, before));
+            self.hash.items = self.hash.items.wrapping_sub(record_hash(RecordKind::Item, before));
         }
         if before.as_ref().is_none_or(|b| b.topic != item.topic) {
             if let Some(before) = &before {
-                self.leave_topic(&before.topic, id);
+                self.remove_from_topic(&before.topic, id);
             }
             self.topics.entry(item.topic.clone()).or_default().insert(id);
         }
@@ -307,13 +281,13 @@ impl State {
         }
     }
 
-    /// Changes an item that is there in what it does not say of itself: its pieces, version and times.
-    pub(crate) fn recount_item(&mut self, id: ItemId, change: impl FnOnce(&mut Item)) {
-        let item = self.items.get_mut(&id).expect("whoever counts pieces has seen the item");
+    /// Changes only the unit counters, version and times of an existing item.
+    pub(crate) fn update_item_counts(&mut self, id: ItemId, change: impl FnOnce(&mut Item)) {
+        let item = self.items.get_mut(&id).expect("the caller has read the item");
         let item = Arc::make_mut(item);
-        let (hash, was_sold_out) = (record_hash(Kind::Item, item), item.stock == 0);
+        let (hash, was_sold_out) = (record_hash(RecordKind::Item, item), item.stock == 0);
         change(item);
-        let sum = self.hash.items.wrapping_add(record_hash(Kind::Item, item));
+        let sum = self.hash.items.wrapping_add(record_hash(RecordKind::Item, item));
         self.hash.items = sum.wrapping_sub(hash);
         match (was_sold_out, item.stock == 0) {
             (false, true) => self.sold_out.insert(id),
@@ -322,22 +296,22 @@ impl State {
         };
     }
 
-    /// Takes an item out, and what hangs off it.
+    /// Deletes an item and the data derived from it.
     pub(crate) fn remove_item(&mut self, id: ItemId) {
         let Some(before) = self.items.remove(&id) else { return };
-        self.hash.items = self.hash.items.wrapping_sub(record_hash(Kind::Item, &before));
-        self.leave_topic(&before.topic, id);
+        self.hash.items = self.hash.items.wrapping_sub(record_hash(RecordKind::Item, &before));
+        self.remove_from_topic(&before.topic, id);
         if let Some(sku) = &before.sku {
             self.skus.remove(sku);
         }
-        self.relisted.push(id);
+        self.changed_items.push(id);
         self.sold_out.remove(&id);
         if let Some(prices) = self.prices.remove(&id) {
             self.hash.prices = self.hash.prices.wrapping_sub(prices.hash(id));
         }
     }
 
-    /// Puts an item's price history in place.
+    /// Stores the price history of an item.
     pub(crate) fn put_prices(&mut self, id: ItemId, prices: Arc<PriceHistory>) {
         let sum = &mut self.hash.prices;
         *sum = sum.wrapping_add(prices.hash(id));
@@ -346,30 +320,29 @@ impl State {
         }
     }
 
-    /// Notes that an item, still as it was, costs something else from an index on.
+    /// Adds a new current price to the history of an item that still has the old one.
     pub(crate) fn push_price(&mut self, before: &Item, index: LogIndex, price_cents: u64) {
         let (id, keep) = (before.id, self.policy.price_history);
         let span = PriceSpan { price_cents, from_ms: self.log_time_ms, index };
         match self.prices.get_mut(&id) {
             Some(prices) => {
-                let (pushed, forgotten) = prices.pushed(span, keep);
+                let (with_price, pruned) = prices.with_price(span, keep);
                 let sum = self.hash.prices.wrapping_add(span.hash(id));
-                let gone = forgotten.iter().map(|span| span.hash(id));
+                let gone = pruned.iter().map(|span| span.hash(id));
                 self.hash.prices = gone.fold(sum, u128::wrapping_sub);
-                *prices = Arc::new(pushed);
+                *prices = Arc::new(with_price);
             }
             None => {
-                let (pushed, _) = PriceHistory::of(before).pushed(span, keep);
-                self.put_prices(id, Arc::new(pushed));
+                let (with_price, _) = PriceHistory::of(before).with_price(span, keep);
+                self.put_prices(id, Arc::new(with_price));
             }
         }
     }
 
-    /// Puts a reservation in place, replacing the one with its number, and keeps what is derived
-    /// from it.
+    /// Stores a reservation, replacing the one with its number, and updates the derived fields.
     pub(crate) fn put_reservation(&mut self, reservation: Arc<Reservation>) {
         self.remove_reservation(reservation.id);
-        let hash = record_hash(Kind::Reservation, &reservation);
+        let hash = record_hash(RecordKind::Reservation, &reservation);
         self.hash.reservations = self.hash.reservations.wrapping_add(hash);
         match reservation.ended {
             None => self.expiries.insert((reservation.expires_ms, reservation.id)),
@@ -378,10 +351,10 @@ impl State {
         self.reservations.insert(reservation.id, reservation);
     }
 
-    /// Forgets a reservation.
+    /// Removes a reservation.
     pub(crate) fn remove_reservation(&mut self, id: ReservationId) {
         let Some(before) = self.reservations.remove(&id) else { return };
-        let hash = record_hash(Kind::Reservation, &before);
+        let hash = record_hash(RecordKind::Reservation, &before);
         self.hash.reservations = self.hash.reservations.wrapping_sub(hash);
         match before.ended {
             None => self.expiries.remove(&(before.expires_ms, id)),
@@ -389,28 +362,83 @@ impl State {
         };
     }
 
-    /// Notes that an order was taken back.
+    /// The amendment of an order; a new one if it has none.
+    pub(crate) fn amendment_of(&self, order: OrderId) -> Amendment {
+        match self.amendments.get(&order) {
+            Some(amendment) => Amendment::clone(amendment),
+            None => Amendment { order, ..Amendment::default() },
+        }
+    }
+
+    /// Stores an amendment, replacing the earlier one of the order, and updates the derived fields.
+    pub(crate) fn put_amendment(&mut self, mut amendment: Amendment) {
+        let (order, row) = (amendment.order, amendment.order.saturating_sub(1));
+        let before = self.amendments.remove(&order);
+        let old_label = before.as_ref().and_then(|before| before.label.clone());
+        if old_label != amendment.label {
+            if let Some(label) = old_label {
+                self.remove_label(&label, row);
+            }
+            if let Some(label) = &mut amendment.label {
+                // Orders with the same label share its string.
+                let shared = self.labels.get_key_value(label).map(|(shared, _)| shared.clone());
+                *label = shared.unwrap_or_else(|| label.clone());
+                self.labels.entry(label.clone()).or_default().insert(row);
+            }
+        }
+        match amendment.erased.any() {
+            true => self.erased.insert(order, amendment.erased),
+            false => self.erased.remove(&order),
+        };
+        self.order_fields.amend(&amendment);
+        let sum = &mut self.hash.amendments;
+        *sum = sum.wrapping_add(record_hash(RecordKind::Amendment, &amendment));
+        if let Some(before) = before {
+            *sum = sum.wrapping_sub(record_hash(RecordKind::Amendment, &before));
+        }
+        self.amendments.insert(order, Arc::new(amendment));
+    }
+
+    fn remove_label(&mut self, label: &Arc<str>, row: u64) {
+        if let Some(rows) = self.labels.get_mut(label) {
+            rows.remove(&row);
+            if rows.is_empty() {
+                self.labels.remove(label);
+            }
+        }
+    }
+
+    /// Removes personal data from an order in memory. The sum over all orders is not updated.
+    pub(crate) fn clear_order(&mut self, order: OrderId, fields: PersonalFields) {
+        if let Some(row) = self.orders.get_mut(order.saturating_sub(1))
+            && let Some(cleared) = row.without(fields)
+        {
+            *row = Arc::new(cleared);
+        }
+    }
+
+    /// Adds a cancellation.
     pub(crate) fn push_cancellation(&mut self, cancellation: Arc<Cancellation>) {
-        let hash = record_hash(Kind::Cancellation, &cancellation);
+        let hash = record_hash(RecordKind::Cancellation, &cancellation);
         self.hash.cancellations = self.hash.cancellations.wrapping_add(hash);
         let order = cancellation.order;
         let row = self.cancellations.push(cancellation);
         self.cancelled.insert(order, row);
     }
 
-    /// Notes that something changed.
+    /// Adds a row to the change history.
     pub(crate) fn push_change(
         &mut self,
         index: LogIndex,
         kind: ChangeKind,
         id: u64,
-        what: ChangeWhat,
+        action: ChangeAction,
     ) {
-        let hash = self.changes.push(Change { index, kind, id, what });
+        let hash = self.changes.push(Change { index, kind, id, action });
         self.hash.changes = self.hash.changes.wrapping_add(hash);
     }
 
-    /// Forgets the oldest chunk of changes if there are enough without it.
+    /// Prunes the oldest chunk of the change history if enough changes remain.
     pub(crate) fn pop_changes(&mut self) -> bool {
         let popped = self.changes.pop_chunk(self.policy.change_history);
         if let Some(sum) = popped {
@@ -419,7 +447,7 @@ impl State {
         popped.is_some()
     }
 
-    fn leave_topic(&mut self, topic: &Arc<str>, id: ItemId) {
+    fn remove_from_topic(&mut self, topic: &Arc<str>, id: ItemId) {
         if let Some(ids) = self.topics.get_mut(topic) {
             ids.remove(&id);
             if ids.is_empty() {
@@ -430,61 +458,71 @@ impl State {
 
     /// Adds an order under the next number.
     pub(crate) fn push_order(&mut self, order: Arc<Order>) {
-        self.hash.orders = self.hash.orders.wrapping_add(record_hash(Kind::Order, &order));
+        self.hash.orders = self.hash.orders.wrapping_add(record_hash(RecordKind::Order, &order));
+        self.order_fields.add(&order);
         self.orders.push(order);
     }
 
     /// Adds a ledger row.
     pub(crate) fn push_ledger(&mut self, row: LedgerRow) {
-        self.hash.ledger = self.hash.ledger.wrapping_add(record_hash(Kind::Ledger, &row));
+        self.hash.ledger = self.hash.ledger.wrapping_add(record_hash(RecordKind::Ledger, &row));
         self.ledger.push(Arc::new(row));
     }
 
-    /// Remembers a request, and gives the number of its record.
+    /// Adds an idempotency record and returns its number.
     pub(crate) fn push_key(&mut self, record: KeyRecord) -> u64 {
-        self.hash.keys = self.hash.keys.wrapping_add(record_hash(Kind::Key, &record));
+        self.hash.keys = self.hash.keys.wrapping_add(record_hash(RecordKind::Key, &record));
         self.keys.push(record)
     }
 
-    /// Forgets the oldest idempotency record.
+    /// Changes an idempotency record in place.
+    pub(crate) fn update_key(&mut self, number: u64, change: impl FnOnce(&mut KeyRecord)) {
+        let Some(record) = self.keys.get_mut(number) else { return };
+        let before = record_hash(RecordKind::Key, record);
+        change(record);
+        let sum = self.hash.keys.wrapping_add(record_hash(RecordKind::Key, record));
+        self.hash.keys = sum.wrapping_sub(before);
+    }
+
+    /// Removes the oldest idempotency record.
     pub(crate) fn pop_key(&mut self) {
         if let Some((_, record)) = self.keys.pop() {
-            self.hash.keys = self.hash.keys.wrapping_sub(record_hash(Kind::Key, &record));
+            self.hash.keys = self.hash.keys.wrapping_sub(record_hash(RecordKind::Key, &record));
         }
     }
 
-    /// Ends the entry at an index: the state includes it from here on.
+    /// Marks the entry at an index as applied.
     pub(crate) fn finish_entry(&mut self, index: LogIndex) {
         self.applied = Some(index);
-        if index.is_multiple_of(RING_EVERY) {
+        if index.is_multiple_of(HASH_RING_INTERVAL) {
             self.ring.push_back((index, self.state_hash()));
-            if self.ring.len() > RING_LENGTH {
+            if self.ring.len() > HASH_RING_LENGTH {
                 self.ring.pop_front();
             }
         }
     }
 
-    /// Drops from memory what a checkpoint has packed, down to the recent window. Not an effect of
-    /// the log; see [`Sequence::forget_packed`].
-    pub fn forget_packed(&mut self, packed: Packed) {
-        self.orders.forget_packed(packed.orders, RECENT_ORDERS);
-        self.ledger.forget_packed(packed.ledger, RECENT_LEDGER);
-        self.cancellations.forget_packed(packed.cancellations, RECENT_CANCELLATIONS);
-        self.changes.rows.forget_packed(packed.changes, RECENT_CHANGES);
+    /// Evicts from memory the history that a checkpoint has packed, except for the newest rows.
+    /// Does not change the state's content; see [`Sequence::evict_packed`].
+    pub fn evict_packed(&mut self, packed: Packed) {
+        self.orders.evict_packed(packed.orders, RECENT_ORDERS);
+        self.ledger.evict_packed(packed.ledger, RECENT_LEDGER);
+        self.cancellations.evict_packed(packed.cancellations, RECENT_CANCELLATIONS);
+        self.changes.rows.evict_packed(packed.changes, RECENT_CHANGES);
     }
 }
 
-/// How far the history is in the engine: rows below these numbers are.
+/// The extent of the packed history: rows below these numbers are in the engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Packed {
-    /// Of the orders (row numbers, from 0).
+    /// For the orders (row numbers, from 0).
     pub orders: u64,
-    /// Of the ledger.
+    /// For the ledger.
     pub ledger: u64,
-    /// Of the idempotency records.
+    /// For the idempotency records.
     pub keys: u64,
-    /// Of the cancellations.
+    /// For the cancellations.
     pub cancellations: u64,
-    /// Of the changes.
+    /// For the changes.
     pub changes: u64,
 }

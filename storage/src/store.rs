@@ -1,15 +1,15 @@
-//! Where a node's state lives between starts: one state engine at a time, and the newest snapshot.
+//! The stored state of a node: one state database at a time, and the newest snapshot.
 //!
-//! There is one way to a state: load a checkpoint, or import a snapshot and then load it; the log's
-//! `apply` does the rest. An engine that cannot be read is dropped and rebuilt from the snapshot.
+//! A start loads the newest checkpoint, or imports the newest snapshot and loads that; the log then
+//! replays later entries. A damaged state database is deleted and rebuilt from the snapshot.
 
 use std::{
-    io::{Read, Write},
+    io::{ErrorKind, Read, Write},
     sync::Arc,
 };
 
 use crate::{
-    checkpoint::{self, Dirty},
+    checkpoint::{self, DirtyPages},
     correction::Correction,
     engine::Engine,
     error::{Error, Result},
@@ -17,29 +17,30 @@ use crate::{
     query::View,
     snapshot,
     state::{Packed, State},
+    throttle::Throttled,
     volume::Volume,
 };
 
 const ENGINE_PREFIX: &str = "state-";
 const SNAPSHOT_PREFIX: &str = "snapshot-";
-/// A snapshot of another node that becomes this one's.
+/// A snapshot that was copied from another place and is not installed yet.
 const RESTORED: &str = "restored";
 
-/// What a start found and did, for the log.
+/// The source of the state at a start, for the log message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Origin {
-    /// Nothing was there.
+    /// The directory was empty.
     Empty,
     /// The newest checkpoint.
     Checkpoint,
-    /// The newest snapshot, because no checkpoint could be read; what was wrong with those.
+    /// The newest snapshot, because no checkpoint could be read.
     Snapshot {
-        /// Why each state database was given up.
+        /// The damage of each deleted state database.
         damage: Vec<String>,
     },
-    /// Nothing, although something was there; what was wrong with it.
+    /// An empty state, because everything stored was damaged.
     Lost {
-        /// Why each state database and snapshot was given up.
+        /// The damage of each deleted state database and of each snapshot.
         damage: Vec<String>,
     },
 }
@@ -49,15 +50,18 @@ pub enum Origin {
 pub struct StateStore {
     volume: Arc<dyn Volume>,
     generation: u64,
-    /// That of every view of this engine.
+    /// Shared with every view of this engine.
     history: Arc<History>,
     packed: Packed,
 }
 
 impl StateStore {
-    /// Opens what is there; rebuilds from the newest snapshot where the state database is damaged.
+    /// Opens the stored state. Rebuilds a damaged state database from the newest snapshot. If there
+    /// is no disk space for that, the state is empty, and the caller [installs](Self::install) the
+    /// snapshot.
     ///
-    /// Errors: I/O faults, and formats of newer builds. Damage is no error: it is in the origin.
+    /// Errors: I/O errors and formats of newer builds. Damage is not an error but part of the
+    /// [`Origin`].
     pub fn open(volume: Arc<dyn Volume>) -> Result<(Self, View, Origin)> {
         let mut damage = Vec::new();
         let mut found: Option<(u64, Loaded)> = None;
@@ -92,8 +96,8 @@ impl StateStore {
                 }
                 Err(error) if error.is_damage() => {
                     damage.push(format!("{name}: {error}"));
-                    volume.remove_engine(&engine_name(generation))?;
                 }
+                Err(error) if error.is_full() => break,
                 Err(error) => return Err(error),
             }
         }
@@ -119,87 +123,103 @@ impl StateStore {
         (Self { volume, generation, history, packed }, view)
     }
 
-    /// Writes a checkpoint of a state; `dirty` is what changed since the last one. What the state
-    /// has forgotten of the changes is deleted, unless a view that is older is pinned. Rests after each piece.
+    /// Writes a checkpoint of a state. `dirty` has the changes since the last one. See
+    /// [`checkpoint::write`].
     pub fn checkpoint(
         &mut self,
         state: &State,
-        dirty: &Dirty,
-        rest: &mut dyn FnMut(),
+        dirty: &DirtyPages,
+        throttle: &mut dyn FnMut(),
     ) -> Result<Packed> {
-        let changes_from = self.history.give_up_changes(state.changes.first_chunk());
-        let (engine, index) = (&**self.history.engine(), self.history.index());
-        let packed = self.packed;
-        self.packed = checkpoint::write(engine, state, dirty, packed, index, changes_from, rest)?;
+        self.packed = checkpoint::write(&self.history, state, dirty, self.packed, throttle)?;
         Ok(self.packed)
     }
 
-    /// Replaces the whole state by a committed snapshot file of the volume, which becomes the newest
-    /// snapshot; nothing of what was there is merged. The file is checked before anything changes. Rests after
-    /// each piece.
-    pub fn install(&mut self, file: &str, rest: &mut dyn FnMut()) -> Result<View> {
+    /// Replaces the whole state by a committed snapshot file of the volume, which becomes the
+    /// newest snapshot. Nothing of the old state remains. The file is checked before anything
+    /// changes. `throttle` is called after each mebibyte.
+    ///
+    /// To retry without disk space, call the two steps instead:
+    /// [`accept_snapshot`](Self::accept_snapshot) once, and
+    /// [`import_snapshot`](Self::import_snapshot) until it succeeds.
+    pub fn install(&mut self, file: &str, throttle: &mut dyn FnMut()) -> Result<View> {
+        let name = self.accept_snapshot(file, throttle)?;
+        self.import_snapshot(&name, throttle)
+    }
+
+    /// Checks a committed snapshot file of the volume, and makes it the only snapshot. Returns its
+    /// new name. The state does not change.
+    pub fn accept_snapshot(&self, file: &str, throttle: &mut dyn FnMut()) -> Result<String> {
         let (mut input, _) = self.volume.open_file(file)?;
-        let header = snapshot::verify(&mut Unhurried::new(&mut *input, rest))?;
+        let header = snapshot::verify(&mut Throttled::new(&mut *input, throttle))?;
         let name = snapshot_name(header.applied);
         if file != name {
             self.volume.rename_file(file, &name)?;
         }
         remove_snapshots_except(&*self.volume, &name)?;
-        let (history, state, packed) = import(&*self.volume, self.generation + 1, &name, rest)?;
+        Ok(name)
+    }
+
+    /// Replaces the whole state by an accepted snapshot.
+    ///
+    /// Errors: this can be called again. One that [is full](Error::is_full) changed nothing.
+    pub fn import_snapshot(&mut self, name: &str, throttle: &mut dyn FnMut()) -> Result<View> {
+        let (history, state, packed) = import(&*self.volume, self.generation + 1, name, throttle)?;
         let old = engine_name(self.generation);
         self.generation += 1;
         self.history = history.clone();
         self.packed = packed;
-        // Readers that still hold a view of the old engine read on: its files stay open.
+        // Views of the old engine stay readable: its files remain open.
         self.volume.remove_engine(&old)?;
         Ok(View { state, history })
     }
 
-    /// Bytes of the state database on disk, roughly.
+    /// Approximate size of the state database on disk, in bytes.
     pub fn disk_bytes(&self) -> u64 {
         self.history.engine().disk_bytes()
     }
 }
 
-/// Writes a snapshot of a view, makes it durable, and removes older ones. Needs no lock on anything:
-/// applies and checkpoints go on meanwhile. Rests after each mebibyte. Returns the file's name and length in
-/// bytes.
+/// Writes a snapshot of a view, makes it durable and removes older ones. Returns the file's name
+/// and its length in bytes. Takes no lock, so entries are applied and checkpoints are written in
+/// the meantime. `throttle` is called after each mebibyte.
 pub fn build_snapshot(
     volume: &dyn Volume,
     view: &View,
-    rest: &mut dyn FnMut(),
+    throttle: &mut dyn FnMut(),
 ) -> Result<(String, u64)> {
     let name = snapshot_name(view.state.applied());
     let mut file = volume.create_file(&name)?;
-    let bytes = export_unhurried(view, &mut file, rest)?;
+    let bytes = export_throttled(view, &mut file, throttle)?;
     file.commit()?;
-    // An install may have brought a newer one meanwhile; that one stays, and this one goes.
+    // If a newer snapshot was installed in the meantime, that one stays and this one is removed.
     let newest = snapshots(volume)?.pop().unwrap_or_else(|| name.clone());
     remove_snapshots_except(volume, &newest)?;
     Ok((name, bytes))
 }
 
-/// Copies a snapshot into a volume, with something else of Raft's in it, and gives the file's name, to be
-/// [installed](StateStore::install). Calls `step` after each mebibyte.
+/// Copies a snapshot into a volume with other Raft data, and returns the name of the file, to be
+/// [installed](StateStore::install). Calls `progress` after each mebibyte.
 pub fn copy_snapshot(
     volume: &dyn Volume,
     from: &mut dyn Read,
     raft: &[u8],
-    step: &mut dyn FnMut(),
+    progress: &mut dyn FnMut(),
 ) -> Result<&'static str> {
-    copy_corrected_snapshot(volume, from, raft, None, step)
+    copy_corrected_snapshot(volume, from, raft, None, progress)
 }
 
-/// The same, with the correction that [`snapshot::verify_times`] computed of the same snapshot.
+/// Like [`copy_snapshot`], with the correction that [`snapshot::verify_times`] computed for the
+/// same snapshot.
 pub fn copy_corrected_snapshot(
     volume: &dyn Volume,
     from: &mut dyn Read,
     raft: &[u8],
     correction: Option<&Correction>,
-    step: &mut dyn FnMut(),
+    progress: &mut dyn FnMut(),
 ) -> Result<&'static str> {
     let mut file = volume.create_file(RESTORED)?;
-    let out = Unhurried::new(&mut *file, step);
+    let out = Throttled::new(&mut *file, progress);
     let mut out = std::io::BufWriter::with_capacity(1 << 18, out);
     snapshot::rewrite_corrected(from, &mut out, raft, correction)?;
     drop(out);
@@ -207,57 +227,18 @@ pub fn copy_corrected_snapshot(
     Ok(RESTORED)
 }
 
-/// Writes a snapshot of a view, as [`snapshot::export`] does. Rests after each mebibyte.
-pub fn export_unhurried(view: &View, out: &mut dyn Write, rest: &mut dyn FnMut()) -> Result<u64> {
-    let out = Unhurried::new(out, rest);
+/// Writes a snapshot of a view like [`snapshot::export`]. `throttle` is called after each mebibyte.
+pub fn export_throttled(
+    view: &View,
+    out: &mut dyn Write,
+    throttle: &mut dyn FnMut(),
+) -> Result<u64> {
+    let out = Throttled::new(out, throttle);
     let mut out = std::io::BufWriter::with_capacity(1 << 18, out);
     snapshot::export(view, &mut out)
 }
 
-/// Bytes of a snapshot that are read or written between two rests.
-const PIECE_BYTES: usize = 1 << 20;
-
-/// Reads or writes with rests.
-struct Unhurried<'a, F: ?Sized> {
-    file: &'a mut F,
-    bytes: usize,
-    rest: &'a mut dyn FnMut(),
-}
-
-impl<'a, F: ?Sized> Unhurried<'a, F> {
-    fn new(file: &'a mut F, rest: &'a mut dyn FnMut()) -> Self {
-        Self { file, bytes: 0, rest }
-    }
-
-    fn moved(&mut self, bytes: usize) -> usize {
-        self.bytes += bytes;
-        if self.bytes >= PIECE_BYTES {
-            (self.rest)();
-            self.bytes = 0;
-        }
-        bytes
-    }
-}
-
-impl<F: Read + ?Sized> Read for Unhurried<'_, F> {
-    fn read(&mut self, bytes: &mut [u8]) -> std::io::Result<usize> {
-        let read = self.file.read(bytes)?;
-        Ok(self.moved(read))
-    }
-}
-
-impl<F: Write + ?Sized> Write for Unhurried<'_, F> {
-    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        let written = self.file.write(bytes)?;
-        Ok(self.moved(written))
-    }
-
-    fn flush(&mut self) -> std::io::Result<()> {
-        self.file.flush()
-    }
-}
-
-/// The newest snapshot that is whole, with its header and length.
+/// The newest snapshot with a readable header, as name, header and length in bytes.
 pub fn newest_snapshot(volume: &dyn Volume) -> Result<Option<(String, snapshot::Header, u64)>> {
     let mut names = snapshots(volume)?;
     while let Some(name) = names.pop() {
@@ -265,7 +246,7 @@ pub fn newest_snapshot(volume: &dyn Volume) -> Result<Option<(String, snapshot::
             Ok(opened) => opened,
             Err(error) => {
                 names = snapshots(volume)?;
-                // One that is listed no more was replaced by a newer one meanwhile.
+                // A listed file that is missing was replaced by a newer snapshot.
                 match error.is_missing() && !names.contains(&name) {
                     true => continue,
                     false => return Err(error),
@@ -274,7 +255,7 @@ pub fn newest_snapshot(volume: &dyn Volume) -> Result<Option<(String, snapshot::
         };
         match snapshot::read_header(&mut input) {
             Ok(header) => return Ok(Some((name, header, bytes))),
-            // A damaged one is as none: the log still has what it held, or a peer does.
+            // A damaged snapshot counts as missing: the log or another member has its content.
             Err(error) if error.is_damage() => {}
             Err(error) => return Err(error),
         }
@@ -282,39 +263,63 @@ pub fn newest_snapshot(volume: &dyn Volume) -> Result<Option<(String, snapshot::
     Ok(None)
 }
 
-/// A state with the history it was loaded from.
+/// A state with its history and the extent of that.
 type Loaded = (Arc<History>, State, Packed);
 
 fn open_and_load(volume: &dyn Volume, name: &str) -> Result<Option<Loaded>> {
     load(volume.open_engine(name)?, &mut || ())
 }
 
-fn load(engine: Arc<dyn Engine>, rest: &mut dyn FnMut()) -> Result<Option<Loaded>> {
-    let Some((state, packed)) = checkpoint::load(&*engine, rest)? else { return Ok(None) };
-    Ok(Some((Arc::new(History::open(engine, packed, rest)?), state, packed)))
+fn load(engine: Arc<dyn Engine>, throttle: &mut dyn FnMut()) -> Result<Option<Loaded>> {
+    let Some((state, packed)) = checkpoint::load(&*engine, throttle)? else { return Ok(None) };
+    let history = History::open(engine, packed, state.level(), throttle)?;
+    Ok(Some((Arc::new(history), state, packed)))
 }
 
+/// Imports a snapshot into a new engine. After an error, the engine does not exist.
 fn import(
     volume: &dyn Volume,
     generation: u64,
     file: &str,
-    rest: &mut dyn FnMut(),
+    throttle: &mut dyn FnMut(),
 ) -> Result<Loaded> {
     let name = engine_name(generation);
     volume.remove_engine(&name)?;
-    let engine = volume.open_engine(&name)?;
-    let (mut input, _) = volume.open_file(file)?;
+    let imported = import_into(volume, &name, file, throttle);
+    if imported.is_err() {
+        // It would occupy disk space.
+        volume.remove_engine(&name)?;
+    }
+    imported
+}
+
+fn import_into(
+    volume: &dyn Volume,
+    engine: &str,
+    file: &str,
+    throttle: &mut dyn FnMut(),
+) -> Result<Loaded> {
+    let (mut input, bytes) = volume.open_file(file)?;
+    // The engine becomes larger than the snapshot. Without this check, each retry would fill the
+    // disk. If the free space is unknown, the import shows whether there is enough.
+    if let Ok(Some(space)) = volume.space()
+        && bytes > space.free_bytes.max(snapshot::IMPORT_BATCH_BYTES as u64)
+    {
+        return Err(Error::io(format!("importing {file}"), ErrorKind::StorageFull.into()));
+    }
+    let engine = volume.open_engine(engine)?;
     let mut input = std::io::BufReader::with_capacity(1 << 18, &mut input);
-    snapshot::import(&mut input, &*engine, rest)?;
-    // What was imported must also load: everything that hangs off the state is derived by that.
-    load(engine, rest)?.ok_or_else(|| Error::corrupt(file, "what was imported is not there"))
+    snapshot::import(&mut input, &*engine, throttle)?;
+    // Loading it proves that the import is complete, and computes the derived fields.
+    load(engine, throttle)?
+        .ok_or_else(|| Error::corrupt(file, "the imported state has no meta record"))
 }
 
 fn engine_name(generation: u64) -> String {
     format!("{ENGINE_PREFIX}{generation:010}")
 }
 
-/// Zero-padded, so that the order of names is the order of the log.
+/// Zero-padded, so that names sort in log order.
 fn snapshot_name(applied: Option<u64>) -> String {
     format!("{SNAPSHOT_PREFIX}{:020}", applied.map_or(0, |index| index + 1))
 }
@@ -348,7 +353,7 @@ mod tests {
         volume::{MemoryVolume, NewFile, Scratch},
     };
 
-    /// Builds a newer snapshot right after the files were listed, as another thread does.
+    /// A volume in which another thread builds a newer snapshot right after the files were listed.
     #[derive(Debug)]
     struct Racing {
         volume: MemoryVolume,
@@ -403,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn newest_snapshot_is_found_while_it_is_replaced() {
+    fn newest_snapshot_is_found_during_replacement() {
         let volume = MemoryVolume::new();
         let (_, mut view, _) = StateStore::open(Arc::new(volume.clone())).unwrap();
         view.state.applied = Some(7);

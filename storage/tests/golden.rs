@@ -1,21 +1,26 @@
-//! The bytes of every stored type. A change here means that no existing database can be read.
+//! The bytes of every stored type. A change of them makes existing databases unreadable.
 
 #![allow(clippy::unwrap_used)]
 
 use std::sync::Arc;
 
 use pygmy_storage::{
+    amendments::{Amendment, Return},
     catalog::{Item, LedgerRow, StockReason},
-    changes::{Change, ChangeKind, ChangeWhat},
+    changes::{Change, ChangeAction, ChangeKind},
+    charges::{Charged, ChargedLine, OrderCharge},
     checkpoint::ItemPage,
     chunk_index::Summary,
     codec,
     command::{
-        BatchOutcome, BatchRefusal, ImportOutcome, ImportRefusal, KeyHash, Outcome, Rejection,
-        WrongState,
+        BatchOutcome, BatchRefusal, ImportOutcome, ImportRefusal, KeyHash, Outcome, RefusedLine,
+        Rejection, WrongState,
     },
+    currency::Currency,
+    idempotency::KeyRecord,
     level::Level,
-    orders::{Cancellation, KeyRecord, Order, OrderLine},
+    metadata::Metadata,
+    orders::{Cancellation, Order, OrderLine},
     prices::{PriceHistory, PriceSpan},
     reservations::{Reservation, ReservationStatus},
     sequence::Chunk,
@@ -32,7 +37,7 @@ fn check<T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(value: &
     assert_eq!(codec::decode::<T>(&bytes, "golden").unwrap(), *value);
 }
 
-/// For records that the first release does not know: the golden bytes begin with their level.
+/// For records that the first release does not support: the golden bytes start with their level.
 fn check_sealed<T>(value: &T, golden: &str)
 where
     T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug,
@@ -58,7 +63,7 @@ fn item() -> Item {
         created_index: 5,
         created_ms: 7,
         updated_ms: 300,
-        sku: None,
+        ..Item::default()
     }
 }
 
@@ -68,10 +73,15 @@ fn item_with_sku() -> Item {
 }
 
 #[test]
-fn items_ledger_rows_and_orders() {
+fn items_ledger_rows_and_orders_have_golden_bytes() {
     check(&item(), "0101540158020300050101060507fb2c01");
     check_sealed(&item(), "010101540158020300050101060507fb2c01");
     check_sealed(&item_with_sku(), "020101540158020300050101060507fb2c01010153");
+    let metadata = [("k", "v")].into_iter().collect();
+    let labelled = Item { metadata, ..item() };
+    check_sealed(&labelled, "040101540158020300050101060507fb2c01000101016b01760000");
+    let backorders = Item { backorder_limit: Some(5), ..item() };
+    check_sealed(&backorders, "040101540158020300050101060507fb2c010000010500");
     check(
         &LedgerRow {
             item: 1,
@@ -93,10 +103,66 @@ fn items_ledger_rows_and_orders() {
         index: 5,
         placed_ms: 6,
         reservation: Some(7),
+        charged: None,
+        currency: None,
+        metadata: Metadata::default(),
     };
     check(&order, "010102015403040c0001017205060107");
     let chunk = Chunk { first: 1024, rows: vec![Arc::new(order)] };
     check(&chunk, "fb000401010102015403040c0001017205060107");
+}
+
+/// Records with fields that feature level 4 added. Without them they have the bytes above.
+#[test]
+fn order_with_amounts_needs_level_4() {
+    let line = OrderLine { item: 2, title: "T".into(), quantity: 3, unit_price_cents: 4 };
+    let amounts =
+        OrderCharge { discount_cents: 1, shipping_cents: 490, tax_cents: 2, tax_included: false };
+    let charged = Charged {
+        lines: vec![ChargedLine { unit_price_cents: 3, discount_cents: 1 }],
+        order: amounts,
+        total_cents: 499,
+    };
+    let order = Order {
+        id: 1,
+        lines: vec![line],
+        total_cents: 12,
+        customer: None,
+        reference: None,
+        index: 5,
+        placed_ms: 6,
+        reservation: None,
+        charged: Some(Box::new(charged)),
+        currency: Currency::parse("EUR"),
+        metadata: [("gift", "yes")].into_iter().collect(),
+    };
+    let metadata = Metadata::default();
+    let plain = Order { charged: None, currency: None, metadata, ..order.clone() };
+    for (order, level) in [(order, 4), (plain, 1)] {
+        let sealed = codec::seal(&order);
+        assert_eq!(sealed[0], level, "{order:?}");
+        assert_eq!(codec::unseal::<Order>(&sealed, "golden").unwrap(), order);
+    }
+}
+
+#[test]
+fn amendment_has_golden_bytes() {
+    let returned = Return {
+        lines: vec![(7, 2)],
+        restocked: true,
+        refund_cents: 9,
+        reason: None,
+        index: 3,
+        at_ms: 4,
+    };
+    let amendment = Amendment {
+        order: 1,
+        index: 2,
+        label: Some("L".into()),
+        returns: vec![returned],
+        ..Amendment::default()
+    };
+    check(&amendment, "010201014c00010107020109000304000000");
 }
 
 fn cancellation() -> Cancellation {
@@ -115,11 +181,14 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
         created_ms: 6,
         expires_ms: 7,
         ended,
+        currency: None,
+        metadata: Metadata::default(),
+        changed: None,
     }
 }
 
 #[test]
-fn pages_reservations_cancellations_and_changes() {
+fn pages_reservations_and_changes_have_golden_bytes() {
     let span = |price_cents, index| PriceSpan { price_cents, from_ms: 300, index };
     let prices = PriceHistory { spans: vec![span(9, 5), span(2, 6)] };
     let page = ItemPage { items: vec![Arc::new(item())], prices: vec![(1, Arc::new(prices))] };
@@ -136,21 +205,21 @@ fn pages_reservations_cancellations_and_changes() {
     }
     check(&cancellation(), "010101720203");
     let kinds = [
-        (ChangeKind::Item, ChangeWhat::Created, "fb2c01000200"),
-        (ChangeKind::Item, ChangeWhat::Deleted, "fb2c01000202"),
-        (ChangeKind::Policy, ChangeWhat::Changed, "fb2c01030201"),
-        (ChangeKind::Order, ChangeWhat::Cancelled, "fb2c01010203"),
-        (ChangeKind::Reservation, ChangeWhat::Confirmed, "fb2c01020204"),
-        (ChangeKind::Reservation, ChangeWhat::Released, "fb2c01020205"),
-        (ChangeKind::Reservation, ChangeWhat::Expired, "fb2c01020206"),
+        (ChangeKind::Item, ChangeAction::Created, "fb2c01000200"),
+        (ChangeKind::Item, ChangeAction::Deleted, "fb2c01000202"),
+        (ChangeKind::Policy, ChangeAction::Changed, "fb2c01030201"),
+        (ChangeKind::Order, ChangeAction::Cancelled, "fb2c01010203"),
+        (ChangeKind::Reservation, ChangeAction::Confirmed, "fb2c01020204"),
+        (ChangeKind::Reservation, ChangeAction::Released, "fb2c01020205"),
+        (ChangeKind::Reservation, ChangeAction::Expired, "fb2c01020206"),
     ];
-    for (kind, what, golden) in kinds {
-        check(&Change { index: 300, kind, id: 2, what }, golden);
+    for (kind, action, golden) in kinds {
+        check(&Change { index: 300, kind, id: 2, action }, golden);
     }
 }
 
 #[test]
-fn idempotency_records_with_every_outcome() {
+fn idempotency_records_have_golden_bytes() {
     let record = |outcome| KeyRecord {
         key: KeyHash([1; 16]),
         fingerprint: [2; 16],
@@ -196,11 +265,32 @@ fn idempotency_records_with_every_outcome() {
     }
     let taken = Rejection::SkuTaken { item: 1, sku: "S".into() };
     check_sealed(&taken, "020d010153");
-    let refusal = BatchRefusal { position: 2, why: Rejection::Overflow, replayed: true };
+    let lines = vec![
+        RefusedLine::UnknownItem { line: 1, item: 2 },
+        RefusedLine::OutOfStock { line: 1, item: 2, requested: 3, available: 4 },
+        RefusedLine::PriceChanged { line: 1, item: 2, expected_cents: 3, current_cents: 4 },
+    ];
+    check_sealed(&Rejection::Lines { lines }, "040e0300010201010203040201020304");
+    let too_large = Rejection::MetadataTooLarge { entries: 21, bytes: 5 };
+    let unknown = Rejection::UnknownSku { line: 1, sku: "S".into() };
+    let added = [
+        too_large,
+        unknown,
+        WrongState::ItemOwed { item: 1, owed: 2 }.into(),
+        Rejection::NotReturnable { order: 1, item: 2, requested: 3, left: 1 },
+        Rejection::RefundTooHigh { refund_cents: 2, left_cents: 1 },
+        Rejection::TooManyReturns { order: 1 },
+    ];
+    for added in added {
+        let sealed = codec::seal(&added);
+        assert_eq!(sealed[0], 4, "{added:?}");
+        assert_eq!(codec::unseal::<Rejection>(&sealed, "golden").unwrap(), added);
+    }
+    let refusal = BatchRefusal { position: 2, reason: Rejection::Overflow, replayed: true };
     let batch = BatchOutcome { count: 4, first: 7, replayed: vec![(1, 5)], refused: vec![refusal] };
     check(&record(Outcome::Batch(Arc::new(batch))), &around("06040701010501020501"));
     check(&record(Outcome::Deleted { item: 1, version: 2 }), &around("070102"));
-    let refusals = vec![ImportRefusal { position: 5, why: Rejection::Overflow }];
+    let refusals = vec![ImportRefusal { position: 5, reason: Rejection::Overflow }];
     let import = ImportOutcome { created: 1, replaced: 2, unchanged: 3, refused: 4, refusals };
     check(&record(Outcome::Imported(Arc::new(import))), &around("0801020304010505"));
     check(&record(Outcome::Cancelled(Arc::new(cancellation()))), &around("09010101720203"));
@@ -212,10 +302,12 @@ fn idempotency_records_with_every_outcome() {
     check(&record(Outcome::MaintenanceSet(true)), &around("0b01"));
     check(&record(Outcome::Ticked), &around("0c"));
     check(&record(Outcome::Level(Level::FIRST)), &around("0d01"));
+    check_sealed(&Outcome::Amended(9), "040e09");
+    check_sealed(&Outcome::Erased { orders: 2, reservations: 1 }, "040f0201");
 }
 
 #[test]
-fn summaries_of_chunks() {
+fn chunk_summaries_have_golden_bytes() {
     let row = LedgerRow {
         item: 1,
         delta: 1,
@@ -238,6 +330,9 @@ fn summaries_of_chunks() {
         index: 5,
         placed_ms: 300,
         reservation: None,
+        charged: None,
+        currency: None,
+        metadata: Metadata::default(),
     };
     let orders = Chunk { first: 0, rows: vec![Arc::new(order)] };
     let golden = "00fb2c01fb2c01209000000000001010060000001000002000200000000080010000040182000000";

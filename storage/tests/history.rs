@@ -1,5 +1,5 @@
-//! Finding orders and stock movements: always what a look at every row finds, whatever is packed,
-//! in memory, read back after a restart or brought by a snapshot.
+//! Listings of orders and stock movements: they equal a scan of every row, whether the rows are in
+//! memory, packed, loaded after a restart or imported from a snapshot.
 
 #![allow(clippy::unwrap_used)]
 
@@ -8,8 +8,10 @@ use std::sync::Arc;
 use pygmy_storage::{
     Error,
     apply::{Effects, apply},
+    apply_state::ApplyState,
     catalog::StockReason,
-    checkpoint::Dirty,
+    checkpoint::DirtyPages,
+    chunk_index::reference_key,
     command::{
         BatchOrder, ChangeStock, Command, PlaceOrder, PlaceOrderLine, PlaceOrders, Precondition,
         Proposal, PutItem, StockChange,
@@ -18,13 +20,14 @@ use pygmy_storage::{
     history::History,
     key::Key,
     ledger::{Movement, MovementReason},
+    level::Level,
     orders::{Order, OrderStatus},
     query::{OrderFilter, View},
     snapshot,
+    state::State,
     store::{self, StateStore},
     verify,
     volume::{DirVolume, MemoryVolume, Volume},
-    working::Working,
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -34,13 +37,13 @@ const ITEMS: u64 = 60;
 const RARE_ITEM: u64 = ITEMS;
 const START_MS: u64 = 1_000_000;
 
-/// A store, and all it was ever told, row by row.
+/// A store, and a copy of all its orders and movements.
 struct Shop {
     volume: Arc<dyn Volume>,
     store: StateStore,
-    working: Working,
+    apply_state: ApplyState,
     history: Arc<History>,
-    dirty: Dirty,
+    dirty: DirtyPages,
     orders: Vec<Arc<Order>>,
     /// Item and movement, oldest first.
     movements: Vec<(u64, Movement)>,
@@ -53,9 +56,9 @@ impl Shop {
         let mut shop = Self {
             volume,
             store,
-            working: Working::new(state),
+            apply_state: ApplyState::new(state),
             history,
-            dirty: Dirty::default(),
+            dirty: DirtyPages::default(),
             orders: Vec::new(),
             movements: Vec::new(),
             now: START_MS,
@@ -79,13 +82,17 @@ impl Shop {
         shop
     }
 
+    fn state(&self) -> &State {
+        self.apply_state.state()
+    }
+
     fn apply(&mut self, command: Command) {
-        let index = self.working.state().applied().map_or(0, |index| index + 1);
+        let index = self.state().applied().map_or(0, |index| index + 1);
         let mut effects = Effects::default();
         let proposal = Proposal { stamp_ms: self.now, key: None, command };
-        apply(&mut self.working, index, &proposal, &mut effects);
+        apply(&mut self.apply_state, index, &proposal, &mut effects);
         self.dirty.take(&mut effects);
-        for id in self.orders.len() as u64 + 1..=self.working.state().order_count() {
+        for id in self.orders.len() as u64 + 1..=self.state().order_count() {
             let order = self.view().order(id).unwrap().unwrap();
             for line in &order.lines {
                 let sale = Movement {
@@ -110,7 +117,7 @@ impl Shop {
             reference: reference.map(Arc::from),
             order: None,
             reservation: None,
-            index: self.working.state().applied().unwrap(),
+            index: self.state().applied().unwrap(),
             at_ms: self.now,
         };
         self.movements.push((item, movement));
@@ -139,7 +146,7 @@ impl Shop {
                     _ => random.random_range(1..ITEMS),
                 },
                 quantity: random.random_range(1..4),
-                expected_price_cents: None,
+                ..PlaceOrderLine::default()
             });
             let lines = lines.collect();
             let customer = match random.random_range(0..1000) {
@@ -147,24 +154,27 @@ impl Shop {
                 1..700 => Some(format!("customer {}", random.random_range(0..40))),
                 _ => None,
             };
-            let reference = random.random_bool(0.5).then(|| "order".to_owned());
-            BatchOrder { key: None, order: PlaceOrder { lines, customer, reference } }
+            let reference = random.random_bool(0.5);
+            let reference = reference.then(|| format!("web-{}", random.random_range(0..3000)));
+            let order = PlaceOrder { lines, customer, reference, ..PlaceOrder::default() };
+            BatchOrder { key: None, order }
         });
         let orders = orders.collect();
         self.apply(Command::PlaceOrders(PlaceOrders { orders }));
     }
 
     fn checkpoint(&mut self) {
-        let packed = self.store.checkpoint(self.working.state(), &self.dirty, &mut || ()).unwrap();
+        let packed =
+            self.store.checkpoint(self.apply_state.state(), &self.dirty, &mut || ()).unwrap();
         self.dirty.clear();
-        self.working.forget_packed(packed);
+        self.apply_state.evict_packed(packed);
     }
 
     fn restart(self) -> Self {
-        let Self { volume, store, working, history, orders, movements, now, .. } = self;
-        let index = working.state().applied();
-        drop((store, working, history));
-        // sled's own threads may hold the files for a moment after the engine is dropped.
+        let Self { volume, store, apply_state, history, orders, movements, now, .. } = self;
+        let index = apply_state.state().applied();
+        drop((store, apply_state, history));
+        // sled's threads may keep the files open for a short time after the engine is dropped.
         let (store, View { state, history }, _) = loop {
             match StateStore::open(volume.clone()) {
                 Err(Error::Locked { .. }) => std::thread::yield_now(),
@@ -172,29 +182,45 @@ impl Shop {
             }
         };
         assert_eq!(state.applied(), index, "it was checkpointed");
-        let (working, dirty) = (Working::new(state), Dirty::default());
-        Self { volume, store, working, history, dirty, orders, movements, now }
+        let (apply_state, dirty) = (ApplyState::new(state), DirtyPages::default());
+        Self { volume, store, apply_state, history, dirty, orders, movements, now }
     }
 
     fn install_own_snapshot(&mut self) {
         let (file, _) = store::build_snapshot(&*self.volume, &self.view(), &mut || {}).unwrap();
         let view = self.store.install(&file, &mut || ()).unwrap();
-        (self.working, self.history) = (Working::new(view.state), view.history);
+        (self.apply_state, self.history) = (ApplyState::new(view.state), view.history);
         self.dirty.clear();
     }
 
     fn view(&self) -> View {
-        View { state: self.working.state().clone(), history: self.history.clone() }
+        View { state: self.state().clone(), history: self.history.clone() }
     }
 
-    /// Every page of a filter, joined.
+    /// All orders that match a filter, newest first, from all pages.
+    fn newest(&self, filter: &OrderFilter, limit: usize) -> Vec<Arc<Order>> {
+        let (view, mut before, mut rows) = (self.view(), None, Vec::new());
+        loop {
+            let page = view.newest_orders(filter, before, limit).unwrap();
+            assert!(page.rows.len() <= limit);
+            rows.extend(page.rows);
+            let Some(next) = page.next_after else { return rows };
+            assert!(before.is_none_or(|before| next < before), "each page makes progress");
+            before = Some(next);
+        }
+    }
+
+    /// All orders that match a filter, from all pages.
     fn found(&self, filter: &OrderFilter, limit: usize) -> Vec<Arc<Order>> {
         let (view, mut after, mut rows) = (self.view(), None, Vec::new());
         loop {
             let page = view.orders(filter, after, limit).unwrap();
             assert!(page.rows.len() <= limit);
             rows.extend(page.rows);
-            assert!(page.next_after.is_none_or(|next| Some(next) > after), "it gets on");
+            assert!(
+                page.next_after.is_none_or(|next| Some(next) > after),
+                "each page makes progress"
+            );
             match page.next_after {
                 Some(next) => after = Some(next),
                 None => return rows,
@@ -220,7 +246,7 @@ impl Shop {
         for _ in 0..6 {
             let mut some = |share| random.random_bool(share);
             let (by_item, by_customer, by_status) = (some(0.5), some(0.5), some(0.3));
-            let (by_from, by_to) = (some(0.4), some(0.4));
+            let (by_from, by_to, by_reference) = (some(0.4), some(0.4), some(0.3));
             let filter = OrderFilter {
                 item: by_item.then(|| match random.random_range(0..4) {
                     0 => RARE_ITEM,
@@ -229,23 +255,29 @@ impl Shop {
                 }),
                 customer: by_customer.then(|| match random.random_range(0..4) {
                     0 => "rare".to_owned(),
-                    1 => "nobody".to_owned(),
+                    1 => "without orders".to_owned(),
                     _ => format!("customer {}", random.random_range(0..40)),
                 }),
+                reference: by_reference.then(|| format!("web-{}", random.random_range(0..3100))),
                 status: by_status.then_some(OrderStatus::Placed),
                 from_ms: by_from.then(|| random.random_range(times.clone())),
                 to_ms: by_to.then(|| random.random_range(times.clone())),
+                ..OrderFilter::default()
             };
             let matches = |order: &&Arc<Order>| {
                 filter.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
                     && (filter.customer.is_none()
                         || filter.customer.as_deref() == order.customer.as_deref())
+                    && (filter.reference.is_none()
+                        || filter.reference.as_deref() == order.reference.as_deref())
                     && order.placed_ms >= filter.from_ms.unwrap_or(0)
                     && order.placed_ms < filter.to_ms.unwrap_or(u64::MAX)
             };
             let expected: Vec<_> = self.orders.iter().filter(matches).cloned().collect();
             let limit = random.random_range(1..300);
             assert!(self.found(&filter, limit) == expected, "{filter:?}, pages of {limit}");
+            let newest: Vec<_> = expected.into_iter().rev().collect();
+            assert!(self.newest(&filter, limit) == newest, "{filter:?}, pages of {limit}");
         }
         for item in [RARE_ITEM, 9999, random.random_range(1..ITEMS)] {
             let expected: Vec<_> = self
@@ -262,7 +294,7 @@ impl Shop {
 }
 
 #[test]
-fn pages_hold_what_a_look_at_every_row_finds() {
+fn pages_equal_scan_of_every_row() {
     let dir = tempfile::tempdir().unwrap();
     let volumes: [Arc<dyn Volume>; 2] =
         [Arc::new(MemoryVolume::new()), Arc::new(DirVolume::open(dir.path(), 8 << 20).unwrap())];
@@ -287,13 +319,13 @@ fn pages_hold_what_a_look_at_every_row_finds() {
         let packed = shop.history.index();
         assert!(packed.orders().len() > 10 && packed.ledger().len() > 2, "{packed:?}");
         for check in verify::verify(&shop.view()).unwrap() {
-            assert!(check.wrong.is_empty(), "{check:?}");
+            assert!(check.mismatches.is_empty(), "{check:?}");
         }
     }
 }
 
 #[test]
-fn a_cursor_stays_where_it_is_while_more_is_sold() {
+fn cursor_stays_valid_during_sales() {
     let mut random = ChaCha8Rng::seed_from_u64(3);
     let mut shop = Shop::open(Arc::new(MemoryVolume::new()));
     for _ in 0..3000 {
@@ -318,7 +350,7 @@ fn a_cursor_stays_where_it_is_while_more_is_sold() {
 }
 
 #[test]
-fn a_snapshot_brings_the_summaries_of_every_full_chunk() {
+fn snapshot_contains_summaries_of_full_chunks() {
     let mut random = ChaCha8Rng::seed_from_u64(5);
     let mut shop = Shop::open(Arc::new(MemoryVolume::new()));
     for _ in 0..3000 {
@@ -334,14 +366,49 @@ fn a_snapshot_brings_the_summaries_of_every_full_chunk() {
     let engine = MemoryEngine::new();
     snapshot::import(&mut bytes.as_slice(), &engine, &mut || ()).unwrap();
     let has = |key: Key| engine.get(&key.encode(0)).unwrap().is_some();
-    // The last of them is in no checkpoint yet.
+    // The last summary is not in a checkpoint yet.
     let chunks = summarized as u64 + 1;
     assert!((0..chunks).all(|chunk| has(Key::OrderSummary(chunk))));
     assert!(has(Key::LedgerSummary(0)) && !has(Key::OrderSummary(chunks)));
 }
 
 #[test]
-fn summaries_that_are_missing_are_made_anew_and_wrong_ones_are_told() {
+fn old_summaries_get_references_after_upgrade() {
+    let mut random = ChaCha8Rng::seed_from_u64(6);
+    let mut shop = Shop::open(Arc::new(MemoryVolume::new()));
+    let trade = |shop: &mut Shop, random: &mut ChaCha8Rng| {
+        for _ in 0..5000 {
+            shop.step(random);
+        }
+        shop.checkpoint();
+    };
+    let without_references = |shop: &Shop| {
+        let summaries = shop.history.index().orders();
+        summaries.iter().filter(|summary| !summary.has_references).count()
+    };
+    trade(&mut shop, &mut random);
+    assert!(without_references(&shop) > 4);
+    shop.check(&mut random);
+
+    shop.apply(Command::RaiseLevel(Level::LATEST));
+    trade(&mut shop, &mut random);
+    assert_eq!(without_references(&shop), 0);
+    shop.check(&mut random);
+    for check in verify::verify(&shop.view()).unwrap() {
+        assert!(check.mismatches.is_empty(), "{check:?}");
+    }
+    let shop = shop.restart();
+    let summaries = shop.history.index().orders();
+    let may_have = |reference| {
+        let key = reference_key(reference);
+        summaries.iter().filter(|summary| summary.filter.may_contain(key)).count()
+    };
+    assert!(summaries.len() > 10 && may_have("unknown") < 2, "{summaries:?}");
+    assert_eq!(without_references(&shop), 0);
+}
+
+#[test]
+fn missing_summary_is_rebuilt_and_wrong_one_reported() {
     let volume = MemoryVolume::new();
     let mut random = ChaCha8Rng::seed_from_u64(4);
     let mut shop = Shop::open(Arc::new(volume.clone()));
@@ -364,13 +431,13 @@ fn summaries_that_are_missing_are_made_anew_and_wrong_ones_are_told() {
     assert!(engine.get(&Key::OrderSummary(4).encode(0)).unwrap().is_some());
     shop.check(&mut random);
 
-    // A summary that is whole and of something else: nobody looks twice but the full check.
+    // A valid summary of another chunk. Only the full check detects it.
     let other = engine.get(&Key::LedgerSummary(0).encode(0)).unwrap().unwrap();
     let mut batch = Batch::default();
     batch.put(Key::OrderSummary(0).encode(0), other);
     engine.write(batch).unwrap();
     let shop = shop.restart();
     let checks = verify::verify(&shop.view()).unwrap();
-    let wrong: Vec<_> = checks.iter().filter(|check| !check.wrong.is_empty()).collect();
-    assert!(wrong.len() == 1 && wrong[0].name.contains("summaries"), "{wrong:?}");
+    let failed: Vec<_> = checks.iter().filter(|check| !check.mismatches.is_empty()).collect();
+    assert!(failed.len() == 1 && failed[0].name.contains("summaries"), "{failed:?}");
 }

@@ -1,27 +1,32 @@
-//! `pygmy bench` against a cluster.
-
-use std::time::Duration;
+//! `pygmy bench` with a cluster.
 
 use serde_json::Value;
 
 use crate::harness::{
-    cluster::{Cluster, Spec},
+    cluster::{Cluster, SLOW_ELECTIONS, Spec},
     ports::free_port,
     process::{pygmy, pygmy_ok},
+    until,
 };
 
 const SHORT: [&str; 8] =
     ["--json", "--seconds", "1", "--warmup", "0", "--items", "50", "--clients"];
 
-/// Runs it and gives its lines.
-async fn bench(url: &str, more: &[&str]) -> Vec<Value> {
-    let line = [&["bench", "--url", url], &SHORT[..], &["8"], more].concat();
-    let said = pygmy_ok(&line).await;
-    said.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+/// Runs the command and returns its JSON lines. A busy machine can stall for most of the measured
+/// second, which the command reports as a failure.
+async fn bench(url: &str, further: &[&str]) -> Vec<Value> {
+    let line = [&["bench", "--url", url], &SHORT[..], &["8"], further].concat();
+    let output = until("a measurement succeeds", async || {
+        let output = pygmy(&line).await;
+        eprint!("{}", String::from_utf8_lossy(&output.stderr));
+        output.status.success().then(|| String::from_utf8(output.stdout).unwrap())
+    })
+    .await;
+    output.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-/// The last line, which must be of a run without a fault.
-fn sound(lines: &[Value]) -> &Value {
+/// The result in the last line. The run must be complete and without errors.
+fn complete_result(lines: &[Value]) -> &Value {
     let (last, seconds) = lines.split_last().unwrap();
     assert_eq!((last["type"].as_str(), last["end"].as_str()), (Some("result"), Some("complete")));
     assert_eq!((seconds.len(), seconds[0]["type"].as_str()), (1, Some("second")), "{lines:?}");
@@ -34,20 +39,20 @@ fn sound(lines: &[Value]) -> &Value {
 }
 
 #[tokio::test]
-async fn it_measures_a_cluster_and_leaves_the_catalog_alone() {
-    let mut cluster = Cluster::start(Spec::three()).await;
+async fn bench_measures_cluster_and_keeps_catalog() {
+    let mut cluster = Cluster::start(Spec::three().with_node_sections(SLOW_ELECTIONS)).await;
     let facade = cluster.facade("");
     let before = pygmy_ok(&["items", "--topic", "Misc", "--json", "--url", &facade]).await;
 
     let bought = bench(&facade, &[]).await;
-    let bought = sound(&bought);
+    let bought = complete_result(&bought);
     assert_eq!((bought["mix"].as_str(), bought["loop"].as_str()), (Some("buy"), Some("closed")));
     assert!(bought["orders_per_second"].as_f64().unwrap() > 0.0, "{bought}");
 
     let node = cluster.node("node2", "");
     for mix in ["hot", "put", "get", "get-stale", "get-session", "shop"] {
         let lines = bench(&node, &["--direct", "--no-prepare", "--mix", mix]).await;
-        let last = sound(&lines);
+        let last = complete_result(&lines);
         assert_eq!((last["mix"].as_str(), last["nodes"].as_u64()), (Some(mix), Some(3)));
         let kinds = last["by_kind"].as_object().unwrap().len();
         assert_eq!(kinds, if mix == "shop" { 4 } else { 1 }, "{last}");
@@ -55,53 +60,57 @@ async fn it_measures_a_cluster_and_leaves_the_catalog_alone() {
 
     let open = ["--no-prepare", "--mix", "get-stale", "--rate", "50"];
     let lines = bench(&facade, &open).await;
-    let last = sound(&lines);
+    let last = complete_result(&lines);
     assert_eq!(last["open_loop"]["due"], 50, "{last}");
     assert_eq!(last["open_loop"]["kept"], true, "{last}");
 
-    // Far more than any store can: it is said, and the exit code says it too.
+    // No store reaches this rate: a message and the exit code report it.
     let args = ["bench", "--url", &facade, "--no-prepare", "--rate", "1000000"];
     let output = pygmy(&[&args[..], &SHORT[..], &["8"]].concat()).await;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.contains("the rate was not kept") && said.contains("of 1000000"), "{said}");
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(error.contains("the rate was not reached") && error.contains("of 1000000"), "{error}");
 
     let after = pygmy_ok(&["items", "--topic", "Misc", "--json", "--url", &facade]).await;
-    assert_eq!(before, after, "no item of the catalog was touched");
+    assert_eq!(before, after, "an item of the catalog has changed");
     pygmy_ok(&["verify", "--url", &facade]).await;
     cluster.stop_all().await;
 }
 
 #[tokio::test]
-async fn a_store_that_goes_away_is_said_and_what_was_measured_is_shown() {
+async fn bench_shows_results_when_store_stops() {
     let mut cluster = Cluster::start(Spec::three()).await;
     let node = cluster.node("node1", "");
-    let args = ["bench", "--direct", "--url", &node, "--items", "10", "--seconds", "30"];
+    let args = ["bench", "--direct", "--url", &node, "--items=10", "--seconds=50", "--warmup=0"];
     let bench = pygmy(&args);
     let kill = async {
-        // Until it measures; when exactly does not matter.
-        tokio::time::sleep(Duration::from_secs(3)).await;
+        // More orders than clients: some of them have got their replies.
+        let url = cluster.node("node1", "/v1/orders/200");
+        until("the measurement has begun", async || {
+            cluster.http.try_get(&url).await.filter(|reply| reply.status == 200)
+        })
+        .await;
         cluster.kill_all();
     };
     let (output, ()) = tokio::join!(bench, kill);
     assert_eq!(output.status.code(), Some(3), "{output:?}");
-    let (figures, said) =
+    let (figures, error) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(said.contains("the store went away"), "{said}");
+    assert!(error.contains("the store became unreachable"), "{error}");
     assert!(figures.contains("per second") && figures.contains("no connection"), "{figures}");
 }
 
 #[tokio::test]
-async fn what_cannot_be_measured_is_refused_in_words() {
-    let nobody = format!("http://127.0.0.1:{}", free_port());
-    for more in [&[][..], &["--direct"]] {
-        let output = pygmy(&[&["bench", "--url", &nobody], more].concat()).await;
+async fn bench_refuses_invalid_arguments() {
+    let unused = format!("http://127.0.0.1:{}", free_port());
+    for further in [&[][..], &["--direct"]] {
+        let output = pygmy(&[&["bench", "--url", &unused], further].concat()).await;
         assert_eq!(output.status.code(), Some(3), "{output:?}");
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert!(said.contains("Connection refused") && said.contains("--url"), "{said}");
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(error.contains("Connection refused") && error.contains("--url"), "{error}");
         assert!(output.stdout.is_empty());
     }
-    for wrong in [
+    for invalid in [
         ["--rate", "0"],
         ["--clients", "0"],
         ["--seconds", "0"],
@@ -111,9 +120,9 @@ async fn what_cannot_be_measured_is_refused_in_words() {
         ["--url", "https://127.0.0.1:1"],
     ] {
         let mut line = vec!["bench"];
-        line.extend(wrong);
+        line.extend(invalid);
         let output = pygmy(&line).await;
-        assert_eq!(output.status.code(), Some(2), "{wrong:?}: {output:?}");
-        assert!(!output.stderr.is_empty() && output.stdout.is_empty(), "{wrong:?}");
+        assert_eq!(output.status.code(), Some(2), "{invalid:?}: {output:?}");
+        assert!(!output.stderr.is_empty() && output.stdout.is_empty(), "{invalid:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Clocks that are wrong: no outcome depends on a single one.
+//! Members with a wrong wall clock: no outcome depends on a single clock.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use crate::harness::{
     until,
 };
 
-/// Longer than idempotency keys are kept and reservations hold.
+/// Longer than the retention of idempotency keys and the hold time of the reservation.
 const JUMP: Duration = Duration::from_secs(25 * 3600);
 
-/// The leader's clock is ahead by a day for two writes: the old key still replays, the reservation still
-/// holds, and the new orders have the right date.
+/// The leader's clock is a day ahead during two writes: the old key still replays, the reservation
+/// is still held, and the new order has the right date.
 #[tokio::test]
 async fn leader_with_wrong_clock_changes_no_outcome() {
     let mut cluster = Cluster::prepare(Spec::three());
@@ -46,11 +46,11 @@ async fn leader_with_wrong_clock_changes_no_outcome() {
     let reply = cluster.http.get(&cluster.facade(&reservation)).await;
     assert_eq!(reply.json()["status"], "held", "{reply:?}");
 
-    // It says so, and another one leads.
+    // The leader detects its wrong clock and transfers the leadership.
     cluster.await_log(&leader, 0, "clock is off").await;
     until("another member leads", async || (cluster.leader().await != leader).then_some(())).await;
     let warning = format!("the clock of {leader} is off");
-    until("the status says so", async || {
+    until("the status has a warning", async || {
         let cluster = cluster.http.get(&cluster.facade("/v1/cluster")).await;
         cluster.body.contains(&warning).then_some(())
     })

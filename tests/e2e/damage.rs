@@ -1,4 +1,5 @@
-//! Files that are not what they were: repaired, rebuilt, or refused with a reason.
+//! Damaged, lost and replaced files: a node repairs them, rebuilds them, or stops and names the
+//! next step.
 
 use std::{
     fs,
@@ -15,8 +16,8 @@ use crate::harness::{
     until,
 };
 
-/// Overwrites a file with what it certainly never held.
-fn ruin(path: &Path) {
+/// Overwrites a file with random bytes.
+fn damage(path: &Path) {
     let bytes = fs::metadata(path).unwrap().len();
     assert!(bytes > 0, "{} is empty", path.display());
     let mut noise = vec![0; usize::try_from(bytes).unwrap()];
@@ -24,41 +25,41 @@ fn ruin(path: &Path) {
     fs::write(path, noise).unwrap();
 }
 
-/// The entries of a directory whose names begin so.
+/// The entries of a directory whose names begin with a prefix.
 fn entries(dir: &Path, prefix: &str) -> Vec<PathBuf> {
     let all = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     all.filter(|path| path.file_name().unwrap().to_str().unwrap().starts_with(prefix)).collect()
 }
 
-/// The state databases of a node, of which there must be some.
-fn ruin_state(data: &Path) {
+/// Damages all state databases of a node.
+fn damage_state(data: &Path) {
     let states = entries(&data.join("db"), "state-");
     assert!(!states.is_empty());
     for state in states {
-        ruin(&state.join("db"));
+        damage(&state.join("db"));
     }
 }
 
-fn ruin_snapshots(data: &Path) {
+fn damage_snapshots(data: &Path) {
     let snapshots = entries(&data.join("files"), "snapshot-");
     assert!(!snapshots.is_empty());
-    snapshots.iter().for_each(|path| ruin(path));
+    snapshots.iter().for_each(|path| damage(path));
 }
 
-/// A cluster with some orders, one node of which is down: its name.
-async fn with_one_down(spec: Spec) -> (Cluster, String) {
+/// Starts a cluster, places some orders and stops a follower. Returns the follower's name too.
+async fn with_stopped_follower(spec: Spec) -> (Cluster, String) {
     let mut cluster = Cluster::start(spec).await;
     for _ in 0..20 {
         assert_eq!(cluster.http.get(&cluster.facade("/buy/1/")).await.json()["Result"], "1");
     }
     let leader = cluster.leader().await;
-    let down = cluster.names().into_iter().find(|name| *name != leader).unwrap();
-    assert!(cluster.stop(&down).await.success());
-    (cluster, down)
+    let stopped = cluster.names().into_iter().find(|name| *name != leader).unwrap();
+    assert!(cluster.stop(&stopped).await.success());
+    (cluster, stopped)
 }
 
-/// The node is back: it has what the others have, by its own word.
-async fn expect_back(cluster: &mut Cluster, name: &str) {
+/// The node is ready, has applied the newest write, and its state equals that of the others.
+async fn expect_recovered(cluster: &mut Cluster, name: &str) {
     cluster.await_node(name).await;
     let bought = cluster.http.get(&cluster.facade("/buy/1/")).await;
     assert_eq!(bought.json()["Result"], "1");
@@ -68,21 +69,21 @@ async fn expect_back(cluster: &mut Cluster, name: &str) {
 }
 
 #[tokio::test]
-async fn a_damaged_state_is_rebuilt_from_the_log() {
-    let (mut cluster, down) = with_one_down(Spec::three()).await;
-    ruin_state(&cluster.data(&down));
+async fn damaged_state_is_rebuilt_from_log() {
+    let (mut cluster, down) = with_stopped_follower(Spec::three()).await;
+    damage_state(&cluster.data(&down));
     cluster.start_node(&down);
-    expect_back(&mut cluster, &down).await;
-    // Once more over it: what was rebuilt is kept.
+    expect_recovered(&mut cluster, &down).await;
+    // The rebuilt state survives a restart.
     assert!(cluster.stop(&down).await.success());
     cluster.start_node(&down);
-    expect_back(&mut cluster, &down).await;
+    expect_recovered(&mut cluster, &down).await;
 }
 
-/// A cluster that has purged its log, one node of which is down.
-async fn purged_with_one_down() -> (Cluster, String) {
+/// Like `with_stopped_follower`, but the follower has purged the beginning of its log.
+async fn purged_with_stopped_follower() -> (Cluster, String) {
     let spec = Spec::three().with_node_sections(SMALL_STORAGE);
-    let (mut cluster, down) = with_one_down(spec).await;
+    let (mut cluster, down) = with_stopped_follower(spec).await;
     cluster.start_node(&down);
     cluster.await_node(&down).await;
     let change = json!({ "delta": 1_000_000, "reason": "received" });
@@ -90,8 +91,8 @@ async fn purged_with_one_down() -> (Cluster, String) {
     assert_eq!(cluster.http.post(&url, &change, None).await.status, 200);
     let buyers = Buyers::start(8, &[cluster.facade("")], &[1]);
     until("the log is purged", async || {
-        let verbose = cluster.verbose(&down).await;
-        (verbose["purged_index"].as_u64()? > 50).then_some(())
+        let readiness = cluster.readiness(&down).await;
+        (readiness["purged_index"].as_u64()? > 50).then_some(())
     })
     .await;
     buyers.stop().await;
@@ -100,65 +101,68 @@ async fn purged_with_one_down() -> (Cluster, String) {
 }
 
 #[tokio::test]
-async fn a_damaged_state_is_rebuilt_from_the_snapshot_where_the_log_is_purged() {
+async fn damaged_state_is_rebuilt_from_snapshot_after_purge() {
     let test = async {
-        let (mut cluster, down) = purged_with_one_down().await;
-        ruin_state(&cluster.data(&down));
+        let (mut cluster, down) = purged_with_stopped_follower().await;
+        damage_state(&cluster.data(&down));
         let from = cluster.log(&down).len();
         cluster.start_node(&down);
-        expect_back(&mut cluster, &down).await;
+        expect_recovered(&mut cluster, &down).await;
         cluster.await_log(&down, from, "the state was rebuilt from the newest snapshot").await;
     };
     LocalSet::new().run_until(test).await;
 }
 
 #[tokio::test]
-async fn a_damaged_snapshot_alone_is_no_loss() {
+async fn damaged_snapshot_loses_no_data() {
     let test = async {
-        let (mut cluster, down) = purged_with_one_down().await;
-        ruin_snapshots(&cluster.data(&down));
+        let (mut cluster, down) = purged_with_stopped_follower().await;
+        damage_snapshots(&cluster.data(&down));
         cluster.start_node(&down);
-        expect_back(&mut cluster, &down).await;
+        expect_recovered(&mut cluster, &down).await;
     };
     LocalSet::new().run_until(test).await;
 }
 
-/// A node that cannot start says why and what to do, and comes back by doing that.
-async fn expect_refused_then_joined(mut cluster: Cluster, down: &str, words: &[&str]) {
+/// The node stops and logs the reason and the next step, which then works: join with an empty
+/// directory.
+async fn expect_rejoin(mut cluster: Cluster, down: &str, reason: &[&str]) {
     let from = cluster.log(down).len();
     cluster.start_node(down);
     let status = cluster.await_end(down).await;
     assert_eq!(status.code(), Some(1), "{status}");
-    let said = cluster.log(down)[from..].to_owned();
-    for word in words.iter().chain(&["--join", cluster.data(down).to_str().unwrap()]) {
-        assert!(said.contains(word), "it says {word:?}: {said}");
+    let log = cluster.log(down)[from..].to_owned();
+    for text in reason.iter().chain(&["--join", cluster.data(down).to_str().unwrap()]) {
+        assert!(log.contains(text), "{text:?} is missing in: {log}");
     }
-    // An empty directory alone is refused too: the others may count on what was in it.
+    // An empty directory without `--join` is refused too: the majority of a write may include what
+    // this member had stored.
     fs::rename(cluster.data(down), cluster.directory().join("damaged")).unwrap();
     let from = cluster.log(down).len();
     cluster.start_node(down);
     let status = cluster.await_end(down).await;
     assert_eq!(status.code(), Some(1), "{status}");
-    let said = cluster.log(down)[from..].to_owned();
-    assert!(said.contains("its directory is empty") && said.contains("--join"), "{said}");
+    let log = cluster.log(down)[from..].to_owned();
+    let reason = format!("{} has no data of {down}", cluster.data(down).display());
+    assert!(log.contains(&reason) && log.contains("--join"), "{log}");
 
     fs::remove_dir_all(cluster.data(down)).unwrap();
     cluster.start_node_with(down, &["--join"]);
-    expect_back(&mut cluster, down).await;
-    let old = cluster.seat(down).id;
-    let member = until("it votes, under a new id", async || {
-        let members = cluster.members().await.members;
+    expect_recovered(&mut cluster, down).await;
+    let old = cluster.member(down).id;
+    let member = until("the member is a voter with a new id", async || {
+        let members = cluster.status().await.members;
         let mut same: Vec<_> = members.into_iter().filter(|member| member.name == down).collect();
         let member = same.pop()?;
         (same.is_empty() && member.kind == "voter").then_some(member)
     })
     .await;
     assert!(member.id > old, "{member:?}");
-    // It is a member like any other from now on.
+    // It can restart like any other member.
     assert!(cluster.stop(down).await.success());
     cluster.start_node(down);
-    expect_back(&mut cluster, down).await;
-    // And its vote counts: with another one gone, the two that are left go on.
+    expect_recovered(&mut cluster, down).await;
+    // Its vote counts: it forms a majority with one other member.
     let leader = cluster.leader().await;
     let third = cluster.names().into_iter().find(|name| *name != leader && name != down).unwrap();
     cluster.kill(&third);
@@ -166,28 +170,29 @@ async fn expect_refused_then_joined(mut cluster: Cluster, down: &str, words: &[&
 }
 
 #[tokio::test]
-async fn a_damaged_log_stops_the_node_and_joining_anew_brings_it_back() {
-    let (cluster, down) = with_one_down(Spec::three()).await;
+async fn node_with_damaged_log_must_rejoin() {
+    let (cluster, down) = with_stopped_follower(Spec::three()).await;
     let segments = entries(&cluster.data(&down).join("db/log"), "0");
     assert!(!segments.is_empty());
-    segments.iter().for_each(|segment| ruin(segment));
-    expect_refused_then_joined(cluster, &down, &["the log of this node is damaged"]).await;
+    segments.iter().for_each(|segment| damage(segment));
+    expect_rejoin(cluster, &down, &["the log of this node is damaged"]).await;
 }
 
 #[tokio::test]
-async fn a_node_that_has_lost_state_snapshot_and_log_start_says_so_and_joins_anew() {
+async fn node_without_state_and_snapshot_must_rejoin() {
     let test = async {
-        let (cluster, down) = purged_with_one_down().await;
-        ruin_state(&cluster.data(&down));
-        ruin_snapshots(&cluster.data(&down));
-        expect_refused_then_joined(cluster, &down, &["every snapshot", "are lost"]).await;
+        let (cluster, down) = purged_with_stopped_follower().await;
+        damage_state(&cluster.data(&down));
+        damage_snapshots(&cluster.data(&down));
+        expect_rejoin(cluster, &down, &["every snapshot", "are lost"]).await;
     };
     LocalSet::new().run_until(test).await;
 }
 
-/// The files are open, so every sync goes on to succeed: only a look at the directory tells.
+/// The files are open, so every sync still succeeds. The node detects the loss by checking the
+/// directory.
 #[tokio::test]
-async fn node_stops_when_its_data_directory_is_gone() {
+async fn node_stops_without_its_data_directory() {
     let mut cluster = Cluster::start(Spec::three()).await;
     let (removed, moved) = ("node2", "node3");
     fs::remove_dir_all(cluster.data(removed)).unwrap();

@@ -1,5 +1,5 @@
-//! Imports whose leader is killed in the middle: sent again until one says that it is done, and nothing
-//! is in twice.
+//! Imports whose leader is killed halfway: the client repeats them until one succeeds, and every
+//! row is applied once.
 
 use std::{collections::BTreeMap, io};
 
@@ -16,7 +16,7 @@ use crate::harness::{
     until,
 };
 
-/// Far more than goes into one burst of entries.
+/// Far more than one batch of entries holds.
 const ROWS: u64 = 6_000;
 const HEAD: &str = "id,title,topic,price_cents,stock\n";
 
@@ -33,15 +33,15 @@ fn csv(ids: impl Iterator<Item = u64>) -> String {
     lines.collect()
 }
 
-fn whole(file: String) -> impl Stream<Item = io::Result<Bytes>> + Send + 'static {
+fn one_chunk(file: String) -> impl Stream<Item = io::Result<Bytes>> + Send + 'static {
     stream::iter([Ok(Bytes::from(file))])
 }
 
-fn pieces(from: mpsc::Receiver<String>) -> impl Stream<Item = io::Result<Bytes>> + Send + 'static {
+fn chunks(from: mpsc::Receiver<String>) -> impl Stream<Item = io::Result<Bytes>> + Send + 'static {
     stream::unfold(from, async |mut from| Some((Ok(Bytes::from(from.recv().await?)), from)))
 }
 
-/// All items by number, with their versions.
+/// All items with their versions, by id.
 async fn items(cluster: &Cluster, node: &str) -> BTreeMap<u64, (ItemRow, u64)> {
     let mut all = BTreeMap::new();
     let mut cursor = String::new();
@@ -52,7 +52,7 @@ async fn items(cluster: &Cluster, node: &str) -> BTreeMap<u64, (ItemRow, u64)> {
         for item in page.items {
             let pygmy::api::Item { id, title, topic, price_cents, stock, version, .. } = item;
             let row = ItemRow { id, title, topic, price_cents, stock: Some(stock) };
-            assert!(all.insert(id, (row, version)).is_none(), "item {id} is there twice");
+            assert!(all.insert(id, (row, version)).is_none(), "item {id} is listed twice");
         }
         match page.next_cursor {
             Some(next) => cursor = format!("&cursor={next}"),
@@ -61,10 +61,11 @@ async fn items(cluster: &Cluster, node: &str) -> BTreeMap<u64, (ItemRow, u64)> {
     }
 }
 
-/// Sends a file, kills the leader when a part of it is in, and sends it again until it is done.
-async fn import_over_a_death(
+/// Sends a file, kills the leader after the first rows are applied, and repeats the import until it
+/// succeeds.
+async fn import_across_crash(
     cluster: &mut Cluster,
-    to: &str,
+    url: &str,
     first: u64,
     options: ImportOptions,
 ) -> Import {
@@ -73,28 +74,28 @@ async fn import_over_a_death(
     let leader = cluster.leader().await;
     let (sender, receiver) = mpsc::channel(4);
     let started = {
-        let (store, key) = (Client::new(to).unwrap(), key.clone());
-        tokio::spawn(async move { store.import(pieces(receiver), options, &key).await })
+        let (store, key) = (Client::new(url).unwrap(), key.clone());
+        tokio::spawn(async move { store.import(chunks(receiver), options, &key).await })
     };
     let middle = first + ROWS / 2;
     sender.send(HEAD.to_owned() + &csv(first..middle)).await.unwrap();
-    let url = cluster.node(&leader, &format!("/v1/items/{first}"));
-    until("a part of the file is in", async || {
-        cluster.http.try_get(&url).await.filter(|reply| reply.status == 200)
+    let first_item = cluster.node(&leader, &format!("/v1/items/{first}"));
+    until("the first rows are applied", async || {
+        cluster.http.try_get(&first_item).await.filter(|reply| reply.status == 200)
     })
     .await;
     cluster.kill(&leader);
-    // Whoever reads it may have given up.
+    // The server may have closed the connection.
     let _ = sender.send(csv(middle..ids.end)).await;
     drop(sender);
     if let Ok(done) = started.await.unwrap() {
-        assert_eq!(done.rows, ROWS, "what is done is all of it: {done:?}");
+        assert_eq!(done.rows, ROWS, "a successful import is complete: {done:?}");
     }
 
     let file = HEAD.to_owned() + &csv(ids);
-    let store = Client::new(to).unwrap();
-    let done = until("an import comes to its end", async || {
-        match store.import(whole(file.clone()), options, &key).await {
+    let store = Client::new(url).unwrap();
+    let done = until("an import succeeds", async || {
+        match store.import(one_chunk(file.clone()), options, &key).await {
             Ok(done) => Some(done),
             Err(ClientError::Refused(problem)) => panic!("{problem:?}"),
             Err(_) => None,
@@ -107,7 +108,7 @@ async fn import_over_a_death(
 }
 
 #[tokio::test]
-async fn an_import_over_the_leaders_death_is_in_once_when_it_says_so() {
+async fn import_across_leader_crash_applies_rows_once() {
     let mut cluster = Cluster::start(Spec::three()).await;
     let mut expected: BTreeMap<u64, ItemRow> =
         items(&cluster, "node1").await.into_iter().map(|(id, (row, _))| (id, row)).collect();
@@ -115,9 +116,9 @@ async fn an_import_over_the_leaders_death_is_in_once_when_it_says_so() {
         let options = ImportOptions { set_stock, ..ImportOptions::default() };
         let leader = cluster.leader().await;
         let follower = cluster.names().into_iter().find(|name| *name != leader).unwrap();
-        // The facade passes a file to the leader, which dies with it; a follower goes on.
-        let to = if set_stock { cluster.node(&follower, "") } else { cluster.facade("") };
-        let done = import_over_a_death(&mut cluster, &to, first, options).await;
+        // The facade forwards the file to the leader, which crashes. A follower survives.
+        let url = if set_stock { cluster.node(&follower, "") } else { cluster.facade("") };
+        let done = import_across_crash(&mut cluster, &url, first, options).await;
         assert_eq!((done.rows, done.refused), (ROWS, 0), "{done:?}");
         assert_eq!(done.created + done.replaced + done.unchanged, ROWS, "{done:?}");
         expected.extend((first..first + ROWS).map(|id| (id, row(id))));
@@ -125,7 +126,7 @@ async fn an_import_over_the_leaders_death_is_in_once_when_it_says_so() {
         let found = items(&cluster, &follower).await;
         let rows: BTreeMap<u64, ItemRow> =
             found.iter().map(|(id, (row, _))| (*id, row.clone())).collect();
-        assert!(rows == expected, "what is there is not what the files say");
+        assert!(rows == expected, "the items differ from the files");
         for id in [first, first + ROWS / 2 - 1, first + ROWS / 2, first + ROWS - 1] {
             let url = cluster.node(&follower, &format!("/v1/items/{id}/ledger"));
             let ledger: LedgerPage =
@@ -134,14 +135,15 @@ async fn an_import_over_the_leaders_death_is_in_once_when_it_says_so() {
             assert_eq!(deltas, [row(id).stock.unwrap().cast_signed()], "item {id}");
         }
 
-        // The same file again, as another request.
+        // The same file with another key changes nothing.
         let store = Client::new(&cluster.facade("")).unwrap();
         let file = HEAD.to_owned() + &csv(first..first + ROWS);
-        let again = store.import(whole(file), options, &format!("again-{first}")).await.unwrap();
+        let again =
+            store.import(one_chunk(file), options, &format!("again-{first}")).await.unwrap();
         assert_eq!((again.unchanged, again.refused), (ROWS, 0), "{again:?}");
-        assert_eq!(items(&cluster, &follower).await, found, "not even a version has changed");
+        assert_eq!(items(&cluster, &follower).await, found, "an unchanged row has a new version");
     }
-    // What goes out is what went in.
+    // The export equals the imported files.
     let store = Client::new(&cluster.facade("")).unwrap();
     let exported = store.export(Exported::Items, FileFormat::Ndjson).await.unwrap();
     let exported: Vec<Bytes> = exported.try_collect().await.unwrap();
@@ -151,6 +153,6 @@ async fn an_import_over_the_leaders_death_is_in_once_when_it_says_so() {
         .map(|line| serde_json::from_str::<ItemRow>(line).unwrap())
         .map(|row| (row.id, row))
         .collect();
-    assert!(exported == expected, "the export is not what the files say");
+    assert!(exported == expected, "the export differs from the files");
     cluster.verify().await;
 }

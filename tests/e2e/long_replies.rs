@@ -3,18 +3,19 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::harness::cluster::{Cluster, PATIENT_RAFT, Spec};
+use crate::harness::cluster::{Cluster, SLOW_ELECTIONS, Spec};
 
 const ITEMS: u64 = 100;
 const ORDERS: usize = 100;
-/// What a facade takes from a node without asking twice.
+/// The longest reply to a read that fits into a frame. For a longer one the facade repeats the
+/// request over HTTP.
 const PAGE_BYTES_MAX: usize = 1 << 20;
 
 #[tokio::test]
 async fn long_replies_arrive_through_facade() {
     // Debug builds are slow, and a second attempt would be a replay.
     let settings = "deadline_ms = 60000\nattempt_timeout_ms = 60000";
-    let spec = Spec::three().with_facade_settings(settings).with_node_sections(PATIENT_RAFT);
+    let spec = Spec::three().with_facade_settings(settings).with_node_sections(SLOW_ELECTIONS);
     let mut cluster = Cluster::prepare(spec);
     cluster.start_all();
     cluster.await_serving().await;
@@ -36,8 +37,9 @@ async fn long_replies_arrive_through_facade() {
             assert!(reply.body.len() > 5 * PAGE_BYTES_MAX, "{}", reply.body.len());
             let results = reply.json()["results"].as_array().unwrap().clone();
             assert_eq!(results.len(), ORDERS);
-            let told = |result: &Value| (result["status"] == "placed", result["replayed"] == again);
-            assert!(results.iter().all(|result| told(result) == (true, true)));
+            let is_expected =
+                |result: &Value| result["status"] == "placed" && result["replayed"] == again;
+            assert!(results.iter().all(is_expected));
         }
     }
 

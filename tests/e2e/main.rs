@@ -1,4 +1,4 @@
-//! The program as its users run it: real processes, real files, a facade in front.
+//! Tests with real processes and files: clusters behind a facade, and single nodes.
 
 #![allow(clippy::unwrap_used)]
 
@@ -8,21 +8,28 @@ mod harness;
 mod backups;
 mod batches;
 mod bench;
+mod change_feed;
 mod clocks;
 mod damage;
-mod feeds;
-mod fleet;
-mod fresh_reads;
+mod foreign_nodes;
+mod full_restart;
+mod graceful_shutdown;
 mod imports;
-mod leaving;
+mod lagging_follower;
+mod legacy_scenarios;
+mod linearizable_reads;
+mod local_cluster;
 mod long_replies;
+mod lost_quorum;
+mod member_changes;
 mod membership;
+mod monitoring;
+mod moved_members;
 mod open_files;
 mod policies;
 mod reservations;
-mod scenarios;
+mod scheduled_backups;
 mod several_addresses;
-mod single;
-mod starting;
-mod strangers;
-mod while_away;
+mod shop_month;
+mod signals;
+mod single_node;

@@ -1,4 +1,4 @@
-//! Members that are replaced, removed, or come back with an older copy of their data.
+//! Members that are replaced, or restarted with an older copy of their data.
 
 use std::{fs, path::Path, process::Command};
 
@@ -10,37 +10,37 @@ use crate::harness::{
 };
 
 /// A copy of a member's configuration for another machine: other addresses and another directory.
-fn copy_config(cluster: &Cluster, name: &str) -> String {
-    let seat = cluster.seat(name);
+pub(crate) fn copy_config(cluster: &Cluster, name: &str) -> String {
+    let member = cluster.member(name);
     let text = fs::read_to_string(cluster.config(name)).unwrap();
     let data = cluster.data(name);
     let copied = text
-        .replace(&seat.api, &format!("127.0.0.1:{}", free_port()))
-        .replace(&seat.peer, &format!("127.0.0.1:{}", free_port()))
+        .replace(&member.api, &format!("127.0.0.1:{}", free_port()))
+        .replace(&member.peer, &format!("127.0.0.1:{}", free_port()))
         .replace(data.to_str().unwrap(), cluster.directory().join("copied").to_str().unwrap());
     let path = cluster.directory().join("copied.toml");
     fs::write(&path, copied).unwrap();
     path.to_str().unwrap().to_owned()
 }
 
-fn copy_directory(from: &Path, to: &Path) {
+pub(crate) fn copy_directory(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-a").args([from, to]).status().unwrap().success());
 }
 
 #[tokio::test]
 async fn copied_configuration_does_not_replace_running_member() {
     let cluster = Cluster::start(Spec::three()).await;
-    let before = cluster.members().await;
+    let before = cluster.status().await;
     for name in cluster.names() {
         let config = copy_config(&cluster, &name);
         let joining = pygmy(&["serve", "--config", &config, "--join"]).await;
         assert_eq!(joining.status.code(), Some(1), "{joining:?}");
-        let said = String::from_utf8(joining.stderr).unwrap();
-        let last = said.lines().last().unwrap();
-        let way_out = format!("{name} is up at {}; stop it first", cluster.seat(&name).peer);
-        assert!(last.contains(&way_out), "{said}");
+        let error = String::from_utf8(joining.stderr).unwrap();
+        let last = error.lines().last().unwrap();
+        let expected = format!("{name} is up at {}; stop it first", cluster.member(&name).peer);
+        assert!(last.contains(&expected), "{error}");
     }
-    let after = cluster.members().await;
+    let after = cluster.status().await;
     assert_eq!((after.leader, after.members.len()), (before.leader, 3));
     cluster.verify().await;
 }
@@ -64,20 +64,20 @@ async fn member_with_older_copy_of_its_directory_stops() {
     let from = cluster.log(&name).len();
     cluster.start_node(&name);
     assert_eq!(cluster.await_end(&name).await.code(), Some(1));
-    let said = cluster.log(&name)[from..].to_owned();
-    let last = said.lines().last().unwrap();
-    assert!(last.contains(data.to_str().unwrap()) && last.contains("--join"), "{said}");
+    let log = cluster.log(&name)[from..].to_owned();
+    let last = log.lines().last().unwrap();
+    assert!(last.contains(data.to_str().unwrap()) && last.contains("--join"), "{log}");
     let status = pygmy(&["cluster", "status", "--url", &cluster.facade("")]).await;
     let status = String::from_utf8(status.stdout).unwrap();
     assert!(status.contains("DOWN"), "{status}");
     assert!(status.contains(&format!("WARNING: {name} has lost entries")), "{status}");
 
-    // The way out that it names.
+    // The next step in the message works: join with an empty directory.
     fs::remove_dir_all(&data).unwrap();
     cluster.start_node_with(&name, &["--join"]);
     cluster.await_node(&name).await;
     until("the member is replaced", async || {
-        let members = cluster.members().await.members;
+        let members = cluster.status().await.members;
         (members.len() == 3 && members.iter().all(|member| member.kind == "voter")).then_some(())
     })
     .await;
@@ -85,7 +85,7 @@ async fn member_with_older_copy_of_its_directory_stops() {
 }
 
 #[tokio::test]
-async fn replaced_member_stops_when_it_is_started_again() {
+async fn replaced_member_stops_after_restart() {
     let mut cluster = Cluster::start(Spec::three()).await;
     let leader = cluster.leader().await;
     let name = cluster.names().into_iter().find(|name| *name != leader).unwrap();
@@ -95,7 +95,7 @@ async fn replaced_member_stops_when_it_is_started_again() {
     cluster.start_node_with(&name, &["--join"]);
     cluster.await_node(&name).await;
     until("the member is replaced", async || {
-        let members = cluster.members().await.members;
+        let members = cluster.status().await.members;
         (members.len() == 3 && members.iter().all(|member| member.kind == "voter")).then_some(())
     })
     .await;
@@ -106,9 +106,9 @@ async fn replaced_member_stops_when_it_is_started_again() {
     let from = cluster.log(&name).len();
     cluster.start_node(&name);
     assert_eq!(cluster.await_end(&name).await.code(), Some(1));
-    let said = cluster.log(&name)[from..].to_owned();
-    assert!(said.contains("is no member of its cluster any more"), "{said}");
-    // Nothing of this has harmed the new member.
+    let log = cluster.log(&name)[from..].to_owned();
+    assert!(log.contains("is no member of its cluster any more"), "{log}");
+    // The new member still works.
     fs::rename(&data, &old).unwrap();
     fs::rename(&new, &data).unwrap();
     cluster.start_node(&name);

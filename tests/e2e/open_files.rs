@@ -1,4 +1,4 @@
-//! Too few open files: clients are refused, health checks and members are not.
+//! At the limit of open files a node refuses clients, and still serves health checks and members.
 
 use std::time::Duration;
 
@@ -6,16 +6,15 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use crate::harness::{
-    PATIENCE,
-    cluster::{CATALOG, Cluster, PATIENT_RAFT, Spec},
+    DEADLINE,
+    cluster::{CATALOG, Cluster, SLOW_ELECTIONS, Spec},
     http::Http,
     ports::free_port,
     process::{Process, pygmy_ok},
     until,
 };
 
-/// A request on a connection of its own, and the status of its reply. The connection stays open
-/// with the result.
+/// Sends a request on a new connection. Returns the connection, which stays open, and the status.
 async fn ask(address: &str, path: &str, accept: &str) -> (TcpStream, u16) {
     let asked = async {
         let mut stream = TcpStream::connect(address).await.unwrap();
@@ -26,14 +25,14 @@ async fn ask(address: &str, path: &str, accept: &str) -> (TcpStream, u16) {
         let status = std::str::from_utf8(&status).unwrap();
         (stream, status.rsplit(' ').next().unwrap().parse().unwrap())
     };
-    tokio::time::timeout(PATIENCE, asked).await.unwrap_or_else(|_| panic!("no reply for {path}"))
+    tokio::time::timeout(DEADLINE, asked).await.unwrap_or_else(|_| panic!("no reply for {path}"))
 }
 
 #[tokio::test]
 async fn connections_leave_files_for_storage_and_members() {
     let small = "[storage]\ncheckpoint_interval_ms = 100\ncheckpoint_entries = 5\n\
         snapshot_entries = 20\nkeep_log_entries = 5\n";
-    let sections = format!("{small}{PATIENT_RAFT}");
+    let sections = format!("{small}{SLOW_ELECTIONS}");
     let mut cluster = Cluster::prepare(Spec::three().with_node_sections(&sections));
     for name in cluster.names() {
         cluster.start_node_limited(&name, "-n 128");
@@ -42,7 +41,7 @@ async fn connections_leave_files_for_storage_and_members() {
     cluster.await_serving().await;
     pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
     let leader = cluster.leader().await;
-    let address = cluster.seat(&leader).api.clone();
+    let address = cluster.member(&leader).api.clone();
     let mut open = Vec::new();
     let (mut served, mut refused) = (0, 0);
     for _ in 0..150 {
@@ -57,17 +56,17 @@ async fn connections_leave_files_for_storage_and_members() {
     assert!(served > 20 && refused > 20, "{served} served, {refused} refused");
     assert_eq!(ask(&address, "/livez", "*/*").await.1, 200);
     assert_eq!(ask(&address, "/readyz", "*/*").await.1, 200);
-    // Each of these goes through the leader and its disk, and makes snapshots.
+    // Each order is forwarded to the leader and written to its disk. Together they cause snapshots.
     let order = serde_json::json!({ "lines": [{ "item": 1, "quantity": 1 }] });
     for _ in 0..60 {
         let placed = cluster.http.post(&cluster.facade("/v1/orders"), &order, None).await;
         assert_eq!(placed.status, 201, "{placed:?}");
     }
-    let snapshot = async || cluster.verbose(&leader).await["snapshot_index"].as_u64();
-    until("the leader has made a snapshot", snapshot).await;
+    let snapshot = async || cluster.readiness(&leader).await["snapshot_index"].as_u64();
+    until("the leader has built a snapshot", snapshot).await;
     assert_eq!(cluster.leader().await, leader);
     drop(open);
-    until("connections are free again", async || {
+    until("a client is served again", async || {
         (ask(&address, "/v1/items", "*/*").await.1 == 200).then_some(())
     })
     .await;
@@ -81,7 +80,7 @@ async fn health_is_answered_without_free_files() {
     let args = ["serve", "--single", "--data", data.to_str().unwrap(), "--listen", &address];
     let mut process = Process::start(args, &directory.path().join("log"));
     pygmy_ok(&["wait", "--url", &format!("http://{address}"), "--timeout", "60"]).await;
-    // Somebody takes the files away: those that the server has in reserve are the last.
+    // Lowers the limit to the files in use. The last of them are the server's reserve.
     let last = process.files_at("/dev/null").into_iter().max().unwrap();
     process.limit_files(last + 1);
     let mut open = Vec::new();
@@ -97,7 +96,7 @@ async fn health_is_answered_without_free_files() {
         assert_eq!(ask(&address, "/livez", "*/*").await.1, 200);
         assert_eq!(ask(&address, "/v1/items", "*/*").await.1, 503);
     }
-    assert!(process.has_ended().is_none());
+    assert!(process.exit_status().is_none());
     process.limit_files(1000);
     let http = Http::new();
     until("clients are served again", async || {

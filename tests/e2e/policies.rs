@@ -1,5 +1,5 @@
-//! Members whose files say different things: what comes of a command is decided by the replicated policy,
-//! whoever leads.
+//! The replicated policy decides the outcome of commands, even if the configurations of the members
+//! differ and the leader changes.
 
 use std::fs;
 
@@ -11,7 +11,7 @@ use crate::harness::{
     until,
 };
 
-/// What the files say about outcomes, and about how the work is done; no two settings are the same.
+/// The further sections of each configuration: different policies, and different storage settings.
 const SECTIONS: [&str; 2] = [
     "[policy]\nkey_limit = 1000\nkey_retention_hours = 10\nrestock = false\nrestock_quantity = 11\n\
      change_history = 500\nprice_history = 3\nreservation_limit = 3\nreservation_history = 1\n\
@@ -27,33 +27,34 @@ async fn policy(cluster: &Cluster, name: &str) -> Value {
     cluster.http.get(&cluster.node(name, "/v1/policy")).await.json()
 }
 
-/// A node's state hash and the index that it is of.
+/// The index that a node has verified, and its state hash there.
 async fn hash(cluster: &Cluster, name: &str) -> (Value, Value) {
-    let said = cluster.http.get(&cluster.node(name, "/v1/verify")).await.json();
-    assert_eq!(said["ok"], true, "{said}");
-    (said["index"].clone(), said["state_hash"].clone())
+    let report = cluster.http.get(&cluster.node(name, "/v1/verify")).await.json();
+    assert_eq!(report["ok"], true, "{report}");
+    (report["index"].clone(), report["state_hash"].clone())
 }
 
-/// Both have the same state hash at the same index, when nobody writes.
+/// Both nodes have the same state hash at the same index. There must be no writes meanwhile.
 async fn expect_same_hash(cluster: &Cluster) {
-    until("both check themselves at the same index", async || {
+    until("both nodes verify the same index", async || {
         let (one, other) = (hash(cluster, "node1").await, hash(cluster, "node2").await);
         (one.0 == other.0).then(|| assert_eq!(one, other))
     })
     .await;
 }
 
-/// Commands whose outcomes hang on the policy, each through the given node: what came of them.
+/// Sends commands that depend on the policy to a node. Returns the status and the error code of
+/// each reply, and the number of retained prices.
 async fn outcomes(cluster: &Cluster, node: &str, round: usize) -> Vec<(u16, Value)> {
-    let mut told = Vec::new();
+    let mut outcomes = Vec::new();
     let mut send = async |method, path: &str, body: Value| {
-        let key = format!("{round}-{}", told.len());
+        let key = format!("{round}-{}", outcomes.len());
         let url = cluster.node(node, path);
         let reply = cluster.http.send(method, &url, Some(&body), Some(&key)).await.unwrap();
-        told.push((reply.status, reply.json()["code"].clone()));
+        outcomes.push((reply.status, reply.json()["code"].clone()));
         reply.json()
     };
-    // How long a reservation may hold, and how many hold.
+    // `reservation_ttl_max_s` and `reservation_limit`.
     for ttl_seconds in [500, 1_500, 2_500] {
         let body = json!({ "lines": [{ "item": 5, "quantity": 1 }], "ttl_seconds": ttl_seconds });
         send(Method::POST, "/v1/reservations", body).await;
@@ -63,7 +64,7 @@ async fn outcomes(cluster: &Cluster, node: &str, round: usize) -> Vec<(u16, Valu
         let body = json!({ "lines": [{ "item": 5, "quantity": 1 }], "ttl_seconds": 400 });
         held.push(send(Method::POST, "/v1/reservations", body).await["id"].clone());
     }
-    // How many ended ones are kept: each ends, and the first is looked for by its end.
+    // `reservation_history`: confirming a released reservation fails differently once it is pruned.
     let page = cluster.http.get(&cluster.node(node, "/v1/reservations?status=held")).await.json();
     for reservation in page["reservations"].as_array().unwrap() {
         let path = format!("/v1/reservations/{}", reservation["id"]);
@@ -72,18 +73,18 @@ async fn outcomes(cluster: &Cluster, node: &str, round: usize) -> Vec<(u16, Valu
     for id in held.iter().filter(|id| id.is_u64()) {
         send(Method::POST, &format!("/v1/reservations/{id}/confirm"), json!({})).await;
     }
-    // How many prices are kept.
+    // `price_history`.
     for price_cents in 0..10 {
         let body = json!({ "price_cents": 100 + price_cents });
         send(Method::PATCH, "/v1/items/7", body).await;
     }
     let prices = cluster.http.get(&cluster.node(node, "/v1/items/7/prices")).await.json();
-    told.push((200, json!(prices["prices"].as_array().unwrap().len())));
-    told
+    outcomes.push((200, json!(prices["prices"].as_array().unwrap().len())));
+    outcomes
 }
 
 #[tokio::test]
-async fn files_that_differ_make_no_difference_once_the_policy_is_replicated() {
+async fn replicated_policy_overrides_different_configurations() {
     let mut spec = Spec::three();
     spec.members.pop();
     let mut cluster = Cluster::prepare(spec);
@@ -101,27 +102,27 @@ async fn files_that_differ_make_no_difference_once_the_policy_is_replicated() {
         assert_eq!(reply.status, 201, "{reply:?}");
     }
 
-    // One of the two files is the seed, for both.
-    let seeded = until("one file's policy is everybody's", async || {
-        let seeded = policy(&cluster, "node1").await;
-        [11, 22].map(Value::from).contains(&seeded["restock_quantity"]).then_some(seeded)
+    // The first leader proposes the policy of its configuration as the initial one.
+    let initial = until("the initial policy is replicated", async || {
+        let policy = policy(&cluster, "node1").await;
+        [11, 22].map(Value::from).contains(&policy["restock_quantity"]).then_some(policy)
     })
     .await;
-    assert_eq!(policy(&cluster, "node2").await, seeded);
+    assert_eq!(policy(&cluster, "node2").await, initial);
 
     let mut rounds = Vec::new();
     for round in 0..2 {
         let leader = cluster.leader().await;
         let follower = cluster.names().into_iter().find(|name| *name != leader).unwrap();
-        for (way, node) in [&leader, &follower].into_iter().enumerate() {
-            rounds.push(outcomes(&cluster, node, 2 * round + way).await);
+        for (n, node) in [&leader, &follower].into_iter().enumerate() {
+            rounds.push(outcomes(&cluster, node, 2 * round + n).await);
         }
         expect_same_hash(&cluster).await;
-        // The other one leads, and nothing but the replicated policy can have told it.
+        // The leadership is transferred to the other node, whose configuration has another policy.
         assert!(cluster.stop(&leader).await.success());
         cluster.start_node(&leader);
         cluster.await_serving().await;
-        assert_eq!(policy(&cluster, &follower).await, seeded);
+        assert_eq!(policy(&cluster, &follower).await, initial);
     }
     for later in &rounds[1..] {
         assert_eq!(later, &rounds[0]);

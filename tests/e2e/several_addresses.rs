@@ -1,4 +1,4 @@
-//! A client that knows all nodes and no facade.
+//! A client with the addresses of all nodes, and without a facade.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use pygmy::{
 use crate::harness::cluster::{Cluster, Spec};
 
 #[tokio::test]
-async fn a_client_of_all_nodes_goes_on_when_any_of_them_dies() {
+async fn client_with_all_addresses_survives_crashes() {
     let mut cluster = Cluster::start(Spec::three()).await;
     let addresses: Vec<_> = cluster.names().iter().map(|name| cluster.node(name, "")).collect();
     let timeouts = Timeouts::within(Duration::from_secs(60));
@@ -19,7 +19,7 @@ async fn a_client_of_all_nodes_goes_on_when_any_of_them_dies() {
     let order = NewOrder { lines, customer: None, reference: None };
     let mut placed = vec![store.place_order(&order).await.unwrap().id];
     for _ in 0..2 {
-        // Whoever leads, and afterwards the node at the first address.
+        // The leader crashes, and after this loop the node at the first address.
         let leader = cluster.leader().await;
         cluster.kill(&leader);
         placed.push(store.place_order(&order).await.unwrap().id);
@@ -29,6 +29,6 @@ async fn a_client_of_all_nodes_goes_on_when_any_of_them_dies() {
     let first = cluster.names()[0].clone();
     cluster.kill(&first);
     placed.push(store.place_order(&order).await.unwrap().id);
-    assert_eq!(placed, [1, 2, 3, 4], "each once");
+    assert_eq!(placed, [1, 2, 3, 4], "an order is missing or placed twice");
     assert_eq!(store.order(4).await.unwrap().id, 4);
 }

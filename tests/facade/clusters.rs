@@ -2,21 +2,19 @@
 
 use std::time::Duration;
 
-use axum::body::Body;
-use axum::extract::Request;
-use pygmy::api::WriteOutcome;
-use pygmy::facade::Settings;
+use axum::{body::Body, extract::Request};
+use pygmy::{api::WriteOutcome, facade::Settings};
 
-use crate::mock::{Got, LONG, Shop, Store, settings, until};
+use crate::mock::{FacadeClient, LONG, Reply, Store, settings, until};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
-/// A cluster of three, a restored one of one member, and their addresses.
+/// A cluster of three members, a restored one of one member, and the addresses of all.
 async fn old_and_new() -> (Store, Store, Vec<String>) {
     let old = Store::of_three().await;
     let new = Store::start(&[("n1", &["catalog", "order"])]).await;
-    old.truth().cluster_id = "old".into();
-    new.truth().cluster_id = "new".into();
+    old.state().cluster_id = "old".into();
+    new.state().cluster_id = "new".into();
     let nodes = new.nodes.iter().chain(&old.nodes);
     let addresses = nodes.map(|node| node.address.to_string()).collect();
     (old, new, addresses)
@@ -27,7 +25,7 @@ fn served(stores: [&Store; 2]) -> [usize; 2] {
 }
 
 #[track_caller]
-fn expect_refused(got: &Got, words: &[&str]) {
+fn expect_refused(got: &Reply, words: &[&str]) {
     let problem = got.problem();
     assert_eq!((got.status, problem.code.as_str()), (503, "no_leader"), "{got:?}");
     assert!(words.iter().all(|word| problem.detail.contains(word)), "{got:?}");
@@ -36,25 +34,25 @@ fn expect_refused(got: &Got, words: &[&str]) {
 #[tokio::test]
 async fn seeds_of_two_clusters_are_refused_until_one_is_left() {
     let (old, new, seeds) = old_and_new().await;
-    let shop = Shop::start(settings(seeds.clone()));
+    let client = FacadeClient::start(settings(seeds.clone()));
     let new_one = format!("new at {};", seeds[0]);
     let words = [new_one.as_str(), "old at ", &seeds[1], &seeds[3], "facade.cluster_id"];
-    let ordered = shop.order(5).await;
+    let ordered = client.order(5).await;
     expect_refused(&ordered, &words);
     assert_eq!(ordered.problem().outcome, NOT_APPLIED);
     for path in ["/readyz", "/clusterz", "/v1/items/5", "/lookup/5"] {
-        expect_refused(&shop.get(path).await, &words);
+        expect_refused(&client.get(path).await, &words);
     }
     let import = Request::post("/v1/import").body(Body::from("id,title\n")).unwrap();
-    expect_refused(&shop.send(import).await, &words);
-    let bought = shop.get("/buy/5").await;
+    expect_refused(&client.send(import).await, &words);
+    let bought = client.get("/buy/5").await;
     assert_eq!((bought.status, &bought.body[..]), (503, &br#"{"Result": "0"}"#[..]));
     assert_eq!(served([&old, &new]), [0, 0]);
 
     new.nodes[0].kill().await;
-    until("the other cluster is used", async || shop.get("/readyz").await.status == 200).await;
-    assert_eq!(shop.order(5).await.status, 201);
-    assert_eq!(old.truth().sales, [5]);
+    until("the other cluster is used", async || client.get("/readyz").await.status == 200).await;
+    assert_eq!(client.order(5).await.status, 201);
+    assert_eq!(old.state().sales, [5]);
 }
 
 #[tokio::test]
@@ -62,8 +60,8 @@ async fn dead_seed_delays_start_briefly() {
     let (old, new, seeds) = old_and_new().await;
     new.nodes[0].kill().await;
     let settings = Settings { deadline: Duration::from_secs(5), ..settings(seeds) };
-    assert_eq!(Shop::start(settings).order(5).await.status, 201);
-    assert_eq!(old.truth().sales, [5]);
+    assert_eq!(FacadeClient::start(settings).order(5).await.status, 201);
+    assert_eq!(old.state().sales, [5]);
 }
 
 #[tokio::test]
@@ -71,28 +69,28 @@ async fn pinned_cluster_is_used_beside_another() {
     let (old, new, seeds) = old_and_new().await;
     let pinned = |id: &str| {
         let cluster_id = Some(id.to_owned());
-        Shop::start(Settings { cluster_id, ..settings(seeds.clone()) })
+        FacadeClient::start(Settings { cluster_id, ..settings(seeds.clone()) })
     };
     assert_eq!(pinned("old").order(5).await.status, 201);
     assert_eq!(pinned("new").order(6).await.status, 201);
-    assert_eq!((&old.truth().sales, &new.truth().sales), (&vec![5], &vec![6]));
+    assert_eq!((&old.state().sales, &new.state().sales), (&vec![5], &vec![6]));
     let words = ["lost (facade.cluster_id)", "new at", "old at", "restart the facade"];
     expect_refused(&pinned("lost").order(7).await, &words);
 }
 
-/// No poll tells the facade in time.
+/// The cluster is replaced between two polls.
 #[tokio::test]
-async fn write_is_not_done_by_the_successor_of_a_pinned_cluster() {
+async fn replacement_of_pinned_cluster_applies_no_write() {
     let store = Store::of_three().await;
-    let shop = store
+    let client = store
         .facade(|settings| {
             settings.cluster_id = Some("mock".to_owned());
             settings.poll_interval = LONG;
         })
         .await;
-    store.truth().cluster_id = "restored".into();
-    let got = shop.order(5).await;
+    store.state().cluster_id = "restored".into();
+    let got = client.order(5).await;
     expect_refused(&got, &["mock (facade.cluster_id)", "restored at"]);
     assert_eq!(got.problem().outcome, NOT_APPLIED);
-    assert!(store.truth().sales.is_empty());
+    assert!(store.state().sales.is_empty());
 }

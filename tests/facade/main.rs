@@ -1,4 +1,4 @@
-//! The facade against members that misbehave on purpose: mock nodes on real sockets.
+//! The facade with mock nodes on real sockets, which inject failures.
 
 #![allow(clippy::unwrap_used)]
 
@@ -6,8 +6,8 @@ mod caching;
 mod clusters;
 mod feeds;
 mod frames;
+mod invalidation;
 mod mock;
 mod rate_limits;
 mod reads;
-mod touching;
 mod writes;

@@ -1,31 +1,38 @@
-//! A store in memory, and nodes that serve it and can be told to fail.
+//! A store in memory, mock nodes that serve it and inject failures, and a client of a facade.
 
-use std::collections::{BTreeMap, HashMap};
-use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
+use std::{
+    collections::{BTreeMap, HashMap},
+    net::SocketAddr,
+    sync::{
+        Arc, Mutex, MutexGuard,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
-use axum::Router;
-use axum::body::{Body, BodyDataStream, Bytes, to_bytes};
-use axum::extract::{Request, State};
-use axum::response::{IntoResponse, Response};
+use axum::{
+    Router,
+    body::{Body, BodyDataStream, Bytes, to_bytes},
+    extract::{Request, State},
+    response::{IntoResponse, Response},
+};
 use futures_util::StreamExt;
-use http::header::HOST;
-use http::{HeaderMap, HeaderName, Method, StatusCode};
-use pygmy::api::{Change, ChangePage, Cluster, Member, Problem, WriteOutcome, header};
-use pygmy::facade::{Facade, Settings};
-use pygmy::http::app::App;
-use pygmy::http::frames::{Frames, with_frames};
-use pygmy::http::problem::{ApiError, Code};
-use pygmy::http::serve::{Limits, serve};
-use tokio::net::TcpListener;
-use tokio::sync::watch;
-use tokio::task::JoinHandle;
+use http::{HeaderMap, HeaderName, Method, StatusCode, header::HOST};
+use pygmy::{
+    api::{Change, ChangePage, Cluster, Member, Problem, WriteOutcome, header},
+    facade::{Facade, Settings},
+    http::{
+        app::App,
+        frames::{Frames, with_frames},
+        problem::{ApiError, Code},
+        serve::{Limits, serve},
+    },
+};
+use tokio::{net::TcpListener, sync::watch, task::JoinHandle};
 
-/// Far longer than anything here takes: reaching it means that it never happens.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
-/// For the limits that a test is not about.
+/// Far longer than any test: if a test reaches it, the expected event never happens.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+/// For limits that do not matter in a test.
 pub(crate) const LONG: Duration = Duration::from_secs(600);
 
 /// Waits until a condition holds.
@@ -35,70 +42,71 @@ pub(crate) async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
     };
-    let waited = tokio::time::timeout(PATIENCE, waiting).await;
-    waited.unwrap_or_else(|_| panic!("it never came to this: {what}"));
+    let waited = tokio::time::timeout(TIMEOUT, waiting).await;
+    waited.unwrap_or_else(|_| panic!("timed out waiting until {what}"));
 }
 
-/// What all nodes share: the truth.
+/// The state of the store, shared by all nodes.
 #[derive(Default)]
-pub(crate) struct Truth {
+pub(crate) struct StoreState {
     pub(crate) cluster_id: String,
     pub(crate) term: u64,
     pub(crate) leader: Option<String>,
     pub(crate) members: BTreeMap<String, Member>,
     pub(crate) index: u64,
     pub(crate) stock: BTreeMap<u64, u64>,
-    /// What each key was answered with.
+    /// The reply to each idempotency key.
     pub(crate) keys: HashMap<String, (StatusCode, String, u64)>,
     pub(crate) sales: Vec<u64>,
     pub(crate) changes: Vec<Change>,
-    /// Changes up to here are no longer kept.
-    pub(crate) gone_up_to: u64,
-    /// What requests with this method and path do, where it is not to sell.
+    /// Changes up to this index are no longer retained.
+    pub(crate) pruned_up_to: u64,
+    /// The replies to requests with this method and path, except those that sell.
     pub(crate) scripts: HashMap<(Method, String), Script>,
 }
 
-/// A reply that a test makes up. No change tells of it, so that only whoever passes it on can know.
+/// A prepared reply. The change feed has no change for it, so a facade learns of it from this reply
+/// only.
 #[derive(Debug, Clone)]
 pub(crate) struct Script {
     pub(crate) status: StatusCode,
     pub(crate) body: String,
-    /// Items whose stock is another afterwards.
+    /// Items and the stock that the request sets.
     pub(crate) sets: Vec<(u64, u64)>,
 }
 
-/// How a node behaves.
+/// The failures that a node injects.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Behaviour {
-    /// Requests that begin with this path are taken, and their answer waits until this is lifted.
+    /// Requests with this path prefix are received, and held until this is unset.
     pub(crate) hold: Option<&'static str>,
-    /// Requests that begin with this path are done, and their answer waits until this is lifted.
-    pub(crate) hold_answer: Option<&'static str>,
-    /// Requests that begin with this path fail with this code.
+    /// Requests with this path prefix are applied, and their reply is held until this is unset.
+    pub(crate) hold_reply: Option<&'static str>,
+    /// Requests with this path prefix fail with this code.
     pub(crate) fail: Option<(&'static str, Code, Option<WriteOutcome>)>,
-    /// How many of them do.
+    /// The number of these failures; `None` for all requests.
     pub(crate) fail_times: Option<usize>,
-    /// Replies to requests that begin with this path break off in the middle.
-    pub(crate) break_off: Option<&'static str>,
-    /// This node applies nothing beyond this index.
-    pub(crate) stuck_at: Option<u64>,
+    /// Replies to requests with this path prefix are truncated.
+    pub(crate) truncate: Option<&'static str>,
+    /// The node lags behind: it has applied the log up to this index only.
+    pub(crate) applied_up_to: Option<u64>,
     pub(crate) not_ready: bool,
-    /// This node is asked for the membership and does not answer.
-    pub(crate) mute: bool,
+    /// The node does not reply to polls and health checks.
+    pub(crate) is_silent: bool,
 }
 
-/// A request as a node saw it.
+/// A request that a node has received.
 #[derive(Debug, Clone)]
-pub(crate) struct Seen {
+pub(crate) struct SeenRequest {
     pub(crate) method: Method,
     pub(crate) target: String,
     pub(crate) headers: HeaderMap,
     pub(crate) body: Bytes,
 }
 
-impl Seen {
-    /// Whether it came by frames: only HTTP/1.1 has to say which host is meant.
-    pub(crate) fn by_frames(&self) -> bool {
+impl SeenRequest {
+    /// Whether it came in a frame: only HTTP/1.1 requires a `Host`.
+    pub(crate) fn is_frame(&self) -> bool {
         !self.headers.contains_key(HOST)
     }
 }
@@ -107,33 +115,33 @@ pub(crate) struct Node {
     pub(crate) name: String,
     pub(crate) address: SocketAddr,
     pub(crate) behaviour: watch::Sender<Behaviour>,
-    pub(crate) seen: Mutex<Vec<Seen>>,
-    /// What it was asked for changes with, which is not among `seen`.
+    pub(crate) seen: Mutex<Vec<SeenRequest>>,
+    /// The targets of requests for changes, which are not in `seen`.
     pub(crate) followed: Mutex<Vec<String>>,
-    truth: watch::Sender<()>,
-    shared: Arc<Mutex<Truth>>,
+    changed: watch::Sender<()>,
+    shared: Arc<Mutex<StoreState>>,
     serving: Mutex<Option<JoinHandle<()>>>,
-    /// Whether it takes requests by frames, from its next start on.
-    pub(crate) takes_frames: AtomicBool,
+    /// Whether it supports frames, from its next start on.
+    pub(crate) supports_frames: AtomicBool,
     frames: Mutex<Option<Frames>>,
 }
 
 pub(crate) struct Store {
     pub(crate) nodes: Vec<Arc<Node>>,
-    shared: Arc<Mutex<Truth>>,
+    shared: Arc<Mutex<StoreState>>,
     changed: watch::Sender<()>,
 }
 
 impl Store {
-    /// A cluster of members with these names and roles; the first leads.
+    /// A cluster of members with these names and roles. The first one leads.
     pub(crate) async fn start(members: &[(&str, &[&str])]) -> Self {
-        let shared = Arc::new(Mutex::new(Truth {
+        let shared = Arc::new(Mutex::new(StoreState {
             cluster_id: "mock".into(),
             term: 1,
             leader: members.first().map(|(name, _)| (*name).to_owned()),
             index: 10,
             stock: (1..=9).map(|item| (item, 100)).collect(),
-            ..Truth::default()
+            ..StoreState::default()
         }));
         let changed = watch::Sender::new(());
         let mut nodes = Vec::new();
@@ -146,10 +154,10 @@ impl Store {
                 behaviour: watch::Sender::new(Behaviour::default()),
                 seen: Mutex::default(),
                 followed: Mutex::default(),
-                truth: changed.clone(),
+                changed: changed.clone(),
                 shared: Arc::clone(&shared),
                 serving: Mutex::default(),
-                takes_frames: AtomicBool::new(true),
+                supports_frames: AtomicBool::new(true),
                 frames: Mutex::default(),
             });
             node.serve(listener);
@@ -172,46 +180,46 @@ impl Store {
         Self { nodes, shared, changed }
     }
 
-    /// Three members that serve everything.
+    /// Three members with both roles.
     pub(crate) async fn of_three() -> Self {
         let both: &[&str] = &["catalog", "order"];
         Self::start(&[("n1", both), ("n2", both), ("n3", both)]).await
     }
 
-    pub(crate) fn truth(&self) -> MutexGuard<'_, Truth> {
+    pub(crate) fn state(&self) -> MutexGuard<'_, StoreState> {
         self.shared.lock().unwrap()
     }
 
-    /// Says who leads from now on.
+    /// Changes the leader.
     pub(crate) fn elect(&self, leader: Option<usize>) {
-        let mut truth = self.truth();
-        truth.term += 1;
-        truth.leader = leader.map(|n| self.nodes[n].name.clone());
+        let mut state = self.state();
+        state.term += 1;
+        state.leader = leader.map(|n| self.nodes[n].name.clone());
     }
 
-    /// A sale that does not come through the facade.
+    /// Sells an item without the facade.
     pub(crate) fn sell_elsewhere(&self, item: u64) {
-        self.truth().sell(item);
+        self.state().sell(item);
         self.changed.send_replace(());
     }
 
-    /// A facade that knows the first member only, and has learned of the others.
-    pub(crate) async fn facade(&self, change: impl FnOnce(&mut Settings)) -> Shop {
+    /// A facade whose only seed is the first member. It has already learned the others.
+    pub(crate) async fn facade(&self, change: impl FnOnce(&mut Settings)) -> FacadeClient {
         let mut settings = settings(vec![self.nodes[0].address.to_string()]);
         change(&mut settings);
-        let shop = Shop::start(settings);
-        let names = self.truth().members.len();
-        until("the facade knows all members", async || shop.flags().await.len() == names).await;
-        shop
+        let client = FacadeClient::start(settings);
+        let names = self.state().members.len();
+        until("the facade knows all members", async || client.flags().await.len() == names).await;
+        client
     }
 
-    /// How many requests each node got whose target begins so.
+    /// The number of requests with this target prefix that each node has received.
     pub(crate) fn counts(&self, path: &str) -> Vec<usize> {
-        self.nodes.iter().map(|node| node.seen_of(path).len()).collect()
+        self.nodes.iter().map(|node| node.requests_to(path).len()).collect()
     }
 }
 
-/// Settings with which nothing happens by the clock, unless a test says so.
+/// Settings without timeouts, unless a test sets them.
 pub(crate) fn settings(seeds: Vec<String>) -> Settings {
     Settings {
         seeds,
@@ -227,7 +235,7 @@ pub(crate) fn settings(seeds: Vec<String>) -> Settings {
     }
 }
 
-impl Truth {
+impl StoreState {
     fn sell(&mut self, item: u64) -> Option<u64> {
         let stock = self.stock.get_mut(&item)?;
         *stock -= 1;
@@ -247,7 +255,7 @@ impl Truth {
 impl Node {
     fn serve(self: &Arc<Self>, listener: TcpListener) {
         let mut app = App::from(Router::new().fallback(handle).with_state(Arc::clone(self)));
-        if self.takes_frames.load(Ordering::Relaxed) {
+        if self.supports_frames.load(Ordering::Relaxed) {
             let (with, frames) = with_frames(app);
             app = with;
             *self.frames.lock().unwrap() = Some(frames);
@@ -259,7 +267,7 @@ impl Node {
         *self.serving.lock().unwrap() = Some(serving);
     }
 
-    /// Cuts all connections and refuses new ones.
+    /// Closes all connections and refuses new ones.
     pub(crate) async fn kill(&self) {
         let serving = self.serving.lock().unwrap().take().expect("it runs");
         serving.abort();
@@ -267,16 +275,16 @@ impl Node {
         drop(self.frames.lock().unwrap().take());
     }
 
-    /// Refuses new connections, and answers what has come by frames before it ends.
-    pub(crate) async fn end(&self) {
+    /// Shuts down gracefully: refuses new connections, and answers the pending requests in frames.
+    pub(crate) async fn shut_down(&self) {
         let serving = self.serving.lock().unwrap().take().expect("it runs");
-        let frames = self.frames.lock().unwrap().take().expect("it takes frames");
+        let frames = self.frames.lock().unwrap().take().expect("it supports frames");
         serving.abort();
         let _ = serving.await;
         frames.end(LONG).await;
     }
 
-    /// Comes back under its address.
+    /// Starts again at the same address.
     pub(crate) async fn restart(self: &Arc<Self>) {
         let mut listener = None;
         until("the address is free", async || {
@@ -287,38 +295,38 @@ impl Node {
         self.serve(listener.unwrap());
     }
 
-    pub(crate) fn behave(&self, behaviour: Behaviour) {
+    pub(crate) fn set_behaviour(&self, behaviour: Behaviour) {
         self.behaviour.send_replace(behaviour);
     }
 
-    pub(crate) fn seen_of(&self, path: &str) -> Vec<Seen> {
+    pub(crate) fn requests_to(&self, path: &str) -> Vec<SeenRequest> {
         let seen = self.seen.lock().unwrap();
         seen.iter().filter(|seen| seen.target.starts_with(path)).cloned().collect()
     }
 
-    fn truth(&self) -> MutexGuard<'_, Truth> {
+    fn state(&self) -> MutexGuard<'_, StoreState> {
         self.shared.lock().unwrap()
     }
 
-    /// The index up to which this node has applied.
+    /// The index up to which this node has applied the log.
     fn index(&self) -> u64 {
-        let stuck_at = self.behaviour.borrow().stuck_at.unwrap_or(u64::MAX);
-        self.truth().index.min(stuck_at)
+        let applied_up_to = self.behaviour.borrow().applied_up_to.unwrap_or(u64::MAX);
+        self.state().index.min(applied_up_to)
     }
 
     fn cluster(&self) -> Cluster {
-        let truth = self.truth();
+        let state = self.state();
         Cluster {
-            cluster_id: truth.cluster_id.clone(),
-            leader: truth.leader.clone(),
-            term: truth.term,
+            cluster_id: state.cluster_id.clone(),
+            leader: state.leader.clone(),
+            term: state.term,
             maintenance: false,
-            members: truth.members.values().cloned().collect(),
+            members: state.members.values().cloned().collect(),
         }
     }
 
-    /// Fails if this request is one of those that shall.
-    fn planned_failure(&self, path: &str) -> Option<Response> {
+    /// The injected failure of a request, if it has one.
+    fn injected_failure(&self, path: &str) -> Option<Response> {
         let mut failure = None;
         self.behaviour.send_if_modified(|behaviour| {
             if let Some((prefix, code, outcome)) = behaviour.fail
@@ -326,7 +334,7 @@ impl Node {
                 && behaviour.fail_times != Some(0)
             {
                 behaviour.fail_times = behaviour.fail_times.map(|times| times - 1);
-                let error = ApiError::new(code, "as planned");
+                let error = ApiError::new(code, "injected");
                 failure = Some(match outcome {
                     Some(outcome) => error.outcome(outcome),
                     None => error,
@@ -337,15 +345,15 @@ impl Node {
         failure.map(IntoResponse::into_response)
     }
 
-    fn write(&self, path: &str, seen: &Seen) -> Response {
-        let mut truth = self.truth();
-        if truth.leader.is_none() {
+    fn write(&self, path: &str, seen: &SeenRequest) -> Response {
+        let mut state = self.state();
+        if state.leader.is_none() {
             return ApiError::new(Code::NoLeader, "none")
                 .outcome(WriteOutcome::NotApplied)
                 .into_response();
         }
         let key = seen.headers[header::IDEMPOTENCY_KEY].to_str().unwrap().to_owned();
-        if let Some((status, body, index)) = truth.keys.get(&key).cloned() {
+        if let Some((status, body, index)) = state.keys.get(&key).cloned() {
             return reply(&self.name, index, status, body);
         }
         let (item, status) = match path.strip_prefix("/buy/") {
@@ -355,7 +363,7 @@ impl Node {
                 (order.lines[0].item, StatusCode::CREATED)
             }
         };
-        let (status, body) = match truth.sell(item) {
+        let (status, body) = match state.sell(item) {
             Some(left) => {
                 let body = serde_json::json!({ "Result": "1", "Stock": left.to_string(),
                     "lines": [{ "item": item }] });
@@ -363,38 +371,38 @@ impl Node {
             }
             None => (StatusCode::NOT_FOUND, "{}".to_owned()),
         };
-        let index = truth.index;
-        truth.keys.insert(key, (status, body.clone(), index));
-        drop(truth);
-        self.truth.send_replace(());
+        let index = state.index;
+        state.keys.insert(key, (status, body.clone(), index));
+        drop(state);
+        self.changed.send_replace(());
         reply(&self.name, index, status, body)
     }
 
-    fn scripted(&self, path: &str, seen: &Seen) -> Option<Response> {
-        let mut truth = self.truth();
+    fn scripted(&self, path: &str, seen: &SeenRequest) -> Option<Response> {
+        let mut state = self.state();
         let Script { status, body, sets } =
-            truth.scripts.get(&(seen.method.clone(), path.to_owned()))?.clone();
-        truth.index += 1;
-        truth.stock.extend(sets);
-        Some(reply(&self.name, truth.index, status, body))
+            state.scripts.get(&(seen.method.clone(), path.to_owned()))?.clone();
+        state.index += 1;
+        state.stock.extend(sets);
+        Some(reply(&self.name, state.index, status, body))
     }
 
-    fn read(&self, path: &str, seen: &Seen) -> Response {
+    fn read(&self, path: &str, seen: &SeenRequest) -> Response {
         let text = |name: HeaderName| seen.headers.get(name).map(|value| value.to_str().unwrap());
         let level = text(header::CONSISTENCY).unwrap_or("linearizable");
         let index = self.index();
         let min_index: u64 = text(header::MIN_INDEX).map_or(0, |text| text.parse().unwrap());
-        if level == "session" && min_index > self.truth().index {
+        if level == "session" && min_index > self.state().index {
             return ApiError::new(Code::IndexAhead, "ahead").into_response();
         }
         if level == "session" && min_index > index {
             return ApiError::new(Code::TooStale, "behind").into_response();
         }
-        if level == "linearizable" && self.truth().leader.is_none() {
+        if level == "linearizable" && self.state().leader.is_none() {
             return ApiError::new(Code::NoLeader, "none").into_response();
         }
         let item: u64 = path.trim_matches('/').rsplit('/').next().unwrap().parse().unwrap_or(0);
-        let stock = self.truth().stock.get(&item).copied();
+        let stock = self.state().stock.get(&item).copied();
         let body = serde_json::json!({ "item": item, "stock": stock, "level": level });
         reply(&self.name, index, StatusCode::OK, body.to_string())
     }
@@ -407,31 +415,31 @@ impl Node {
         };
         let after: u64 = value("after").unwrap_or_else(|| self.index());
         let limit = usize::try_from(value("limit").unwrap()).unwrap();
-        let mut changed = self.truth.subscribe();
+        let mut changed = self.changed.subscribe();
         let page = || {
-            let truth = self.truth();
-            let stuck_at = self.behaviour.borrow().stuck_at.unwrap_or(u64::MAX);
-            let changes: Vec<Change> = truth
+            let state = self.state();
+            let applied_up_to = self.behaviour.borrow().applied_up_to.unwrap_or(u64::MAX);
+            let changes: Vec<Change> = state
                 .changes
                 .iter()
-                .filter(|change| change.index > after && change.index <= stuck_at)
+                .filter(|change| change.index > after && change.index <= applied_up_to)
                 .take(limit)
                 .cloned()
                 .collect();
             let next_after = match changes.last() {
                 Some(last) if changes.len() == limit => last.index,
-                Some(_) | None => truth.index.min(stuck_at).max(after),
+                Some(_) | None => state.index.min(applied_up_to).max(after),
             };
             ChangePage { changes, next_after }
         };
         let held = Duration::from_millis(value("wait_ms").unwrap_or(0));
         let _ = tokio::time::timeout(held, async {
-            while page().changes.is_empty() && after >= self.truth().gone_up_to {
+            while page().changes.is_empty() && after >= self.state().pruned_up_to {
                 changed.changed().await.unwrap();
             }
         })
         .await;
-        if after < self.truth().gone_up_to {
+        if after < self.state().pruned_up_to {
             let index = self.index();
             let mut gone = ApiError::new(Code::HistoryGone, "gone").into_response();
             gone.headers_mut().insert(header::INDEX, index.into());
@@ -444,17 +452,17 @@ impl Node {
 }
 
 impl Node {
-    /// A live feed, an event for each change.
-    fn feed(self: &Arc<Self>, seen: &Seen) -> Response {
+    /// A live feed with one event for each change.
+    fn feed(self: &Arc<Self>, seen: &SeenRequest) -> Response {
         let last_seen = seen.headers.get("last-event-id");
         let after = last_seen.map_or(0, |index| index.to_str().unwrap().parse().unwrap());
-        if after < self.truth().gone_up_to {
+        if after < self.state().pruned_up_to {
             return ApiError::new(Code::HistoryGone, "gone").into_response();
         }
-        let state = (Arc::clone(self), self.truth.subscribe(), after);
+        let state = (Arc::clone(self), self.changed.subscribe(), after);
         let events = futures_util::stream::unfold(state, |(node, mut changed, after)| async move {
             loop {
-                let next = node.truth().changes.iter().find(|change| change.index > after).cloned();
+                let next = node.state().changes.iter().find(|change| change.index > after).cloned();
                 if let Some(change) = next {
                     let data = serde_json::to_string(&[&change]).unwrap();
                     let event = format!("id: {}\ndata: {data}\n\n", change.index);
@@ -477,16 +485,16 @@ async fn handle(State(node): State<Arc<Node>>, request: Request) -> Response {
     let path = parts.uri.path().to_owned();
     let mut behaviour = node.behaviour.subscribe();
     let body = to_bytes(body, usize::MAX).await.unwrap();
-    let seen = Seen { method: parts.method, target, headers: parts.headers, body };
-    let mute = behaviour.borrow().mute;
+    let seen = SeenRequest { method: parts.method, target, headers: parts.headers, body };
+    let is_silent = behaviour.borrow().is_silent;
     match path.as_str() {
-        "/v1/cluster" if mute => std::future::pending().await,
+        "/v1/cluster" if is_silent => std::future::pending().await,
         "/v1/cluster" => {
             let body = serde_json::to_string(&node.cluster()).unwrap();
             return reply(&node.name, node.index(), StatusCode::OK, body);
         }
         "/readyz" => {
-            let ready = !behaviour.borrow().not_ready && !mute;
+            let ready = !behaviour.borrow().not_ready && !is_silent;
             return match ready {
                 true => StatusCode::OK.into_response(),
                 false => StatusCode::SERVICE_UNAVAILABLE.into_response(),
@@ -499,21 +507,21 @@ async fn handle(State(node): State<Arc<Node>>, request: Request) -> Response {
             node.followed.lock().unwrap().push(seen.target.clone());
             return node.changes(&seen.target).await;
         }
-        // It takes no frames.
+        // The node does not support frames.
         "/frames" => return StatusCode::NOT_FOUND.into_response(),
         _ => {}
     }
-    // A facade must never send anything without it.
-    if seen.headers[header::CLUSTER_ID] != node.truth().cluster_id {
+    // A facade must add it to each request.
+    if seen.headers[header::CLUSTER_ID] != node.state().cluster_id {
         let error = ApiError::new(Code::NoLeader, "another cluster");
         return error.outcome(WriteOutcome::NotApplied).into_response();
     }
     node.seen.lock().unwrap().push(seen.clone());
     let begins = |prefix: Option<&str>| prefix.is_some_and(|prefix| path.starts_with(prefix));
-    if begins(behaviour.borrow().break_off) {
+    if begins(behaviour.borrow().truncate) {
         let broken = futures_util::stream::iter([
             Ok(Bytes::from_static(b"{")),
-            Err(std::io::Error::other("as planned")),
+            Err(std::io::Error::other("injected")),
         ]);
         return Response::builder()
             .header("content-length", 100)
@@ -521,7 +529,7 @@ async fn handle(State(node): State<Arc<Node>>, request: Request) -> Response {
             .unwrap();
     }
     behaviour.wait_for(|behaviour| !begins(behaviour.hold)).await.unwrap();
-    if let Some(failure) = node.planned_failure(&path) {
+    if let Some(failure) = node.injected_failure(&path) {
         return failure;
     }
     let response = match (&seen.method, path.as_str()) {
@@ -534,7 +542,7 @@ async fn handle(State(node): State<Arc<Node>>, request: Request) -> Response {
             .scripted(&path, &seen)
             .unwrap_or_else(|| reply(&node.name, node.index(), StatusCode::OK, "{}".to_owned())),
     };
-    behaviour.wait_for(|behaviour| !begins(behaviour.hold_answer)).await.unwrap();
+    behaviour.wait_for(|behaviour| !begins(behaviour.hold_reply)).await.unwrap();
     response
 }
 
@@ -547,24 +555,24 @@ fn reply(node: &str, index: u64, status: StatusCode, body: String) -> Response {
     response
 }
 
-/// A facade, and what a client does with it.
-pub(crate) struct Shop {
+/// A client of a facade, which runs in this process.
+pub(crate) struct FacadeClient {
     pub(crate) facade: Arc<Facade>,
     app: App,
 }
 
-/// A live feed as a client sees it.
+/// A live feed that a client has received.
 pub(crate) struct Feed {
     chunks: BodyDataStream,
     text: String,
 }
 
 impl Feed {
-    /// The index of the next event; none at the end.
+    /// The index of the next event; `None` at the end.
     pub(crate) async fn next(&mut self) -> Option<u64> {
         while !self.text.contains("\n\n") {
-            let chunk = tokio::time::timeout(PATIENCE, self.chunks.next()).await;
-            let chunk = chunk.expect("something comes, or it ends")?;
+            let chunk = tokio::time::timeout(TIMEOUT, self.chunks.next()).await;
+            let chunk = chunk.expect("the feed continues or ends")?;
             self.text += std::str::from_utf8(&chunk.unwrap()).unwrap();
         }
         let (event, rest) = self.text.split_once("\n\n").unwrap();
@@ -574,53 +582,54 @@ impl Feed {
     }
 }
 
-/// A reply as a client sees it.
+/// A reply that a client has received.
 #[derive(Debug)]
-pub(crate) struct Got {
+pub(crate) struct Reply {
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,
     pub(crate) body: Bytes,
 }
 
-impl Shop {
+impl FacadeClient {
     pub(crate) fn start(settings: Settings) -> Self {
         let facade = Facade::start(settings);
         Self { app: facade.app(), facade }
     }
 
-    /// A live feed of changes, resumed after an index: who serves it, and what it says.
+    /// Resumes the live feed of changes after an index. Returns the node that serves it and the
+    /// feed.
     pub(crate) async fn follow(&self, last_seen: u64) -> (String, Feed) {
         let request = Request::get("/v1/changes")
             .header("accept", "text/event-stream")
             .header("last-event-id", last_seen);
         let response = self.app.answer(request.body(Body::empty()).unwrap());
-        let response = tokio::time::timeout(PATIENCE, response).await.expect("an answer");
+        let response = tokio::time::timeout(TIMEOUT, response).await.expect("the facade replies");
         assert_eq!(response.status(), 200, "{response:?}");
         let node = response.headers()[header::NODE].to_str().unwrap().to_owned();
         (node, Feed { chunks: response.into_body().into_data_stream(), text: String::new() })
     }
 
-    pub(crate) async fn send(&self, request: Request) -> Got {
+    pub(crate) async fn send(&self, request: Request) -> Reply {
         let response = self.app.answer(request);
         let answered = async {
             let (parts, body) = response.await.into_parts();
             let body = to_bytes(body, usize::MAX).await.unwrap();
-            Got { status: parts.status.as_u16(), headers: parts.headers, body }
+            Reply { status: parts.status.as_u16(), headers: parts.headers, body }
         };
-        tokio::time::timeout(PATIENCE, answered).await.expect("an answer")
+        tokio::time::timeout(TIMEOUT, answered).await.expect("the facade replies")
     }
 
-    pub(crate) async fn get(&self, target: &str) -> Got {
+    pub(crate) async fn get(&self, target: &str) -> Reply {
         self.send(Request::get(target).body(Body::empty()).unwrap()).await
     }
 
-    /// The same, while the test goes on.
-    pub(crate) fn spawn_get(&self, target: &'static str) -> JoinHandle<Got> {
-        let shop = Self { facade: Arc::clone(&self.facade), app: self.app.clone() };
-        tokio::spawn(async move { shop.get(target).await })
+    /// The same in a task of its own.
+    pub(crate) fn spawn_get(&self, target: &'static str) -> JoinHandle<Reply> {
+        let client = Self { facade: Arc::clone(&self.facade), app: self.app.clone() };
+        tokio::spawn(async move { client.get(target).await })
     }
 
-    pub(crate) async fn order(&self, item: u64) -> Got {
+    pub(crate) async fn order(&self, item: u64) -> Reply {
         let body = serde_json::json!({ "lines": [{ "item": item, "quantity": 1 }] }).to_string();
         self.send(Request::post("/v1/orders").body(Body::from(body)).unwrap()).await
     }
@@ -630,7 +639,7 @@ impl Shop {
     }
 }
 
-impl Got {
+impl Reply {
     pub(crate) fn header(&self, name: impl AsRef<str>) -> Option<&str> {
         self.headers.get(name.as_ref()).map(|value| value.to_str().unwrap())
     }

@@ -1,9 +1,9 @@
-//! Disks fill up under load and get room again: no confirmed order is lost, reads go on, and the nodes
-//! resume by themselves.
+//! Disks fill up under load and get free space again: no confirmed order is lost, reads succeed,
+//! and the nodes accept writes again without a restart.
 //!
-//! Members have equal disks, so all of them fill up at once: their data lies in one small file system.
-//! It is in memory, in a mount namespace of its own that ends with the test. Where that is not allowed
-//! it says SKIPPED and why.
+//! The members have equal disks, so all of them fill up at once: their data is in one small tmpfs.
+//! It is mounted in a private mount namespace, which ends with the test. Where that is not
+//! permitted, the test prints SKIPPED and the reason.
 
 #![allow(clippy::unwrap_used)]
 
@@ -26,74 +26,68 @@ use harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     http::Http,
     load::Buyers,
-    until,
+    skipped, until,
 };
 
-/// Set in the process that has a mount namespace of its own, to where the file system is.
+/// Set in the process inside the private mount namespace, to the mount point.
 const INSIDE: &str = "PYGMY_FULL_DISK_INSIDE";
-/// How often the disk fills up.
+/// The number of times that the disk fills up.
 const CYCLES: &str = "PYGMY_FULL_DISK_CYCLES";
 const CYCLES_DEFAULT: usize = 6;
 const MOUNT: &str = "mount -t tmpfs -o size=300m pygmy-full-disk \"$0\" && exec \"$@\"";
 const NAMES: [&str; 3] = ["node1", "node2", "node3"];
 
-/// Runs a program with a small file system at a place.
-fn inside(user_namespace: bool, place: &Path, program: &Path) -> Command {
+/// A command that runs a program with a small file system at a mount point.
+fn inside(user_namespace: bool, mount_point: &Path, program: &Path) -> Command {
     let mut command = Command::new("unshare");
     if user_namespace {
         command.args(["--user", "--map-root-user"]);
     }
     command.args(["--mount", "--propagation", "private", "--", "sh", "-c", MOUNT]);
-    command.arg(place).arg(program);
+    command.arg(mount_point).arg(program);
     command
 }
 
 #[test]
-fn full_disks_lose_nothing_and_resume() {
-    if let Some(place) = std::env::var_os(INSIDE) {
+fn full_disk_loses_no_confirmed_order() {
+    if let Some(mount_point) = std::env::var_os(INSIDE) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(LocalSet::new().run_until(fill_and_free(Path::new(&place))));
+        runtime.block_on(LocalSet::new().run_until(fill_and_free(Path::new(&mount_point))));
         return;
     }
-    let place = tempfile::Builder::new().prefix("pygmy-full-disk-").tempdir().unwrap();
-    let tried = [false, true].map(|user_namespace| {
-        let output = inside(user_namespace, place.path(), Path::new("true")).output();
+    let mount_point = tempfile::Builder::new().prefix("pygmy-full-disk-").tempdir().unwrap();
+    let attempts = [false, true].map(|user_namespace| {
+        let output = inside(user_namespace, mount_point.path(), Path::new("true")).output();
         match output {
             Ok(output) if output.status.success() => Ok(user_namespace),
             Ok(output) => Err(String::from_utf8_lossy(&output.stderr).trim().replace('\n', "; ")),
             Err(error) => Err(error.to_string()),
         }
     });
-    let Some(user_namespace) = tried.iter().find_map(|tried| tried.as_ref().ok()) else {
-        // Past the capture of the test harness, so that it is not taken for a pass.
-        let warning = format!("\nSKIPPED: full disks on real files: {tried:?}\n\n");
-        fs::OpenOptions::new()
-            .write(true)
-            .open("/dev/stderr")
-            .and_then(|mut stderr| stderr.write_all(warning.as_bytes()))
-            .unwrap();
+    let Some(user_namespace) = attempts.iter().find_map(|attempt| attempt.as_ref().ok()) else {
+        skipped::report("full disks on real files", format_args!("{attempts:?}"));
         return;
     };
-    let status = inside(*user_namespace, place.path(), &std::env::current_exe().unwrap())
-        .args(["--exact", "full_disks_lose_nothing_and_resume", "--nocapture"])
-        .env(INSIDE, place.path())
+    let status = inside(*user_namespace, mount_point.path(), &std::env::current_exe().unwrap())
+        .args(["--exact", "full_disk_loses_no_confirmed_order", "--nocapture"])
+        .env(INSIDE, mount_point.path())
         .status()
         .unwrap();
     assert!(status.success(), "{status}");
 }
 
-/// Takes all the space that is left, so long as it lives.
+/// A file that takes all free space. Dropping this value deletes it.
 struct Filler(PathBuf);
 
 impl Filler {
     fn new(path: PathBuf) -> Self {
         let mut file = File::create(&path).unwrap();
-        let mut piece = vec![1; 1 << 20];
-        while !piece.is_empty() {
-            match file.write(&piece) {
+        let mut chunk = vec![1; 1 << 20];
+        while !chunk.is_empty() {
+            match file.write(&chunk) {
                 Ok(_) => {}
-                // To the last byte.
-                Err(e) if e.kind() == ErrorKind::StorageFull => piece.truncate(piece.len() / 2),
+                // Smaller chunks fill the disk to the last byte.
+                Err(e) if e.kind() == ErrorKind::StorageFull => chunk.truncate(chunk.len() / 2),
                 Err(e) => panic!("{e}"),
             }
         }
@@ -107,7 +101,8 @@ impl Drop for Filler {
     }
 }
 
-/// Reads at nodes all the time. Every read must succeed, but for those of a node that is restarted.
+/// Clients that read from each node continuously. Every read must succeed, except while the node
+/// restarts.
 struct Readers {
     stop: Rc<Cell<bool>>,
     restarted: Rc<Cell<Option<&'static str>>>,
@@ -185,23 +180,23 @@ async fn fill_and_free(disk: &Path) {
         })
         .await;
 
-        // A node starts on a full disk, be it the leader or not.
+        // A node can start on a full disk, whether it was the leader or a follower.
         let name = NAMES[cycle % NAMES.len()];
         readers.restarted.set(Some(name));
         cluster.kill(name);
         cluster.start_node(name);
         cluster.await_node(name).await;
         readers.restarted.set(None);
-        let disk = cluster.verbose(name).await["disk"].clone();
+        let disk = cluster.readiness(name).await["disk"].clone();
         assert!(disk["free_bytes"].as_u64().unwrap() < 1 << 20, "{disk}");
 
         drop(filler);
         buyers.await_confirmed(50).await;
-        let told = buyers.stop().await;
-        told.check(&cluster.http, &cluster.facade("")).await;
-        let count = told.confirmed.borrow().len();
+        let outcomes = buyers.stop().await;
+        outcomes.check(&cluster.http, &cluster.facade("")).await;
+        let count = outcomes.confirmed.borrow().len();
         confirmed += count;
-        println!("cycle {}: {count} confirmed orders, all there", cycle + 1);
+        println!("cycle {}: {count} confirmed orders, none lost", cycle + 1);
     }
     let reads = readers.stop().await;
     cluster.verify().await;

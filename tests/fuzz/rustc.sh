@@ -1,6 +1,6 @@
 #!/bin/sh
-# Compiles a crate of the workspace for libFuzzer: it counts which code runs and which values are
-# compared. Optimized a little, because speed finds more, and with all of the dev profile's checks.
+# Compiles a crate of the workspace for libFuzzer: records the covered code and the compared values.
+# Optimization level 1 tries more inputs per second. The checks of the dev profile stay enabled.
 rustc=$1
 shift
 exec "$rustc" "$@" -Cpasses=sancov-module \

@@ -1,4 +1,4 @@
-//! A wall clock that tests set, also while the processes that read it run.
+//! A wall clock that a test can set, also while the processes that read it are running.
 
 use std::{
     fs::File,
@@ -9,8 +9,8 @@ use std::{
 
 use jiff::Timestamp;
 
-/// The wall clock of the processes that are started with it: that of the system and an offset. It
-/// runs at the same rate, and the monotonic clock is not touched.
+/// The wall clock of the processes that are started with it: the system's clock plus an offset. The
+/// rate and the monotonic clock stay the same.
 #[derive(Debug)]
 pub(crate) struct Clock {
     path: PathBuf,
@@ -27,12 +27,12 @@ impl Clock {
         clock
     }
 
-    /// Sets it to `time`, from where it goes on.
+    /// Sets the clock to `time`. It continues from there.
     pub(crate) fn set(&self, time: Timestamp) {
         self.write_offset_ms(time.as_millisecond() - Timestamp::now().as_millisecond());
     }
 
-    /// Moves it forward.
+    /// Moves the clock forward.
     pub(crate) fn advance(&self, by: Duration) {
         self.write_offset_ms(self.offset_ms() + i64::try_from(by.as_millis()).unwrap());
     }

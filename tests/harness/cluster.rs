@@ -1,4 +1,4 @@
-//! A cluster and its facade.
+//! A cluster with its facade.
 
 use std::{
     collections::BTreeMap,
@@ -25,17 +25,17 @@ use super::{
 /// The catalog of the repository, which every profile loads.
 pub(crate) const CATALOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/config/catalog.csv");
 
-/// Storage so small that snapshots and purges come within a few hundred writes.
+/// Small limits, so that a few hundred writes cause snapshots and purges.
 pub(crate) const SMALL_STORAGE: &str = "[storage]\ncheckpoint_interval_ms = 100\n\
     checkpoint_entries = 50\nsnapshot_entries = 200\nkeep_log_entries = 20\n";
 
-/// Timeouts with which a busy machine makes no elections.
-pub(crate) const PATIENT_RAFT: &str =
+/// Long election timeouts, so that a busy machine causes no elections.
+pub(crate) const SLOW_ELECTIONS: &str =
     "[raft]\nheartbeat_ms = 500\nelection_min_ms = 5000\nelection_max_ms = 6000\n";
 
-/// Who takes part, as the configuration names them.
+/// A member, as the configuration describes it.
 #[derive(Debug, Clone)]
-pub(crate) struct Seat {
+pub(crate) struct Member {
     pub(crate) name: String,
     pub(crate) id: u64,
     pub(crate) api: String,
@@ -43,33 +43,33 @@ pub(crate) struct Seat {
     pub(crate) roles: &'static [&'static str],
 }
 
-/// How a cluster is to be.
+/// Describes a cluster.
 #[derive(Debug, Clone)]
 pub(crate) struct Spec {
-    /// Names and roles.
+    /// The name and the roles of each member.
     pub(crate) members: Vec<(&'static str, &'static [&'static str])>,
-    /// More of each node's configuration: whole sections.
+    /// Further sections of each node's configuration.
     pub(crate) node_sections: String,
-    /// More of the facade's only section.
+    /// Further keys of the facade's section.
     pub(crate) facade_settings: String,
-    /// Where each node's data is, instead of in the cluster's directory.
+    /// Data directories outside the cluster's directory, by node.
     pub(crate) data_dirs: BTreeMap<&'static str, PathBuf>,
 }
 
 impl Spec {
-    /// One member that serves both roles.
+    /// One member with both roles.
     pub(crate) fn one() -> Self {
         Self::of(vec![("node1", &["catalog", "order"])])
     }
 
-    /// Three members that serve both roles.
+    /// Three members with both roles.
     pub(crate) fn three() -> Self {
         let both: &[&str] = &["catalog", "order"];
         Self::of(vec![("node1", both), ("node2", both), ("node3", both)])
     }
 
-    /// The original's five.
-    pub(crate) fn seed() -> Self {
+    /// Five members with one role each, as the legacy system had them.
+    pub(crate) fn separate_roles() -> Self {
         let (catalog, order): (&[&str], &[&str]) = (&["catalog"], &["order"]);
         Self::of(vec![
             ("catalog1", catalog),
@@ -98,10 +98,10 @@ impl Spec {
 
 /// A cluster on free ports. Dropping it kills its processes and deletes its directory.
 pub(crate) struct Cluster {
-    pub(crate) seats: Vec<Seat>,
+    pub(crate) members: Vec<Member>,
     pub(crate) http: Http,
     facade_address: String,
-    /// Before the directory, so that the processes are gone when it goes.
+    /// Declared before the directory, so that the processes end before it is deleted.
     running: BTreeMap<String, Process>,
     /// Replaced functions of the C library, by process.
     preloads: BTreeMap<String, Preload>,
@@ -113,11 +113,11 @@ pub(crate) struct Cluster {
 const FACADE: &str = "facade";
 
 impl Cluster {
-    /// Writes the configurations, and starts nothing.
+    /// Writes the configurations and starts no process.
     pub(crate) fn prepare(spec: Spec) -> Self {
-        let seats: Vec<Seat> = (1..)
+        let members: Vec<Member> = (1..)
             .zip(&spec.members)
-            .map(|(id, (name, roles))| Seat {
+            .map(|(id, (name, roles))| Member {
                 name: (*name).to_owned(),
                 id,
                 api: format!("127.0.0.1:{}", free_port()),
@@ -128,7 +128,7 @@ impl Cluster {
         let facade_address = format!("127.0.0.1:{}", free_port());
         let directory = tempfile::Builder::new().prefix("pygmy-e2e-").tempdir().unwrap();
         let cluster = Self {
-            seats,
+            members,
             http: Http::new(),
             facade_address,
             running: BTreeMap::new(),
@@ -137,19 +137,35 @@ impl Cluster {
             spec,
             directory,
         };
-        for seat in &cluster.seats {
-            fs::write(cluster.config(&seat.name), cluster.node_config(seat)).unwrap();
-        }
-        let seeds: Vec<_> = cluster.seats.iter().map(|seat| &seat.api).collect();
-        let facade = format!(
-            "[facade]\nlisten = \"{}\"\nseeds = {seeds:?}\n{}\n",
-            cluster.facade_address, cluster.spec.facade_settings
-        );
-        fs::write(cluster.config(FACADE), facade).unwrap();
+        cluster.write_configs();
         cluster
     }
 
-    /// A cluster that serves, with its facade and the catalog.
+    fn write_configs(&self) {
+        for member in &self.members {
+            fs::write(self.config(&member.name), self.node_config(member)).unwrap();
+        }
+        let seeds: Vec<_> = self.members.iter().map(|member| &member.api).collect();
+        let facade = format!(
+            "[facade]\nlisten = \"{}\"\nseeds = {seeds:?}\n{}\n",
+            self.facade_address, self.spec.facade_settings
+        );
+        fs::write(self.config(FACADE), facade).unwrap();
+    }
+
+    /// Gives a member new addresses in all configurations, and adds it if it is new.
+    pub(crate) fn configure(&mut self, name: &str) {
+        let [api, peer] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port()));
+        let id = self.members.iter().map(|member| member.id).max().unwrap_or(0) + 1;
+        let roles = &["catalog", "order"];
+        match self.members.iter_mut().find(|member| member.name == name) {
+            Some(member) => (member.api, member.peer) = (api, peer),
+            None => self.members.push(Member { name: name.to_owned(), id, api, peer, roles }),
+        }
+        self.write_configs();
+    }
+
+    /// Starts a cluster with a facade, waits until both serve, and loads the catalog.
     pub(crate) async fn start(spec: Spec) -> Self {
         let mut cluster = Self::prepare(spec);
         cluster.start_all();
@@ -158,17 +174,17 @@ impl Cluster {
         cluster
     }
 
-    fn node_config(&self, seat: &Seat) -> String {
+    fn node_config(&self, member: &Member) -> String {
         let mut text = format!(
             "[node]\nname = \"{}\"\ndata_dir = {:?}\n\n[api]\nlisten = \"{}\"\n\n\
              [peer]\nlisten = \"{}\"\n\n[cluster]\nname = \"e2e\"\n\
              secret = \"only for tests on loopback\"\n",
-            seat.name,
-            self.data(&seat.name),
-            seat.api,
-            seat.peer
+            member.name,
+            self.data(&member.name),
+            member.api,
+            member.peer
         );
-        for Seat { name, id, api, peer, roles } in &self.seats {
+        for Member { name, id, api, peer, roles } in &self.members {
             write!(
                 text,
                 "\n[[cluster.members]]\nname = \"{name}\"\nid = {id}\napi = \"{api}\"\n\
@@ -179,23 +195,23 @@ impl Cluster {
         text + "\n" + &self.spec.node_sections
     }
 
-    /// A process's configuration.
+    /// The configuration file of a process.
     pub(crate) fn config(&self, name: &str) -> PathBuf {
         self.directory.path().join(format!("{name}.toml"))
     }
 
-    /// A node's data directory.
+    /// The data directory of a node.
     pub(crate) fn data(&self, name: &str) -> PathBuf {
-        let given = self.spec.data_dirs.get(name).cloned();
-        given.unwrap_or_else(|| self.directory.path().join(name).join("data"))
+        let other = self.spec.data_dirs.get(name).cloned();
+        other.unwrap_or_else(|| self.directory.path().join(name).join("data"))
     }
 
-    /// Where tests may put what they need.
+    /// The cluster's directory, for further files of the test.
     pub(crate) fn directory(&self) -> &Path {
         self.directory.path()
     }
 
-    /// What a process has logged in all its lives.
+    /// Everything that a process has logged since the test began, across restarts.
     pub(crate) fn log(&self, name: &str) -> String {
         fs::read_to_string(self.log_path(name)).unwrap_or_default()
     }
@@ -204,35 +220,35 @@ impl Cluster {
         self.directory.path().join(format!("{name}.log"))
     }
 
-    /// Waits until a process's log, from a place in it on, holds a text.
+    /// Waits until the log of a process contains a text at or after the offset `from`.
     pub(crate) async fn await_log(&self, name: &str, from: usize, text: &str) {
-        let what = format!("the log of {name} says {text:?}");
-        until(&what, async || self.log(name)[from..].contains(text).then_some(())).await;
+        let condition = format!("the log of {name} contains {text:?}");
+        until(&condition, async || self.log(name)[from..].contains(text).then_some(())).await;
     }
 
-    pub(crate) fn seat(&self, name: &str) -> &Seat {
-        self.seats.iter().find(|seat| seat.name == name).unwrap()
+    pub(crate) fn member(&self, name: &str) -> &Member {
+        self.members.iter().find(|member| member.name == name).unwrap()
     }
 
     pub(crate) fn names(&self) -> Vec<String> {
-        self.seats.iter().map(|seat| seat.name.clone()).collect()
+        self.members.iter().map(|member| member.name.clone()).collect()
     }
 
-    /// The address of a path at a node.
+    /// The URL of a path on a node.
     pub(crate) fn node(&self, name: &str, path: &str) -> String {
-        format!("http://{}{path}", self.seat(name).api)
+        format!("http://{}{path}", self.member(name).api)
     }
 
-    /// The address of a path at the facade.
+    /// The URL of a path on the facade.
     pub(crate) fn facade(&self, path: &str) -> String {
         format!("http://{}{path}", self.facade_address)
     }
 
-    // Clocks and ports, to be set before the start.
+    // Clocks and ports. They take effect when a process starts.
 
-    /// Gives each process a wall clock of its own that starts at `time`.
+    /// Gives each process its own wall clock, which starts at `time`.
     pub(crate) fn set_clocks(&mut self, time: Timestamp) {
-        for name in self.processes() {
+        for name in self.process_names() {
             let clock = Clock::new(&self.directory.path().join(format!("{name}.clock")));
             clock.set(time);
             self.preloads.entry(name.clone()).or_default().set_clock(&clock);
@@ -240,7 +256,7 @@ impl Cluster {
         }
     }
 
-    /// The wall clock of a process, which may be running.
+    /// The wall clock of a process. It can be set while the process is running.
     pub(crate) fn clock(&self, name: &str) -> &Clock {
         &self.clocks[name]
     }
@@ -251,10 +267,12 @@ impl Cluster {
         let port = |address: &str| address.rsplit_once(':').unwrap().1.parse().unwrap();
         let pairs: Vec<(u16, u16)> = stored
             .iter()
-            .zip(&self.seats)
-            .flat_map(|((api, peer), seat)| [(*api, port(&seat.api)), (*peer, port(&seat.peer))])
+            .zip(&self.members)
+            .flat_map(|((api, peer), member)| {
+                [(*api, port(&member.api)), (*peer, port(&member.peer))]
+            })
             .collect();
-        for name in self.processes() {
+        for name in self.process_names() {
             self.preloads.entry(name).or_default().set_ports(&pairs);
         }
     }
@@ -264,13 +282,13 @@ impl Cluster {
     }
 
     /// The names of all processes.
-    fn processes(&self) -> Vec<String> {
+    fn process_names(&self) -> Vec<String> {
         self.names().into_iter().chain([FACADE.to_owned()]).collect()
     }
 
     // Processes.
 
-    /// Starts what does not run.
+    /// Starts every process that is not running.
     pub(crate) fn start_all(&mut self) {
         for name in self.names() {
             self.start_node(&name);
@@ -282,15 +300,15 @@ impl Cluster {
         self.start_node_with(name, &[]);
     }
 
-    /// Starts a node with more on its command line.
-    pub(crate) fn start_node_with(&mut self, name: &str, more: &[&str]) {
+    /// Starts a node with further arguments.
+    pub(crate) fn start_node_with(&mut self, name: &str, further: &[&str]) {
         let config = self.config(name);
         let mut args = vec!["serve", "--config", config.to_str().unwrap()];
-        args.extend(more);
+        args.extend(further);
         self.start_process(name, &args);
     }
 
-    /// Starts a node with limits of the shell's `ulimit`.
+    /// Starts a node with limits for the shell's `ulimit`.
     pub(crate) fn start_node_limited(&mut self, name: &str, limits: &str) {
         let config = self.config(name);
         let args = ["serve", "--config", config.to_str().unwrap()];
@@ -315,43 +333,43 @@ impl Cluster {
         self.running.get_mut(name).unwrap()
     }
 
-    /// SIGKILL.
+    /// Sends SIGKILL to a process and waits for its end.
     pub(crate) fn kill(&mut self, name: &str) {
         self.running.remove(name).unwrap().kill();
     }
 
-    /// SIGKILL to everybody, as near to at once as can be.
+    /// Sends SIGKILL to all processes, one directly after the other.
     pub(crate) fn kill_all(&mut self) {
         let running = std::mem::take(&mut self.running);
         drop(running);
     }
 
-    /// SIGTERM, and how it ended.
+    /// Sends SIGTERM to a process and waits for its end.
     pub(crate) async fn stop(&mut self, name: &str) -> ExitStatus {
         self.running.remove(name).unwrap().stop().await
     }
 
-    /// SIGTERM to everybody at once; all must end well.
+    /// Sends SIGTERM to all processes at once. All must exit with status 0.
     pub(crate) async fn stop_all(&mut self) {
         let mut running = std::mem::take(&mut self.running);
         for process in running.values() {
             process.terminate();
         }
         for (name, process) in &mut running {
-            let status = process.ended().await;
+            let status = process.wait().await;
             assert!(status.success(), "{name}: {status}\n{}", self.log(name));
         }
     }
 
-    /// Waits until a node that must not run has ended by itself.
+    /// Waits until a process has ended by itself.
     pub(crate) async fn await_end(&mut self, name: &str) -> ExitStatus {
         let mut process = self.running.remove(name).unwrap();
-        process.ended().await
+        process.wait().await
     }
 
-    // How it is.
+    // State.
 
-    /// Waits until every process that runs serves, the facade included.
+    /// Waits until every running process serves, including the facade.
     pub(crate) async fn await_serving(&mut self) {
         for name in self.names() {
             if self.running.contains_key(&name) {
@@ -363,7 +381,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until a node is ready and answers linearizable reads.
+    /// Waits until a node is ready and serves linearizable reads.
     pub(crate) async fn await_node(&mut self, name: &str) {
         for path in ["/readyz", "/clusterz"] {
             let url = self.node(name, path);
@@ -374,9 +392,9 @@ impl Cluster {
     async fn await_ok(&mut self, name: &str, url: &str) {
         let http = self.http.clone();
         let process = self.running.get_mut(name).unwrap();
-        let what = format!("{name} answers {url} with 200");
-        until(&what, async || {
-            if let Some(status) = process.has_ended() {
+        let condition = format!("{name} answers {url} with 200");
+        until(&condition, async || {
+            if let Some(status) = process.exit_status() {
                 panic!("{name} ended by itself: {status}");
             }
             http.try_get(url).await.filter(|reply| reply.status == 200)
@@ -384,15 +402,15 @@ impl Cluster {
         .await;
     }
 
-    /// What the facade, or failing it a node, says of the members.
-    pub(crate) async fn members(&self) -> ClusterDocument {
+    /// The cluster's status and members, from the facade.
+    pub(crate) async fn status(&self) -> ClusterDocument {
         let reply = self.http.get(&self.facade("/v1/cluster")).await;
         serde_json::from_str(&reply.body).unwrap_or_else(|e| panic!("{e}: {reply:?}"))
     }
 
-    /// Waits for a leader that runs, and names it.
+    /// Waits until a running member leads, and returns its name.
     pub(crate) async fn leader(&self) -> String {
-        until("somebody leads", async || {
+        until("a running member leads", async || {
             for name in self.names().iter().filter(|name| self.running.contains_key(*name)) {
                 let reply = self.http.try_get(&self.node(name, "/v1/cluster")).await;
                 let leader = reply.and_then(|r| r.json()["leader"].as_str().map(str::to_owned));
@@ -405,15 +423,15 @@ impl Cluster {
         .await
     }
 
-    /// `/readyz?verbose` of a node.
-    pub(crate) async fn verbose(&self, name: &str) -> Value {
+    /// The reply of a node to `/readyz?verbose`.
+    pub(crate) async fn readiness(&self, name: &str) -> Value {
         self.http.get(&self.node(name, "/readyz?verbose")).await.json()
     }
 
-    /// Waits until the flags at an address are these.
+    /// Waits until a URL returns these flags of a legacy heartbeat.
     pub(crate) async fn await_flags(&self, url: &str, expected: &BTreeMap<String, u8>) {
-        let what = format!("the flags of {url} are {expected:?}");
-        until(&what, async || {
+        let condition = format!("the flags of {url} are {expected:?}");
+        until(&condition, async || {
             let reply = self.http.try_get(url).await.filter(|reply| reply.status == 200)?;
             let flags: BTreeMap<String, u8> = serde_json::from_str(&reply.body).ok()?;
             (flags == *expected).then_some(())
@@ -421,26 +439,26 @@ impl Cluster {
         .await;
     }
 
-    /// Waits until a node has applied an index.
+    /// Waits until a node has applied the log up to an index.
     pub(crate) async fn await_applied(&self, name: &str, index: u64) {
         let path = format!("/v1/items?limit=1&consistency=session&min_index={index}");
         let url = self.node(name, &path);
-        let what = format!("{name} has applied {index}");
-        until(&what, async || {
+        let condition = format!("{name} has applied {index}");
+        until(&condition, async || {
             self.http.try_get(&url).await.filter(|reply: &Reply| reply.status == 200)
         })
         .await;
     }
 
-    /// Every replica checks itself, and all agree; every member must be there.
+    /// Runs `pygmy verify`: every member is reachable, and all replicas are valid and equal.
     pub(crate) async fn verify(&self) {
         let url = self.facade("");
         let args = ["verify", "--json", "--url", &url];
-        // It connects to each member at its recorded address, as the facade does.
-        let said = successful(&args, pygmy_with(&args, &self.preload(FACADE)).await);
-        let report: Value = serde_json::from_str(&said).unwrap();
+        // The command connects to the recorded addresses of the members, as the facade does.
+        let output = successful(&args, pygmy_with(&args, &self.preload(FACADE)).await);
+        let report: Value = serde_json::from_str(&output).unwrap();
         let members = report["members"].as_array().unwrap();
-        assert!(members.len() >= self.seats.len(), "{said}");
-        assert!(report["compared_at"].is_u64(), "{said}");
+        assert!(members.len() >= self.members.len(), "{output}");
+        assert!(report["compared_at"].is_u64(), "{output}");
     }
 }

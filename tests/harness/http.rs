@@ -1,4 +1,4 @@
-//! Requests as any client sends them: no retries, no redirects, nothing taken on trust.
+//! A plain HTTP client: no retries, no redirects, and no check of the replies.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -6,10 +6,10 @@ use pygmy::api::header;
 use reqwest::{Client, Method};
 use serde_json::Value;
 
-/// For one request, whatever becomes of it.
+/// For one request, with its reply.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A reply, whole.
+/// A complete reply.
 #[derive(Debug, Clone)]
 pub(crate) struct Reply {
     pub(crate) status: u16,
@@ -22,18 +22,18 @@ impl Reply {
         serde_json::from_str(&self.body).unwrap_or_else(|e| panic!("{e}: {self:?}"))
     }
 
-    /// A header's text; empty where it is not there.
+    /// The value of a header. Empty if it is missing.
     pub(crate) fn header(&self, name: impl AsRef<str>) -> &str {
         self.headers.get(name.as_ref()).map_or("", String::as_str)
     }
 
-    /// Who answered.
+    /// The node that answered.
     pub(crate) fn node(&self) -> &str {
         self.header(header::NODE)
     }
 }
 
-/// A client. Clones share connections.
+/// A client. Its clones share connections.
 #[derive(Debug, Clone)]
 pub(crate) struct Http(Client);
 
@@ -47,7 +47,7 @@ impl Http {
         Self(client.unwrap())
     }
 
-    /// A request, and its reply if there was one.
+    /// Sends a request and returns the reply, or the error if there was none.
     pub(crate) async fn send(
         &self,
         method: Method,
@@ -71,19 +71,19 @@ impl Http {
         Ok(Reply { status, headers, body: response.text().await? })
     }
 
-    /// A GET that is answered.
+    /// Sends a GET request that must get a reply.
     pub(crate) async fn get(&self, url: &str) -> Reply {
         let reply = self.try_get(url).await;
-        reply.unwrap_or_else(|| panic!("GET {url} is not answered"))
+        reply.unwrap_or_else(|| panic!("no reply to GET {url}"))
     }
 
     pub(crate) async fn try_get(&self, url: &str) -> Option<Reply> {
         self.send(Method::GET, url, None, None).await.ok()
     }
 
-    /// A POST that is answered.
+    /// Sends a POST request that must get a reply.
     pub(crate) async fn post(&self, url: &str, body: &Value, key: Option<&str>) -> Reply {
         let reply = self.send(Method::POST, url, Some(body), key).await;
-        reply.unwrap_or_else(|error| panic!("POST {url} is not answered: {error:?}"))
+        reply.unwrap_or_else(|error| panic!("no reply to POST {url}: {error:?}"))
     }
 }

@@ -1,4 +1,4 @@
-//! Buyers who keep what they were promised, to hold the store to it.
+//! Clients that place orders, record each outcome and compare the store with them.
 
 use std::{
     cell::{Cell, RefCell},
@@ -17,32 +17,35 @@ use super::{
     until,
 };
 
-/// What buyers were told, by the reference of their order.
+/// Before the next order after a connection failure.
+const RETRY_DELAY: Duration = Duration::from_millis(20);
+
+/// The outcome of each order, by the order's reference.
 #[derive(Debug, Default)]
-pub(crate) struct Told {
-    /// Confirmed: the order as the reply showed it.
+pub(crate) struct Outcomes {
+    /// Confirmed orders, as the reply showed them.
     pub(crate) confirmed: RefCell<BTreeMap<String, Value>>,
-    /// Refused for good, or certainly not done.
-    pub(crate) refused: RefCell<BTreeMap<String, String>>,
-    /// Neither: no reply, or one that says `unknown`.
-    pub(crate) open: RefCell<BTreeMap<String, String>>,
+    /// Errors with the outcome `not_applied`.
+    pub(crate) not_applied: RefCell<BTreeMap<String, String>>,
+    /// Errors with the outcome `unknown`, and requests without a reply.
+    pub(crate) unknown: RefCell<BTreeMap<String, String>>,
 }
 
-/// Buyers at work. They stop when told, or when this is dropped.
+/// Running buyers. They end with `stop`, or with their `LocalSet`.
 pub(crate) struct Buyers {
-    pub(crate) told: Rc<Told>,
+    pub(crate) outcomes: Rc<Outcomes>,
     stop: Rc<Cell<bool>>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
 }
 
 impl Buyers {
-    /// Starts so many, each buying one piece after the other of one of the items, in turn at the
-    /// stores at these addresses. Inside a `LocalSet`.
+    /// Starts `count` buyers inside a `LocalSet`. Each orders one unit at a time and alternates
+    /// between the items and between the stores, which are base URLs.
     pub(crate) fn start(count: usize, stores: &[String], items: &[u64]) -> Self {
-        let (told, stop) = (Rc::new(Told::default()), Rc::new(Cell::new(false)));
+        let (outcomes, stop) = (Rc::new(Outcomes::default()), Rc::new(Cell::new(false)));
         let tasks = (0..count)
             .map(|buyer| {
-                let (told, stop) = (told.clone(), stop.clone());
+                let (outcomes, stop) = (outcomes.clone(), stop.clone());
                 let (stores, items) = (stores.to_vec(), items.to_vec());
                 tokio::task::spawn_local(async move {
                     let http = Http::new();
@@ -54,34 +57,39 @@ impl Buyers {
                         let reference = format!("{run:08x}-{buyer}-{n}");
                         let store = &stores[(buyer + n) % stores.len()];
                         let item = items[n % items.len()];
-                        told.note(&reference, buy(&http, store, item, &reference).await);
+                        let reply = buy(&http, store, item, &reference).await;
+                        outcomes.record(&reference, reply);
                     }
                 })
             })
             .collect();
-        Self { told, stop, tasks }
+        Self { outcomes, stop, tasks }
     }
 
-    /// Waits until so many more orders are confirmed.
+    /// Waits until `more` further orders are confirmed. The deadline is for each next order, so
+    /// that a slow machine does not reach it.
     pub(crate) async fn await_confirmed(&self, more: usize) {
-        let wanted = self.told.confirmed.borrow().len() + more;
-        let what = format!("{more} more orders are confirmed");
-        until(&what, async || {
-            for task in &self.tasks {
-                assert!(!task.is_finished(), "a buyer gave up");
-            }
-            (self.told.confirmed.borrow().len() >= wanted).then_some(())
-        })
-        .await;
+        let confirmed = || self.outcomes.confirmed.borrow().len();
+        let wanted = confirmed() + more;
+        while confirmed() < wanted {
+            let before = confirmed();
+            until("another order is confirmed", async || {
+                for task in &self.tasks {
+                    assert!(!task.is_finished(), "a buyer has ended");
+                }
+                (confirmed() > before).then_some(())
+            })
+            .await;
+        }
     }
 
-    /// Lets each finish what it does, and gives what all were told.
-    pub(crate) async fn stop(self) -> Rc<Told> {
+    /// Waits for the pending orders and returns all outcomes.
+    pub(crate) async fn stop(self) -> Rc<Outcomes> {
         self.stop.set(true);
         for ended in join_all(self.tasks).await {
             ended.expect("a buyer does not panic");
         }
-        self.told
+        self.outcomes
     }
 }
 
@@ -90,29 +98,29 @@ async fn buy(http: &Http, store: &str, item: u64, reference: &str) -> Result<Rep
     let url = format!("{store}/v1/orders");
     let reply = http.send(Method::POST, &url, Some(&order), Some(reference)).await;
     if reply.is_err() {
-        // Nobody there: do not spin.
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        // A stopped store refuses at once: do not spin.
+        tokio::time::sleep(RETRY_DELAY).await;
     }
     reply.map_err(|error| format!("{error:?}"))
 }
 
-impl Told {
-    fn note(&self, reference: &str, reply: Result<Reply, String>) {
+impl Outcomes {
+    fn record(&self, reference: &str, reply: Result<Reply, String>) {
         let reference = reference.to_owned();
         match reply {
             Ok(reply) if reply.status == 201 => {
                 self.confirmed.borrow_mut().insert(reference, reply.json());
             }
             Ok(reply) if reply.json()["outcome"] == "not_applied" => {
-                self.refused.borrow_mut().insert(reference, reply.body);
+                self.not_applied.borrow_mut().insert(reference, reply.body);
             }
-            Ok(reply) => drop(self.open.borrow_mut().insert(reference, format!("{reply:?}"))),
-            Err(error) => drop(self.open.borrow_mut().insert(reference, error)),
+            Ok(reply) => drop(self.unknown.borrow_mut().insert(reference, format!("{reply:?}"))),
+            Err(error) => drop(self.unknown.borrow_mut().insert(reference, error)),
         }
     }
 
-    /// Holds a store to what it has promised: every confirmed order is there as it was shown, every
-    /// refused one is not, and none is there twice.
+    /// Compares a store with the outcomes: every confirmed order exists as the reply showed it, no
+    /// order with the outcome `not_applied` exists, and none exists twice.
     pub(crate) async fn check(&self, http: &Http, store: &str) {
         let mut found: BTreeMap<String, Value> = BTreeMap::new();
         let mut cursor = String::new();
@@ -123,8 +131,8 @@ impl Told {
             let page: OrderPage = serde_json::from_str(&reply.body).unwrap();
             for order in page.orders {
                 let Some(reference) = order.reference.clone() else { continue };
-                let twice = found.insert(reference.clone(), serde_json::to_value(order).unwrap());
-                assert!(twice.is_none(), "{reference} was booked twice");
+                let other = found.insert(reference.clone(), serde_json::to_value(order).unwrap());
+                assert!(other.is_none(), "{reference} was placed twice");
             }
             match page.next_cursor {
                 Some(next) => cursor = format!("&cursor={next}"),
@@ -142,10 +150,10 @@ impl Told {
             lost[0]
         );
         for (reference, order) in confirmed.iter() {
-            assert_eq!(&found[reference], order, "{reference} is another order now");
+            assert_eq!(&found[reference], order, "the order {reference} has changed");
         }
-        for (reference, why) in self.refused.borrow().iter() {
-            assert!(!found.contains_key(reference), "{reference} was booked, though: {why}");
+        for (reference, why) in self.not_applied.borrow().iter() {
+            assert!(!found.contains_key(reference), "{reference} was placed in spite of: {why}");
         }
     }
 }

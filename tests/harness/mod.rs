@@ -1,7 +1,7 @@
-//! Clusters of real processes on free loopback ports, each in a directory of its own, for the tests
-//! that run the program. Whatever a test starts ends with it.
+//! Clusters of real processes on free loopback ports, each in its own directory, for the tests that
+//! run the program. All processes of a test end with it.
 
-// Each test target uses its part of this.
+// Each test target uses some of these items.
 #![allow(dead_code, clippy::unwrap_used)]
 
 pub(crate) mod clock;
@@ -11,24 +11,25 @@ pub(crate) mod load;
 pub(crate) mod ports;
 pub(crate) mod preload;
 pub(crate) mod process;
+pub(crate) mod skipped;
 
 use std::time::Duration;
 
-/// Far longer than anything here takes on a slow machine: reaching it means that it never happens.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two looks at a condition that is waited for.
-const POLL: Duration = Duration::from_millis(25);
+/// For one condition or command. Far longer than any of them takes on a slow machine.
+pub(crate) const DEADLINE: Duration = Duration::from_secs(60);
+/// Between two checks of a condition.
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
-/// Waits until a condition holds, and gives what it found.
-pub(crate) async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
-    let looking = async {
+/// Polls until `check` returns a value, and returns it. Panics with the condition after `DEADLINE`.
+pub(crate) async fn until<T>(condition: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
+    let polling = async {
         loop {
-            if let Some(found) = look().await {
-                return found;
+            if let Some(value) = check().await {
+                return value;
             }
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let found = tokio::time::timeout(PATIENCE, looking).await;
-    found.unwrap_or_else(|_| panic!("within {PATIENCE:?} it never came to this: {what}"))
+    let value = tokio::time::timeout(DEADLINE, polling).await;
+    value.unwrap_or_else(|_| panic!("not reached within {DEADLINE:?}: {condition}"))
 }

@@ -1,4 +1,4 @@
-//! Ports that are free, and stay so for whoever was given them.
+//! Free ports on loopback, each handed out once.
 
 use std::{
     collections::BTreeSet,
@@ -7,27 +7,28 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-/// Ports below this are other programs'.
+/// Ports below this belong to other programs.
 const PORT_MIN: u16 = 10_000;
 
-/// Given out in this process: tests run side by side, and a node that is down keeps its port.
-static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+/// The ports that this process has handed out. Tests run in parallel, and a stopped node keeps its
+/// port.
+static ALLOCATED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
 
-/// A port on loopback that nobody listens on, and that no outgoing connection will be given: those
-/// come from a range of the kernel's, and this one is below it.
+/// A port on loopback without a listener. It is below the kernel's range of ephemeral ports, so no
+/// outgoing connection takes it either.
 pub(crate) fn free_port() -> u16 {
-    let first_outgoing = fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range")
+    let first_ephemeral = fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range")
         .ok()
         .and_then(|range| range.split_whitespace().next()?.parse::<u16>().ok())
         .unwrap_or(32_768);
-    let port_max = if first_outgoing > PORT_MIN + 1_000 { first_outgoing } else { u16::MAX };
-    let mut given = GIVEN.lock().unwrap_or_else(PoisonError::into_inner);
+    let port_max = if first_ephemeral > PORT_MIN + 1_000 { first_ephemeral } else { u16::MAX };
+    let mut allocated = ALLOCATED.lock().unwrap_or_else(PoisonError::into_inner);
     for _ in 0..10_000 {
         let port = rand::random_range(PORT_MIN..port_max);
-        if !given.contains(&port) && TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
-            given.insert(port);
+        if !allocated.contains(&port) && TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
+            allocated.insert(port);
             return port;
         }
     }
-    panic!("there is no free port on 127.0.0.1");
+    panic!("no port is free on 127.0.0.1");
 }

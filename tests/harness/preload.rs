@@ -1,7 +1,7 @@
-//! Functions of the C library, replaced in started processes by `LD_PRELOAD`.
+//! Replaces functions of the C library in started processes, by `LD_PRELOAD`.
 //!
-//! The sources are in `preload/`, one file for each mechanism. A variable of the environment turns
-//! it on. This works with a dynamically linked program only.
+//! The sources are in `preload/`, one file for each mechanism. An environment variable enables
+//! each. This works only with a dynamically linked program.
 
 use std::{
     collections::BTreeMap,
@@ -15,7 +15,7 @@ use super::clock::Clock;
 
 const SOURCES: [&str; 2] = ["clock.c", "ports.c"];
 
-/// The replaced functions of one process. By default there are none.
+/// The replaced functions of one process. Empty by default.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Preload(BTreeMap<&'static str, OsString>);
 
@@ -25,7 +25,7 @@ impl Preload {
         self.0.insert("TEST_CLOCK", clock.path().into());
     }
 
-    /// Redirects connections to 127.0.0.1: pairs of the port that is asked for and the one in use.
+    /// Redirects connections to 127.0.0.1. Each pair has the requested port and the port in use.
     pub(crate) fn set_ports(&mut self, pairs: &[(u16, u16)]) {
         let pairs: Vec<_> = pairs.iter().map(|(from, to)| format!("{from}={to}")).collect();
         self.0.insert("TEST_PORTS", pairs.join(",").into());
@@ -47,7 +47,7 @@ fn library() -> &'static Path {
     LIBRARY.get_or_init(|| {
         let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/harness/preload");
         let library = Path::new(env!("CARGO_TARGET_TMPDIR")).join("preload.so");
-        // Another test program may be using the library: it is replaced, not overwritten.
+        // The library is replaced, not overwritten, because another test program may be using it.
         let new = library.with_extension(std::process::id().to_string());
         let output = Command::new("cc")
             .args(["-shared", "-fPIC", "-O1", "-Wall", "-Wextra", "-o"])

@@ -1,4 +1,4 @@
-//! One process of the program: started, signalled, waited for, never left behind.
+//! A process of the program `pygmy`. Dropping its value kills it.
 
 use std::{
     ffi::OsStr,
@@ -9,17 +9,17 @@ use std::{
 
 use rustix::process::{Pid, Resource, Rlimit, Signal, getrlimit, kill_process, prlimit};
 
-use super::{PATIENCE, preload::Preload, until};
+use super::{DEADLINE, preload::Preload, until};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_pygmy");
-/// Bytes of a log's end that are shown when a test has failed.
-const LOG_SHOWN: usize = 4_000;
+/// A failed test prints this much of the end of each log.
+const LOG_BYTES_PRINTED: usize = 4_000;
 
-/// Puts a known bug back into a build with `--features sabotage`, to see a test fail; it is the only
-/// setting of the environment that reaches the program.
+/// Enables an injected bug in a build with `--features sabotage`, to prove that a test detects it.
+/// The program inherits no other `PYGMY_*` variable.
 const SABOTAGE: &str = "PYGMY_SABOTAGE";
 
-/// A command line of the program with nothing of this environment's settings in it.
+/// A command without the `PYGMY_*` variables of this process, which would change the test.
 fn command<S: AsRef<OsStr>>(program: &str, args: impl IntoIterator<Item = S>) -> Command {
     let mut command = Command::new(program);
     command.args(args).stdin(Stdio::null());
@@ -31,31 +31,31 @@ fn command<S: AsRef<OsStr>>(program: &str, args: impl IntoIterator<Item = S>) ->
     command
 }
 
-/// Runs a subcommand to its end.
+/// Runs a subcommand and waits for its end.
 pub(crate) async fn pygmy(args: &[&str]) -> Output {
     pygmy_with(args, &Preload::default()).await
 }
 
-/// Runs a subcommand to its end with functions of the C library replaced.
+/// Runs a subcommand with functions of the C library replaced.
 pub(crate) async fn pygmy_with(args: &[&str], preload: &Preload) -> Output {
     let mut command = tokio::process::Command::from(command(PROGRAM, args));
     let running = command.envs(preload.variables()).kill_on_drop(true).output();
-    let output = tokio::time::timeout(PATIENCE, running).await;
-    output.unwrap_or_else(|_| panic!("pygmy {args:?} does not end")).unwrap()
+    let output = tokio::time::timeout(DEADLINE, running).await;
+    output.unwrap_or_else(|_| panic!("timed out after {DEADLINE:?}: pygmy {args:?}")).unwrap()
 }
 
-/// Runs a subcommand that must succeed, and gives what it says.
+/// Runs a subcommand that must succeed, and returns its standard output.
 pub(crate) async fn pygmy_ok(args: &[&str]) -> String {
     successful(args, pygmy(args).await)
 }
 
-/// The output of a subcommand that must have succeeded.
+/// The standard output of a subcommand that must have succeeded.
 pub(crate) fn successful(args: &[&str], output: Output) -> String {
     assert_eq!(output.status.code(), Some(0), "pygmy {args:?}: {output:?}");
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// A running server. Dropping it kills it; its log stays.
+/// A running server. Dropping this value kills it and keeps its log.
 #[derive(Debug)]
 pub(crate) struct Process {
     child: Child,
@@ -63,9 +63,9 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Starts the program; its output is appended to a log.
+    /// Starts the program and appends its output to a log.
     ///
-    /// It dies with the thread that starts it, even if that is killed, where `setpriv` is there.
+    /// With `setpriv` installed, the kernel kills the process when the thread that started it ends.
     pub(crate) fn start<S: AsRef<OsStr>>(args: impl IntoIterator<Item = S>, log: &Path) -> Self {
         Self::start_with(args, log, &Preload::default())
     }
@@ -79,7 +79,7 @@ impl Process {
         Self::start_program(&[PROGRAM], args, log, preload)
     }
 
-    /// Starts the program with limits of the shell's `ulimit`, such as `-n 128`.
+    /// Starts the program with limits for the shell's `ulimit`, such as `-n 128`.
     pub(crate) fn start_limited<S: AsRef<OsStr>>(
         limits: &str,
         args: impl IntoIterator<Item = S>,
@@ -111,11 +111,11 @@ impl Process {
 
     fn signal(&self, signal: Signal) {
         let pid = Pid::from_raw(self.child.id().cast_signed()).expect("a process has an id");
-        // It is not reaped yet, so the id is its own.
+        // The child is not reaped yet, so the id still belongs to it.
         kill_process(pid, signal).unwrap();
     }
 
-    /// SIGKILL, and the end of it.
+    /// Sends SIGKILL and waits for the end.
     pub(crate) fn kill(mut self) {
         self.child.kill().unwrap();
         self.child.wait().unwrap();
@@ -129,59 +129,60 @@ impl Process {
         prlimit(pid, Resource::Nofile, limit).unwrap();
     }
 
-    /// The descriptors that lead to this path.
+    /// The file descriptors of the process that refer to this path.
     pub(crate) fn files_at(&self, path: &str) -> Vec<u64> {
         let entries = fs::read_dir(format!("/proc/{}/fd", self.child.id())).unwrap().flatten();
-        let there =
+        let found =
             entries.filter(|file| fs::read_link(file.path()).is_ok_and(|to| to == Path::new(path)));
-        there.map(|file| file.file_name().to_str().unwrap().parse().unwrap()).collect()
+        found.map(|file| file.file_name().to_str().unwrap().parse().unwrap()).collect()
     }
 
-    /// SIGHUP.
+    /// Sends SIGHUP.
     pub(crate) fn hang_up(&self) {
         self.signal(Signal::HUP);
     }
 
-    /// SIGTERM.
+    /// Sends SIGTERM.
     pub(crate) fn terminate(&self) {
         self.signal(Signal::TERM);
     }
 
-    /// SIGSTOP: it stands still, and its connections stay open.
+    /// Sends SIGSTOP. The connections stay open.
     pub(crate) fn pause(&self) {
         self.signal(Signal::STOP);
     }
 
-    /// SIGCONT.
+    /// Sends SIGCONT.
     pub(crate) fn resume(&self) {
         self.signal(Signal::CONT);
     }
 
-    /// SIGTERM, and how it ended.
+    /// Sends SIGTERM and waits for the end.
     pub(crate) async fn stop(mut self) -> ExitStatus {
         self.terminate();
-        self.ended().await
+        self.wait().await
     }
 
-    /// Waits until it ends by itself.
-    pub(crate) async fn ended(&mut self) -> ExitStatus {
+    /// Waits until the process ends by itself.
+    pub(crate) async fn wait(&mut self) -> ExitStatus {
         until("the process ends", async || self.child.try_wait().unwrap()).await
     }
 
-    /// Whether it has ended.
-    pub(crate) fn has_ended(&mut self) -> Option<ExitStatus> {
+    /// The exit status if the process has ended.
+    pub(crate) fn exit_status(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().unwrap()
     }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
-        if std::thread::panicking() {
+        // A device may be endless.
+        if std::thread::panicking() && self.log.is_file() {
             let log = fs::read(&self.log).unwrap_or_default();
-            let end = String::from_utf8_lossy(&log[log.len().saturating_sub(LOG_SHOWN)..]);
+            let end = String::from_utf8_lossy(&log[log.len().saturating_sub(LOG_BYTES_PRINTED)..]);
             eprintln!("--- {}\n{end}", self.log.display());
         }
-        // It may have ended; and there is nobody to tell.
+        // Both fail if the process has ended, which is fine.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

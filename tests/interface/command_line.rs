@@ -1,4 +1,4 @@
-//! Every command, flag and value of the released help, and what the exit codes mean.
+//! Every command, flag and value of the released help, and the meaning of the exit codes.
 
 use axum::Router;
 use clap::{Arg, Command, CommandFactory, Parser};
@@ -14,7 +14,7 @@ use crate::{
     released,
 };
 
-/// The file has a line for each command, for each of its flags and values, and for each example of
+/// The recorded file has a line for each command, each of its flags and values, and each example in
 /// the help.
 #[test]
 fn released_command_lines_are_accepted() {
@@ -29,7 +29,7 @@ fn released_command_lines_are_accepted() {
     expect_no_breaks("The command line", &refused);
 }
 
-/// The argument behind a flag, whatever its name is today.
+/// Finds the argument with a released flag, which may be an alias now.
 fn argument<'a>(program: &'a Command, words: &[&str], flag: &str) -> Option<&'a Arg> {
     let command = words.iter().try_fold(program, |command, word| command.find_subcommand(word))?;
     command.get_arguments().find(|argument| {
@@ -61,8 +61,8 @@ fn released_flags_keep_their_defaults_and_variables() {
     expect_no_breaks("The command line", &changed);
 }
 
-/// A server that cannot say whether a write was applied.
-async fn uncertain() -> String {
+/// Starts a server that answers every request with the outcome `unknown`. Returns its address.
+async fn start_uncertain_server() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let problem = json!({
@@ -83,27 +83,27 @@ async fn uncertain() -> String {
 #[tokio::test]
 async fn exit_codes_keep_their_meaning() {
     let node = Single::start().await;
-    let (store, uncertain) = (&*node.listen, &*uncertain().await);
+    let (store, uncertain) = (&*node.listen, &*start_uncertain_server().await);
     let closed = &*format!("127.0.0.1:{}", free_port());
-    // A file where the data directory should be.
+    // The path of the data directory is a file.
     let file = node.directory.path().join("log");
     let listen = format!("127.0.0.1:{}", free_port());
     let blocked = ["serve", "--single", "--data", file.to_str().unwrap(), "--listen", &listen];
     let item = ["--title", "Raft", "--topic", "Misc", "--price", "1", "--stock", "1"];
     let put = [&["put-item", "5", "--url", store][..], &item].concat();
     let cases: [(&[&str], i32, &str); 12] = [
-        (&put, 0, "it worked"),
-        (&["buy", "5", "--url", store], 0, "it worked"),
+        (&put, 0, "success"),
+        (&["buy", "5", "--url", store], 0, "success"),
         (&["buy", "5", "--url", store], 1, "out of stock"),
         (&["item", "6", "--url", store], 1, "not found"),
         (&blocked, 1, "a server ended with an error"),
-        (&["buy", "five", "--url", store], 2, "the command is wrong"),
-        (&["buy", "5", "--key", "", "--url", store], 2, "the command is wrong"),
-        (&["serve", "--single", "--set", "raft.heartbeat_ms=soon"], 2, "wrong configuration"),
-        (&["buy", "5", "--url", closed, "--timeout", "1"], 3, "the store cannot be reached"),
-        (&["item", "5", "--url", uncertain, "--timeout", "1"], 3, "it cannot answer now"),
-        (&["buy", "5", "--url", uncertain, "--timeout", "1"], 4, "the outcome is not known"),
-        (&["cancel", "1", "--url", uncertain, "--timeout", "1"], 4, "the outcome is not known"),
+        (&["buy", "five", "--url", store], 2, "invalid command line"),
+        (&["buy", "5", "--key", "", "--url", store], 2, "invalid command line"),
+        (&["serve", "--single", "--set", "raft.heartbeat_ms=soon"], 2, "invalid configuration"),
+        (&["buy", "5", "--url", closed, "--timeout", "1"], 3, "the store is unreachable"),
+        (&["item", "5", "--url", uncertain, "--timeout", "1"], 3, "the store cannot reply now"),
+        (&["buy", "5", "--url", uncertain, "--timeout", "1"], 4, "the outcome is unknown"),
+        (&["cancel", "1", "--url", uncertain, "--timeout", "1"], 4, "the outcome is unknown"),
     ];
     for (line, code, meaning) in cases {
         let output = pygmy(line).await;

@@ -1,19 +1,19 @@
-//! Compares two OpenAPI documents: what does a program notice that was written for the first one?
+//! Compares two OpenAPI documents and finds changes that break a program written for the first one.
 //!
-//! Requests and replies have opposite rules. A request that was valid stays valid, so limits may
-//! only widen. A reply keeps everything that a program reads, so fields may only be added.
+//! Requests and replies have opposite rules. A valid request must stay valid, so limits may only
+//! widen. A reply must keep every field that a program may read, so fields may only be added.
 
 use std::{collections::BTreeSet, sync::LazyLock};
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 const METHODS: [&str; 7] = ["get", "put", "post", "delete", "options", "head", "patch"];
 
-/// Enums of replies whose readers expect new values, as schema and field.
-const GROWING_ENUMS: [(&str, &str); 1] = [("Problem", "code")];
+/// Enums in replies to which values may be added, as schema and field.
+const GROWING_ENUMS: [(&str, &str); 2] = [("Problem", "code"), ("OrderResult.problem", "code")];
 
-/// Changed patterns that accept everything that the released pattern accepts. Whether they do is
-/// for the author to prove: no program can decide it in general.
+/// Changed patterns that accept all values of the released pattern. The author of the change must
+/// prove this, because no program can decide it in general.
 const WIDER_PATTERNS: [(&str, &str); 5] = [
     ("PUT /v1/items/{id}: header parameter If-Match", ENTITY_TAGS),
     ("DELETE /v1/items/{id}: header parameter If-Match", ENTITY_TAGS),
@@ -21,11 +21,11 @@ const WIDER_PATTERNS: [(&str, &str); 5] = [
     ("POST /v1/items/{id}/stock: header parameter If-Match", ENTITY_TAGS),
     ("PUT /v1/policy: header parameter If-Match", ENTITY_TAGS),
 ];
-/// `*`, or any number of tags, weak ones too, where one strong tag was accepted.
+/// Accepts `*` and a list of strong and weak tags. The released pattern accepts one strong tag.
 const ENTITY_TAGS: &str =
     r#"^(\*|(W/)?"[\x21\x23-\x7e]+"([ \t]*,[ \t]*(W/)?"[\x21\x23-\x7e]+")*)$"#;
 
-/// The keywords that are compared, or that change nothing for a program.
+/// The keywords that are compared, or that do not affect a program.
 const KEYWORDS: [&str; 22] = [
     "$ref",
     "additionalProperties",
@@ -58,19 +58,58 @@ enum Direction {
 }
 use Direction::{Reply, Request};
 
-/// Everything in `today` that breaks a program written for `released`: the place and what changed.
+/// Lists each change in `today` that breaks a program written for `released`, with its place.
 pub(crate) fn breaks(released: &Value, today: &Value) -> Vec<String> {
+    let (released, today) = (plain(released), plain(today));
+    let (released, today) = (&released, &today);
     let mut comparison =
         Comparison { released, today, found: Vec::new(), compared: BTreeSet::new() };
     comparison.documents();
     comparison.found
 }
 
+/// A document in which each shared part is in its place, and in which different descriptions of the
+/// same JSON or the same URL are equal.
+fn plain(document: &Value) -> Value {
+    let mut plain = document.clone();
+    simplify(&mut plain, document);
+    plain
+}
+
+fn simplify(value: &mut Value, document: &Value) {
+    if let Some(place) = value["$ref"].as_str() {
+        // References to schemas stay, because generated clients name their types after them.
+        let is_named = place.starts_with("#/components/schemas/") && object(value).len() == 1;
+        if !is_named {
+            let mut part = document.pointer(&place[1..]).cloned().unwrap_or_default();
+            let others = object(value).iter().filter(|(keyword, _)| *keyword != "$ref");
+            others.for_each(|(keyword, other)| part[keyword] = other.clone());
+            *value = part;
+        }
+    }
+    if value["in"] == "query" && value["schema"]["type"] == "boolean" {
+        value["schema"] = json!({ "type": "string", "enum": ["true", "false"] });
+    }
+    if value["format"] == "uint64" {
+        value["format"] = json!("int64");
+        if value["maximum"] == json!(u64::MAX) {
+            value["maximum"] = json!(i64::MAX);
+        }
+    }
+    match value {
+        Value::Object(fields) => {
+            fields.values_mut().for_each(|field| simplify(field, document));
+        }
+        Value::Array(values) => values.iter_mut().for_each(|value| simplify(value, document)),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
+}
+
 struct Comparison<'a> {
     released: &'a Value,
     today: &'a Value,
     found: Vec<String>,
-    /// Named schemas are compared once for each direction; they may contain themselves.
+    /// Named schemas are compared once for each direction, because they may be recursive.
     compared: BTreeSet<(String, Direction)>,
 }
 
@@ -79,7 +118,7 @@ impl<'a> Comparison<'a> {
         self.found.push(format!("{place}: {what}"));
     }
 
-    /// The value of today, or a report that there is none.
+    /// Returns the value, and reports it if it is missing.
     fn expect(&mut self, place: &str, value: Option<&'a Value>) -> Option<&'a Value> {
         if value.is_none() {
             self.report(place, "is missing");
@@ -124,7 +163,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn parameters(&mut self, place: &str, old: &'a [Value], new: &'a [Value]) {
-        // Names of headers have no case.
+        // Names of headers are case-insensitive.
         let key = |parameter: &Value| {
             let (kind, name) = (parameter["in"].as_str(), parameter["name"].as_str());
             let (kind, name) = (kind.unwrap_or("").to_owned(), name.unwrap_or(""));
@@ -212,7 +251,7 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// Compares what a value must look like.
+    /// Compares two schemas after their references are resolved.
     fn shape(&mut self, place: &str, old: &'a Value, new: &'a Value, direction: Direction) {
         if old.get("oneOf").is_some() || new.get("oneOf").is_some() {
             return self.alternatives(place, old, new, direction);
@@ -268,7 +307,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn types(&mut self, place: &str, old: &Value, new: &Value, direction: Direction) {
-        // No type is any type.
+        // A schema without a type allows every type.
         let types = |schema: &Value| match &schema["type"] {
             Value::String(one) => BTreeSet::from([one.clone()]),
             several => texts(several),
@@ -299,14 +338,14 @@ impl<'a> Comparison<'a> {
                 for value in is.iter().filter(|value| strict && !was.contains(value)) {
                     self.report(
                         place,
-                        format!("value {value} is new, and a reader knows no other"),
+                        format!("value {value} is new, and released programs do not know it"),
                     );
                 }
             }
         }
     }
 
-    /// What a request may contain, and what it means when it leaves a value out.
+    /// Compares the limits of a value in a request, and its default.
     fn limits(&mut self, place: &str, old: &Value, new: &Value) {
         let lower = ["minimum", "minLength", "minItems"].map(|keyword| (keyword, f64::gt as Is));
         let upper = ["maximum", "maxLength", "maxItems"].map(|keyword| (keyword, f64::lt as Is));
@@ -349,7 +388,10 @@ impl<'a> Comparison<'a> {
             Reply if *was == false => {
                 let new = object(&new["properties"]).keys();
                 for name in new.filter(|name| old["properties"].get(name).is_none()) {
-                    self.report(place, format!("field {name} is new, and a reader refuses it"));
+                    self.report(
+                        place,
+                        format!("field {name} is new, and released programs refuse it"),
+                    );
                 }
             }
             Request | Reply if was.is_object() => {
@@ -375,7 +417,7 @@ fn texts(value: &Value) -> BTreeSet<String> {
     list(value).iter().filter_map(|text| text.as_str().map(str::to_owned)).collect()
 }
 
-/// The name of the schema that is referred to.
+/// The name of the schema to which a reference points.
 fn reference(schema: &Value) -> Option<&str> {
     schema["$ref"].as_str()?.strip_prefix("#/components/schemas/")
 }

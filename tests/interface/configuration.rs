@@ -1,4 +1,4 @@
-//! The released configuration files, each key that they document, and each variable.
+//! The released configuration files, each key that they document, and each environment variable.
 
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -6,7 +6,7 @@ use pygmy::config::{ConfigError, FacadeConfig, NodeConfig, Sources};
 
 use crate::{expect_no_breaks, harness::process::pygmy, released};
 
-/// Files by path: those of the repository, and those of a cluster that ran.
+/// Released files by path: those of the repository, and those of a real cluster.
 fn files() -> BTreeMap<String, String> {
     serde_json::from_str(&released("configuration.json.gz")).unwrap()
 }
@@ -16,7 +16,7 @@ fn command_of(text: &str) -> &'static str {
     if text.contains("[facade]") { "facade" } else { "serve" }
 }
 
-/// A checked configuration, to be compared with others.
+/// A valid configuration of either program.
 #[derive(Debug, PartialEq)]
 enum Loaded {
     Node(Box<NodeConfig>),
@@ -90,7 +90,8 @@ fn released_keys_accept_their_documented_values() {
     expect_no_breaks("The configuration", &refused);
 }
 
-/// The sources of a documented file, with a rate limit: without one its details have no effect.
+/// The sources of a documented file with a rate limit, without which the keys of its details have
+/// no effect.
 fn limited(directory: &Path, command: &str) -> Sources {
     let (file, section) = match command {
         "facade" => ("config/cluster/facade.toml", "FACADE"),

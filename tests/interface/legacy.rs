@@ -1,7 +1,7 @@
-//! The legacy endpoints answer byte for byte, at a node and through a facade.
+//! The legacy endpoints still answer byte for byte, at a node and through a facade.
 //!
-//! A file of released replies is a list of requests, each after `> ` and followed by its reply. The
-//! test sends them again in that order. A line after `= ` is a command of the program.
+//! A file of recorded replies lists requests, each after `> ` and followed by its reply. The test
+//! sends them again in the same order. A line that begins with `= ` is a command of `pygmy`.
 
 use std::{fs, path::Path};
 
@@ -20,7 +20,7 @@ use crate::{
 /// The headers that clients of these endpoints depend on.
 const HEADERS: [&str; 6] =
     ["allow", "cache-control", "content-type", "pygmy-code", "pygmy-outcome", "retry-after"];
-/// The fields of an error that stay. Its words may change.
+/// The fields of an error that must stay the same. Its texts may change.
 const PROBLEM_FIELDS: [&str; 5] = ["type", "status", "code", "outcome", "retryable"];
 
 #[tokio::test]
@@ -39,7 +39,7 @@ async fn legacy_replies_are_unchanged() {
 }
 
 async fn expect_released_replies(file: &str, address: &str) {
-    stock(address).await;
+    create_items(address).await;
     let released = released(file);
     let mut today = String::new();
     for line in released.lines() {
@@ -47,7 +47,7 @@ async fn expect_released_replies(file: &str, address: &str) {
             let (method, path) = request.split_once(' ').unwrap();
             let url = format!("http://{address}{path}");
             let reply = Http::new().send(method.parse().unwrap(), &url, None, None).await.unwrap();
-            today += &format!("{line}\n{}\n\n", shown(&reply));
+            today += &format!("{line}\n{}\n\n", rendered(&reply));
         } else if let Some(command) = line.strip_prefix("= ") {
             let words: Vec<&str> = command.split(' ').chain(["--url", address]).collect();
             pygmy_ok(&words).await;
@@ -63,19 +63,20 @@ async fn expect_released_replies(file: &str, address: &str) {
     assert_eq!(today, released, "{file}");
 }
 
-/// The same three items for each file.
-async fn stock(address: &str) {
+/// Creates the three items that the recorded replies contain.
+async fn create_items(address: &str) {
     for (id, title, topic, price, stock) in [
         ("1", "RPCs for Dummies", "DistributedSystems", "19.95", "2"),
         ("2", "Zwölf \"gute\" Gründe", "R & D", "0.50", "1"),
         ("3", "Cooking", "DistributedSystems", "14.00", "0"),
     ] {
-        let of = ["--title", title, "--topic", topic, "--price", price, "--stock", stock];
-        pygmy_ok(&[&["put-item", id, "--url", address][..], &of].concat()).await;
+        let item = ["--title", title, "--topic", topic, "--price", price, "--stock", stock];
+        pygmy_ok(&[&["put-item", id, "--url", address][..], &item].concat()).await;
     }
 }
 
-fn shown(reply: &Reply) -> String {
+/// A reply in the form of the recorded files.
+fn rendered(reply: &Reply) -> String {
     let mut text = reply.status.to_string();
     for name in HEADERS.into_iter().filter(|name| reply.headers.contains_key(*name)) {
         text += &format!("\n{name}: {}", reply.header(name));
@@ -92,7 +93,7 @@ fn stable_fields(reply: &Reply) -> String {
     Value::to_string(&problem)
 }
 
-/// The time of a reply, an HTTP date, is not the same twice.
+/// Replaces the time in a reply, an HTTP date, because it differs each time.
 fn without_time(body: &str) -> String {
     let Some((before, rest)) = body.split_once(r#""Time":""#) else { return body.to_owned() };
     let (time, after) = rest.split_once('"').unwrap();

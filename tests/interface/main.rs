@@ -1,9 +1,9 @@
-//! Programs written against a released version keep working: its HTTP interface, command line,
-//! configuration and `make` targets are compared with those of today.
+//! Programs written against a released version keep working: compares its HTTP interface, command
+//! line, configuration and `make` targets with the current ones.
 //!
-//! Each directory beside this file has the name of a released commit and holds what that version
-//! offered. These files are never edited. New routes, fields, flags and keys are always allowed.
-//! The Rust interface has a program of its own, `tests/released-client`.
+//! Each directory beside this file is named after a released commit and contains the recorded
+//! interfaces of that version. These files are never edited. New routes, fields, flags and keys are
+//! always allowed. The program `tests/released-client` tests the Rust interface.
 
 #![allow(clippy::unwrap_used)]
 
@@ -23,7 +23,7 @@ use std::{fs, io::Read, path::PathBuf};
 
 use flate2::read::GzDecoder;
 
-/// The file of a released version, unpacked where its name ends with `.gz`.
+/// Reads a recorded file of the released version. Names that end with `.gz` are decompressed.
 fn released(name: &str) -> String {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/interface/e829025").join(name);
     let bytes = fs::read(&path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
@@ -35,7 +35,8 @@ fn released(name: &str) -> String {
     text
 }
 
-/// Fails with every difference that a program of the released version would notice.
+/// Fails if there are differences that break a program written for the released version, and lists
+/// them.
 fn expect_no_breaks(what: &str, breaks: &[String]) {
     assert!(
         breaks.is_empty(),

@@ -1,4 +1,4 @@
-//! A single node as a real process.
+//! A single node in its own process.
 
 use tempfile::TempDir;
 
@@ -7,7 +7,7 @@ use crate::harness::{
     process::{Process, pygmy_ok},
 };
 
-/// A node that answers. It ends with this value.
+/// A running node. Dropping this value kills it.
 pub(crate) struct Single {
     pub(crate) listen: String,
     pub(crate) directory: TempDir,

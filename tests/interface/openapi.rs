@@ -1,4 +1,4 @@
-//! The OpenAPI document of today against the released one.
+//! Compares the current OpenAPI document with the released one.
 
 use serde_json::{Value, json};
 
@@ -9,13 +9,13 @@ fn released_document() -> Value {
 }
 
 #[tokio::test]
-async fn released_openapi_document_still_holds() {
+async fn openapi_document_is_compatible_with_release() {
     let node = Single::start().await;
     let today = Http::new().get(&format!("http://{}/openapi.json", node.listen)).await.json();
     expect_no_breaks("The HTTP interface", &breaks(&released_document(), &today));
 }
 
-/// A change of the released document at a JSON pointer; without a value the place is removed.
+/// The released document with a change at a JSON pointer. Without a value, the place is removed.
 fn changed(pointer: &str, value: Option<Value>) -> Value {
     let mut document = released_document();
     let (parent, last) = pointer.rsplit_once('/').unwrap();
@@ -111,7 +111,7 @@ fn comparison_detects_each_kind_of_break() {
             "value \"queued\" is new",
         ),
         (format!("{SCHEMAS}/Problem/properties/code/enum/0"), None, "value \"malformed\" is miss"),
-        // The released client refuses a policy with a field that it does not know.
+        // The released client refuses a policy with an unknown field.
         (
             format!("{SCHEMAS}/Policy/properties/tax"),
             Some(json!({ "type": "integer" })),
@@ -121,10 +121,10 @@ fn comparison_detects_each_kind_of_break() {
     ];
     let released = released_document();
     assert_eq!(breaks(&released, &released), [""; 0]);
-    for (pointer, value, words) in cases {
+    for (pointer, value, text) in cases {
         let found = breaks(&released, &changed(&pointer, value));
-        let seen = found.iter().any(|line| line.contains(words));
-        assert!(seen, "{pointer}: {words:?} is not in {found:#?}");
+        let is_found = found.iter().any(|line| line.contains(text));
+        assert!(is_found, "{pointer}: {text:?} is not in {found:#?}");
     }
 }
 
@@ -147,6 +147,9 @@ fn comparison_allows_additions() {
         (format!("{SCHEMAS}/Order/required/-"), Some(json!("tax_cents"))),
         (format!("{SCHEMAS}/Problem/properties/code/enum/-"), Some(json!("not_paid"))),
         ("/paths/~1v1~1items/get/parameters/3/schema/enum/-".to_owned(), Some(json!("stock"))),
+        (format!("{SCHEMAS}/Problem/properties/code/enum"), None),
+        (format!("{SCHEMAS}/Order/properties/placed_at/format"), Some(json!("date-time"))),
+        (format!("{SCHEMAS}/Order/properties/id/format"), Some(json!("int64"))),
     ];
     let released = released_document();
     for (pointer, value) in cases {

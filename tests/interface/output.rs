@@ -1,7 +1,7 @@
-//! What commands print for other programs: JSON fields with their types, and CSV columns.
+//! The output of commands for other programs: JSON fields with their types, and CSV columns.
 //!
-//! The file of released output is a list of commands, each after `> ` and followed by its output.
-//! `DIR` stands for a directory with the files that the commands read and write.
+//! The file of recorded output lists commands, each after `> ` and followed by its output. `DIR`
+//! stands for a directory with the files that the commands read and write.
 
 use std::{fs, path::Path};
 
@@ -27,7 +27,7 @@ async fn released_output_keeps_its_fields() {
         let output = String::from_utf8(pygmy(&words).await.stdout).unwrap();
         today += &format!("> {command}\n{output}");
         let (expected, output) = (ends(expected), ends(&output));
-        // Not JSON: a table whose first line names its columns. New ones may be appended.
+        // CSV: the first line names the columns. New columns may be appended.
         if serde_json::from_str::<Value>(expected[0]).is_err() {
             if !output[0].starts_with(expected[0]) {
                 breaks.push(format!("{command}: {} is now {}", expected[0], output[0]));
@@ -43,14 +43,15 @@ async fn released_output_keeps_its_fields() {
     expect_no_breaks("The output", &breaks);
 }
 
-/// The first and the last line. Between them are more of the same kind as the first.
+/// The first and the last line. The lines between them have the same fields as the first.
 fn ends(output: &str) -> [&str; 2] {
     let mut lines = output.lines();
     let first = lines.next().unwrap_or_default();
     [first, lines.next_back().unwrap_or(first)]
 }
 
-/// Notes what a program reads in `released` and does not find in `today`. Null stands for anything.
+/// Records each value of `released` that is missing in `today` or has another type. Null matches
+/// every type.
 fn missing(place: &str, released: &Value, today: &Value, breaks: &mut Vec<String>) {
     match (released, today) {
         (Value::Null, _)
@@ -74,18 +75,18 @@ fn missing(place: &str, released: &Value, today: &Value, breaks: &mut Vec<String
 
 #[test]
 fn missing_fields_are_detected() {
-    let of = |released: &str, today: &str| {
+    let breaks = |released: &str, today: &str| {
         let mut breaks = Vec::new();
         let parse = |text: &str| serde_json::from_str(text).unwrap();
         missing("order", &parse(released), &parse(today), &mut breaks);
         breaks
     };
     let released = r#"{"lines": [{"item": 5}], "reference": null}"#;
-    assert_eq!(of(released, r#"{"lines": [{"item": 6, "tax": 1}], "new": 1}"#), [""; 0]);
+    assert_eq!(breaks(released, r#"{"lines": [{"item": 6, "tax": 1}], "new": 1}"#), [""; 0]);
     assert_eq!(
-        of(released, r#"{"lines": [{"number": 5}]}"#),
+        breaks(released, r#"{"lines": [{"number": 5}]}"#),
         ["order: lines: item: 5 is now null"]
     );
-    assert_eq!(of(released, r#"{"lines": [{"item": "5"}]}"#).len(), 1);
-    assert_eq!(of(released, r#"{"lines": []}"#).len(), 1);
+    assert_eq!(breaks(released, r#"{"lines": [{"item": "5"}]}"#).len(), 1);
+    assert_eq!(breaks(released, r#"{"lines": []}"#).len(), 1);
 }

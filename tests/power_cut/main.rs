@@ -1,12 +1,12 @@
-//! The power fails under load, on real file systems: every confirmed order is there afterwards.
+//! Power cuts under load, on real file systems: no confirmed order is lost.
 //!
-//! Each node has an ext4 file system of its own in a file. The cut is the shutdown that ext4 offers
-//! for this purpose: from one moment to the next nothing reaches the disk any more, and what was not
-//! synced by then is gone after the next mount. A kill never shows this, because the kernel keeps what
-//! a dead process wrote.
+//! Each node has its own ext4 file system in a file. The power cut is the shutdown that ext4 offers
+//! for tests: nothing reaches the disk after it, and data that was not synced is missing after the
+//! next mount. A kill never shows this, because the kernel keeps the data that a killed process
+//! wrote.
 //!
-//! It needs root, loop devices and a mount namespace of its own, in which the mounts end with the
-//! test. Where those are missing it says SKIPPED and why.
+//! The test needs root, loop devices and a private mount namespace, with which the mounts end.
+//! Where these are missing, it prints SKIPPED and the reason.
 
 #![allow(clippy::unwrap_used)]
 
@@ -28,75 +28,71 @@ use tokio::task::LocalSet;
 use harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
+    skipped,
 };
 
-/// Set in the process that has a mount namespace of its own.
+/// Set in the process inside the private mount namespace.
 const INSIDE: &str = "PYGMY_POWER_CUT_INSIDE";
-/// Repeats a run's moments.
+/// The random seed, which repeats the times of the power cuts and the nodes that they affect.
 const SEED: &str = "PYGMY_POWER_CUT_SEED";
-/// How often the power fails.
+/// The number of power cuts.
 const CUTS: &str = "PYGMY_POWER_CUTS";
 const CUTS_DEFAULT: u32 = 6;
 const IMAGE_BYTES: u64 = 160 << 20;
-/// `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH`: not even the journal is written out.
+/// `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH`: does not even flush the journal.
 const SHUTDOWN: &str = r#"
-    foreach my $place (@ARGV) {
-        open(my $root, "<", $place) or die "$place: $!";
+    foreach my $mount_point (@ARGV) {
+        open(my $root, "<", $mount_point) or die "$mount_point: $!";
         my $flags = pack("L", 2);
-        ioctl($root, 0x8004587D, $flags) or die "$place: $!";
+        ioctl($root, 0x8004587D, $flags) or die "$mount_point: $!";
     }"#;
 
 #[test]
-fn every_confirmed_order_survives_power_cuts() {
+fn confirmed_orders_survive_power_cuts() {
     if std::env::var_os(INSIDE).is_some() {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(LocalSet::new().run_until(power_cuts()));
         return;
     }
-    if let Err(why) = can_cut() {
-        // Past the capture of the test harness, so that nobody takes it for a pass.
-        eprintln!("SKIPPED: power cuts on real files: {why}");
-        let warning = format!("\nSKIPPED: power cuts on real files: {why}\n\n");
-        let _ = fs::OpenOptions::new()
-            .write(true)
-            .open("/dev/stderr")
-            .and_then(|mut stderr| std::io::Write::write_all(&mut stderr, warning.as_bytes()));
+    if let Err(reason) = check_requirements() {
+        skipped::report("power cuts on real files", reason);
         return;
     }
     let test = std::env::current_exe().unwrap();
     let status = Command::new("unshare")
         .args(["--mount", "--propagation", "private", "--"])
         .arg(test)
-        .args(["--exact", "every_confirmed_order_survives_power_cuts", "--nocapture"])
+        .args(["--exact", "confirmed_orders_survive_power_cuts", "--nocapture"])
         .env(INSIDE, "1")
         .status()
         .unwrap();
     assert!(status.success(), "{status}");
 }
 
-/// Whether this machine can do it, tried on a file system of its own; why not otherwise.
-fn can_cut() -> Result<(), String> {
+/// Cuts the power of a small file system to find out whether this machine supports it. Returns the
+/// reason if it does not.
+fn check_requirements() -> Result<(), String> {
     let scratch = tempfile::tempdir().map_err(|e| e.to_string())?;
-    let (image, place) = (scratch.path().join("image"), scratch.path().join("place"));
+    let (image, mount_point) = (scratch.path().join("image"), scratch.path().join("mounted"));
     File::create(&image).and_then(|f| f.set_len(16 << 20)).map_err(|e| e.to_string())?;
-    fs::create_dir(&place).map_err(|e| e.to_string())?;
+    fs::create_dir(&mount_point).map_err(|e| e.to_string())?;
     let script = format!(
-        "mkfs.ext4 -q -F image && mount -o loop image place && perl -e '{SHUTDOWN}' place && \
-         umount place"
+        "mkfs.ext4 -q -F image && mount -o loop image mounted && perl -e '{SHUTDOWN}' \
+         mounted && umount mounted"
     );
-    let tried = Command::new("unshare")
+    let attempt = Command::new("unshare")
         .args(["--mount", "--propagation", "private", "--", "sh", "-c", &script])
         .env("PATH", path())
         .current_dir(scratch.path())
         .output()
         .map_err(|e| format!("unshare: {e}"))?;
-    match tried.status.success() {
+    match attempt.status.success() {
         true => Ok(()),
-        false => Err(String::from_utf8_lossy(&tried.stderr).trim().replace('\n', "; ")),
+        false => Err(String::from_utf8_lossy(&attempt.stderr).trim().replace('\n', "; ")),
     }
 }
 
-/// Where `mkfs.ext4` is, which a user's PATH may leave out.
+/// The `PATH` with the directories of `mkfs.ext4`, which the `PATH` of a user may lack.
 fn path() -> String {
     std::env::var("PATH").unwrap_or_default() + ":/usr/sbin:/sbin"
 }
@@ -109,34 +105,34 @@ fn run(program: &str, args: &[&str]) {
 /// A file system in a file.
 struct Disk {
     image: PathBuf,
-    place: PathBuf,
+    mount_point: PathBuf,
 }
 
 impl Disk {
     fn new(directory: &Path, name: &str) -> Self {
-        let (image, place) = (directory.join(format!("{name}.ext4")), directory.join(name));
+        let (image, mount_point) = (directory.join(format!("{name}.ext4")), directory.join(name));
         File::create(&image).unwrap().set_len(IMAGE_BYTES).unwrap();
-        fs::create_dir(&place).unwrap();
+        fs::create_dir(&mount_point).unwrap();
         run("mkfs.ext4", &["-q", "-F", image.to_str().unwrap()]);
-        let disk = Self { image, place };
+        let disk = Self { image, mount_point };
         disk.mount();
         disk
     }
 
-    fn place(&self) -> &str {
-        self.place.to_str().unwrap()
+    fn mount_point(&self) -> &str {
+        self.mount_point.to_str().unwrap()
     }
 
     fn mount(&self) {
-        run("mount", &["-o", "loop", self.image.to_str().unwrap(), self.place()]);
+        run("mount", &["-o", "loop", self.image.to_str().unwrap(), self.mount_point()]);
     }
 
     fn unmount(&self) {
-        run("umount", &[self.place()]);
+        run("umount", &[self.mount_point()]);
     }
 }
 
-/// The disks of all nodes. Unmounted when dropped; the namespace's end would do it, too.
+/// The disks of all nodes. Dropping this value unmounts them, as the end of the namespace does.
 struct Disks {
     all: BTreeMap<&'static str, Disk>,
     _directory: TempDir,
@@ -145,8 +141,8 @@ struct Disks {
 impl Drop for Disks {
     fn drop(&mut self) {
         for disk in self.all.values() {
-            // One that a failed test has left unmounted is not there to unmount.
-            let _ = Command::new("umount").arg(disk.place()).output();
+            // This fails for a disk that a failed test has left unmounted.
+            let _ = Command::new("umount").arg(disk.mount_point()).output();
         }
     }
 }
@@ -156,7 +152,7 @@ async fn power_cuts() {
     let seed: u64 = seed.unwrap_or_else(|| u64::from(rand::random::<u32>()));
     let cuts: u32 =
         std::env::var(CUTS).ok().and_then(|text| text.parse().ok()).unwrap_or(CUTS_DEFAULT);
-    println!("seed {seed}; {SEED}={seed} repeats its moments");
+    println!("seed {seed}; set {SEED}={seed} to repeat the same power cuts");
     let mut random = StdRng::seed_from_u64(seed);
 
     let directory = tempfile::Builder::new().prefix("pygmy-disks-").tempdir().unwrap();
@@ -165,8 +161,8 @@ async fn power_cuts() {
     let disks = Disks { all: all.into(), _directory: directory };
     let mut spec = Spec::three().with_node_sections(SMALL_STORAGE);
     spec.data_dirs =
-        disks.all.iter().map(|(name, disk)| (*name, disk.place.join("data"))).collect();
-    // Declared after the disks, so that its processes end before those are unmounted.
+        disks.all.iter().map(|(name, disk)| (*name, disk.mount_point.join("data"))).collect();
+    // Declared after the disks, so that the processes end before the disks are unmounted.
     let mut cluster = Cluster::start(spec).await;
     let change = json!({ "delta": 10_000_000, "reason": "received" });
     for item in [1, 2, 3] {
@@ -176,15 +172,15 @@ async fn power_cuts() {
 
     let mut confirmed = 0;
     for cut in 1..=cuts {
-        // One node, a majority, or all: half of the cuts are of all.
-        let struck: Vec<&str> = match random.random_range(0..4) {
+        // A cut affects one node, a majority, or in half of the cases all nodes.
+        let affected: Vec<&str> = match random.random_range(0..4) {
             0 => vec![names[random.random_range(0..3)]],
             1 => {
-                let spared = random.random_range(0..3);
+                let unaffected = random.random_range(0..3);
                 names
                     .into_iter()
                     .enumerate()
-                    .filter(|(n, _)| *n != spared)
+                    .filter(|(n, _)| *n != unaffected)
                     .map(|(_, n)| n)
                     .collect()
             }
@@ -194,24 +190,25 @@ async fn power_cuts() {
         let buyers = Buyers::start(12, &stores, &[1, 2, 3]);
         buyers.await_confirmed(random.random_range(60..400)).await;
 
-        // First the disks, all at once; then the processes, which may have gone by themselves.
-        let places: Vec<_> = struck.iter().map(|name| disks.all[name].place()).collect();
-        run("perl", &[&["-e", SHUTDOWN], &places[..]].concat());
-        for name in &struck {
+        // First all disks at once, then the processes, which may already have stopped.
+        let mount_points: Vec<_> =
+            affected.iter().map(|name| disks.all[name].mount_point()).collect();
+        run("perl", &[&["-e", SHUTDOWN], &mount_points[..]].concat());
+        for name in &affected {
             cluster.kill(name);
         }
-        let told = buyers.stop().await;
-        for name in &struck {
+        let outcomes = buyers.stop().await;
+        for name in &affected {
             disks.all[name].unmount();
             disks.all[name].mount();
             cluster.start_node(name);
         }
         cluster.await_serving().await;
-        told.check(&cluster.http, &cluster.facade("")).await;
+        outcomes.check(&cluster.http, &cluster.facade("")).await;
         cluster.verify().await;
-        let count = told.confirmed.borrow().len();
+        let count = outcomes.confirmed.borrow().len();
         confirmed += count;
-        println!("cut {cut}: {struck:?} after {count} confirmed orders: all there");
+        println!("cut {cut}: {affected:?} after {count} confirmed orders, none lost");
     }
     println!("{cuts} power cuts, {confirmed} confirmed orders, none lost");
     cluster.kill_all();

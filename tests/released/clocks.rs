@@ -1,4 +1,5 @@
-//! The clock of the harness: a node starts with it, and a jump while it runs is not believed at once.
+//! The clock of the harness determines the log time of a started node. A running node follows a
+//! jump of its clock only after some minutes.
 
 use std::time::Duration;
 
@@ -32,7 +33,8 @@ async fn started_node_follows_clock() {
     assert!((start..=cluster.clock("node1").now()).contains(&placed_at(&first)), "{first}");
     assert_eq!(place().await, first);
 
-    // Keys are kept for 24 hours. A jump alone is not believed while the node knows better.
+    // Idempotency keys expire after 24 hours. The monotonic clock contradicts the jump, until a
+    // restart leaves only the wall clock.
     cluster.clock("node1").advance(Duration::from_secs(25 * 3600));
     assert_eq!(place().await, first);
     assert!(cluster.stop("node1").await.success());

@@ -1,4 +1,4 @@
-//! The content of a store, compared with what a release showed.
+//! Compares the content of a store with the replies of a release.
 
 use serde_json::Value;
 
@@ -13,8 +13,8 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
         ("ledger-4", "/v1/items/4/ledger", "rows"),
     ];
     for (name, path, field) in lists {
-        let shown = read_list(cluster, path, field).await;
-        expect_shown(&shown, &release.expected(name), path);
+        let found = read_list(cluster, path, field).await;
+        expect_contains(&found, &release.expected(name), path);
     }
     let documents = [
         ("policy", "/v1/policy"),
@@ -22,12 +22,12 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
         ("changes", "/v1/changes?limit=1000&after=0"),
     ];
     for (name, path) in documents {
-        let shown = read(cluster, path).await;
-        expect_shown(&shown, &release.expected(name), path);
+        let found = read(cluster, path).await;
+        expect_contains(&found, &release.expected(name), path);
     }
 }
 
-/// Repeats each request that was sent with an idempotency key: the reply is the order of that time.
+/// Repeats each request that had an idempotency key. The reply must be the original order.
 pub(crate) async fn expect_keys_replay(cluster: &Cluster, release: &Release) {
     let orders = release.expected("orders");
     let keys = release.expected("keys");
@@ -39,7 +39,7 @@ pub(crate) async fn expect_keys_replay(cluster: &Cluster, release: &Release) {
         assert_eq!(request["status"], reply.status, "{key}: {reply:?}");
         assert_eq!(reply.header("idempotent-replayed"), "true", "{key}: {reply:?}");
         let order = usize::try_from(request["order"].as_u64().unwrap()).unwrap();
-        expect_shown(&reply.json(), &orders[order - 1], key);
+        expect_contains(&reply.json(), &orders[order - 1], key);
     }
 }
 
@@ -49,7 +49,7 @@ async fn read(cluster: &Cluster, path: &str) -> Value {
     reply.json()
 }
 
-/// All pages of a list.
+/// Reads all pages of a list.
 async fn read_list(cluster: &Cluster, path: &str, field: &str) -> Value {
     let mut rows = Vec::new();
     let mut cursor = String::new();
@@ -63,23 +63,37 @@ async fn read_list(cluster: &Cluster, path: &str, field: &str) -> Value {
     }
 }
 
-/// Checks that a value has everything that is expected. Objects may have more fields: later versions
-/// add some.
-fn expect_shown(shown: &Value, expected: &Value, place: &str) {
-    match (shown, expected) {
-        (Value::Object(shown), Value::Object(expected)) => {
+/// Checks that a value contains the expected one. Objects may have further fields, because later
+/// versions add some.
+fn expect_contains(found: &Value, expected: &Value, place: &str) {
+    match (found, expected) {
+        (Value::Object(found), Value::Object(expected)) => {
             for (field, expected) in expected {
                 let place = format!("{place} {field}");
-                let shown = shown.get(field).unwrap_or_else(|| panic!("{place} is missing"));
-                expect_shown(shown, expected, &place);
+                let found = found.get(field).unwrap_or_else(|| panic!("{place} is missing"));
+                expect_contains(found, expected, &place);
             }
         }
-        (Value::Array(shown), Value::Array(expected)) => {
-            assert_eq!(shown.len(), expected.len(), "the length of {place}");
-            for (row, (shown, expected)) in shown.iter().zip(expected).enumerate() {
-                expect_shown(shown, expected, &format!("{place} [{row}]"));
+        (Value::Array(found), Value::Array(expected)) => {
+            assert_eq!(found.len(), expected.len(), "the length of {place}");
+            for (row, (found, expected)) in found.iter().zip(expected).enumerate() {
+                expect_contains(found, expected, &format!("{place} [{row}]"));
             }
         }
-        _ => assert_eq!(shown, expected, "{place}, as shown and as expected"),
+        _ => {
+            let (found, expected) = (without_zeros(found), without_zeros(expected));
+            assert_eq!(found, expected, "{place}, as found and as expected");
+        }
+    }
+}
+
+/// Removes the zeros at the end of a time with fractions of a second. Version 1 left them out.
+fn without_zeros(value: &Value) -> Value {
+    match value.as_str().and_then(|text| text.strip_suffix('Z')?.rsplit_once('.')) {
+        Some((seconds, fraction)) if seconds.contains('T') => {
+            let time = format!("{seconds}.{}", fraction.trim_end_matches('0'));
+            Value::String(format!("{}Z", time.trim_end_matches('.')))
+        }
+        _ => value.clone(),
     }
 }

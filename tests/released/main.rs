@@ -1,16 +1,16 @@
-//! Data that released versions have stored opens with the current version and shows the same content.
+//! The current version opens data of released versions and shows the same content.
 //!
-//! Each `*.tar.zst` in this directory was written by the version in its name. It holds
-//! - `node1/data` to `node3/data`: the data directories of a cluster that was stopped;
+//! Each `*.tar.zst` in this directory was written by the version in its name. It contains
+//! - `node1/data` to `node3/data`: the data directories of a stopped cluster;
 //! - `store.backup`: a backup of the same state;
-//! - `expected/`: its content as `GET` requests showed it, the pages of a list joined, and requests
+//! - `expected/`: the replies to `GET` requests, with the pages of each list joined, and requests
 //!   with an idempotency key.
 //!
-//! They are packed by `tar --sort=name -cf - * | zstd --ultra -22 --long=27`, which stores the parts
-//! that the members have in common once.
+//! The archives are packed by `tar --sort=name -cf - * | zstd --ultra -22 --long=27`, which stores
+//! data that the members have in common only once.
 //!
-//! The wall clock of the processes is set to the day on which the data was written: idempotency keys
-//! and reservations expire.
+//! The wall clock of the processes is set to the time at which the data was written, because
+//! idempotency keys and reservations expire.
 
 #![allow(clippy::unwrap_used)]
 
@@ -33,7 +33,7 @@ use harness::{
 };
 use release::{Release, V0_1_0};
 
-/// Checks that a cluster shows everything that a release has stored, and accepts new writes.
+/// Checks that a cluster shows all data of a release and accepts new writes.
 async fn expect_release(cluster: &Cluster, release: &Release) {
     expect_content(cluster, release).await;
     expect_keys_replay(cluster, release).await;
@@ -42,8 +42,8 @@ async fn expect_release(cluster: &Cluster, release: &Release) {
     cluster.verify().await;
 }
 
-/// New writes that build on stored orders, items and reservations. The id of the new order also
-/// shows that no replayed request has placed one.
+/// Sends new writes for stored orders, items and reservations. The id of the new order also proves
+/// that no replayed request has placed an order.
 async fn expect_new_writes(cluster: &Cluster, release: &Release) {
     let orders = release.expected("orders");
     let count = orders.as_array().unwrap().len();
@@ -73,7 +73,7 @@ async fn released_data_directories_open() {
     cluster.await_serving().await;
     expect_release(&cluster, &release).await;
 
-    // Without its state database a member rebuilds it from the released snapshot and log.
+    // A member without a state database rebuilds it from the released snapshot and log.
     assert!(cluster.stop("node3").await.success());
     fs::remove_dir_all(cluster.data("node3").join("db/state-0000000001")).unwrap();
     cluster.start_node("node3");

@@ -1,4 +1,4 @@
-//! Data of a newer version is refused and not changed.
+//! Data of a newer version is refused and stays unchanged.
 
 use std::{
     collections::BTreeMap,
@@ -23,14 +23,14 @@ use crate::{
     release::V0_1_0,
 };
 
-/// A format version that no build knows yet.
+/// A format version that no build supports yet.
 const NEWER: u8 = 250;
 /// Bytes of a record before its body: the version and the checksum.
 const HEADER_BYTES: usize = 9;
 /// The state database, below the data directory.
 const STATE: &str = "db/state-0000000001";
 
-/// The record with another version and the checksum that belongs to it.
+/// The record with another version and a matching checksum.
 fn with_version(record: &[u8], version: u8) -> Vec<u8> {
     let body = &record[HEADER_BYTES..];
     let checksum = xxh3_64(body) ^ u64::from(version).wrapping_mul(0x9e37_79b9_7f4a_7c15);
@@ -39,7 +39,7 @@ fn with_version(record: &[u8], version: u8) -> Vec<u8> {
 
 /// The record as a newer version would write it.
 fn newer(record: &[u8]) -> Vec<u8> {
-    assert_eq!(with_version(record, record[0]), record, "the checksum is computed as in a record");
+    assert_eq!(with_version(record, record[0]), record, "this test computes another checksum");
     with_version(record, NEWER)
 }
 
@@ -52,8 +52,8 @@ fn rewrite_record(engine: &dyn Engine, key: Key) {
     engine.sync().unwrap();
 }
 
-/// A snapshot or backup as a newer version would write it: each frame has the newer version, and the
-/// last one the hash of all before.
+/// Rewrites a snapshot or backup like a newer version: each frame has the newer version, and the
+/// last frame has the hash of all earlier ones.
 fn rewrite_snapshot(path: &Path) {
     const MAGIC_BYTES: usize = 8;
     const HASH_BYTES: usize = 32;
@@ -78,8 +78,9 @@ fn rewrite_snapshot(path: &Path) {
     fs::write(path, new).unwrap();
 }
 
-/// Every file below a directory, except `snap.*`: sled writes this index of its database whenever it
-/// opens one. The first time it also pads the database, which `rewrite` has caused here.
+/// All files below a directory, except `snap.*`: sled writes this index each time it opens a
+/// database. When it opens a database for the first time it also pads it, which `rewrite` has
+/// already caused here.
 fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = BTreeMap::new();
     let mut directories = vec![directory.to_owned()];
@@ -105,8 +106,8 @@ fn expect_unchanged(directory: &Path, before: &BTreeMap<PathBuf, Vec<u8>>) {
 }
 
 fn expect_advice(message: &str) {
-    for words in [&format!("version {NEWER}"), "newer"] {
-        assert!(message.contains(words), "{words:?} is missing in: {message}");
+    for text in [&format!("version {NEWER}"), "newer"] {
+        assert!(message.contains(text), "{text:?} is missing in: {message}");
     }
 }
 
@@ -170,6 +171,5 @@ async fn newer_backup_is_refused() {
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         expect_advice(&String::from_utf8(output.stderr).unwrap());
     }
-    // Nothing but its lock file is in the directory.
-    assert!(files(&data).values().all(Vec::is_empty));
+    assert!(!data.exists(), "a refused restore leaves no directory");
 }

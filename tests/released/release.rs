@@ -1,4 +1,4 @@
-//! A release and what it has stored, unpacked into a directory.
+//! Unpacks the stored data of a release.
 
 use std::{
     fs::{self, File},
@@ -11,7 +11,7 @@ use serde_json::Value;
 /// The stored data of a release.
 pub(crate) struct Archive {
     file: &'static str,
-    /// Right after the last write.
+    /// The time directly after the last write.
     time: &'static str,
     /// The API and peer port of each member, as the data records them.
     ports: [(u16, u16); 3],
@@ -32,7 +32,7 @@ pub(crate) struct Release {
 }
 
 impl Archive {
-    /// Unpacks everything into a directory, where a cluster finds its data.
+    /// Unpacks all files into the directory of a cluster.
     pub(crate) fn unpack(&self, directory: &Path) -> Release {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(self.file);
         let bytes = zstd::Decoder::new(File::open(path).unwrap()).unwrap();
@@ -43,12 +43,11 @@ impl Archive {
 }
 
 impl Release {
-    /// The backup.
     pub(crate) fn backup(&self) -> PathBuf {
         self.directory.join("store.backup")
     }
 
-    /// One document of the expected content.
+    /// A document in `expected/`.
     pub(crate) fn expected(&self, name: &str) -> Value {
         let path = self.directory.join("expected").join(name).with_extension("json");
         serde_json::from_slice(&fs::read(path).unwrap()).unwrap()

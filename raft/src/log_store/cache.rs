@@ -1,31 +1,37 @@
-//! The end of the log in memory: what is not written yet, and as much more as is allowed.
+//! The end of the log in memory: all entries that are not written yet, and older ones up to a limit
+//! in bytes.
 
 use std::{collections::VecDeque, io};
 
 use openraft::EntryPayload;
 
-use super::{LogStats, format::entry_bytes, sizes::Sizes};
+use super::{LogStats, sizes::Sizes};
 use crate::types::alias::{Entry, LogId, Vote};
 
-/// The newest entries, contiguous up to the end of the log, and the log's other state.
+/// The most bytes of unwritten entries, besides the size of the cache. With more, the disk hangs,
+/// and the node refuses writes.
+const UNWRITTEN_BYTES_MAX: usize = 64 << 20;
+
+/// The newest entries, and the log's other state.
 ///
 /// Invariants:
 /// - `entries` are consecutive and end at the end of the log;
 /// - every entry that is not in the engine yet (`>= written`) is in `entries`.
 pub(super) struct Cache {
     pub(super) vote: Option<Vote>,
-    /// Whether it came since the start.
+    /// Whether the vote was saved since the node started.
     pub(super) vote_is_new: bool,
     pub(super) committed: Option<LogId>,
-    /// What of it is in the engine.
+    /// The part of `committed` that is in the engine.
     pub(super) committed_written: Option<LogId>,
     pub(super) purged: Option<LogId>,
-    /// The last entry when `entries` is empty: the purged one, or one that left memory.
+    /// The last entry when `entries` is empty: a purged or an evicted one.
     pub(super) last: Option<LogId>,
-    /// Index of the newest membership that was appended since the start and is in the log.
+    /// The index of the newest membership that was appended since the node started and is still in
+    /// the log.
     pub(super) membership: Option<u64>,
-    /// Index of the oldest entry that the log has, in memory or not: 0, or where a log begins that
-    /// came after a snapshot or a purge.
+    /// The index of the oldest entry in the log, in memory or not. Greater than 0 in a log that
+    /// begins after a snapshot or a purge.
     begin: u64,
     entries: VecDeque<Entry>,
     bytes: usize,
@@ -56,12 +62,12 @@ impl Cache {
         }
     }
 
-    /// The committed log id, if the engine has not got it.
+    /// The commit index, if the engine does not have it yet.
     pub(super) fn unwritten_committed(&self) -> Option<LogId> {
         self.committed.filter(|_| self.committed != self.committed_written)
     }
 
-    /// Whether all that the log has is committed, and the engine knows.
+    /// Whether the whole log is committed, and the commit index is in the engine.
     pub(super) fn is_settled(&self) -> bool {
         self.unwritten_committed().is_none() && self.committed >= self.last_log_id()
     }
@@ -71,7 +77,7 @@ impl Cache {
         self.entries.back().map(|entry| entry.log_id).or(self.last).max(self.purged)
     }
 
-    /// The index of the oldest entry that the log has.
+    /// The index of the oldest entry in the log.
     pub(super) fn begin(&self) -> u64 {
         self.begin.max(self.purged.map_or(0, |id| id.index + 1))
     }
@@ -86,11 +92,11 @@ impl Cache {
         self.entries.front().map_or_else(|| self.next_index(), |entry| entry.log_id.index)
     }
 
-    /// Adds entries at the end. Refuses a hole.
+    /// Appends entries. Errors: they do not follow the last one.
     pub(super) fn append(&mut self, entries: &[Entry]) -> io::Result<()> {
         for entry in entries {
             let next = self.next_index();
-            // An empty log may begin anywhere: a snapshot can precede its first entry.
+            // An empty log may begin at any index: a snapshot can precede its first entry.
             if entry.log_id.index != next && self.last_log_id().is_some() {
                 let detail = format!("entry {} after {next}", entry.log_id.index);
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, detail));
@@ -109,7 +115,7 @@ impl Cache {
         Ok(())
     }
 
-    /// Adds an entry that was read from the engine at the start.
+    /// Appends an entry that was read from the engine when the log was opened.
     pub(super) fn load(&mut self, entry: Entry) {
         if self.entries.is_empty() {
             self.begin = entry.log_id.index;
@@ -121,10 +127,21 @@ impl Cache {
         self.evict();
     }
 
-    /// Says that entries below an index are in the engine, so that they may leave memory.
+    /// Records that entries below an index are in the engine, so that they may be evicted.
     pub(super) fn set_written(&mut self, next: u64) {
         self.written = next;
         self.evict();
+    }
+
+    /// The index of the last entry in the engine, purged or not.
+    pub(super) fn written_index(&self) -> Option<u64> {
+        self.written.checked_sub(1)
+    }
+
+    /// Whether the unwritten entries exceed [`UNWRITTEN_BYTES_MAX`]. Written entries are evicted
+    /// down to `bytes_max`, so the bytes above it belong to unwritten ones.
+    pub(super) fn writer_lags(&self) -> bool {
+        self.bytes > self.bytes_max.saturating_add(UNWRITTEN_BYTES_MAX)
     }
 
     fn evict(&mut self) {
@@ -184,5 +201,63 @@ impl Cache {
         self.sizes.purge(upto.index);
         self.purged = self.purged.max(Some(upto));
         self.written = self.written.max(upto.index + 1);
+    }
+}
+
+/// The approximate bytes of an entry, in memory and on disk.
+pub(super) fn entry_bytes(entry: &Entry) -> usize {
+    const OVERHEAD: usize = 48;
+    OVERHEAD
+        + match &entry.payload {
+            EntryPayload::Blank => 0,
+            EntryPayload::Normal(data) => data.0.len(),
+            EntryPayload::Membership(_) => 1024,
+        }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+    use crate::{proposal::EntryData, types::alias::LeaderId};
+
+    const ENTRY_BYTES: usize = 1 << 20;
+
+    fn id(index: u64) -> LogId {
+        LogId::new(LeaderId { term: 1, node_id: 1 }, index)
+    }
+
+    #[test]
+    fn writer_lags_only_with_unwritten_entries() {
+        let data = EntryData(Bytes::from(vec![0; ENTRY_BYTES]));
+        let mut cache = Cache::new(4 * ENTRY_BYTES);
+        let append = |cache: &mut Cache, count: usize| {
+            for _ in 0..count {
+                let payload = EntryPayload::Normal(data.clone());
+                cache.append(&[Entry { log_id: id(cache.next_index()), payload }]).unwrap();
+            }
+        };
+        for _ in 0..100 {
+            append(&mut cache, 1);
+            cache.set_written(cache.next_index());
+            assert!(!cache.writer_lags(), "all entries are written");
+        }
+        // Each entry has some bytes besides its data, so three written ones fit.
+        append(&mut cache, UNWRITTEN_BYTES_MAX / ENTRY_BYTES);
+        assert!(!cache.writer_lags());
+        append(&mut cache, 1);
+        assert!(cache.writer_lags());
+        cache.set_written(cache.next_index());
+        assert!(!cache.writer_lags());
+
+        let written = id(cache.next_index() - 1);
+        append(&mut cache, 100);
+        assert!(cache.writer_lags());
+        cache.truncate(Some(written));
+        assert!(!cache.writer_lags(), "truncated entries do not count");
+        append(&mut cache, 100);
+        cache.purge(id(cache.next_index() - 1));
+        assert!(!cache.writer_lags(), "purged entries do not count");
     }
 }

@@ -1,12 +1,11 @@
-//! How the log lies in its engine: packed records, and how they are read back.
+//! The log's format in its engine: packed records, and how they are read back.
 //!
 //! One record holds the consecutive entries of one or more appends, under the index of the first.
-//! Costs are per record, so a record holds as many as wait, up to a size well below the engine's limit;
-//! a single entry that is larger is split by `blob`.
+//! Costs are per record, so a record holds all queued entries up to a size well below the engine's
+//! limit. `blob` splits a single entry that is larger.
 
 use std::collections::BTreeMap;
 
-use openraft::EntryPayload;
 use pygmy_storage::{
     Error, Result, blob,
     codec::Record,
@@ -15,32 +14,21 @@ use pygmy_storage::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::cache::Cache;
+use super::cache::{Cache, entry_bytes};
 use crate::types::alias::{Entry, LogId, Vote};
 
-/// Bytes of entries after which a record is closed.
+/// The bytes of entries after which a record is closed.
 pub(super) const RECORD_BYTES: usize = VALUE_BYTES_MAX * 3 / 4;
 
-/// The highest index that is read. No log reaches it, and no sum with one overflows.
+/// The highest valid index. No log reaches it, and adding one to it cannot overflow.
 const INDEX_MAX: u64 = 1 << 53;
 
-/// First index -> last index of every record in the engine.
+/// Maps the first index of each record in the engine to its last one.
 pub(super) type Records = BTreeMap<u64, u64>;
 
-/// The log's state other than entries.
+/// The newest purged entry, as stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Purged(pub(super) LogId);
-
-/// About how many bytes an entry takes, in memory and on disk.
-pub(super) fn entry_bytes(entry: &Entry) -> usize {
-    const OVERHEAD: usize = 48;
-    OVERHEAD
-        + match &entry.payload {
-            EntryPayload::Blank => 0,
-            EntryPayload::Normal(data) => data.0.len(),
-            EntryPayload::Membership(_) => 1024,
-        }
-}
 
 /// Adds a record of consecutive entries to a batch.
 pub(super) fn put_record(batch: &mut Batch, entries: &[Entry]) -> Result<()> {
@@ -119,7 +107,7 @@ pub(super) fn load(engine: &dyn Engine, cache_bytes: usize) -> Result<(Cache, Re
         for entry in entries {
             let id = entry.log_id;
             if cache.purged.is_some_and(|purged| id.index <= purged.index) {
-                continue; // The rest of a record of which only a part was purged.
+                continue; // The purged part of a record that also holds later entries.
             }
             check_follows(previous, id)?;
             previous = Some(id);
@@ -138,7 +126,7 @@ fn check_index(id: LogId) -> Result<()> {
 
 fn check_follows(previous: Option<LogId>, id: LogId) -> Result<()> {
     check_index(id)?;
-    // Before the first entry there may be a snapshot that came from elsewhere, and no purge yet.
+    // Without a previous entry, a snapshot from another member may precede this one.
     let Some(previous) = previous else { return Ok(()) };
     if id.index != previous.index + 1 || id.leader_id < previous.leader_id {
         return Err(Error::corrupt("the log", format!("{id} follows {previous}")));
@@ -170,13 +158,14 @@ pub(super) fn put_purged(batch: &mut Batch, purged: LogId) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use openraft::EntryPayload;
     use pygmy_storage::engine::MemoryEngine;
 
     use super::*;
     use crate::types::alias::LeaderId;
 
     #[test]
-    fn indexes_that_no_log_reaches_are_damage() {
+    fn impossible_index_is_damage() {
         let last = LogId::new(LeaderId { term: 1, node_id: 1 }, INDEX_MAX + 1);
         let entry = Entry { log_id: last, payload: EntryPayload::Blank };
         let mut batches = [(); 3].map(|()| Batch::default());

@@ -1,10 +1,10 @@
 //! The Raft log on an engine, with group commit.
 //!
-//! What openraft appends is readable at once, from memory, and acknowledged when it is durable. A
-//! single writer task (`writer`) takes everything that waits, writes it as few packed records in
-//! one atomic batch, syncs once, and then answers all of them: votes, appends, truncations in the
-//! order in which they came. Batches form by draining what waits while the disk is busy, never by
-//! waiting for a timer.
+//! Entries that openraft appends are readable at once, from memory, and acknowledged when they are
+//! durable. A single task, the log writer (`writer`), drains the queue of operations, writes them
+//! as a few packed records in one atomic batch, syncs once, and then completes all of them in the
+//! order in which they came: votes, appends, truncations. Batches form from the operations that
+//! queue up while the disk is busy, never by waiting for a timer.
 
 mod cache;
 mod format;
@@ -18,8 +18,9 @@ use std::{
     ops::{Bound, RangeBounds},
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
+    time::Duration,
 };
 
 use openraft::{
@@ -34,9 +35,12 @@ use pygmy_storage::{
 use tokio::sync::{mpsc, oneshot};
 
 use self::{cache::Cache, writer::Op};
-use crate::types::{
-    Environment, TypeConfig,
-    alias::{Entry, LogId, Vote},
+use crate::{
+    environment::Environment,
+    types::{
+        TypeConfig,
+        alias::{Entry, LogId, Vote},
+    },
 };
 
 /// The most bytes of entries that one read gives to a replication stream.
@@ -62,8 +66,10 @@ impl<E: Environment> Debug for LogStore<E> {
 
 struct Shared<E: Environment> {
     engine: Arc<dyn Engine>,
-    /// The writer does not wait for disk space any more.
-    gives_up_waiting: AtomicBool,
+    /// Whether a write fails when the disk is full, instead of waiting for space.
+    fails_when_full: AtomicBool,
+    /// The number of times that a write began or ended. It is odd while one is pending.
+    write_steps: AtomicU64,
     cache: Mutex<Cache>,
     _environment: PhantomData<fn() -> E>,
 }
@@ -75,51 +81,62 @@ impl<E: Environment> Shared<E> {
     }
 }
 
-/// What the log has done since the start, for metrics.
+/// Counters of the log since the node started, for metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct LogStats {
     /// Entries appended.
     pub entries: u64,
-    /// Syncs done; `entries / syncs` is what one sync costs less than it would alone.
+    /// Completed syncs. `entries / syncs` is the average number of entries that share one.
     pub syncs: u64,
-    /// Bytes on disk, roughly.
+    /// The time that these syncs took, with their writes.
+    pub sync_time: Duration,
+    /// Approximate bytes on disk.
     pub disk_bytes: u64,
 }
 
-/// What the Raft core has given to the log, and nothing outside the node knows yet: it tells others of
-/// a vote, applies what is committed, and sends an entry to others only after that. It may tell others what is
-/// committed before: that is noted where it is sent (`network::notices`).
+/// The vote, commit index and membership that the Raft core has passed to the log.
+///
+/// Premise 5 of [`node::read`](crate::node): the log records each of them before any other node can
+/// learn it. The core saves a vote before it sends it, and saves the commit index before it applies
+/// the entries. It can send the commit index to followers earlier; `network::commit_index` records
+/// that one before it is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Promised {
-    /// The newest vote; on its way to the disk, perhaps.
+    /// The newest vote. It may not be synced yet.
     pub vote: Option<Vote>,
-    /// Whether the vote came since the start. A leader that restarts leads no more, and finds the vote for
-    /// itself on its disk.
+    /// Whether the vote was saved since the node started. A restarted leader finds its own vote on
+    /// disk, but does not lead any more (premise 4).
     pub vote_is_new: bool,
-    /// The newest entry that is committed.
+    /// The newest committed entry.
     pub committed: Option<LogId>,
-    /// The index of the newest membership in the log, if it came since the start.
+    /// The index of the newest membership in the log, if it was appended since the node started.
     pub membership: Option<u64>,
 }
 
 impl<E: Environment> LogStore<E> {
     /// Opens the log in an engine: reads and checks all of it. Spawns the writer.
     ///
-    /// Errors: [`Error::Corrupt`] when a record is damaged or missing. Such a log must never be
-    /// repaired by leaving something out: the node may have acknowledged it.
+    /// Errors: [`Error::Corrupt`] if a record is damaged or missing. Never repair such a log by
+    /// leaving something out: the node may have acknowledged it.
     pub fn open(engine: Arc<dyn Engine>, cache_bytes: usize) -> Result<Self> {
         let (cache, records) = format::load(&*engine, cache_bytes)?;
         let shared = Arc::new(Shared {
             engine,
-            gives_up_waiting: AtomicBool::new(false),
+            fails_when_full: AtomicBool::new(false),
+            write_steps: AtomicU64::new(0),
             cache: Mutex::new(cache),
             _environment: PhantomData,
         });
-        let (ops, given) = mpsc::unbounded_channel();
-        let (rounds, taken) = mpsc::unbounded_channel();
-        // Both end by themselves when the last handle of the log store is gone.
-        drop(TypeConfig::<E>::spawn(writer::hand_on(given, rounds)));
-        E::spawn_writer(writer::run(shared.clone(), records, taken));
+        // Both channels are unbounded, because the Raft core must not block on the disk. The writes
+        // in flight bound them: on the leader, each append belongs to clients that wait for a
+        // reply; on a follower, to one of a few calls in flight. While a leader's own disk hangs,
+        // the other members still commit its entries. So `node::disk` checks `writer_lags` and
+        // `pending_write`, and the leader refuses writes.
+        let (ops, queued) = mpsc::unbounded_channel();
+        let (batches, coalesced) = mpsc::unbounded_channel();
+        // Both tasks end when the last handle of the log store is dropped.
+        drop(TypeConfig::<E>::spawn(writer::coalesce_ops(queued, batches)));
+        E::spawn_writer(writer::run(shared.clone(), records, coalesced));
         Ok(Self { shared, ops })
     }
 
@@ -133,24 +150,29 @@ impl<E: Environment> LogStore<E> {
         self.shared.cache().last_log_id().map(|id| id.index)
     }
 
-    /// What this node has promised, as of now. See [`Promised`].
+    /// The index of the last entry that is synced. After a purge, that of the last purged entry.
+    pub fn written_index(&self) -> Option<u64> {
+        self.shared.cache().written_index()
+    }
+
+    /// The current [`Promised`] state.
     pub fn promised(&self) -> Promised {
         let cache = self.shared.cache();
         let Cache { vote, vote_is_new, committed, membership, .. } = *cache;
         Promised { vote, vote_is_new, committed, membership }
     }
 
-    /// Whether this log has ever been part of a cluster.
+    /// Whether this log has never been part of a cluster.
     pub fn is_pristine(&self) -> bool {
         let cache = self.shared.cache();
         cache.vote.is_none() && cache.last_log_id().is_none()
     }
 
-    /// Checks that the vote is here under which everything else came: it is durable before the first
-    /// entry of its term is, and before anything is applied. A database whose file is damaged can
-    /// open as an empty one; `has_applied` says that there was something to forget.
+    /// Checks that the vote is not missing. It is durable before the first entry of its term, and
+    /// before anything is applied. But a database with a damaged file can open as an empty one.
+    /// `has_applied` says whether the state contains entries.
     ///
-    /// Errors: [`Error::Corrupt`]. A node without its vote must not take part.
+    /// Errors: [`Error::Corrupt`]. A node that lost its vote must not take part.
     pub fn check_vote(&self, has_applied: bool) -> Result<()> {
         let cache = self.shared.cache();
         let voted = cache.vote.map(|vote| vote.leader_id.term);
@@ -167,35 +189,53 @@ impl<E: Environment> LogStore<E> {
         }
     }
 
-    /// What the log has done.
+    /// The log's counters.
     pub fn stats(&self) -> LogStats {
         let disk_bytes = self.shared.engine.disk_bytes();
         LogStats { disk_bytes, ..self.shared.cache().stats }
     }
 
-    /// Bytes of the entries after an index, roughly.
+    /// The approximate bytes of the entries after an index.
     pub fn bytes_after(&self, index: u64) -> u64 {
         self.shared.cache().sizes.bytes_after(index)
     }
 
-    /// The lowest index after which there are at most so many bytes of entries, roughly.
+    /// The lowest index after which there are at most this many bytes of entries, approximately.
     pub fn index_before(&self, bytes: u64) -> u64 {
         self.shared.cache().sizes.index_before(bytes)
     }
 
-    /// Keeps disk space for so many bytes. Waits for the disk.
+    /// The number of the write that the disk has not completed, if there is one.
+    pub fn pending_write(&self) -> Option<u64> {
+        let steps = self.shared.write_steps.load(Ordering::Relaxed);
+        (!steps.is_multiple_of(2)).then_some(steps)
+    }
+
+    /// Whether the disk hangs: more than 64 MiB of entries are not written yet.
+    pub fn writer_lags(&self) -> bool {
+        self.shared.cache().writer_lags()
+    }
+
+    /// Allocates disk space for this many bytes. Blocks on the disk.
     ///
-    /// Errors: there is none, or the log has failed.
+    /// Errors: the disk is full, or the log has failed.
     pub fn allocate(&self, bytes: u64) -> Result<()> {
         self.shared.engine.allocate(bytes)
     }
 
-    /// From now on a write that finds no disk space fails: the node is shutting down.
-    pub fn give_up_waiting(&self) {
-        self.shared.gives_up_waiting.store(true, Ordering::Release);
+    /// Makes writes fail when the disk is full, instead of waiting for space: the node is shutting
+    /// down.
+    pub fn fail_when_full(&self) {
+        self.shared.fails_when_full.store(true, Ordering::Release);
     }
 
-    /// Makes everything durable that was written, `committed` included: before a clean stop.
+    /// Whether [`fail_when_full`](Self::fail_when_full) was called.
+    pub(crate) fn fails_when_full(&self) -> bool {
+        self.shared.fails_when_full.load(Ordering::Acquire)
+    }
+
+    /// Syncs everything that was written, `committed` included. For checkpoints and a clean
+    /// shutdown.
     pub async fn sync(&self) -> io::Result<()> {
         let (done, waiting) = oneshot::channel();
         self.submit(Op::Sync { done })?;
@@ -207,9 +247,34 @@ impl<E: Environment> LogStore<E> {
     }
 }
 
-/// Makes an empty engine the log of a node whose state came from elsewhere: all up to `last` is committed and
-/// purged, and nothing below the vote will be taken.
-pub(crate) fn begin_after(engine: &dyn Engine, last: LogId, vote: &Vote) -> Result<()> {
+/// The log of a stopped node, for reading.
+pub(crate) struct StoredLog {
+    engine: Arc<dyn Engine>,
+    /// The index after the last entry.
+    pub(crate) end: u64,
+    /// The newest entry that the node has recorded as committed.
+    pub(crate) committed: Option<LogId>,
+}
+
+impl StoredLog {
+    /// Reads and checks the whole log.
+    pub(crate) fn open(engine: Arc<dyn Engine>) -> Result<Self> {
+        let (cache, _) = format::load(&*engine, READ_BYTES_MAX)?;
+        if cache.vote.is_none() {
+            return Err(Error::corrupt("the log", "the vote is missing"));
+        }
+        Ok(Self { engine, end: cache.next_index(), committed: cache.committed })
+    }
+
+    /// The next entries from an index on.
+    pub(crate) fn read(&self, start: u64) -> Result<Vec<Entry>> {
+        format::read(&*self.engine, start, self.end, READ_BYTES_MAX)
+    }
+}
+
+/// Initializes the log of a node whose state was restored from a backup: everything up to `last` is
+/// committed and purged, and votes below `vote` are refused.
+pub(crate) fn initialize_after(engine: &dyn Engine, last: LogId, vote: &Vote) -> Result<()> {
     let mut batch = Batch::default();
     format::put_vote(&mut batch, vote)?;
     format::put_committed(&mut batch, last)?;
@@ -226,7 +291,7 @@ async fn finished(waiting: oneshot::Receiver<io::Result<()>>) -> io::Result<()> 
     waiting.await.unwrap_or_else(|_| Err(stopped()))
 }
 
-/// The half-open range of indexes that a range bound means.
+/// Converts range bounds to a half-open range of indexes.
 fn indexes(range: &impl RangeBounds<u64>) -> (u64, u64) {
     let start = match range.start_bound() {
         Bound::Included(&start) => start,
@@ -242,8 +307,8 @@ fn indexes(range: &impl RangeBounds<u64>) -> (u64, u64) {
 }
 
 impl<E: Environment> LogStore<E> {
-    /// Entries of `[start, end)`, as far as the log has them, at most about `bytes_max` bytes and at
-    /// least one.
+    /// Reads the entries of `[start, end)` that the log has: at least one, and at most about
+    /// `bytes_max` bytes.
     async fn read(&self, start: u64, end: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
         loop {
             let (start, until) = {
@@ -258,18 +323,18 @@ impl<E: Environment> LogStore<E> {
                 }
                 (start, end.min(cache.first_index()))
             };
-            // The older part comes from the engine. What of the range is in memory is read next
-            // time by a reader that may be given less, and below by one that may not.
+            // The older part comes from the engine. With a limit in bytes, the part in memory is
+            // left to the next read; without one, it is added below.
             let engine = self.shared.engine.clone();
             let read = move || format::read(&*engine, start, until, bytes_max);
             let mut entries = E::blocking(read).await?;
             let cache = self.shared.cache();
             if cache.begin() > start {
-                continue; // Purged meanwhile: the range begins later now.
+                continue; // Purged since then: the range begins later now.
             }
             if bytes_max == usize::MAX && until < end {
                 if cache.first_index() > until {
-                    continue; // More has left memory meanwhile.
+                    continue; // More entries were evicted from memory since then.
                 }
                 entries.extend(cache.read(until, end, usize::MAX));
             }
@@ -279,7 +344,7 @@ impl<E: Environment> LogStore<E> {
     }
 }
 
-/// Asserts after the read what the writer asserted before the write: no hole, nothing missing.
+/// Checks after the read what the writer checked before the write: no gaps, nothing missing.
 fn checked(entries: Vec<Entry>, start: u64) -> io::Result<Vec<Entry>> {
     for (expected, entry) in (start..).zip(&entries) {
         if entry.log_id.index != expected {
@@ -324,7 +389,8 @@ impl<E: Environment> RaftLogStorage<TypeConfig<E>> for LogStore<E> {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        // Before anybody can hear of it; who asks `promised` must not be told the one before.
+        // Recorded before the vote is sent to any node, so that `promised` never returns the one
+        // before it.
         {
             let mut cache = self.shared.cache();
             cache.vote = Some(*vote);
@@ -336,15 +402,16 @@ impl<E: Environment> RaftLogStorage<TypeConfig<E>> for LogStore<E> {
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
-        // Written with what comes next, and not synced for itself: what is lost of it is found again by
-        // the wait for recovery at the start. To wake the writer for it would double its rounds.
+        // Written together with the next operation, and not synced by itself: after a crash
+        // `node::recovery` waits until a lost commit index is known again. Waking the writer for it
+        // would double the number of its batches.
         self.shared.cache().committed = committed;
         Ok(())
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         let cache = self.shared.cache();
-        // After a power cut the log may have lost a tail that this knew of.
+        // After a power cut this can be ahead of the log, which may have lost its end.
         Ok(cache.committed.min(cache.last_log_id()))
     }
 

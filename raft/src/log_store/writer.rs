@@ -1,4 +1,5 @@
-//! The one task that writes the log: takes all that waits, writes it, syncs once, answers all.
+//! The log writer: drains the queue of operations, writes them, syncs once, and completes all of
+//! them.
 
 use std::{
     io,
@@ -19,30 +20,32 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::{
     Shared,
-    format::{self, RECORD_BYTES, Records, entry_bytes},
+    cache::entry_bytes,
+    format::{self, RECORD_BYTES, Records},
 };
 use crate::{
-    gather::gather,
+    coalesce::coalesce,
+    environment::Environment,
     sabotage,
     types::{
-        Environment, TypeConfig,
+        TypeConfig,
         alias::{Entry, LogId, Vote},
     },
 };
 
-/// The most operations that share a sync. Far above what arrives during one.
+/// The most operations that share a sync. Far more than arrive during one.
 const BATCH_OPS_MAX: usize = 4096;
 
-/// How long the writer waits for something else to write the committed log id with.
+/// How long a new commit index waits for another operation to be written with.
 const COMMITTED_WAIT: Duration = Duration::from_millis(100);
 
-/// Bytes of records after which a round's batch is written, and another one begun. It fits into
-/// what the log keeps free ahead.
+/// The bytes of records after which an engine batch is written and the next one begins. Smaller
+/// than the space that the log preallocates.
 const BATCH_BYTES_MAX: usize = 4 << 20;
-/// Between two looks whether there is disk space again.
+/// The interval of checks for free disk space.
 const SPACE_RETRY: Duration = Duration::from_millis(100);
 
-/// Something to do to the log on disk. Done strictly in the order of arrival.
+/// An operation on the log. Executed strictly in the order of arrival.
 pub(super) enum Op<E: Environment> {
     Append { entries: Vec<Entry>, callback: IOFlushed<TypeConfig<E>> },
     Vote { vote: Vote, done: Done },
@@ -53,47 +56,49 @@ pub(super) enum Op<E: Environment> {
 
 type Done = oneshot::Sender<io::Result<()>>;
 
-/// Whom to tell when a batch is durable.
+/// The receiver of an operation's result.
 enum Waiter<E: Environment> {
     Append(IOFlushed<TypeConfig<E>>),
     Other(Done),
 }
 
 impl<E: Environment> Waiter<E> {
-    fn tell(self, result: io::Result<()>) {
+    fn complete(self, result: io::Result<()>) {
         match self {
             Self::Append(callback) => callback.io_completed(result),
-            // Nobody waits any more when the core has stopped.
+            // The receiver is gone if the core has stopped.
             Self::Other(done) => drop(done.send(result)),
         }
     }
 }
 
-/// Hands on what is to be done, once everybody else who can go on has done so: what the members are to be
-/// sent is on its way by then, and what came meanwhile shares a round.
-pub(super) async fn hand_on<E: Environment>(
+/// Passes operations to the writer in batches. It yields once before it passes a batch on: this
+/// lets the leader send the entries to the other members before its own sync begins, and operations
+/// that arrive in between share the sync.
+pub(super) async fn coalesce_ops<E: Environment>(
     mut ops: mpsc::UnboundedReceiver<Op<E>>,
-    rounds: mpsc::UnboundedSender<Vec<Op<E>>>,
+    batches: mpsc::UnboundedSender<Vec<Op<E>>>,
 ) {
-    let mut gathered = Vec::new();
-    while ops.recv_many(&mut gathered, BATCH_OPS_MAX).await > 0 {
-        gather(&mut gathered, BATCH_OPS_MAX, || ops.try_recv().ok()).await;
-        // After a failure nobody takes them; who waits is told by the loss of what they hold.
-        if rounds.send(std::mem::take(&mut gathered)).is_err() {
+    let mut batch = Vec::new();
+    while ops.recv_many(&mut batch, BATCH_OPS_MAX).await > 0 {
+        coalesce(&mut batch, BATCH_OPS_MAX, || ops.try_recv().ok()).await;
+        // The writer has stopped after a failure. The callers see that their operations are
+        // dropped.
+        if batches.send(std::mem::take(&mut batch)).is_err() {
             return;
         }
     }
 }
 
-/// Runs until the log store is dropped, or until a write fails: then everybody who waits is told,
-/// and whoever comes later finds the channel closed.
+/// Runs until the log store is dropped, or until a write fails. After a failure all pending
+/// operations get the error, and later ones find the channel closed.
 pub(super) async fn run<E: Environment>(
     shared: Arc<Shared<E>>,
     mut records: Records,
     mut ops: mpsc::UnboundedReceiver<Vec<Op<E>>>,
 ) {
     while let Some(taken) = next_ops(&shared, &mut ops).await {
-        let (engine, sharing) = (shared.engine.clone(), shared.clone());
+        let (engine, shared_by_write) = (shared.engine.clone(), shared.clone());
         let taken = if sabotage::active(sabotage::ACK_BEFORE_SYNC) {
             acknowledge_and_wait(&mut ops, taken).await
         } else {
@@ -101,29 +106,38 @@ pub(super) async fn run<E: Environment>(
         };
         let committed = shared.cache().unwritten_committed();
         let write = move || {
-            let mut round = Round::new(&*engine, &sharing.gives_up_waiting, records);
-            let result = round.write(taken, committed);
-            (round.records, round.waiters, round.synced, round.written, result)
+            let mut commit = GroupCommit::new(&*engine, &shared_by_write.fails_when_full, records);
+            let result = commit.write(taken, committed);
+            (commit.records, commit.waiters, commit.synced, commit.written, result)
         };
+        shared.write_steps.fetch_add(1, Ordering::Relaxed);
+        let began = TypeConfig::<E>::now();
         let (kept, waiters, synced, written, result) = E::blocking_in_writer(write).await;
+        shared.write_steps.fetch_add(1, Ordering::Relaxed);
         records = kept;
         match result {
             Ok(()) => {
                 {
                     let mut cache = shared.cache();
-                    cache.stats.syncs += u64::from(synced);
+                    if synced {
+                        cache.stats.syncs += 1;
+                        cache.stats.sync_time += TypeConfig::<E>::now() - began;
+                    }
                     cache.committed_written = committed.or(cache.committed_written);
                     if let Some(next) = written {
                         cache.set_written(next);
                     }
                 }
-                waiters.into_iter().for_each(|waiter| waiter.tell(Ok(())));
+                waiters.into_iter().for_each(|waiter| waiter.complete(Ok(())));
+            }
+            Err(_) if sabotage::active(sabotage::IGNORE_FAILED_SYNC) => {
+                waiters.into_iter().for_each(|waiter| waiter.complete(Ok(())));
             }
             Err(error) => {
                 tracing::error!(%error, "writing the log failed; this node must stop");
                 let text = error.to_string();
                 for waiter in waiters {
-                    waiter.tell(Err(io::Error::other(text.clone())));
+                    waiter.complete(Err(io::Error::other(text.clone())));
                 }
                 return;
             }
@@ -131,8 +145,10 @@ pub(super) async fn run<E: Environment>(
     }
 }
 
-/// Waits for operations. None at all are a round too: for the committed log id, which comes soon after the
-/// entry, is written with whatever is next, and has waited long enough. `None` once nobody is left.
+/// Waits for operations. `None` once the log store is dropped.
+///
+/// An empty list is a batch, too: the commit index, which arrives soon after its entry, is written
+/// with the next operation, or by itself after `COMMITTED_WAIT`.
 async fn next_ops<E: Environment>(
     shared: &Shared<E>,
     ops: &mut mpsc::UnboundedReceiver<Vec<Op<E>>>,
@@ -153,28 +169,28 @@ async fn next_ops<E: Environment>(
     Some(taken)
 }
 
-/// One batch: the operations that share a sync.
-struct Round<'a, E: Environment> {
+/// A group commit: the operations that share a sync.
+struct GroupCommit<'a, E: Environment> {
     engine: &'a dyn Engine,
-    gives_up_waiting: &'a AtomicBool,
+    fails_when_full: &'a AtomicBool,
     records: Records,
     batch: Batch,
     /// Bytes of the entries in the batch.
     batch_bytes: usize,
-    /// Entries that are not in a record of the batch yet.
+    /// Entries that are not in a record yet.
     open: Vec<Entry>,
     open_bytes: usize,
     waiters: Vec<Waiter<E>>,
     synced: bool,
-    /// The end of the log once the batch is written, if it changed.
+    /// The end of the log after this write, if it changed.
     written: Option<u64>,
 }
 
-impl<'a, E: Environment> Round<'a, E> {
-    fn new(engine: &'a dyn Engine, gives_up_waiting: &'a AtomicBool, records: Records) -> Self {
+impl<'a, E: Environment> GroupCommit<'a, E> {
+    fn new(engine: &'a dyn Engine, fails_when_full: &'a AtomicBool, records: Records) -> Self {
         Self {
             engine,
-            gives_up_waiting,
+            fails_when_full,
             records,
             batch: Batch::default(),
             batch_bytes: 0,
@@ -190,7 +206,7 @@ impl<'a, E: Environment> Round<'a, E> {
         let mut durable = false;
         let mut failed = None;
         for op in ops {
-            // After a failure the rest is not tried, only told.
+            // After a failure the other operations are not executed; they only get the error.
             let result = match op {
                 Op::Append { entries, callback } => {
                     durable = true;
@@ -263,7 +279,8 @@ impl<'a, E: Environment> Round<'a, E> {
         }
     }
 
-    /// Removes everything from an index on: whole records, and the end of the one that it cuts.
+    /// Removes all entries from an index on: whole records, and the end of a record that contains
+    /// the index.
     fn truncate(&mut self, next: u64) -> Result<()> {
         self.close_record()?;
         self.flush_batch()?;
@@ -291,7 +308,8 @@ impl<'a, E: Environment> Round<'a, E> {
         Ok(())
     }
 
-    /// Removes whole records below an index; what is left of the last one stays and is skipped.
+    /// Removes whole records up to an index. A record that also holds later entries stays, and
+    /// reads skip its purged part.
     fn purge(&mut self, upto: LogId) -> Result<()> {
         self.close_record()?;
         self.flush_batch()?;
@@ -305,7 +323,7 @@ impl<'a, E: Environment> Round<'a, E> {
         format::put_purged(&mut self.batch, upto)
     }
 
-    /// Makes earlier operations of the round readable, for those that read before they write.
+    /// Writes earlier operations, so that operations that read the engine see them.
     fn flush_batch(&mut self) -> Result<()> {
         self.batch_bytes = 0;
         if self.batch.is_empty() {
@@ -315,18 +333,18 @@ impl<'a, E: Environment> Round<'a, E> {
         self.engine.write(std::mem::take(&mut self.batch))
     }
 
-    /// Waits until there is disk space for the batch. Clients are refused long before there is
-    /// none, so this is for a disk that something else has filled within moments. What waits is not
-    /// confirmed.
+    /// Waits until there is disk space for the batch. A leader refuses clients long before the disk
+    /// is full, so this only happens if something else fills the disk within moments. Pending
+    /// operations stay unacknowledged.
     fn await_space(&self) -> Result<()> {
         let bytes = self.batch.bytes() as u64;
-        let mut told = false;
+        let mut is_logged = false;
         loop {
             match self.engine.allocate(bytes) {
-                Err(error) if error.is_full() && !self.gives_up_waiting.load(Ordering::Acquire) => {
-                    if !told {
-                        tracing::error!(%error, "the log waits for disk space");
-                        told = true;
+                Err(error) if error.is_full() && !self.fails_when_full.load(Ordering::Acquire) => {
+                    if !is_logged {
+                        tracing::error!(%error, "the disk is full: the log waits for space");
+                        is_logged = true;
                     }
                     std::thread::sleep(SPACE_RETRY);
                 }
@@ -336,8 +354,9 @@ impl<'a, E: Environment> Round<'a, E> {
     }
 }
 
-/// `ACK_BEFORE_SYNC`: every append is acknowledged as it comes, and written long after. Silenced callbacks take
-/// the places of the real ones. Whatever else comes ends the wait, because somebody waits for it.
+/// Implements `ACK_BEFORE_SYNC`: acknowledges every append as it arrives, and writes it up to 500
+/// ms later. Callbacks without effect replace the real ones. Any other operation ends the delay,
+/// because its caller waits for it.
 async fn acknowledge_and_wait<E: Environment>(
     ops: &mut mpsc::UnboundedReceiver<Vec<Op<E>>>,
     mut taken: Vec<Op<E>>,
@@ -365,7 +384,8 @@ async fn acknowledge_and_wait<E: Environment>(
             return kept;
         }
         tokio::select! {
-            // Without this the choice is random, and a simulation cannot be repeated.
+            // Without this, tokio polls the branches in random order and a simulation is not
+            // repeatable.
             biased;
             () = &mut late => return kept,
             received = ops.recv() => match received {

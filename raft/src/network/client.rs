@@ -1,4 +1,4 @@
-//! openraft's network interface, spoken over a [`Transport`].
+//! openraft's network interface over a [`Transport`].
 
 use std::{future::Future, io::Read, sync::Arc, time::Duration};
 
@@ -20,58 +20,60 @@ use openraft::{
     storage::Snapshot as OpenraftSnapshot,
     type_config::TypeConfigExt,
 };
-use pygmy_storage::codec;
 
 use super::{
     CallError, Transport,
-    acknowledged::Acknowledged,
-    notices::{Notices, paced},
-    pace::CatchUp,
+    call::{call, unexpected},
+    catch_up::CatchUp,
+    commit_index::{SentCommitIndex, delay_empty_appends},
+    match_index::MatchIndexes,
     quorum::QuorumContact,
     wire::{PeerRequest, PeerResponse, SNAPSHOT_CHUNK_BYTES, SnapshotChunk},
 };
 use crate::{
-    identity::Credentials,
-    repeats::Repeats,
-    state_machine::SnapshotFile,
+    credentials::Credentials,
+    environment::{Environment, random_id},
+    log_throttle::LogThrottle,
+    member::{Member, NodeId},
+    snapshot_file::SnapshotFile,
     types::{
-        Environment, Member, NodeId, TypeConfig,
+        TypeConfig,
         alias::{LeaderId, Snapshot, Vote},
     },
 };
 
-/// How long an append with entries may take. After that openraft sends the same entries again,
-/// which helps neither a busy disk nor a slow link.
+/// The shortest timeout of an append with entries. After a timeout openraft sends the same entries
+/// again, which helps neither a busy disk nor a slow link.
 const APPEND_TIMEOUT: Duration = Duration::from_secs(2);
-/// Appends to one member that are under way at once. Beyond a few they only get smaller: what waits
-/// meanwhile makes one larger batch.
-const APPENDS_UNDER_WAY: usize = 2;
-/// How long one chunk of a snapshot may take: the last one includes the install.
-const SNAPSHOT_CHUNK_TIMEOUT: Duration = Duration::from_secs(20);
+/// The most appends in flight to one member. More would only be smaller: entries that queue up
+/// meanwhile form one larger batch.
+const APPENDS_IN_FLIGHT_MAX: usize = 2;
+/// The timeouts for one chunk of a snapshot, and for the last one, which includes the install.
+pub(crate) const SNAPSHOT_CHUNK_TIMEOUT: Duration = Duration::from_secs(20);
 const SNAPSHOT_INSTALL_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Makes the connections that openraft asks for.
+/// Creates the network clients that openraft asks for.
 pub struct PeerNetworkFactory<E: Environment, T> {
     transport: T,
     credentials: Arc<Credentials>,
-    notices: Notices,
-    acknowledged: Acknowledged,
+    commit_index: SentCommitIndex,
+    match_indexes: MatchIndexes,
     quorum: Arc<QuorumContact<E>>,
-    refusals: Arc<Repeats<E>>,
+    refusals: Arc<LogThrottle<E>>,
 }
 
 impl<E: Environment, T: Transport> PeerNetworkFactory<E, T> {
-    /// Calls over a transport, with a node's credentials. `notices` releases delayed appends;
+    /// Calls over a transport, with a node's credentials. `commit_index` releases delayed appends;
     /// heartbeats carry `quorum`.
     pub(crate) fn new(
         transport: T,
         credentials: Arc<Credentials>,
-        notices: Notices,
-        acknowledged: Acknowledged,
+        commit_index: SentCommitIndex,
+        match_indexes: MatchIndexes,
         quorum: Arc<QuorumContact<E>>,
-        refusals: Arc<Repeats<E>>,
+        refusals: Arc<LogThrottle<E>>,
     ) -> Self {
-        Self { transport, credentials, notices, acknowledged, quorum, refusals }
+        Self { transport, credentials, commit_index, match_indexes, quorum, refusals }
     }
 }
 
@@ -85,63 +87,39 @@ impl<E: Environment, T: Transport> RaftNetworkFactory<TypeConfig<E>> for PeerNet
             target,
             address: node.peer.clone(),
             append_timeout_min: APPEND_TIMEOUT,
-            notices: self.notices.clone(),
-            acknowledged: self.acknowledged.clone(),
+            commit_index: self.commit_index.clone(),
+            match_indexes: self.match_indexes.clone(),
             quorum: None,
             refusals: self.refusals.clone(),
-            turn: tokio::sync::Mutex::new(None),
+            append_order: tokio::sync::Mutex::new(None),
         }
     }
 
     async fn new_heartbeat_client(&mut self, target: NodeId, node: &Member) -> Self::Network {
-        // Nothing is sent again after a late heartbeat: the next one is due anyway.
+        // A late heartbeat is not repeated: the next one is due soon.
         let client = self.new_client(target, node).await;
         let quorum = Some(self.quorum.clone());
         PeerNetwork { append_timeout_min: Duration::ZERO, quorum, ..client }
     }
 }
 
-/// Calls to one member.
+/// The network client for one member.
 pub struct PeerNetwork<E: Environment, T> {
     transport: T,
     credentials: Arc<Credentials>,
     target: NodeId,
     address: String,
-    /// The shortest time that an append may take, whatever openraft would give it.
+    /// The shortest timeout of an append. It overrides a shorter one of openraft.
     append_timeout_min: Duration,
-    notices: Notices,
-    acknowledged: Acknowledged,
-    /// What the appends say of the leader; `None` but for heartbeats.
+    commit_index: SentCommitIndex,
+    match_indexes: MatchIndexes,
+    /// The quorum's last acknowledgement of this leader. Only heartbeats carry it.
     quorum: Option<Arc<QuorumContact<E>>>,
-    refusals: Arc<Repeats<E>>,
-    /// Appends begin in turn. Who has it knows whether the member is on its way from far behind.
-    turn: tokio::sync::Mutex<Option<CatchUp<E>>>,
-}
-
-/// Sends a request to a member and decodes the reply.
-pub(crate) async fn call<E: Environment, T: Transport>(
-    transport: &T,
-    credentials: &Credentials,
-    target: NodeId,
-    address: &str,
-    request: &PeerRequest<E>,
-    timeout: Duration,
-) -> Result<PeerResponse<E>, CallError> {
-    let header = credentials.header(target);
-    let body = transport.call(address, header, codec::seal(request), timeout).await?;
-    codec::unseal(&body, "a peer's reply")
-        .map_err(|e| CallError::Broken { address: address.to_owned(), detail: e.to_string() })
-}
-
-/// The reply was of another kind than the request.
-pub(crate) fn unexpected(address: &str) -> CallError {
-    let detail = "it answered something else than it was asked".to_owned();
-    CallError::Broken { address: address.to_owned(), detail }
-}
-
-fn transfer_id<E: Environment>() -> u64 {
-    let bytes = E::random_bytes();
-    bytes.iter().take(8).fold(0, |id, byte| id << 8 | u64::from(*byte))
+    refusals: Arc<LogThrottle<E>>,
+    /// Every append takes this lock before it is sent, so that appends keep their order. While the
+    /// member catches up, an append holds the lock until the pause after it is over, and the lock
+    /// holds the state of the catch-up.
+    append_order: tokio::sync::Mutex<Option<CatchUp<E>>>,
 }
 
 impl<E: Environment, T: Transport> PeerNetwork<E, T> {
@@ -164,12 +142,18 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         timeout: Duration,
     ) -> Result<AppendEntriesResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
         let timeout = timeout.max(self.append_timeout_min);
-        self.notices.tell(rpc.leader_commit);
-        let sent = self.acknowledged.sending(self.target, &rpc);
-        let quorum_age = self.quorum.as_ref().and_then(|quorum| quorum.age_for(self.target));
-        let result = match self.call(PeerRequest::Append(rpc, quorum_age), timeout).await {
-            Ok(PeerResponse::Append(response)) => {
-                match self.acknowledged.shows_loss(&sent, &response) {
+        self.commit_index.record_sent(rpc.leader_commit);
+        let sent = self.match_indexes.sending(self.target, &rpc);
+        let quorum = self.quorum.as_ref();
+        let quorum_age = quorum.and_then(|quorum| quorum.age_for(self.target));
+        let reply_time = quorum.and_then(|quorum| quorum.replace_reply_time(self.target, None));
+        let request = PeerRequest::Append(rpc, quorum_age, reply_time);
+        let result = match self.call(request, timeout).await {
+            Ok(PeerResponse::Append(response, reply_time)) => {
+                if let Some(quorum) = &self.quorum {
+                    quorum.replace_reply_time(self.target, reply_time);
+                }
+                match self.match_indexes.detects_loss(&sent, &response) {
                     true => Err(self.lost_entries()),
                     false => Ok(response),
                 }
@@ -180,9 +164,9 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         result.map_err(|e| self.rpc_error(RPCTypes::AppendEntries, e))
     }
 
-    /// One of a row of appends; also says whether the next one of the row follows from it. Boxed: the
-    /// compiler cannot prove it `Send` within openraft's stream otherwise.
-    fn append_of_row(
+    /// Sends one of several pipelined appends. Also says whether the next one can follow it. Boxed:
+    /// the compiler cannot prove it `Send` within openraft's stream otherwise.
+    fn pipelined_append(
         &self,
         rpc: AppendEntriesRequest<TypeConfig<E>>,
         timeout: Duration,
@@ -190,31 +174,43 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         Box::pin(async move {
             let before = rpc.prev_log_id;
             let last = rpc.entries.last().map(|entry| entry.log_id).or(before);
-            let mut turn = self.turn.lock().await;
-            let result = if let Some((catch_up, step)) = CatchUp::goes_on(turn.take(), &rpc) {
-                *turn = Some(catch_up);
-                let began = TypeConfig::<E>::now();
-                let result = self.append(rpc, timeout).await;
-                TypeConfig::<E>::sleep(step.rest(TypeConfig::<E>::now() - began)).await;
-                drop(turn);
-                result
-            } else {
-                drop(turn);
-                self.append(rpc, timeout).await
-            };
+            let mut append_order = self.append_order.lock().await;
+            let result =
+                if let Some((catch_up, step)) = CatchUp::next_step(append_order.take(), &rpc) {
+                    *append_order = Some(catch_up);
+                    let began = TypeConfig::<E>::now();
+                    let result = self.append(rpc, timeout).await;
+                    TypeConfig::<E>::sleep(step.pause(TypeConfig::<E>::now() - began)).await;
+                    drop(append_order);
+                    result
+                } else {
+                    drop(append_order);
+                    self.append(rpc, timeout).await
+                };
             match result {
                 Ok(response) => {
-                    let partly = matches!(
+                    let is_partial = matches!(
                         &response,
                         AppendEntriesResponse::PartialSuccess(upto) if *upto != last
                     );
                     let result = response.into_stream_result(before, last);
-                    let goes_on = result.is_ok() && !partly;
-                    (Ok(result), goes_on)
+                    let continues = result.is_ok() && !is_partial;
+                    (Ok(result), continues)
                 }
                 Err(error) => (Err(error), false),
             }
         })
+    }
+
+    /// Refuses the vote of a member that has lost log entries.
+    fn check_voter(
+        &self,
+        response: VoteResponse<TypeConfig<E>>,
+    ) -> Result<VoteResponse<TypeConfig<E>>, CallError> {
+        match self.match_indexes.proves_loss(self.target, response.last_log_id) {
+            true => Err(self.lost_entries()),
+            false => Ok(response),
+        }
     }
 
     fn lost_entries(&self) -> CallError {
@@ -222,14 +218,15 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         CallError::Unreachable { address: self.address.clone(), detail }
     }
 
-    /// An append got to the member before the one that it follows.
-    fn overtaken(&self) -> RPCError<TypeConfig<E>> {
-        let detail = "an append overtook the one before".to_owned();
+    /// The error for an append that reached the member before the one that it follows.
+    fn out_of_order(&self) -> RPCError<TypeConfig<E>> {
+        let detail = "an append overtook the previous one".to_owned();
         let error = CallError::Broken { address: self.address.clone(), detail };
         self.rpc_error(RPCTypes::AppendEntries, error)
     }
 
-    /// What openraft makes of it: it backs off from an unreachable member and tries another at once.
+    /// Converts an error for openraft, which backs off from an unreachable member and retries
+    /// another one at once.
     fn rpc_error(&self, kind: RPCTypes, error: CallError) -> RPCError<TypeConfig<E>> {
         match &error {
             CallError::Timeout { waited, .. } => RPCError::Timeout(Timeout {
@@ -240,9 +237,9 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
             }),
             CallError::Unreachable { .. } | CallError::Refused { .. } => {
                 if let CallError::Refused { .. } = &error
-                    && let Some(left_out) = self.refusals.due(&error.to_string())
+                    && let Some(suppressed) = self.refusals.due(&error.to_string())
                 {
-                    tracing::warn!(%error, left_out, "a peer call was refused");
+                    tracing::warn!(%error, suppressed, "a peer call was refused");
                 }
                 RPCError::Unreachable(Unreachable::new(&error))
             }
@@ -257,7 +254,7 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
     ) -> Result<SnapshotResponse<TypeConfig<E>>, CallError> {
         let broken = |detail: String| CallError::Broken { address: self.address.clone(), detail };
         let file = snapshot.snapshot;
-        let (total, transfer) = (file.bytes(), transfer_id::<E>());
+        let (total, transfer) = (file.bytes(), random_id::<E>());
         tracing::info!(to = self.address, bytes = total, "sending a snapshot");
         let mut input =
             E::blocking(move || file.open()).await.map_err(|e| broken(e.to_string()))?;
@@ -273,7 +270,7 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
             let next = offset + data.len() as u64;
             let last = next >= total;
             if data.is_empty() && !last {
-                return Err(broken("the snapshot's file is shorter than it was".to_owned()));
+                return Err(broken("the snapshot's file is shorter than expected".to_owned()));
             }
             let chunk = SnapshotChunk {
                 vote,
@@ -288,7 +285,9 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
                 PeerResponse::SnapshotMore if !last => offset = next,
                 PeerResponse::SnapshotDone(response) => return Ok(response),
                 PeerResponse::SnapshotRestart => {
-                    return Err(broken("the receiver lost the beginning".to_owned()));
+                    return Err(broken(
+                        "the receiver has lost the transfer and needs it from the start".to_owned(),
+                    ));
                 }
                 _ => return Err(self.unexpected()),
             }
@@ -296,14 +295,15 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
     }
 }
 
-/// How long a call may take that openraft drops at its hard limit: nearly as long, and not the
-/// three quarters of the soft limit, so that the configured times cover a longer round trip.
-fn limit(option: &RPCOption) -> Duration {
+/// The timeout of a call. openraft drops the call at its hard limit, so this is slightly shorter.
+/// It is longer than the soft limit of three quarters, so that the configured times cover a longer
+/// round trip.
+fn call_timeout(option: &RPCOption) -> Duration {
     option.hard_ttl() * 19 / 20
 }
 
-/// The results of a row of appends.
-type Appended<'s, E> = BoxStream<'s, AppendResult<E>>;
+/// The results of pipelined appends.
+type AppendResults<'s, E> = BoxStream<'s, AppendResult<E>>;
 type AppendResult<E> = Result<StreamAppendResult<TypeConfig<E>>, RPCError<TypeConfig<E>>>;
 
 impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<E, T> {
@@ -314,33 +314,32 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         rpc: AppendEntriesRequest<TypeConfig<E>>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
-        self.append(rpc, limit(&option)).await
+        self.append(rpc, call_timeout(&option)).await
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Result<Appended<'s, E>, RPCError<TypeConfig<E>>>>
+    ) -> BoxFuture<'s, Result<AppendResults<'s, E>, RPCError<TypeConfig<E>>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig<E>>> + OptionalSend + Unpin + 'static,
     {
-        let (network, timeout): (&'s Self, _) = (self, limit(&option));
-        // Some are under way at once, and answered in order. openraft needs no answer for each: what one
-        // confirms, it confirms of all before it.
-        let sent = paced(input, self.notices.clone())
-            .map(move |rpc| network.append_of_row(rpc, timeout))
-            .buffered(APPENDS_UNDER_WAY);
-        let row = stream::unfold(Some((Box::pin(sent), None)), move |state| async move {
+        let (network, timeout): (&'s Self, _) = (self, call_timeout(&option));
+        // Several appends are in flight, and their results keep the order. openraft does not need a
+        // result for each: one that confirms a position also confirms all before it.
+        let sent = delay_empty_appends(input, self.commit_index.clone())
+            .map(move |rpc| network.pipelined_append(rpc, timeout))
+            .buffered(APPENDS_IN_FLIGHT_MAX);
+        let results = stream::unfold(Some((Box::pin(sent), None)), move |state| async move {
             let (mut sent, confirmed) = state?;
-            let (result, goes_on) = sent.next().await?;
-            // A transport should deliver calls in the order in which they are sent. The member refuses
-            // one that overtook another, as a conflict with a log that it is about to have: that is a
-            // lost call, which openraft sends again, and no conflict, after which it would take the
-            // member for one that forgot.
+            let (result, continues) = sent.next().await?;
+            // A transport should deliver calls in order. If an append overtakes another, the member
+            // refuses it as a conflict. Reported as a conflict, openraft would assume that the
+            // member lost its log. Reported as a failed call, openraft sends it again.
             let result = match result {
                 Ok(Err(StreamAppendError::Conflict(at))) if Some(at) <= confirmed => {
-                    Err(network.overtaken())
+                    Err(network.out_of_order())
                 }
                 other => other,
             };
@@ -348,11 +347,12 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
                 Ok(Ok(matching)) => confirmed.max(*matching),
                 Ok(Err(_)) | Err(_) => confirmed,
             };
-            // What was sent behind one that failed is refused or the same again: nobody waits for it.
-            Some((result, goes_on.then_some((sent, confirmed))))
+            // Appends behind a failed one are refused or sent again, so their results do not
+            // matter.
+            Some((result, continues.then_some((sent, confirmed))))
         });
-        let row: Appended<'s, E> = Box::pin(row);
-        Box::pin(std::future::ready(Ok(row)))
+        let results: AppendResults<'s, E> = Box::pin(results);
+        Box::pin(std::future::ready(Ok(results)))
     }
 
     async fn vote(
@@ -360,8 +360,8 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         rpc: VoteRequest<TypeConfig<E>>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
-        let result = match self.call(PeerRequest::Vote(rpc), limit(&option)).await {
-            Ok(PeerResponse::Vote(response)) => Ok(response),
+        let result = match self.call(PeerRequest::Vote(rpc), call_timeout(&option)).await {
+            Ok(PeerResponse::Vote(response)) => self.check_voter(response),
             Ok(_) => Err(self.unexpected()),
             Err(error) => Err(error),
         };
@@ -373,8 +373,8 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         rpc: VoteRequest<TypeConfig<E>>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
-        let result = match self.call(PeerRequest::PreVote(rpc), limit(&option)).await {
-            Ok(PeerResponse::Vote(response)) => Ok(response),
+        let result = match self.call(PeerRequest::PreVote(rpc), call_timeout(&option)).await {
+            Ok(PeerResponse::Vote(response)) => self.check_voter(response),
             Ok(_) => Err(self.unexpected()),
             Err(error) => Err(error),
         };
@@ -386,7 +386,8 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         rpc: TransferLeaderRequest<TypeConfig<E>>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
-        let result = match self.call(PeerRequest::TransferLeader(rpc), limit(&option)).await {
+        let result = match self.call(PeerRequest::TransferLeader(rpc), call_timeout(&option)).await
+        {
             Ok(PeerResponse::TransferLeader(response)) => Ok(response),
             Ok(_) => Err(self.unexpected()),
             Err(error) => Err(error),
@@ -428,15 +429,18 @@ mod tests {
 
     use super::*;
     use crate::{
-        network::{CallHeader, SecretProof, notices::tests::append},
-        types::{Tokio, alias::LogId},
+        credentials::{CallHeader, SecretProof},
+        environment::Tokio,
+        network::commit_index::tests::append,
+        types::alias::LogId,
     };
 
-    /// Delivers nothing, and notes what the node had noted as told by then.
+    /// Delivers nothing, and records the newest commit index that the node had recorded before each
+    /// call.
     #[derive(Clone)]
-    struct Ear(Notices, Arc<Mutex<Vec<Option<LogId>>>>);
+    struct RecordingTransport(SentCommitIndex, Arc<Mutex<Vec<Option<LogId>>>>);
 
-    impl Transport for Ear {
+    impl Transport for RecordingTransport {
         async fn call(
             &self,
             address: &str,
@@ -444,23 +448,23 @@ mod tests {
             _: Vec<u8>,
             _: Duration,
         ) -> Result<Vec<u8>, CallError> {
-            self.1.lock().unwrap().push(self.0.told());
+            self.1.lock().unwrap().push(self.0.newest_sent());
             Err(CallError::Unreachable { address: address.to_owned(), detail: "a test".to_owned() })
         }
     }
 
     #[tokio::test]
-    async fn a_commit_is_noted_as_told_before_anybody_can_hear_of_it() {
-        let heard = Arc::new(Mutex::new(Vec::new()));
-        let ear = Ear(Notices::default(), heard.clone());
-        let notices = ear.0.clone();
+    async fn commit_index_is_recorded_before_it_is_sent() {
+        let recorded = Arc::new(Mutex::new(Vec::new()));
+        let transport = RecordingTransport(SentCommitIndex::default(), recorded.clone());
+        let commit_index = transport.0.clone();
         let credentials =
             Credentials::new(1, None, SecretProof::new("test", "secret"), Level::LATEST);
         let mut factory = PeerNetworkFactory::<Tokio, _>::new(
-            ear,
+            transport,
             credentials,
-            notices,
-            Acknowledged::default(),
+            commit_index,
+            MatchIndexes::default(),
             Arc::default(),
             Arc::default(),
         );
@@ -475,9 +479,10 @@ mod tests {
         let option = || RPCOption::new(Duration::from_secs(1));
         entries.append_entries(append(8, 9, 8), option()).await.unwrap_err();
         heartbeats.append_entries(append(9, 9, 9), option()).await.unwrap_err();
-        // One that was made before.
+        // An append that was created earlier, with a lower commit index.
         entries.append_entries(append(7, 8, 7), option()).await.unwrap_err();
-        let heard: Vec<_> = heard.lock().unwrap().iter().map(|id| id.unwrap().index).collect();
-        assert_eq!(heard, [8, 9, 9]);
+        let recorded: Vec<_> =
+            recorded.lock().unwrap().iter().map(|id| id.unwrap().index).collect();
+        assert_eq!(recorded, [8, 9, 9]);
     }
 }

@@ -1,7 +1,8 @@
-//! Peer calls over HTTP: the client side on reqwest, the server side as an axum router.
+//! The client side of peer calls over HTTP.
 //!
-//! HTTP only opens a connection and says who is there; then both sides speak frames (see `link`),
-//! because a request and a response of HTTP for every call cost more than the calls themselves.
+//! HTTP only opens and authenticates a connection. Then both sides exchange frames (see
+//! [`link`](super::link)), because an HTTP request and response for every call cost more than the
+//! calls themselves.
 
 use std::{
     collections::HashMap,
@@ -10,78 +11,58 @@ use std::{
     time::Duration,
 };
 
-use axum::{
-    Router,
-    extract::{Request, State},
-    http::{
-        HeaderMap, HeaderValue, StatusCode,
-        header::{CONNECTION, UPGRADE},
-    },
-    response::{IntoResponse, Response},
-    routing::get,
+use axum::http::{
+    StatusCode,
+    header::{CONNECTION, UPGRADE},
 };
-use futures_util::FutureExt;
-use hyper::upgrade::OnUpgrade;
-use hyper_util::rt::TokioIo;
-use pygmy_storage::{codec, level::Level};
+use pygmy_storage::codec;
 use tokio::{net::TcpStream, time::Instant};
 
 use super::{
-    CallError, CallHeader, Refusal, SecretProof, Transport,
-    link::{self, Answer, Limits, Link, Writes},
+    CallError, Refusal, Transport,
+    link::{Answer, Link, Writes},
     wire::BODY_BYTES_MAX,
 };
-use crate::{
-    node::Node,
-    types::{ClusterId, Tokio},
-};
+use crate::credentials::CallHeader;
 
-const PATH: &str = "/peer";
-const CLUSTER: &str = "pygmy-cluster";
-const FROM: &str = "pygmy-from";
-const TARGET: &str = "pygmy-target";
-const PROOF: &str = "pygmy-proof";
-/// The highest feature level that the caller can do. The first release sends none.
-const LEVEL: &str = "pygmy-level";
-/// What the connection becomes.
-const PROTOCOL: &str = "pygmy-peer/1";
-/// How long the other side may take to accept a connection, and then to answer the upgrade.
+pub(super) const PATH: &str = "/peer";
+pub(super) const CLUSTER: &str = "pygmy-cluster";
+pub(super) const FROM: &str = "pygmy-from";
+pub(super) const TARGET: &str = "pygmy-target";
+pub(super) const PROOF: &str = "pygmy-proof";
+/// The highest feature level that the caller supports. The first release does not send this header.
+pub(super) const LEVEL: &str = "pygmy-level";
+/// The protocol that the connection is upgraded to.
+pub(super) const PROTOCOL: &str = "pygmy-peer/1";
+/// The timeouts for opening a connection and for the reply to the upgrade.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 const UPGRADE_TIMEOUT: Duration = Duration::from_secs(2);
-/// A connection is closed when no call on it was answered for this long. A single late answer
-/// closes nothing: other calls are pending on the same connection.
+/// A connection is closed when no call on it was answered for this long. A single late answer does
+/// not close it: other calls are pending on the same connection.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
-/// Larger calls have a connection of their own, so that heartbeats do not wait behind them.
+/// Larger calls use a separate connection, so that heartbeats do not queue behind them.
 const LARGE_BYTES: usize = 128 << 10;
 
-/// After so long without a word the other side's kernel is asked whether it is still there, and again
-/// each time it does not answer.
+/// TCP keep-alive: the idle time before the first probe, and the interval of further probes.
 const KEEPALIVE: Duration = Duration::from_secs(1);
-/// How often it may fail to answer.
+/// The number of unanswered probes after which the connection is closed.
 const KEEPALIVE_PROBES: u32 = 3;
-/// Of a connection on which a peer calls.
-const LIMITS: Limits = Limits {
-    calls_max: 1024,
-    call_bytes_max: BODY_BYTES_MAX,
-    answer_bytes_max: BODY_BYTES_MAX,
-    writes: Writes::AtOnce,
-};
 
-/// Calls peers over HTTP. Clones share connections.
+/// Sends calls to peers over HTTP. Clones share connections.
 #[derive(Debug, Clone)]
 pub struct HttpTransport {
     client: reqwest::Client,
     links: Arc<Mutex<HashMap<(String, Lane), Slot>>>,
 }
 
-/// Which of the connections to a peer.
+/// The connections to a peer, by the size of their calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Lane {
     Small,
     Large,
 }
 
-/// The place of a connection. Who holds the lock makes it; the others wait.
+/// The slot of a connection. A task holds the lock while it connects; the others wait for it.
 type Slot = Arc<tokio::sync::Mutex<Option<Arc<Connection>>>>;
 
 /// A connection to a peer.
@@ -89,18 +70,19 @@ type Slot = Arc<tokio::sync::Mutex<Option<Arc<Connection>>>>;
 struct Connection {
     header: CallHeader,
     link: Link,
-    /// When the first call was sent that timed out, as far as nothing was received since.
+    /// When the first call that timed out was sent; reset when anything is received.
     unanswered: Mutex<Option<Instant>>,
 }
 
 impl Connection {
-    /// A call had no answer in time. Closes the connection if it has been silent for long.
+    /// Handles a call that timed out. Closes the connection if it has been silent for
+    /// [`SILENCE_MAX`].
     fn timed_out(&self, sent: Instant) {
         let mut unanswered = self.unanswered.lock().unwrap_or_else(PoisonError::into_inner);
         let since = *unanswered.get_or_insert(sent);
         if since.elapsed() >= SILENCE_MAX {
             self.link.close_if_silent_since(since);
-            // Something was received meanwhile, or it is closed.
+            // Either something was received since then, or the connection is closed now.
             *unanswered = Some(sent);
         }
     }
@@ -114,8 +96,8 @@ impl HttpTransport {
             .connect_timeout(CONNECT_TIMEOUT)
             .pool_max_idle_per_host(0)
             .tcp_nodelay(true)
-            // A host that lost its power answers nothing, and a snapshot's install may take minutes:
-            // what tells the two apart is whether the other side's kernel still answers.
+            // A host without power does not answer, and a snapshot install may take minutes.
+            // Keep-alive tells them apart: the kernel of a busy host still answers.
             .tcp_keepalive(KEEPALIVE)
             .tcp_keepalive_interval(KEEPALIVE)
             .tcp_keepalive_retries(KEEPALIVE_PROBES)
@@ -125,7 +107,7 @@ impl HttpTransport {
         Ok(Self { client, links: Arc::default() })
     }
 
-    /// The connection to an address, made if there is none.
+    /// The connection to an address. Connects if there is none.
     async fn link(
         &self,
         address: &str,
@@ -143,8 +125,8 @@ impl HttpTransport {
         {
             return Ok(known.clone());
         }
-        // In a task of its own: over a long distance a connection takes longer than a heartbeat
-        // may, and the next call needs it too.
+        // In a separate task, because over a long distance connecting takes longer than the timeout
+        // of a heartbeat, and the next call needs the connection, too.
         let (transport, address, header) = (self.clone(), address.to_owned(), header.clone());
         let unreachable = |detail: &str| CallError::Unreachable {
             address: address.clone(),
@@ -175,7 +157,7 @@ impl HttpTransport {
         if let Some(cluster) = header.cluster {
             request = request.header(CLUSTER, cluster.to_string());
         }
-        // Nothing of a call has been sent yet, so whatever goes wrong here, it was not delivered.
+        // No part of a call has been sent yet, so after any error here it was not delivered.
         let failed = |error: reqwest::Error| CallError::Unreachable {
             address: address.to_owned(),
             detail: describe(&error),
@@ -184,7 +166,7 @@ impl HttpTransport {
         let status = response.status();
         if status == StatusCode::SWITCHING_PROTOCOLS {
             let stream = response.upgrade().await.map_err(failed)?;
-            return Ok(Link::new(stream, BODY_BYTES_MAX, Writes::AtOnce));
+            return Ok(Link::new(stream, BODY_BYTES_MAX, Writes::Immediate));
         }
         let bytes = response.bytes().await.map_err(failed)?;
         Err(match codec::unseal::<Refusal>(&bytes, "a refusal") {
@@ -222,7 +204,7 @@ impl Transport for HttpTransport {
     async fn round_trip(&self, address: &str) -> Option<Duration> {
         let began = Instant::now();
         let connect = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address));
-        // A refusal takes one round trip as well.
+        // A refusal also takes one round trip.
         match connect.await {
             Ok(Ok(_)) => Some(began.elapsed()),
             Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => Some(began.elapsed()),
@@ -237,7 +219,7 @@ impl Transport for HttpTransport {
         body: Vec<u8>,
         timeout: Duration,
     ) -> Result<Vec<u8>, CallError> {
-        // Sent, it would close the connection under all other calls.
+        // The peer would close the connection, and all other calls on it would fail.
         if body.len() > BODY_BYTES_MAX {
             let detail = format!("a call of {} bytes is too large; not sent", body.len());
             return Err(CallError::Unreachable { address: address.to_owned(), detail });
@@ -253,8 +235,8 @@ impl Transport for HttpTransport {
                         used = Some((connection.clone(), Instant::now()));
                         return Ok(answer.await);
                     }
-                    // It closed at this very moment, and has taken nothing.
-                    Err(again) => body = again,
+                    // The connection was closed before it took the call.
+                    Err(unsent) => body = unsent,
                 }
             }
         };
@@ -268,7 +250,7 @@ impl Transport for HttpTransport {
                 })
             }
             Ok(Ok(None)) => {
-                let detail = "the other side closed it".to_owned();
+                let detail = "the peer closed it".to_owned();
                 Err(CallError::Broken { address: address.to_owned(), detail })
             }
             Ok(Err(error)) => Err(error),
@@ -282,7 +264,7 @@ impl Transport for HttpTransport {
     }
 }
 
-/// An error with its causes, which reqwest keeps to itself otherwise.
+/// An error with its causes. reqwest's own text leaves them out.
 fn describe(error: &reqwest::Error) -> String {
     let mut text = error.to_string();
     let mut source = std::error::Error::source(error);
@@ -292,72 +274,4 @@ fn describe(error: &reqwest::Error) -> String {
         source = cause.source();
     }
     text
-}
-
-/// The peer listener's routes.
-pub fn router<T: Transport>(node: Arc<Node<Tokio, T>>) -> Router {
-    Router::new().route(PATH, get(open::<T>)).with_state(node)
-}
-
-/// Opens a connection for calls.
-async fn open<T: Transport>(
-    State(node): State<Arc<Node<Tokio, T>>>,
-    mut request: Request,
-) -> Response {
-    let header = read_header(request.headers()).ok_or(Refusal::WrongSecret);
-    let header = match header.and_then(|header| node.check_secret(&header).map(|()| header)) {
-        Ok(header) => header,
-        Err(refusal) => {
-            return (StatusCode::UNAUTHORIZED, refusal.seal(Level::FIRST)).into_response();
-        }
-    };
-    let asked = request.headers().get(UPGRADE).is_some_and(|protocol| protocol == PROTOCOL);
-    let upgrade = request.extensions_mut().remove::<OnUpgrade>();
-    let Some(upgrade) = upgrade.filter(|_| asked) else {
-        let wanted = [(UPGRADE, PROTOCOL), (CONNECTION, "upgrade")];
-        return (StatusCode::UPGRADE_REQUIRED, wanted).into_response();
-    };
-    let (node, caller) = (Arc::downgrade(&node), header.from);
-    tokio::spawn(async move {
-        match upgrade.await {
-            Ok(stream) => {
-                let answer = |body| {
-                    let answer = node.upgrade()?.handle_peer(header.clone(), body);
-                    let level = header.level;
-                    let sealed = async move { answer.await.map_err(|refusal| refusal.seal(level)) };
-                    Some(sealed.boxed())
-                };
-                // A member that ends hands over first; who calls it then may as well be cut.
-                let ending = std::future::pending();
-                link::serve(TokioIo::new(stream), LIMITS, ending, answer).await;
-                if let Some(node) = node.upgrade() {
-                    node.hung_up(caller).await;
-                }
-            }
-            Err(error) => tracing::debug!(%error, "a peer's connection could not be taken over"),
-        }
-    });
-    let mut response = StatusCode::SWITCHING_PROTOCOLS.into_response();
-    response.headers_mut().insert(CONNECTION, HeaderValue::from_static("upgrade"));
-    response.headers_mut().insert(UPGRADE, HeaderValue::from_static(PROTOCOL));
-    response
-}
-
-fn read_header(headers: &HeaderMap) -> Option<CallHeader> {
-    let text = |name: &str| headers.get(name)?.to_str().ok();
-    let level = match text(LEVEL) {
-        Some(level) => Level::new(level.parse().ok()?).max(Level::FIRST),
-        None => Level::FIRST,
-    };
-    let cluster = match text(CLUSTER) {
-        Some(cluster) => Some(ClusterId::parse(cluster)?),
-        None => None,
-    };
-    Some(CallHeader {
-        cluster,
-        from: text(FROM)?.parse().ok()?,
-        target: text(TARGET)?.parse().ok()?,
-        proof: SecretProof::from_hex(text(PROOF)?)?,
-        level,
-    })
 }

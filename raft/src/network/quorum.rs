@@ -1,10 +1,12 @@
 //! How recently a quorum acknowledged this node as the leader.
 //!
-//! Heartbeats carry it, so that a follower knows how old its state may be: a leader that lost its
-//! quorum goes on sending them, while another leader may confirm writes elsewhere.
+//! Heartbeats carry this age, so that a follower knows how old its state may be: a leader that lost
+//! its quorum still sends heartbeats, while another leader may confirm writes elsewhere. They also
+//! return the time of the follower's last reply, because the age says nothing about a heartbeat
+//! that was delayed on its way, for example while the follower's process was paused.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Mutex, PoisonError},
 };
 
@@ -12,47 +14,71 @@ use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::level::Level;
 
 use crate::{
-    node::millis,
-    types::{Environment, NodeId, TypeConfig},
+    environment::{Environment, millis},
+    member::NodeId,
+    network::wire::ReplyTime,
+    types::TypeConfig,
 };
 
-/// Earlier members can neither read nor send it.
+/// The feature level that added the age to heartbeats.
 pub(crate) const SENT_SINCE: Level = Level::new(3);
+/// The feature level that added the time of the follower's last reply.
+pub(crate) const REPLY_TIME_SINCE: Level = Level::new(4);
 
-/// When a quorum last acknowledged this node as the leader.
-pub(crate) struct QuorumContact<E: Environment>(Mutex<Option<Acknowledged<E>>>);
+/// The last time that a quorum acknowledged this node as the leader, and the last replies of its
+/// followers to heartbeats.
+pub(crate) struct QuorumContact<E: Environment> {
+    acknowledged: Mutex<Option<QuorumAck<E>>>,
+    reply_times: Mutex<BTreeMap<NodeId, ReplyTime>>,
+}
 
-/// The last acknowledgement of a leader.
-pub(crate) struct Acknowledged<E: Environment> {
+/// The last acknowledgement of a leader by a quorum.
+pub(crate) struct QuorumAck<E: Environment> {
     pub(crate) leader: NodeId,
     /// The voters of each configuration in force: two during a membership change.
     pub(crate) voters: Vec<BTreeSet<NodeId>>,
     /// When the newest message was sent that a quorum acknowledged; `None` before the first one.
-    pub(crate) at: Option<InstantOf<TypeConfig<E>>>,
+    pub(crate) sent_at: Option<InstantOf<TypeConfig<E>>>,
 }
 
 impl<E: Environment> Default for QuorumContact<E> {
     fn default() -> Self {
-        Self(Mutex::default())
+        Self { acknowledged: Mutex::default(), reply_times: Mutex::default() }
     }
 }
 
 impl<E: Environment> QuorumContact<E> {
-    /// `None` while the followers could not read it.
-    pub(crate) fn set(&self, acknowledged: Option<Acknowledged<E>>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = acknowledged;
+    /// Sets the last acknowledgement; `None` while the cluster's feature level is below
+    /// [`SENT_SINCE`].
+    pub(crate) fn set(&self, acknowledged: Option<QuorumAck<E>>) {
+        *self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner) = acknowledged;
     }
 
-    /// Milliseconds since a quorum acknowledged the leader, as a follower may count them.
+    /// Replaces the time of a follower's last reply, and returns the one before it. Each time is
+    /// used for one heartbeat: after an error, the follower may be another version that does not
+    /// know it.
+    pub(super) fn replace_reply_time(
+        &self,
+        follower: NodeId,
+        time: Option<ReplyTime>,
+    ) -> Option<ReplyTime> {
+        let mut times = self.reply_times.lock().unwrap_or_else(PoisonError::into_inner);
+        match time {
+            Some(time) => times.insert(follower, time),
+            None => times.remove(&follower),
+        }
+    }
+
+    /// Milliseconds since a quorum acknowledged the leader, as this follower may count them.
     pub(super) fn age_for(&self, follower: NodeId) -> Option<u64> {
-        let contact = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let Acknowledged { leader, voters, at } = contact.as_ref()?;
-        // By taking the heartbeat the follower completes the quorum itself.
+        let contact = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let QuorumAck { leader, voters, sent_at } = contact.as_ref()?;
+        // By accepting the heartbeat, the follower completes the quorum itself.
         if is_quorum(voters, *leader, follower) {
             return Some(0);
         }
         let now = TypeConfig::<E>::now();
-        Some(at.map_or(u64::MAX, |at| millis(now - at.min(now))))
+        Some(sent_at.map_or(u64::MAX, |sent_at| millis(now - sent_at.min(now))))
     }
 }
 

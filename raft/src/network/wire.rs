@@ -1,111 +1,139 @@
-//! The messages between members. Variants and fields are only ever appended, each with the feature
-//! level that added it (see [`pygmy_storage::level`]).
+//! The messages between members.
+//!
+//! Variants and fields are only appended, never reordered, each with the feature level that added
+//! it (see [`pygmy_storage::level`]).
 
 use bytes::Bytes;
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use pygmy_storage::{
-    command::{Command, KeyClaim},
-    level::{Added, Level, Since},
-};
+use pygmy_storage::level::{Added, Level, Since};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    node::{DiskRoom, WriteError},
+    disk_state::DiskState,
+    environment::Environment,
+    member::{ClusterId, Member, NodeId},
+    member_change::{ChangeError, MemberChange},
+    proposal::{NotLeader, Proposed, Reply, WriteError},
     types::{
-        ClusterId, Environment, Member, NodeId, Reply, TypeConfig,
+        TypeConfig,
         alias::{SnapshotMeta, Vote},
     },
 };
 
-/// Bytes of a snapshot in one call.
+/// The bytes of a snapshot in one call.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1 << 20;
-/// The largest body of a peer call: a full append, or a chunk of a snapshot, with room.
+/// The largest body of a peer call. A full append and a chunk of a snapshot fit with a margin.
 pub const BODY_BYTES_MAX: usize = 16 << 20;
 
-/// What one member asks of another.
+/// A request from one member to another.
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum PeerRequest<E: Environment> {
-    /// Raft: append entries (Raft paper, figure 2). Heartbeats add the milliseconds since a quorum
-    /// acknowledged the leader.
-    Append(AppendEntriesRequest<TypeConfig<E>>, #[serde(with = "Since::<3>")] Option<u64>),
-    /// Raft: request a vote.
+    /// AppendEntries (Raft paper, figure 2). Heartbeats add the milliseconds since a quorum
+    /// acknowledged the leader, and the time in the receiver's last reply to a heartbeat.
+    Append(
+        AppendEntriesRequest<TypeConfig<E>>,
+        #[serde(with = "Since::<3>")] Option<u64>,
+        #[serde(with = "Since::<4>")] Option<ReplyTime>,
+    ),
+    /// RequestVote (Raft paper, figure 2).
     Vote(VoteRequest<TypeConfig<E>>),
-    /// Raft: would you vote for me (Raft dissertation, 9.6).
+    /// PreVote (Raft dissertation, 9.6).
     PreVote(VoteRequest<TypeConfig<E>>),
-    /// Raft: take over (Raft dissertation, 3.10).
+    /// TimeoutNow: start an election to take over leadership (Raft dissertation, 3.10).
     TransferLeader(TransferLeaderRequest<TypeConfig<E>>),
-    /// Raft: a piece of a snapshot.
+    /// InstallSnapshot: one chunk.
     Snapshot(SnapshotChunk),
-    /// To the leader: an index that linearizable reads must have (Raft dissertation, 6.4), with the vote that
-    /// this member had after they began.
+    /// To the leader: the read index for linearizable reads (Raft dissertation, 6.4). Carries the
+    /// sender's vote, read after the reads began.
     ReadIndex(Vote),
-    /// From the leader: what is your vote now.
-    TellVote,
-    /// To the leader: propose these.
+    /// From the leader: the receiver's current vote.
+    GetVote,
+    /// To the leader: forwarded writes.
     Propose(Vec<Proposed>),
-    /// To the leader: how is the cluster.
+    /// To the leader: the status of the cluster.
     Status,
-    /// Who are you. Answered also by a node that belongs to no cluster.
+    /// The receiver's identity and state. Nodes that belong to no cluster answer it, too.
     Hello,
-    /// Belong to this cluster. Accepted only by a node that belongs to none.
+    /// Join this cluster at bootstrap. Accepted only by a node that belongs to none.
     Adopt(ClusterId),
-    /// To the leader: take me in as a new member, in the place of the one with my name.
+    /// To the leader: add the sender as a learner. It replaces members with the same name.
     Join(Member),
-    /// To the leader: I have caught up; make me a voter.
+    /// To the leader: promote the sender to a voter, because it has caught up.
     Promote,
+    /// To the leader: change a member, on behalf of an operator.
+    Change(#[serde(with = "Added::<4>")] MemberChange),
+    /// The sender has other addresses than the membership records.
+    Moved(#[serde(with = "Added::<4>")] Announcement),
+    /// The random number of the receiver's process.
+    GetProcess(#[serde(with = "Added::<4>")] ()),
 }
 
-/// A piece of a snapshot.
+/// The new addresses of a member.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Announcement {
+    /// The address of its REST interface.
+    pub api: String,
+    /// The address of its peer listener.
+    pub peer: String,
+    /// The random number of its process.
+    pub process: u64,
+}
+
+/// The time of a reply on the monotonic clock of the process that sent it. The leader returns it
+/// with its next heartbeat, which proves that the heartbeat was sent later, however long it was
+/// delayed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplyTime {
+    /// A random number of the process.
+    pub process: u64,
+    /// Milliseconds since the process started.
+    pub since_start_ms: u64,
+}
+
+/// A chunk of a snapshot.
 #[derive(Serialize, Deserialize)]
 pub struct SnapshotChunk {
     /// The sending leader's vote.
     pub vote: Vote,
-    /// What the snapshot contains.
+    /// The snapshot's metadata.
     pub meta: SnapshotMeta,
-    /// Tells one transfer from another.
+    /// The id of the transfer.
     pub transfer: u64,
-    /// Where in the file this piece belongs, in bytes.
+    /// The offset of the chunk in the file, in bytes.
     pub offset: u64,
-    /// The piece.
+    /// The bytes of the chunk.
     pub data: Bytes,
-    /// Whether it is the last one: then the snapshot is installed before the reply.
+    /// Whether this is the last chunk. The receiver installs the snapshot before it replies.
     pub last: bool,
 }
 
-/// A write that is passed on to the leader, which stamps it.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Proposed {
-    /// The idempotency key.
-    pub key: Option<KeyClaim>,
-    /// What to do.
-    pub command: Command,
-}
-
-/// Replies to [`PeerRequest`], variant by variant.
+/// The replies to [`PeerRequest`], variant by variant.
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum PeerResponse<E: Environment> {
-    /// To `Append`.
-    Append(AppendEntriesResponse<TypeConfig<E>>),
+    /// To `Append`. The reply to a heartbeat has its time.
+    Append(AppendEntriesResponse<TypeConfig<E>>, #[serde(with = "Since::<4>")] Option<ReplyTime>),
     /// To `Vote` and `PreVote`.
     Vote(VoteResponse<TypeConfig<E>>),
     /// To `TransferLeader`.
     TransferLeader(TransferLeaderResponse<TypeConfig<E>>),
-    /// To `Snapshot`, when the piece was stored and more are wanted.
+    /// To `Snapshot`, when the chunk was stored and more are expected.
     SnapshotMore,
-    /// To `Snapshot`, when the transfer is over: installed, or refused for a higher vote.
+    /// To `Snapshot`, after the last chunk: the snapshot was installed, or refused because of a
+    /// higher vote.
     SnapshotDone(SnapshotResponse<TypeConfig<E>>),
-    /// To `Snapshot`, when the piece does not follow the one before: begin anew.
+    /// To `Snapshot`, when the chunk does not follow the previous one: send the snapshot from the
+    /// start.
     SnapshotRestart,
-    /// To `TellVote`.
-    TellVote(Option<Vote>),
+    /// To `GetVote`.
+    GetVote(Option<Vote>),
     /// To `ReadIndex`.
     ReadIndex(Result<u64, NotLeader>),
-    /// To `Propose`, one each, in order.
+    /// To `Propose`, one result for each write, in order.
     Propose(Vec<Result<Reply, WriteError>>),
     /// To `Status`.
     Status(Result<LeaderStatus, NotLeader>),
@@ -117,31 +145,31 @@ pub enum PeerResponse<E: Environment> {
     Join(Result<(ClusterId, NodeId), MembershipError>),
     /// To `Promote`.
     Promote(Result<(), MembershipError>),
+    /// To `Change`.
+    Change(#[serde(with = "Added::<4>")] Result<(), ChangeError>),
+    /// To `Moved`, with the reason of a refusal.
+    Moved(#[serde(with = "Added::<4>")] Result<(), String>),
+    /// To `GetProcess`.
+    GetProcess(#[serde(with = "Added::<4>")] u64),
 }
 
-/// The receiver does not lead, and who does as far as it knows.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NotLeader {
-    /// The leader.
-    pub leader: Option<(NodeId, Member)>,
-}
-
-/// Why a membership change did not happen.
+/// Why a membership change was not made.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum MembershipError {
-    /// Ask the leader.
+    /// The receiver is not the leader.
     #[error("it does not lead; the leader is {0:?}")]
     NotLeader(NotLeader),
-    /// Another change is under way, or the cluster could not agree on this one.
+    /// Another change is in progress, or the cluster did not commit this one.
     #[error("the change did not happen: {0}")]
     Failed(String),
-    /// A member of the same name is up.
+    /// A member with the same name is up.
     #[error("{0}")]
     NameInUse(#[serde(with = "Added::<3>")] NameInUse),
 }
 
 impl MembershipError {
-    /// The error for a caller that can do a level. One that does not know the reason gets it as text.
+    /// The error in a form that a member of this feature level knows. Earlier versions get an
+    /// unknown reason as text.
     pub(crate) fn for_level(self, caller: Level) -> Self {
         match self {
             Self::NameInUse(reason) if caller < Level::new(3) => Self::Failed(reason.to_string()),
@@ -163,7 +191,7 @@ pub struct NameInUse {
     pub peer: String,
 }
 
-/// Who a node is.
+/// The identity and state of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HelloReply {
     /// Its name.
@@ -172,24 +200,30 @@ pub struct HelloReply {
     pub node_id: NodeId,
     /// The cluster it belongs to.
     pub cluster: Option<ClusterId>,
-    /// Whether its log has ever held anything: the cluster has been formed.
+    /// Whether its log has ever contained entries: then the cluster exists.
     pub formed: bool,
-    /// The newest index it has applied.
+    /// The newest index that it has applied.
     pub applied_index: Option<u64>,
     /// The program's version.
     pub version: String,
-    /// The number of the highest feature level that it can do; 0 where it names none.
+    /// The highest feature level that it supports, as a number; 0 from the first release.
     #[serde(with = "Since::<2>")]
     pub level: u8,
-    /// Its wall clock, in milliseconds since the Unix epoch; 0 where it tells none.
+    /// Its wall clock, in milliseconds since the Unix epoch; 0 from the first release.
     #[serde(with = "Since::<2>")]
     pub clock_ms: u64,
-    /// How much room its disk has.
+    /// The state of its disk.
     #[serde(with = "Since::<3>")]
-    pub disk: DiskRoom,
+    pub disk: DiskState,
+    /// The index of the newest entry that it has applied and synced.
+    #[serde(with = "Since::<4>")]
+    pub durable_index: Option<u64>,
+    /// The highest `durable_index` that the caller is known to have had.
+    #[serde(with = "Since::<4>")]
+    pub durable_index_of_caller: Option<u64>,
 }
 
-/// How the cluster is, as the leader sees it.
+/// The status of the cluster, as the leader sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaderStatus {
     /// The leader.
@@ -198,36 +232,36 @@ pub struct LeaderStatus {
     pub term: u64,
     /// The newest index in its log.
     pub last_index: u64,
-    /// Everybody, by id.
+    /// All members, by id.
     pub members: Vec<MemberStatus>,
-    /// The number of the highest feature level that every member can do; 0 where it is unknown.
+    /// The highest feature level that every member supports, as a number; 0 if unknown.
     #[serde(with = "Since::<2>")]
     pub available_level: u8,
-    /// Whether the membership that `members` shows is committed. Earlier versions do not say so.
+    /// Whether the membership in `members` is committed. Earlier versions do not send it.
     #[serde(with = "Since::<3>")]
     pub membership_committed: bool,
-    /// Conditions that an operator must look at.
+    /// Conditions that need an operator.
     #[serde(with = "Since::<3>")]
     pub warnings: Vec<String>,
 }
 
-/// How a member is.
+/// The status of a member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberStatus {
     /// Its node id.
     pub id: NodeId,
-    /// Who it is.
+    /// The member.
     pub member: Member,
-    /// Whether it votes.
+    /// Whether it is a voter.
     pub voter: bool,
     /// Milliseconds since the leader last heard from it; `None` if it never did.
     pub last_heard_ms: Option<u64>,
-    /// The newest index that the leader knows it has.
+    /// The newest index that it has acknowledged to the leader.
     pub matched_index: Option<u64>,
     /// The program's version, where it is known.
     #[serde(with = "Since::<2>")]
     pub version: Option<String>,
-    /// Whether it has lost entries up to `matched_index`, which it had acknowledged.
+    /// Whether it has lost entries that it acknowledged, up to `matched_index`.
     #[serde(with = "Since::<3>")]
     pub has_lost_entries: bool,
 }

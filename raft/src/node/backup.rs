@@ -1,8 +1,8 @@
-//! A whole state, given away as one file while the node goes on.
+//! Backups: exports a read view as one file, while the node continues to serve requests.
 //!
-//! It is made as a snapshot is, with rests, into a file without a name, and given away from there. So neither
-//! has to wait for the other: what is being made keeps the view's history for as long as the making takes, and
-//! whoever takes it slowly keeps nothing but that file.
+//! The export is throttled like a snapshot, and goes to a scratch file without a name. The client
+//! reads from that file, so the two do not wait for each other: the view's history is retained for
+//! the time of the export, and a slow client retains only the file.
 
 use std::{
     io::{self, Read, Write},
@@ -17,146 +17,152 @@ use tokio::sync::watch;
 
 use super::Node;
 use crate::{
-    network::Transport,
-    state_machine::SNAPSHOT_RESTS,
-    types::{Environment, TypeConfig},
+    environment::Environment, network::Transport, state_machine::SNAPSHOT_THROTTLE,
+    types::TypeConfig,
 };
 
-/// The most bytes that are given away at once.
-const PIECE_BYTES: u64 = 256 << 10;
+/// The most bytes of one chunk.
+const CHUNK_BYTES: u64 = 256 << 10;
 
-/// A whole state as a file of the format of [`pygmy_storage::snapshot`], piece by piece. Dropping it ends the
-/// making of it as well.
+/// A stream of a whole state in the format of [`pygmy_storage::snapshot`]. Dropping it also stops
+/// the export.
 pub struct Backup<E> {
     stage: Stage,
     _environment: std::marker::PhantomData<fn() -> E>,
 }
 
 enum Stage {
-    /// Nobody has asked for a piece yet.
-    Waiting { volume: Arc<dyn Volume>, view: Arc<View>, pin: Pin },
-    /// It is being made, or is made.
-    Made { read: Reading, made: watch::Receiver<Made>, given: u64 },
+    /// No chunk was requested yet.
+    New { volume: Arc<dyn Volume>, view: Arc<View>, pin: Pin },
+    /// The export is running or complete. `sent` counts the bytes of the chunks so far.
+    Started { file: ScratchReader, exported: watch::Receiver<ExportProgress>, sent: u64 },
 }
 
-/// How far a backup is.
+/// The progress of an export.
 #[derive(Debug, Default, Clone)]
-struct Made {
+struct ExportProgress {
     bytes: u64,
-    /// How it ended, if it has.
+    /// The result, once the export has ended.
     end: Option<Result<(), Arc<str>>>,
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// A backup of a state. The making of it begins with the first piece that is asked for.
+    /// A backup of a view. The export begins with the request for the first chunk.
     ///
     /// Errors: [`Error::Gone`] for a view that is too old.
     pub fn backup(&self, view: &Arc<View>) -> Result<Backup<E>> {
         let (volume, view, pin) = (self.volume.clone(), view.clone(), view.pin()?);
-        let stage = Stage::Waiting { volume, view, pin };
+        let stage = Stage::New { volume, view, pin };
         Ok(Backup { stage, _environment: std::marker::PhantomData })
     }
 }
 
 impl<E: Environment> Backup<E> {
-    /// The next piece, and what comes after it; `None` when that was all. Waits for the disk, and for what
-    /// is still to be made.
+    /// The next chunk and the rest of the backup; `None` at the end. Waits for the export.
     ///
-    /// Errors: making or reading it failed, and what was given is not whole.
+    /// Errors: the export failed, so the backup is incomplete.
     pub fn next(self) -> BoxFuture<'static, Result<Option<(Bytes, Self)>>> {
         // Boxed and owned: the compiler cannot prove the nested futures `Send` otherwise.
         Box::pin(async move {
-            let (read, mut made, given) = match self.stage {
-                Stage::Waiting { volume, view, pin } => {
-                    let (written, read) = E::blocking(move || volume.scratch()).await?;
-                    (read, begin::<E>(written, view, pin), 0)
+            let (file, mut exported, sent) = match self.stage {
+                Stage::New { volume, view, pin } => {
+                    let (out, file) = E::blocking(move || volume.scratch()).await?;
+                    (file, start_export::<E>(out, view, pin), 0)
                 }
-                Stage::Made { read, made, given } => (read, made, given),
+                Stage::Started { file, exported, sent } => (file, exported, sent),
             };
-            let Some(bytes) = await_more(&mut made, given).await? else { return Ok(None) };
-            let (piece, read) = E::blocking(move || read_piece(read, bytes)).await?;
-            let stage = Stage::Made { read, made, given: given + bytes };
-            Ok(Some((piece, Self { stage, ..self })))
+            let Some(bytes) = next_chunk_bytes(&mut exported, sent).await? else {
+                return Ok(None);
+            };
+            let (chunk, file) = E::blocking(move || read_chunk(file, bytes)).await?;
+            let stage = Stage::Started { file, exported, sent: sent + bytes };
+            Ok(Some((chunk, Self { stage, ..self })))
         })
     }
 }
 
-/// Waits for more than what was given, and says how much of it comes next.
-async fn await_more(made: &mut watch::Receiver<Made>, given: u64) -> Result<Option<u64>> {
+/// Waits until more than `sent` bytes are exported. Returns the size of the next chunk, or `None`
+/// at the end.
+async fn next_chunk_bytes(
+    exported: &mut watch::Receiver<ExportProgress>,
+    sent: u64,
+) -> Result<Option<u64>> {
     loop {
-        let Made { bytes, end } = made.borrow_and_update().clone();
+        let ExportProgress { bytes, end } = exported.borrow_and_update().clone();
         match end {
-            _ if bytes > given => return Ok(Some((bytes - given).min(PIECE_BYTES))),
+            _ if bytes > sent => return Ok(Some((bytes - sent).min(CHUNK_BYTES))),
             Some(Ok(())) => return Ok(None),
-            Some(Err(detail)) => return Err(broken_off(&detail)),
-            None if made.changed().await.is_err() => return Err(broken_off("it was cut off")),
+            Some(Err(detail)) => return Err(aborted(&detail)),
+            None if exported.changed().await.is_err() => {
+                return Err(aborted("the export was aborted"));
+            }
             None => {}
         }
     }
 }
 
-type Reading = Box<dyn Read + Send>;
+type ScratchReader = Box<dyn Read + Send>;
 
-fn read_piece(mut read: Reading, bytes: u64) -> Result<(Bytes, Reading)> {
-    let mut piece = vec![0; usize::try_from(bytes).unwrap_or(usize::MAX)];
-    read.read_exact(&mut piece).map_err(|e| Error::io("reading a backup", e))?;
-    Ok((piece.into(), read))
+fn read_chunk(mut file: ScratchReader, bytes: u64) -> Result<(Bytes, ScratchReader)> {
+    let mut chunk = vec![0; usize::try_from(bytes).unwrap_or(usize::MAX)];
+    file.read_exact(&mut chunk).map_err(|e| Error::io("reading a backup", e))?;
+    Ok((chunk.into(), file))
 }
 
-fn broken_off(detail: &str) -> Error {
-    Error::io("making a backup", io::Error::other(detail.to_owned()))
+fn aborted(detail: &str) -> Error {
+    Error::io("exporting a backup", io::Error::other(detail.to_owned()))
 }
 
-/// Begins to make a backup, apart from everything.
-fn begin<E: Environment>(
+/// Starts an export in a task of its own. Returns its progress.
+fn start_export<E: Environment>(
     out: Box<dyn Write + Send>,
     view: Arc<View>,
     pin: Pin,
-) -> watch::Receiver<Made> {
-    let (progress, made) = watch::channel(Made::default());
+) -> watch::Receiver<ExportProgress> {
+    let (progress, exported) = watch::channel(ExportProgress::default());
     let progress = Arc::new(progress);
     let index = view.index();
-    let mut out = Told { out, progress: progress.clone() };
-    let make = move || {
-        let made = store::export_unhurried(&view, &mut out, &mut E::rests(SNAPSHOT_RESTS));
+    let mut out = ExportWriter { out, progress: progress.clone() };
+    let export = move || {
+        let result = store::export_throttled(&view, &mut out, &mut E::throttle(SNAPSHOT_THROTTLE));
         drop(pin);
-        made
+        result
     };
     let task = async move {
-        tracing::info!(index, "making a backup");
-        let end = match E::blocking(make).await {
+        tracing::info!(index, "exporting a backup");
+        let end = match E::blocking(export).await {
             Ok(bytes) => {
-                tracing::info!(index, bytes, "made a backup");
+                tracing::info!(index, bytes, "exported a backup");
                 Ok(())
             }
             Err(error) if progress.is_closed() => {
-                tracing::info!(index, %error, "nobody takes the backup any more");
+                tracing::info!(index, %error, "a backup was aborted by its client");
                 Ok(())
             }
             Err(error) => {
-                tracing::error!(index, %error, "making a backup failed");
+                tracing::error!(index, %error, "exporting a backup failed");
                 Err(error.to_string().into())
             }
         };
-        progress.send_modify(|made| made.end = Some(end));
+        progress.send_modify(|progress| progress.end = Some(end));
     };
     drop(TypeConfig::<E>::spawn(task));
-    made
+    exported
 }
 
-/// A file whose reader is told how long it is.
-struct Told {
+/// Writes the file and counts its bytes. Fails once the reader is gone.
+struct ExportWriter {
     out: Box<dyn Write + Send>,
-    progress: Arc<watch::Sender<Made>>,
+    progress: Arc<watch::Sender<ExportProgress>>,
 }
 
-impl Write for Told {
+impl Write for ExportWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.progress.is_closed() {
             return Err(io::ErrorKind::BrokenPipe.into());
         }
         let written = self.out.write(bytes)?;
-        self.progress.send_modify(|made| made.bytes += written as u64);
+        self.progress.send_modify(|progress| progress.bytes += written as u64);
         Ok(written)
     }
 
@@ -170,30 +176,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_more_is_made_when_nobody_takes_it() {
-        let (progress, made) = watch::channel(Made::default());
-        let mut told = Told { out: Box::new(Vec::new()), progress: Arc::new(progress) };
-        told.write_all(b"taken").unwrap();
-        assert_eq!(made.borrow().bytes, 5);
-        drop(made);
-        let error = told.write_all(b"not taken").unwrap_err();
+    fn export_stops_without_reader() {
+        let (progress, exported) = watch::channel(ExportProgress::default());
+        let mut out = ExportWriter { out: Box::new(Vec::new()), progress: Arc::new(progress) };
+        out.write_all(b"first").unwrap();
+        assert_eq!(exported.borrow().bytes, 5);
+        drop(exported);
+        let error = out.write_all(b"second").unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::BrokenPipe);
     }
 
     #[tokio::test]
-    async fn one_that_breaks_off_ends_with_an_error() {
-        let (progress, mut made) = watch::channel(Made { bytes: 7, end: None });
-        assert_eq!(await_more(&mut made, 0).await.unwrap(), Some(7));
-        progress.send_modify(|made| made.end = Some(Err("the disk is full".into())));
-        assert_eq!(await_more(&mut made, 3).await.unwrap(), Some(4), "what there is comes first");
-        let error = await_more(&mut made, 7).await.unwrap_err();
+    async fn failed_export_ends_backup_with_error() {
+        let (progress, mut exported) = watch::channel(ExportProgress { bytes: 7, end: None });
+        assert_eq!(next_chunk_bytes(&mut exported, 0).await.unwrap(), Some(7));
+        progress.send_modify(|progress| progress.end = Some(Err("the disk is full".into())));
+        let rest = next_chunk_bytes(&mut exported, 3).await.unwrap();
+        assert_eq!(rest, Some(4), "exported bytes come before the error");
+        let error = next_chunk_bytes(&mut exported, 7).await.unwrap_err();
         assert!(error.to_string().contains("the disk is full"), "{error}");
-        // As when the thread that made it is lost.
-        let (progress, mut made) = watch::channel(Made::default());
+        // The exporting thread panicked.
+        let (progress, mut exported) = watch::channel(ExportProgress::default());
         drop(progress);
-        assert!(await_more(&mut made, 0).await.is_err());
-        let (progress, mut made) = watch::channel(Made { bytes: 7, end: Some(Ok(())) });
-        assert_eq!(await_more(&mut made, 7).await.unwrap(), None);
+        assert!(next_chunk_bytes(&mut exported, 0).await.is_err());
+        let complete = ExportProgress { bytes: 7, end: Some(Ok(())) };
+        let (progress, mut exported) = watch::channel(complete);
+        assert_eq!(next_chunk_bytes(&mut exported, 7).await.unwrap(), None);
         drop(progress);
     }
 }

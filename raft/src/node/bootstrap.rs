@@ -1,37 +1,43 @@
-//! How a cluster comes to be, once, and how a node comes to belong to it.
+//! Bootstraps a cluster, once, and joins a new node to an existing one.
 //!
-//! The member with the lowest id in the configuration forms the cluster: it waits until every other
-//! member answers and belongs to none, mints the cluster's id, has each of them write it down, and
-//! only then initializes Raft. From then on a node with an empty directory can never pass for a
-//! member: it has no cluster id, so it is neither asked for votes nor sent entries.
+//! The member with the lowest id in the configuration bootstraps the cluster. It waits until every
+//! other member answers and belongs to no cluster, generates the cluster's id, lets each member
+//! store it, and only then initializes Raft. From then on, a node with an empty directory cannot be
+//! mistaken for a member: without a cluster id it gets no vote requests and no entries.
 
 use std::{
+    collections::BTreeMap,
     sync::{Arc, Weak},
     time::Duration,
 };
 
 use futures_util::future::BoxFuture;
-use openraft::type_config::TypeConfigExt;
+use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::level::Level;
 
 use super::{Node, Settings, start::StartError};
 use crate::{
-    identity::{Credentials, Identity},
+    credentials::{Credentials, SecretProof},
+    environment::Environment,
+    identity::Identity,
+    member::{ClusterId, Member, NodeId},
     network::{
         CallError, Refusal, Transport,
-        client::call,
+        call::{call, unexpected},
         wire::{HelloReply, MembershipError, PeerRequest, PeerResponse},
     },
-    types::{ClusterId, Environment, Member, NodeId, TypeConfig},
+    types::TypeConfig,
 };
 
-const ASK_TIMEOUT: Duration = Duration::from_secs(2);
-const ASK_EVERY: Duration = Duration::from_millis(100);
-/// How often it is told what a node waits for.
-const TELL_EVERY: Duration = Duration::from_secs(5);
+const CALL_TIMEOUT: Duration = Duration::from_secs(2);
+const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
+const BOOTSTRAP_RETRY: Duration = Duration::from_millis(100);
+const JOIN_RETRY: Duration = Duration::from_millis(500);
+/// The interval of log messages while a node waits.
+const LOG_INTERVAL: Duration = Duration::from_secs(5);
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// Belongs to a cluster from now on, if to none so far; says to which.
+    /// Makes this node a member of a cluster, unless it belongs to one. Returns its cluster.
     pub(super) async fn adopt(&self, cluster: ClusterId) -> Result<ClusterId, Refusal> {
         if let Some(own) = self.credentials.cluster() {
             return Ok(own);
@@ -46,82 +52,84 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let store = move || identity.store(&*volume);
         E::blocking(store).await.map_err(|e| Refusal::Stopped(e.to_string()))?;
         self.credentials.set_cluster(cluster);
-        tracing::info!(%cluster, "this node belongs to a cluster now");
+        tracing::info!(%cluster, "this node now belongs to a cluster");
         Ok(cluster)
     }
 
-    async fn ask(&self, id: NodeId, member: &Member) -> Result<HelloReply, CallError> {
-        // Without an identity of its own to show, so that a member of any cluster answers.
-        let stranger =
+    async fn call_hello(&self, id: NodeId, member: &Member) -> Result<HelloReply, CallError> {
+        // Without a cluster id, because members of other clusters would refuse the call.
+        let anonymous =
             Credentials::new(self.id(), None, self.credentials.proof(), self.settings.level);
         let request = PeerRequest::<E>::Hello;
         let reply =
-            call(&self.transport, &stranger, id, &member.peer, &request, ASK_TIMEOUT).await?;
+            call(&self.transport, &anonymous, id, &member.peer, &request, CALL_TIMEOUT).await?;
         match reply {
             PeerResponse::Hello(hello) => Ok(hello),
-            _ => Err(crate::network::client::unexpected(&member.peer)),
+            _ => Err(unexpected(&member.peer)),
         }
     }
 
-    async fn ask_to_adopt(&self, id: NodeId, member: &Member, cluster: ClusterId) -> bool {
+    async fn call_adopt(&self, id: NodeId, member: &Member, cluster: ClusterId) -> bool {
         let request = PeerRequest::<E>::Adopt(cluster);
         let Self { transport, credentials, .. } = self;
-        match call(transport, credentials, id, &member.peer, &request, ASK_TIMEOUT).await {
+        match call(transport, credentials, id, &member.peer, &request, CALL_TIMEOUT).await {
             Ok(PeerResponse::Adopt(adopted)) => adopted == cluster,
             Ok(_) => false,
             Err(error) => {
-                tracing::warn!(%error, "a member could not be told of its cluster; trying again");
+                tracing::warn!(%error, "a member did not store the cluster's id; retrying");
                 false
             }
         }
     }
 }
 
-/// Forms the cluster, or waits to be told of it. Ends when Raft is initialized, or when it is clear
-/// that this node must not take part; then the reason is returned.
+/// Bootstraps the cluster, or waits until another member has done so.
+///
+/// Errors: this node must not take part in the cluster.
 pub(super) async fn run<E: Environment, T: Transport>(
     node: Weak<Node<E, T>>,
 ) -> Result<(), StartError> {
-    let mut told: Option<openraft::type_config::alias::InstantOf<TypeConfig<E>>> = None;
+    let mut logged_at: Option<InstantOf<TypeConfig<E>>> = None;
     loop {
         let Some(node) = node.upgrade() else { return Ok(()) };
-        // A member that joins gets everything from the leader.
+        // A node that joins gets its log from the leader.
         if !node.log.is_pristine() || node.is_draining() || node.settings.join {
             return Ok(());
         }
-        let missing = form(&node).await?;
-        if missing.is_empty() {
+        let obstacles = try_bootstrap(&node).await?;
+        if obstacles.is_empty() {
             return Ok(());
         }
         let now = TypeConfig::<E>::now();
-        if told.is_none_or(|at| now - at >= TELL_EVERY) {
-            tracing::info!("waiting to form the cluster: {}", missing.join("; "));
-            told = Some(now);
+        if logged_at.is_none_or(|at| now - at >= LOG_INTERVAL) {
+            tracing::info!("waiting to bootstrap the cluster: {}", obstacles.join("; "));
+            logged_at = Some(now);
         }
         drop(node);
-        TypeConfig::<E>::sleep(ASK_EVERY).await;
+        TypeConfig::<E>::sleep(BOOTSTRAP_RETRY).await;
     }
 }
 
-/// One attempt. Gives what is still missing.
-async fn form<E: Environment, T: Transport>(
+/// Tries to bootstrap the cluster. Returns the obstacles; there are none on success.
+async fn try_bootstrap<E: Environment, T: Transport>(
     node: &Arc<Node<E, T>>,
 ) -> Result<Vec<String>, StartError> {
     let members = node.settings.bootstrap.clone();
     let others: Vec<(NodeId, Member)> =
         members.iter().filter(|(id, _)| *id != node.id()).cloned().collect();
-    let mut asked: Vec<BoxFuture<'_, _>> = Vec::with_capacity(others.len());
+    let mut calls: Vec<BoxFuture<'_, _>> = Vec::with_capacity(others.len());
     for (id, member) in &others {
-        asked.push(Box::pin(node.ask(*id, member)));
+        calls.push(Box::pin(node.call_hello(*id, member)));
     }
-    let replies = futures_util::future::join_all(asked).await;
+    let replies = futures_util::future::join_all(calls).await;
 
     let own = node.credentials.cluster();
-    let mut missing = Vec::new();
+    let mut obstacles = Vec::new();
     for ((_, member), reply) in others.iter().zip(replies) {
         match reply {
             Ok(hello) if hello.formed && own.is_none() => {
                 return Err(StartError::DataGone {
+                    location: node.volume.location(),
                     name: node.name().to_owned(),
                     cluster: hello.cluster.map_or_else(String::new, |id| id.to_string()),
                 });
@@ -130,59 +138,60 @@ async fn form<E: Environment, T: Transport>(
                 return Err(StartError::OtherCluster { name: member.name.clone() });
             }
             Ok(_) => {}
-            Err(error) => missing.push(format!("{} at {}: {error}", member.name, member.peer)),
+            Err(error) => obstacles.push(format!("{} at {}: {error}", member.name, member.peer)),
         }
     }
     let lowest = members.iter().map(|(id, _)| *id).min();
     if lowest != Some(node.id()) {
-        missing.push("the member with the lowest id forms the cluster".to_owned());
-        return Ok(missing);
+        obstacles.push("the member with the lowest id bootstraps the cluster".to_owned());
+        return Ok(obstacles);
     }
-    if !missing.is_empty() {
-        return Ok(missing);
+    if !obstacles.is_empty() {
+        return Ok(obstacles);
     }
     let cluster = match own {
-        Some(cluster) => cluster, // Minted by an earlier attempt that was cut off.
+        Some(cluster) => cluster, // Generated by an earlier attempt that was interrupted.
         None => {
-            let minted = ClusterId(E::random_bytes());
-            node.adopt(minted).await.map_err(|e| StartError::Refused(e.to_string()))?
+            let generated = ClusterId(E::random_bytes());
+            node.adopt(generated).await.map_err(|e| StartError::Refused(e.to_string()))?
         }
     };
     for (id, member) in &others {
-        if !node.ask_to_adopt(*id, member, cluster).await {
+        if !node.call_adopt(*id, member, cluster).await {
             return Ok(vec![format!("{} does not belong to the cluster yet", member.name)]);
         }
     }
     let count = members.len();
-    let nodes: std::collections::BTreeMap<NodeId, Member> = members.into_iter().collect();
+    let nodes: BTreeMap<NodeId, Member> = members.into_iter().collect();
     // Boxed with its own handle: the compiler cannot prove the nested future `Send` otherwise.
     let raft = node.raft.clone();
     let initialize: BoxFuture<'static, _> = Box::pin(async move { raft.initialize(nodes).await });
     match initialize.await {
-        Ok(()) => tracing::info!(%cluster, members = count, "formed the cluster"),
-        // Somebody was faster, or an earlier attempt got that far.
-        Err(error) => tracing::info!(%error, "the cluster is formed already"),
+        Ok(()) => tracing::info!(%cluster, members = count, "bootstrapped the cluster"),
+        // An earlier attempt initialized Raft, or the log has got entries from another member.
+        Err(error) => tracing::info!(%error, "the cluster was already bootstrapped"),
     }
     Ok(Vec::new())
 }
 
-/// Asks an existing cluster for a place, before Raft is started. Tries until it gets one.
+/// Joins an existing cluster as a learner, before Raft is started. Retries until it succeeds or is
+/// refused for good. Returns the ids of the cluster and of this node.
 pub(super) async fn join<E: Environment, T: Transport>(
     settings: Settings,
     transport: T,
 ) -> Result<(ClusterId, NodeId), StartError> {
-    let proof = crate::network::SecretProof::new(&settings.cluster_name, &settings.secret);
-    let stranger = Credentials::new(0, None, proof, settings.level);
+    let proof = SecretProof::new(&settings.cluster_name, &settings.secret);
+    let anonymous = Credentials::new(0, None, proof, settings.level);
     let known = settings.bootstrap.iter().map(|(_, member)| member.peer.clone());
     let mut addresses: Vec<String> = known.filter(|peer| *peer != settings.member.peer).collect();
-    let mut told: Option<openraft::type_config::alias::InstantOf<TypeConfig<E>>> = None;
+    let mut logged_at: Option<InstantOf<TypeConfig<E>>> = None;
     loop {
         let mut reasons = Vec::new();
         let mut leader = None;
         for address in &addresses {
             let request = PeerRequest::<E>::Join(settings.member.clone());
-            match call(&transport, &stranger, 0, address, &request, ASK_TIMEOUT * 5).await {
-                Ok(PeerResponse::Join(Ok(place))) => return Ok(place),
+            match call(&transport, &anonymous, 0, address, &request, JOIN_TIMEOUT).await {
+                Ok(PeerResponse::Join(Ok(ids))) => return Ok(ids),
                 Ok(PeerResponse::Join(Err(MembershipError::NotLeader(hint)))) => {
                     leader = hint.leader.map(|(_, member)| member.peer);
                 }
@@ -192,7 +201,7 @@ pub(super) async fn join<E: Environment, T: Transport>(
                 Ok(PeerResponse::Join(Err(MembershipError::NameInUse(reason)))) => {
                     return Err(StartError::NameInUse(reason));
                 }
-                Ok(_) => reasons.push(format!("{address} answered something else")),
+                Ok(_) => reasons.push(unexpected(address).to_string()),
                 Err(error @ CallError::Refused { refusal: Refusal::WrongSecret, .. }) => {
                     return Err(StartError::Refused(error.to_string()));
                 }
@@ -207,10 +216,10 @@ pub(super) async fn join<E: Environment, T: Transport>(
             continue;
         }
         let now = TypeConfig::<E>::now();
-        if told.is_none_or(|at| now - at >= TELL_EVERY) {
+        if logged_at.is_none_or(|at| now - at >= LOG_INTERVAL) {
             tracing::info!("waiting to join the cluster: {}", reasons.join("; "));
-            told = Some(now);
+            logged_at = Some(now);
         }
-        TypeConfig::<E>::sleep(ASK_EVERY * 5).await;
+        TypeConfig::<E>::sleep(JOIN_RETRY).await;
     }
 }

@@ -1,14 +1,24 @@
-//! The node's disk: how much room it has, what the node does about it, and whether it is still there.
+//! Monitors the node's disk: the free space, whether it completes writes, and whether the data
+//! directory was replaced.
 //!
-//! Members have the same log on mostly equal disks, so they fill up at about the same time. A node
-//! therefore stops taking writes of clients while there is room for all else: votes, heartbeats,
-//! checkpoints, and the entries that are on their way. It goes on by itself when there is room again.
+//! Members have the same log on mostly equal disks, so their disks fill up at about the same time.
+//! A node therefore refuses writes of clients while there is still space for everything else:
+//! votes, heartbeats, checkpoints, and entries in flight. It accepts writes again once there is
+//! space.
 //!
-//! | free space | the node |
+//! | free space | reaction |
 //! |---|---|
-//! | below [`LOW_BYTES`] | gives leadership to a member with more room |
-//! | below [`FULL_BYTES`], or no spare segment for the log | refuses writes of clients as the leader |
-//! | none, and the log's last segment is nearly full | takes no entries as a follower |
+//! | below [`LOW_BYTES`] | a leader transfers leadership to a member with more space |
+//! | below [`FULL_BYTES`], or no spare segment for the log | a leader refuses writes of clients |
+//! | none, and the log's last segment is nearly full | a follower refuses entries |
+//!
+//! A disk hangs if it does not complete a write within [`PENDING_CHECKS_MAX`] checks, or if too
+//! many entries wait for it ([`LogStore::writer_lags`]). While the leader's disk hangs, the other
+//! members still commit its entries. The leader transfers leadership to one of them. It refuses
+//! writes of clients after that, and earlier if too many entries wait in its memory.
+//!
+//! [`LOW_BYTES`]: crate::disk_state::LOW_BYTES
+//! [`LogStore::writer_lags`]: crate::log_store::LogStore::writer_lags
 
 use std::{
     collections::BTreeMap,
@@ -21,150 +31,136 @@ use std::{
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::{Error, volume::Space};
-use serde::{Deserialize, Serialize};
 
-use super::{Node, WriteError};
+use super::Node;
 use crate::{
+    disk_state::{DiskState, FULL_BYTES},
+    environment::Environment,
+    member::NodeId,
     network::{
         Transport,
-        client::call,
+        call::call,
         wire::{PeerRequest, PeerResponse},
     },
-    types::{Environment, NodeId, TypeConfig},
+    proposal::WriteError,
+    sabotage,
+    types::TypeConfig,
 };
 
-/// Between two looks at the disk. What is written meanwhile goes to the log's spare segment.
-const EVERY: Duration = Duration::from_millis(200);
-/// The directory is checked once in so many looks.
-const LOOKS_PER_CHECK: u64 = 5;
-/// Between two rounds in which the leader asks the other members how much room they have.
-const ASK_EVERY: Duration = Duration::from_secs(1);
-/// How long a member may take to answer.
-const ASK_TIMEOUT: Duration = Duration::from_secs(1);
+/// The interval of space checks. Writes in between use the log's spare segment.
+const SPACE_INTERVAL: Duration = Duration::from_millis(200);
+/// The data directory is checked with every fifth space check.
+const SPACE_CHECKS_PER_DIRECTORY_CHECK: u64 = 5;
+/// The interval at which the leader gets the disk states of the other members.
+const MEMBERS_INTERVAL: Duration = Duration::from_secs(1);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// The disk hangs when this many checks in a row have found the same write pending, one in each
+/// [`MEMBERS_INTERVAL`]. A pause of the whole process counts as one check.
+const PENDING_CHECKS_MAX: u32 = 5;
+/// How long a leader whose disk hangs waits for the outcomes of writes in flight, before it
+/// transfers leadership.
+const OUTCOMES_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// With less free space than this, a leader refuses writes of clients.
-pub const FULL_BYTES: u64 = 32 << 20;
-/// With less free space than this, a leader gives leadership to a member with more.
-pub(super) const LOW_BYTES: u64 = 64 << 20;
-/// So much more must be free before a state ends, so that it does not change back and forth.
-const MARGIN_BYTES: u64 = 8 << 20;
-/// The operator is warned when less than one part in so many of the disk is free.
+/// The operator is warned when less than one twentieth of the disk is free.
 const WARN_SHARE: u64 = 20;
 
-/// The log can take so many bytes, whatever else fills the disk, or the disk counts as full.
+/// The disk counts as full unless this much space is preallocated for the log.
 const LOG_AHEAD_BYTES: u64 = 8 << 20;
-/// A follower whose log cannot take so many bytes takes no entries: what is left is for votes.
+/// A follower refuses entries unless this much space is preallocated for its log. The rest is for
+/// votes.
 const LOG_RESERVE_BYTES: u64 = 1 << 20;
 
-/// How much room a member's disk has.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Hash, Serialize, Deserialize,
-)]
-pub enum DiskRoom {
-    /// Enough, as far as is known.
-    #[default]
-    Enough,
-    /// Little: another member should lead.
-    Low,
-    /// None for writes of clients.
-    Full,
-}
-
-impl DiskRoom {
-    const ALL: [Self; 3] = [Self::Enough, Self::Low, Self::Full];
-
-    /// The name in status documents.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Enough => "ok",
-            Self::Low => "low",
-            Self::Full => "full",
-        }
-    }
-
-    /// The next state, by the free space and by whether the log has room ahead.
-    fn next(self, free_bytes: u64, log_has_room: bool) -> Self {
-        let below = |limit: u64, state: Self| {
-            free_bytes < limit + if self >= state { MARGIN_BYTES } else { 0 }
-        };
-        if !log_has_room || below(FULL_BYTES, Self::Full) {
-            Self::Full
-        } else if below(LOW_BYTES, Self::Low) {
-            Self::Low
-        } else {
-            Self::Enough
-        }
-    }
-}
-
-/// What the node knows of the disks.
+/// The known disk states.
 #[derive(Debug, Default)]
 pub(super) struct Disk {
-    /// A [`DiskRoom`] by its place in [`DiskRoom::ALL`].
+    /// This node's [`DiskState`], as an index into [`DiskState::ALL`].
     own: AtomicU8,
-    /// The log has room for votes only.
+    /// Whether the log has space for votes only.
     log_is_full: AtomicBool,
-    /// The other members that answered the leader's last round.
-    others: Mutex<BTreeMap<NodeId, DiskRoom>>,
+    /// Whether the disk does not complete writes.
+    hangs: AtomicBool,
+    /// Whether too many entries wait for the disk.
+    log_lags: AtomicBool,
+    /// Whether this node has transferred leadership because its disk hangs.
+    has_transferred: AtomicBool,
+    /// On the leader: the other members that answered its last calls.
+    others: Mutex<BTreeMap<NodeId, DiskState>>,
     /// Why the node must stop.
     fault: OnceLock<String>,
 }
 
 impl Disk {
-    pub(super) fn room(&self) -> DiskRoom {
-        let place = usize::from(self.own.load(Ordering::Acquire));
-        DiskRoom::ALL.get(place).copied().unwrap_or_default()
+    pub(super) fn state(&self) -> DiskState {
+        let index = usize::from(self.own.load(Ordering::Acquire));
+        DiskState::ALL.get(index).copied().unwrap_or_default()
     }
 
-    /// Whether the node can take no entries from a leader.
+    /// Whether the node must refuse entries from a leader.
     pub(super) fn log_is_full(&self) -> bool {
         self.log_is_full.load(Ordering::Acquire)
     }
 
-    /// The fault of the disk that stopped the node, if one did.
+    /// Whether the node must refuse all appends from a leader, because its disk does not complete
+    /// writes.
+    pub(super) fn hangs(&self) -> bool {
+        self.hangs.load(Ordering::Relaxed)
+    }
+
+    /// Whether the node must refuse writes of clients, because its disk does not complete writes.
+    fn refuses_clients(&self) -> bool {
+        self.log_lags.load(Ordering::Relaxed) || self.has_transferred.load(Ordering::Relaxed)
+    }
+
+    /// The disk fault that stopped the node, if any.
     pub(super) fn fault(&self) -> Option<String> {
         self.fault.get().cloned()
     }
 
-    fn others(&self) -> MutexGuard<'_, BTreeMap<NodeId, DiskRoom>> {
+    fn others(&self) -> MutexGuard<'_, BTreeMap<NodeId, DiskState>> {
         // No code panics while holding the lock.
         self.others.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// How much room this node's disk has.
-    pub fn disk_room(&self) -> DiskRoom {
-        self.disk.room()
+    /// The state of this node's disk.
+    pub fn disk_state(&self) -> DiskState {
+        self.disk.state()
     }
 
-    /// The disk space of this node, where its volume has a bound.
+    /// The disk space of this node; `None` for a volume without limit.
     ///
-    /// Errors: the system does not say.
+    /// Errors: the operating system does not report it.
     pub fn disk_space(&self) -> pygmy_storage::Result<Option<Space>> {
         self.volume.space()
     }
 
-    /// As the leader: whether another member has less room than this node, as far as is known. It would
-    /// give leadership back.
-    pub(super) fn has_less_room(&self, id: NodeId) -> bool {
-        self.disk.others().get(&id).is_some_and(|room| *room > self.disk.room())
+    /// On the leader: whether another member is known to have less disk space than this node. As
+    /// the leader it would transfer leadership back.
+    pub(super) fn has_less_disk_space(&self, id: NodeId) -> bool {
+        self.disk.others().get(&id).is_some_and(|state| *state > self.disk.state())
     }
 
-    /// As the leader: whether the disks have room for a write of a client.
+    /// On the leader: checks that the cluster has disk space for a write of a client.
     ///
-    /// Errors: [`WriteError::DiskFull`], where this node's disk is full, or those of so many voters
-    /// that the others are no majority.
-    pub(super) fn check_room(&self) -> Result<(), WriteError> {
-        if self.disk.room() == DiskRoom::Full {
+    /// Errors: [`WriteError::DiskFull`] if this node's disk is full, or if the voters with disk
+    /// space are no majority. [`WriteError::Overloaded`] if this node's disk hangs.
+    pub(super) fn check_disk_space(&self) -> Result<(), WriteError> {
+        if self.disk.refuses_clients() {
+            return Err(WriteError::Overloaded);
+        }
+        if sabotage::active(sabotage::STOP_WHEN_FULL) {
+            return Ok(());
+        }
+        if self.disk.state() == DiskState::Full {
             return Err(WriteError::disk_full(self.name()));
         }
         let others = self.disk.others();
-        if others.values().all(|room| *room != DiskRoom::Full) {
+        if others.values().all(|state| *state != DiskState::Full) {
             return Ok(());
         }
         let voters: Vec<_> = self.members().into_iter().filter(|(.., voter)| *voter).collect();
-        let is_full = |id: &NodeId| others.get(id) == Some(&DiskRoom::Full);
+        let is_full = |id: &NodeId| others.get(id) == Some(&DiskState::Full);
         let full: Vec<&str> = voters
             .iter()
             .filter(|(id, ..)| is_full(id))
@@ -176,21 +172,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    fn is_ending(&self) -> bool {
+    fn is_stopping(&self) -> bool {
         self.is_draining() || self.raft.metrics().borrow_watched().running_state.is_err()
     }
 
-    /// Looks how much room there is, and keeps some for the log.
-    async fn observe_disk(&self) -> Option<Space> {
+    /// Updates the state of this node's disk, and preallocates space for the log.
+    async fn check_space(&self) -> Option<Space> {
         let (volume, log) = (self.volume.clone(), self.log.clone());
-        let looked = E::blocking(move || {
-            // Room that cannot be kept for whatever reason is none.
-            let keeps = |bytes| log.allocate(bytes).is_ok();
-            let ahead = keeps(LOG_AHEAD_BYTES);
-            volume.space().map(|space| (space, ahead, ahead || keeps(LOG_RESERVE_BYTES)))
+        let check = E::blocking(move || {
+            // Any error counts as missing space.
+            let allocates = |bytes| log.allocate(bytes).is_ok();
+            let ahead = allocates(LOG_AHEAD_BYTES);
+            volume.space().map(|space| (space, ahead, ahead || allocates(LOG_RESERVE_BYTES)))
         });
-        let (space, ahead, reserve) = match looked.await {
-            Ok(looked) => looked,
+        let (space, ahead, reserve) = match check.await {
+            Ok(result) => result,
             Err(error) => {
                 tracing::debug!(%error, "the free disk space is unknown");
                 return None;
@@ -198,74 +194,136 @@ impl<E: Environment, T: Transport> Node<E, T> {
         };
         self.disk.log_is_full.store(!reserve, Ordering::Release);
         let free_bytes = space.map_or(u64::MAX, |space| space.free_bytes);
-        let (before, room) = (self.disk.room(), self.disk.room().next(free_bytes, ahead));
-        if room == before {
+        let (before, state) = (self.disk.state(), self.disk.state().next(free_bytes, ahead));
+        if state == before {
             return space;
         }
-        let place = DiskRoom::ALL.iter().position(|known| *known == room).unwrap_or(0);
-        self.disk.own.store(u8::try_from(place).unwrap_or(0), Ordering::Release);
+        let index = DiskState::ALL.iter().position(|known| *known == state).unwrap_or(0);
+        self.disk.own.store(u8::try_from(index).unwrap_or(0), Ordering::Release);
         let free_mb = free_bytes >> 20;
-        match room {
-            DiskRoom::Full => tracing::error!(
+        match state {
+            DiskState::Full => tracing::error!(
                 free_mb,
-                "the disk is full: writes are refused until there is room; reads go on"
+                "the disk is full: writes are refused until there is space; reads continue"
             ),
-            DiskRoom::Low => tracing::warn!(
+            DiskState::Low => tracing::warn!(
                 free_mb,
                 refused_below_mb = FULL_BYTES >> 20,
                 "the disk is nearly full: writes will be refused"
             ),
-            DiskRoom::Enough => tracing::info!(free_mb, "the disk has room again"),
+            DiskState::Enough => tracing::info!(free_mb, "the disk has enough space again"),
         }
         space
     }
 
-    /// Stops the node when its data directory is not the one that it writes to.
+    /// Stops the node if its data directory was removed or replaced.
     async fn check_directory(&self) {
         let volume = self.volume.clone();
         match E::blocking(move || volume.check()).await {
             Ok(()) => {}
-            Err(error @ Error::Replaced { .. }) => {
-                tracing::error!(%error, "the data directory is gone; this node must stop");
-                // The first one tells the cause.
-                let _ = self.disk.fault.set(error.to_string());
-                if let Err(error) = self.raft.shutdown().await {
-                    tracing::error!(%error, "the Raft core did not stop in order");
-                }
-            }
+            Err(error @ Error::Replaced { .. }) => self.stop_after_disk_fault(&error).await,
             Err(error) => tracing::warn!(%error, "the data directory cannot be checked"),
         }
     }
 
-    /// As the leader: asks the other members how much room they have, and gives leadership to one with
-    /// more than this node, if this one has little.
-    async fn balance_by_room(&self) {
+    /// Stops the node because of a disk fault. [`stopped`](Self::stopped) returns the fault.
+    pub(super) async fn stop_after_disk_fault(&self, fault: &Error) {
+        tracing::error!(error = %fault, "disk fault; this node must stop");
+        // Only the first fault is recorded.
+        let _ = self.disk.fault.set(fault.to_string());
+        self.shut_down_core().await;
+    }
+
+    /// On the leader: gets the disk states of the other members, and warns about full disks. If
+    /// this node has little space, transfers leadership to a member with more.
+    async fn compare_disks(&self) {
         let others = self.members().into_iter().filter(|(id, ..)| *id != self.id());
-        let asked = others.map(|(id, member, _)| async move {
+        let calls = others.map(|(id, member, _)| async move {
             let request = PeerRequest::<E>::Hello;
             let Self { transport, credentials, .. } = self;
-            match call(transport, credentials, id, &member.peer, &request, ASK_TIMEOUT).await {
+            match call(transport, credentials, id, &member.peer, &request, HELLO_TIMEOUT).await {
                 Ok(PeerResponse::Hello(hello)) => Some((id, hello.disk)),
                 Ok(_) | Err(_) => None,
             }
         });
-        let answered = futures_util::future::join_all(asked).await;
-        let answered: BTreeMap<NodeId, DiskRoom> = answered.into_iter().flatten().collect();
+        let answered = futures_util::future::join_all(calls).await;
+        let answered: BTreeMap<NodeId, DiskState> = answered.into_iter().flatten().collect();
         self.disk.others().clone_from(&answered);
-        let own = self.disk.room();
-        if own > DiskRoom::Enough {
-            let with_more = answered.iter().filter(|(_, room)| **room < own).map(|(id, _)| *id);
-            self.hand_over_to(&with_more.collect::<Vec<_>>()).await;
+        let own = self.disk.state();
+        for (id, member, _) in self.members() {
+            let state = if id == self.id() { Some(own) } else { answered.get(&id).copied() };
+            let problem = match state.unwrap_or_default() {
+                DiskState::Enough => continue,
+                DiskState::Low => "is nearly full: without more space, writes will be refused",
+                DiskState::Full => "is full: writes may be refused until there is space",
+            };
+            self.warnings.show(format!("the disk of {} {problem}", member.name));
         }
+        if own > DiskState::Enough && !self.disk.hangs() {
+            let with_more = answered.iter().filter(|(_, state)| **state < own).map(|(id, _)| *id);
+            self.transfer_leadership_to(&with_more.collect::<Vec<_>>()).await;
+        }
+    }
+
+    /// Updates whether this node's disk hangs, and returns it. Does not use the disk.
+    fn check_log_writer(&self, pending: &mut PendingWrite) -> bool {
+        let lags = self.log.writer_lags();
+        let is_overdue = pending.is_overdue(self.log.pending_write());
+        // On a full disk, the log waits for space.
+        let hangs = lags || (is_overdue && self.disk.state() != DiskState::Full);
+        self.disk.log_lags.store(lags, Ordering::Relaxed);
+        self.disk.has_transferred.fetch_and(hangs, Ordering::Relaxed);
+        match (self.disk.hangs.swap(hangs, Ordering::Relaxed), hangs) {
+            (false, true) => tracing::error!("the disk does not complete writes"),
+            (true, false) => tracing::info!("the disk completes writes again"),
+            (true, true) | (false, false) => {}
+        }
+        if hangs {
+            self.warnings.show(format!("the disk of {} does not complete writes", self.name()));
+        }
+        hangs
+    }
+
+    /// The voters that can lead while this node's disk hangs: those that answered and whose disks
+    /// are not full. Empty if they are no majority, because they must elect the new leader and
+    /// commit its entries without this node.
+    fn successors(&self) -> Vec<NodeId> {
+        let others = self.disk.others();
+        let can_write = |id: &NodeId| others.get(id).is_some_and(|disk| *disk != DiskState::Full);
+        let voters: Vec<NodeId> =
+            self.members().into_iter().filter(|(.., voter)| *voter).map(|(id, ..)| id).collect();
+        let successors: Vec<NodeId> = voters.iter().copied().filter(can_write).collect();
+        match successors.len() * 2 > voters.len() {
+            true => successors,
+            false => Vec::new(),
+        }
+    }
+
+    /// Transfers leadership because this node's disk hangs. Returns whether another member can
+    /// lead.
+    async fn transfer_from_hanging_disk(&self) -> bool {
+        let successors = self.successors();
+        if successors.is_empty() {
+            return false;
+        }
+        // After the transfer the Raft core waits for the disk, to save its vote for the new leader.
+        // It reports no outcomes meanwhile.
+        let last = self.log.last_index().unwrap_or(0);
+        drop(TypeConfig::<E>::timeout(OUTCOMES_TIMEOUT, self.read_views.at_index(last)).await);
+        // Does not wait for the new leader: this node learns it when the disk works again.
+        let Some(to) = self.start_transfer(&successors).await else { return false };
+        tracing::warn!(to, "the disk does not complete writes: transferring leadership");
+        true
     }
 }
 
-/// Warns the operator while there is still time. Once, until there is clearly more room again.
-fn warn_early(space: Space, room: DiskRoom, warned: &mut bool) {
+/// Warns the operator before writes are refused. The warning is not repeated until the free space
+/// has clearly increased.
+fn warn_early(space: Space, state: DiskState, warned: &mut bool) {
     let Space { free_bytes, total_bytes } = space;
     let limit = total_bytes / WARN_SHARE;
-    if room > DiskRoom::Enough {
-        // That has been said.
+    if state > DiskState::Enough {
+        // `check_space` has logged it.
         *warned = true;
     } else if free_bytes < limit && !*warned {
         *warned = true;
@@ -280,37 +338,61 @@ fn warn_early(space: Space, room: DiskRoom, warned: &mut bool) {
     }
 }
 
-/// Compares the room of the members, as the leader. Ends with the node.
-pub(super) async fn run_balance<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+/// The last observed write of the log that was pending.
+#[derive(Debug, Default)]
+struct PendingWrite {
+    number: Option<u64>,
+    /// The number of checks in a row that found it pending, after the first one.
+    checks: u32,
+}
+
+impl PendingWrite {
+    /// Records the pending write of the log, and returns whether it takes too long.
+    fn is_overdue(&mut self, number: Option<u64>) -> bool {
+        self.checks = if number.is_some() && number == self.number { self.checks + 1 } else { 0 };
+        self.number = number;
+        self.checks >= PENDING_CHECKS_MAX
+    }
+}
+
+/// Checks whether this node's disk hangs, and compares the disks of the members while this node
+/// leads. Runs until the node is dropped or stops.
+pub(super) async fn run_comparison<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+    let mut pending = PendingWrite::default();
     loop {
-        TypeConfig::<E>::sleep(ASK_EVERY).await;
+        TypeConfig::<E>::sleep(MEMBERS_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
-        if node.is_ending() {
+        if node.is_stopping() {
             return;
         }
+        let hangs = node.check_log_writer(&mut pending);
         match node.is_leader() {
-            true => node.balance_by_room().await,
+            true => node.compare_disks().await,
             false => node.disk.others().clear(),
+        }
+        let has_transferred = &node.disk.has_transferred;
+        if hangs && !has_transferred.load(Ordering::Relaxed) {
+            has_transferred.store(node.transfer_from_hanging_disk().await, Ordering::Relaxed);
         }
     }
 }
 
-/// Looks after the disk. Ends with the node.
+/// Checks the disk periodically. Runs until the node is dropped or stops.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut warned = false;
-    for look in 0u64.. {
+    for check in 0u64.. {
         let Some(node) = node.upgrade() else { return };
-        if node.is_ending() {
+        if node.is_stopping() {
             return;
         }
-        if let Some(space) = node.observe_disk().await {
-            warn_early(space, node.disk_room(), &mut warned);
+        if let Some(space) = node.check_space().await {
+            warn_early(space, node.disk_state(), &mut warned);
         }
-        if look.is_multiple_of(LOOKS_PER_CHECK) {
+        if check.is_multiple_of(SPACE_CHECKS_PER_DIRECTORY_CHECK) {
             node.check_directory().await;
         }
         drop(node);
-        TypeConfig::<E>::sleep(EVERY).await;
+        TypeConfig::<E>::sleep(SPACE_INTERVAL).await;
     }
 }
 
@@ -319,23 +401,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn room_changes_back_only_with_a_margin() {
-        use DiskRoom::{Enough, Full, Low};
-        const MB: u64 = 1 << 20;
-        let mut room = Enough;
-        for (free_mb, log_has_room, expected) in [
-            (64, true, Enough),
-            (63, true, Low),
-            (71, true, Low),
-            (72, true, Enough),
-            (31, true, Full),
-            (39, true, Full),
-            (40, true, Low),
-            (500, false, Full),
-            (500, true, Enough),
-        ] {
-            room = room.next(free_mb * MB, log_has_room);
-            assert_eq!(room, expected, "{free_mb} MB");
-        }
+    fn only_unchanged_pending_write_is_overdue() {
+        let mut pending = PendingWrite::default();
+        assert!((0..100).all(|_| !pending.is_overdue(None)), "an idle disk does not hang");
+        assert!((0..100).all(|number| !pending.is_overdue(Some(number))), "a slow disk continues");
+        let checks = (1..100).find(|_| pending.is_overdue(Some(7)));
+        assert_eq!(checks, Some(PENDING_CHECKS_MAX + 1));
+        assert!(!pending.is_overdue(Some(9)));
     }
 }

@@ -1,7 +1,8 @@
-//! As the leader: sends heartbeats, and keeps up to date what they say of its quorum.
+//! Sends heartbeats as the leader, and updates the age of the quorum's acknowledgement that they
+//! carry.
 //!
-//! openraft sends some by itself, but its interval is also the time limit of their answers. Over a
-//! long distance that limit must be longer than the interval.
+//! openraft sends heartbeats, too, but its interval is also the timeout of their replies. Over a
+//! long distance that timeout must be longer than the interval.
 
 use std::sync::Weak;
 
@@ -9,21 +10,22 @@ use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 
 use super::Node;
 use crate::{
+    environment::Environment,
     network::{
         Transport,
-        quorum::{self, Acknowledged},
+        quorum::{self, QuorumAck},
     },
-    types::{Environment, TypeConfig},
+    types::TypeConfig,
 };
 
-/// Runs until the node is gone or its core has stopped.
+/// Runs until the node is dropped or its Raft core has stopped.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     loop {
         let Some(node) = node.upgrade() else { return };
         if node.raft.metrics().borrow_watched().running_state.is_err() {
             return;
         }
-        node.note_quorum();
+        node.update_quorum_ack();
         if node.is_leader() && node.raft.trigger().heartbeat().await.is_err() {
             return;
         }
@@ -34,14 +36,14 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    fn note_quorum(&self) {
-        let is_read = self.level() >= quorum::SENT_SINCE;
+    fn update_quorum_ack(&self) {
+        let is_understood = self.level() >= quorum::SENT_SINCE;
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
-        let acknowledged = is_read.then(|| Acknowledged {
+        let acknowledged = is_understood.then(|| QuorumAck {
             leader: self.id(),
             voters: metrics.membership_config.membership().get_joint_config().clone(),
-            at: metrics.last_quorum_acked.as_deref().copied(),
+            sent_at: metrics.last_quorum_acked.as_deref().copied(),
         });
         drop(metrics);
         self.quorum.set(acknowledged);

@@ -1,9 +1,12 @@
-//! The feature level of the cluster: what the members' versions can do, and when it is raised.
+//! The feature level of the cluster: which levels the members support, and when it is raised.
 //!
-//! The leader asks every member for its version. Once all of them can do a higher level than the one
-//! in force, it raises the level after a set time, so that an operator can still go back to the
-//! earlier version; a request raises it at once. A new cluster begins with the highest level that its
-//! members can do. See [`pygmy_storage::level`] for what depends on it.
+//! The leader gets the version of every member. When all of them support a higher level than the
+//! cluster has, the leader raises the cluster's level after `raise_level_after`. Until then an
+//! operator can return to the earlier version, or raise the level at once. A new cluster starts
+//! with the highest level that all members support. See [`pygmy_storage::level`] for its effects.
+//!
+//! The same calls compare the members' clocks (see [`clock`](super::clock)), and exchange the
+//! durable indexes that detect lost log entries (see [`exclusion`](super::exclusion)).
 
 use std::{
     collections::BTreeMap,
@@ -12,92 +15,107 @@ use std::{
 };
 
 use openraft::{
-    async_runtime::watch::WatchReceiver, type_config::TypeConfigExt, type_config::alias::InstantOf,
+    async_runtime::watch::WatchReceiver,
+    type_config::{TypeConfigExt, alias::InstantOf},
 };
 use pygmy_storage::{
     command::{Command, Outcome},
     level::Level,
 };
 
-use super::{Node, WriteError, millis};
+use super::Node;
 use crate::{
+    disk_state::DiskState,
+    environment::{Environment, millis},
     identity::Identity,
+    member::{Member, NodeId},
     network::{
         Transport,
-        client::call,
+        call::call,
         wire::{HelloReply, PeerRequest, PeerResponse},
     },
-    restore::AHEAD_MS,
-    types::{Environment, Member, NodeId, TypeConfig},
+    proposal::WriteError,
+    types::TypeConfig,
 };
 
-/// Between two rounds in which the leader asks the members for their versions.
-const ASK_EVERY: Duration = Duration::from_secs(2);
-/// The same shortly after the start, until the members' clocks are known.
-const FIRST_ASK_EVERY: Duration = Duration::from_millis(50);
-/// A clock that is further off than this many milliseconds is wrong.
-const CLOCK_OFF_MS: u64 = 10_000;
-/// Between two log messages about the same wrong clock.
-const TELL_EVERY: Duration = Duration::from_secs(60);
-/// The same text on every member, so that the status shows it once.
-const LOG_TIME_AHEAD: &str = "log time is more than a minute ahead of the members' clocks, and new \
-    dates with it. Check the clocks. If they are right, take a backup with `pygmy backup` and \
-    restore it with `pygmy restore --correct-times`";
-/// How long a member may take to answer.
-const ASK_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long the leader's own command may take.
+/// The interval at which the versions and clocks of the members are refreshed.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
+/// The interval after the start, until the members' clocks were compared. Writes wait for that.
+const FIRST_REFRESH_INTERVAL: Duration = Duration::from_millis(50);
+
+const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// The timeout of the leader's command that raises the level.
 const RAISE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What a member runs.
+/// The version of a member, and the offset of its clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Build {
+pub struct MemberVersion {
     /// The program's version.
     pub version: String,
-    /// The highest feature level that it can do.
+    /// The highest feature level that it supports.
     pub level: Level,
-    /// How far its wall clock is ahead of what the members' clocks agree on, in milliseconds.
+    /// How far its wall clock is ahead of the agreed time of all members, in milliseconds.
     pub clock_offset_ms: Option<i64>,
 }
 
-/// What the leader knows of the members' versions.
-#[derive(Debug)]
-pub(super) struct Builds<E: Environment> {
-    /// By member, as it last answered.
-    known: BTreeMap<NodeId, Build>,
-    /// The highest level that every member can do, and since when that is so.
-    available: Option<(Level, InstantOf<TypeConfig<E>>)>,
-    /// When the log last said that this node's clock is off.
-    clock_told: Option<InstantOf<TypeConfig<E>>>,
-    /// Whether the log has said that log time lies in the future.
-    log_time_told: bool,
+/// The measurements of the last `Hello` call to a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct MemberHealth {
+    /// The duration of the call; `None` for this node.
+    pub round_trip: Option<Duration>,
+    /// See [`MemberVersion::clock_offset_ms`].
+    pub clock_offset_ms: Option<i64>,
+    /// The state of its disk.
+    pub disk: DiskState,
 }
 
-impl<E: Environment> Default for Builds<E> {
+/// The known versions of the members.
+#[derive(Debug)]
+pub(super) struct MemberVersions<E: Environment> {
+    /// The last answer of each member.
+    pub(super) known: BTreeMap<NodeId, MemberVersion>,
+    /// The round trip and the disk of each member that answered the last call.
+    measured: BTreeMap<NodeId, (Duration, DiskState)>,
+    /// The highest level that every member supports, and the time since when they do.
+    available: Option<(Level, InstantOf<TypeConfig<E>>)>,
+    /// When this node's wrong clock was last logged.
+    pub(super) clock_logged: Option<InstantOf<TypeConfig<E>>>,
+    /// Whether it was logged that log time is in the future.
+    pub(super) log_time_logged: bool,
+}
+
+impl<E: Environment> Default for MemberVersions<E> {
     fn default() -> Self {
-        Self { known: BTreeMap::new(), available: None, clock_told: None, log_time_told: false }
+        Self {
+            known: BTreeMap::new(),
+            measured: BTreeMap::new(),
+            available: None,
+            clock_logged: None,
+            log_time_logged: false,
+        }
     }
 }
 
 /// Why the feature level was not raised. Nothing changed unless the write may have been applied.
 #[derive(Debug, thiserror::Error)]
 pub enum RaiseError {
-    /// No version of the program that answers here knows the level.
-    #[error("feature level {level} is unknown to this version, which can do {highest}")]
+    /// This node's version does not support the level.
+    #[error("feature level {level} is unknown to this version, which supports up to {highest}")]
     Unknown {
-        /// The level that was asked for.
+        /// The requested level.
         level: Level,
-        /// The highest one that this build can do.
+        /// The highest level that this node supports.
         highest: Level,
     },
-    /// Some members cannot do it, or did not answer.
-    #[error("not every member can do feature level {level}: {}", .members.join(", "))]
+    /// Some members do not support the level, or did not answer.
+    #[error("not every member supports feature level {level}: {}", .members.join(", "))]
     Unable {
-        /// The level that was asked for.
+        /// The requested level.
         level: Level,
-        /// Which members, each with the reason.
+        /// These members, each with the reason.
         members: Vec<String>,
     },
-    /// The command brought no outcome.
+    /// The command has no outcome.
     #[error(transparent)]
     Write(#[from] WriteError),
 }
@@ -105,11 +123,11 @@ pub enum RaiseError {
 impl<E: Environment, T: Transport> Node<E, T> {
     /// The feature level of the cluster, as far as this node has applied the log.
     pub fn level(&self) -> Level {
-        self.published.level()
+        self.read_views.level()
     }
 
-    /// Raises the feature level of the cluster, by default to the highest one that this build can do,
-    /// and gives the one that is in force then.
+    /// Raises the feature level of the cluster, by default to the highest level that this node
+    /// supports. Returns the cluster's level.
     ///
     /// Errors: see [`RaiseError`].
     pub async fn raise_level(
@@ -125,12 +143,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if level <= self.level() {
             return Ok(self.level());
         }
-        let builds = self.ask_builds().await;
+        let versions = self.fetch_versions().await;
         let unable = self.members().into_iter().filter_map(|(id, Member { name, .. }, _)| {
-            match builds.get(&id) {
-                Some(build) if build.level >= level => None,
-                Some(Build { version, level, .. }) => {
-                    Some(format!("{name} runs version {version}, which can do level {level}"))
+            match versions.get(&id) {
+                Some(member) if member.level >= level => None,
+                Some(MemberVersion { version, level, .. }) => {
+                    Some(format!("{name} runs version {version}, which supports level {level}"))
                 }
                 None => Some(format!("{name} does not answer")),
             }
@@ -143,87 +161,92 @@ impl<E: Environment, T: Transport> Node<E, T> {
         match reply.applied.outcome {
             Outcome::Level(level) => Ok(level),
             outcome => {
-                tracing::error!(?outcome, "an outcome of another kind than its command");
+                tracing::error!(?outcome, "unexpected outcome of raising the feature level");
                 Ok(self.level())
             }
         }
     }
 
-    fn builds(&self) -> MutexGuard<'_, Builds<E>> {
-        self.builds.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn versions(&self) -> MutexGuard<'_, MemberVersions<E>> {
+        self.versions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The program's version of a member, where it is known.
+    /// The program's version of a member, if it is known.
     pub(super) fn version_of(&self, id: NodeId) -> Option<String> {
         match id == self.id() {
             true => Some(self.settings.version.clone()),
-            false => self.builds().known.get(&id).map(|build| build.version.clone()),
+            false => self.versions().known.get(&id).map(|member| member.version.clone()),
         }
     }
 
-    /// The highest level that every member can do, as far as the leader knows.
-    pub(super) fn available_level(&self) -> Level {
-        self.builds().available.map_or(Level::FIRST, |(level, _)| level).max(self.level())
+    /// The measurements of a member, if it answered the last call.
+    pub fn member_health(&self, id: NodeId) -> Option<MemberHealth> {
+        let versions = self.versions();
+        let (round_trip, disk) = *versions.measured.get(&id)?;
+        let clock_offset_ms = versions.known.get(&id).and_then(|known| known.clock_offset_ms);
+        Some(MemberHealth {
+            round_trip: (id != self.id()).then_some(round_trip),
+            clock_offset_ms,
+            disk,
+        })
     }
 
-    /// The versions of the members that answer. Where they are a majority, their clocks correct the log
-    /// time.
-    async fn ask_builds(&self) -> BTreeMap<NodeId, Build> {
+    /// The highest level that every member is known to support.
+    pub(super) fn available_level(&self) -> Level {
+        self.versions().available.map_or(Level::FIRST, |(level, _)| level).max(self.level())
+    }
+
+    /// Gets the versions of all members that answer. If they are a quorum, their clocks correct
+    /// log time.
+    async fn fetch_versions(&self) -> BTreeMap<NodeId, MemberVersion> {
         let members = self.members();
-        let answered = self.ask_members(members.clone()).await;
+        let answered = self.call_members(members.clone()).await;
         let now = TypeConfig::<E>::now();
-        // The first release tells no clock.
+        // The first release does not send its clock.
         let clock_of = |(hello, at): &(HelloReply, InstantOf<TypeConfig<E>>)| {
             (hello.clock_ms > 0).then(|| hello.clock_ms.saturating_add(millis(now - *at)))
         };
-        let agreed = match answered.len() * 2 > members.len() {
+        // Writes wait for log time, so learners that are down must not count.
+        let voters = || members.iter().filter(|(.., voter)| *voter);
+        let answered_voters = voters().filter(|(id, ..)| answered.contains_key(id)).count();
+        let agreed = match answered_voters * 2 > voters().count() {
             true => {
                 let clocks = answered.values().filter_map(clock_of).collect();
-                self.clock.correct(clocks, self.published.log_time_ms())
+                self.clock.correct(clocks, self.read_views.log_time_ms())
             }
             false => None,
         };
         if let Some(agreed_ms) = agreed {
             self.check_log_time(agreed_ms);
         }
-        let build = |(id, answer): (NodeId, (HelloReply, _))| {
+        let version_of = |(id, answer): (NodeId, (HelloReply, _))| {
             let offset =
                 |clock: u64| Some(clock.cast_signed().saturating_sub(agreed?.cast_signed()));
             let clock_offset_ms = clock_of(&answer).and_then(offset);
             let (HelloReply { version, level, .. }, _) = answer;
-            // Nor does it name a level.
-            (id, Build { version, level: Level::new(level).max(Level::FIRST), clock_offset_ms })
+            // The first release does not send its level either.
+            let level = Level::new(level).max(Level::FIRST);
+            (id, MemberVersion { version, level, clock_offset_ms })
         };
-        answered.into_iter().map(build).collect()
+        answered.into_iter().map(version_of).collect()
     }
 
-    /// Warns while log time is far ahead of the time that the members' clocks agree on.
-    fn check_log_time(&self, agreed_ms: u64) {
-        let ahead_ms = self.published.log_time_ms().saturating_sub(agreed_ms);
-        if ahead_ms <= AHEAD_MS {
-            return;
-        }
-        if !std::mem::replace(&mut self.builds().log_time_told, true) {
-            tracing::warn!(ahead_s = ahead_ms / 1000, "{LOG_TIME_AHEAD}");
-        }
-        self.warnings.show(LOG_TIME_AHEAD.to_owned());
-    }
-
-    /// Who the members are that answer, each with the moment for which its clock stands.
-    async fn ask_members(
+    /// Sends `Hello` to all members. Returns the replies, each with the estimated time at which the
+    /// member read its clock: the middle of the call.
+    async fn call_members(
         &self,
         members: Vec<(NodeId, Member, bool)>,
     ) -> BTreeMap<NodeId, (HelloReply, InstantOf<TypeConfig<E>>)> {
-        let asked = members.into_iter().map(|(id, member, _)| async move {
+        let calls = members.into_iter().map(|(id, member, _)| async move {
             let began = TypeConfig::<E>::now();
             if id == self.id() {
-                return Some((id, (self.hello(), began)));
+                return Some((id, self.hello(id), began, Duration::ZERO));
             }
             let request = PeerRequest::<E>::Hello;
             let Self { transport, credentials, .. } = self;
-            match call(transport, credentials, id, &member.peer, &request, ASK_TIMEOUT).await {
+            match call(transport, credentials, id, &member.peer, &request, HELLO_TIMEOUT).await {
                 Ok(PeerResponse::Hello(hello)) => {
-                    Some((id, (hello, began + (TypeConfig::<E>::now() - began) / 2)))
+                    Some((id, hello, began, TypeConfig::<E>::now() - began))
                 }
                 Ok(_) => None,
                 Err(error) => {
@@ -232,103 +255,83 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 }
             }
         });
-        futures_util::future::join_all(asked).await.into_iter().flatten().collect()
+        let replies = futures_util::future::join_all(calls).await;
+        let (mut answered, mut measured) = (BTreeMap::new(), BTreeMap::new());
+        for (id, hello, began, round_trip) in replies.into_iter().flatten() {
+            self.match_indexes.record_durable(id, hello.durable_index);
+            self.match_indexes.record_durable(self.id(), hello.durable_index_of_caller);
+            measured.insert(id, (round_trip, hello.disk));
+            answered.insert(id, (hello, began + round_trip / 2));
+        }
+        self.versions().measured = measured;
+        answered
     }
 
-    /// Asks all members for their versions, and gives the highest level that every one can do and for
-    /// how long that has been so. `None` while a member does not answer.
-    async fn refresh_builds(&self) -> Option<(Level, Duration)> {
-        let answered = self.ask_builds().await;
+    /// Refreshes the versions of all members. Returns the highest level that every member supports,
+    /// and for how long they have. `None` while a member does not answer.
+    async fn refresh_versions(&self) -> Option<(Level, Duration)> {
+        let answered = self.fetch_versions().await;
         let members = self.members();
-        let of_all = members.iter().map(|(id, ..)| answered.get(id).map(|build| build.level));
-        let level = of_all.collect::<Option<Vec<_>>>().and_then(|all| all.into_iter().min());
+        let levels = members.iter().map(|(id, ..)| answered.get(id).map(|member| member.level));
+        let level = levels.collect::<Option<Vec<_>>>().and_then(|all| all.into_iter().min());
         let now = TypeConfig::<E>::now();
-        let mut builds = self.builds();
-        builds.known.retain(|id, _| members.iter().any(|(member, ..)| member == id));
-        builds.known.extend(answered);
-        builds.available = level.map(|level| match builds.available {
+        let mut versions = self.versions();
+        versions.known.retain(|id, _| members.iter().any(|(member, ..)| member == id));
+        versions.known.extend(answered);
+        versions.available = level.map(|level| match versions.available {
             Some((before, since)) if before == level => (level, since),
             _ => (level, now),
         });
-        builds.available.map(|(level, since)| (level, now - since))
+        versions.available.map(|(level, since)| (level, now - since))
     }
 
-    /// As the leader of a new cluster: begins with the highest level that every member can do.
-    pub(super) async fn begin_with_level(&self) {
-        if let Some((level, _)) = self.refresh_builds().await
+    /// On the leader of a new cluster: raises the level to the highest one that every member
+    /// supports.
+    pub(super) async fn set_initial_level(&self) {
+        if let Some((level, _)) = self.refresh_versions().await
             && level > self.level()
         {
             self.propose_level(level).await;
         }
     }
 
-    /// Says whose clock is far off, and does not lead with such a clock where another member can.
-    async fn check_clock(&self) {
-        let members = self.members();
-        let (offset_ms, targets) = {
-            let builds = self.builds();
-            let offset = |id: &NodeId| builds.known.get(id).and_then(|build| build.clock_offset_ms);
-            let is_off = |ms: i64| ms.unsigned_abs() > CLOCK_OFF_MS;
-            for (_, member, _) in members.iter().filter(|(id, ..)| offset(id).is_some_and(is_off)) {
-                self.warnings.show(format!(
-                    "the clock of {} is off; check its time synchronization",
-                    member.name
-                ));
-            }
-            let right = |id: &NodeId| offset(id).is_some_and(|ms| !is_off(ms));
-            let others = members
-                .iter()
-                .filter(|(id, _, voter)| *voter && right(id) && !self.has_less_room(*id));
-            (offset(&self.id()), others.map(|(id, ..)| *id).collect::<Vec<_>>())
-        };
-        let Some(offset_ms) = offset_ms.filter(|ms| ms.unsigned_abs() > CLOCK_OFF_MS) else {
-            return;
-        };
-        let now = TypeConfig::<E>::now();
-        let told = self.builds().clock_told.is_some_and(|at| now - at < TELL_EVERY);
-        if !told {
-            tracing::warn!(offset_ms, "this node's clock is off; check its time synchronization");
-            self.builds().clock_told = Some(now);
-        }
-        if self.is_leader() {
-            self.hand_over_to(&targets).await;
-        }
-    }
-
     async fn propose_level(&self, level: Level) {
-        // A failure shows in the state: the level is still the old one, and this is tried again.
+        // After a failure the level is still the old one, so the next refresh retries this.
         match self.write(None, Command::RaiseLevel(level), RAISE_TIMEOUT).await {
             Ok(_) => tracing::info!(%level, "raised the feature level of the cluster"),
-            Err(error) => tracing::debug!(%error, "raising the feature level failed; trying again"),
+            Err(error) => tracing::debug!(%error, "raising the feature level failed; retrying"),
         }
     }
 }
 
-/// Keeps the members' versions and clocks, notes in the data directory which level the cluster has, and
-/// as the leader raises the level when it is due. Ends with the node.
+/// Refreshes the members' versions and clocks, records the cluster's level in the data directory,
+/// and raises the level when it is due and this node leads. Runs until the node is dropped or
+/// stops.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
-    let (mut noted, mut announced) = (Level::FIRST, None);
-    let mut every = FIRST_ASK_EVERY;
+    let (mut recorded, mut announced) = (Level::FIRST, None);
+    let mut interval = FIRST_REFRESH_INTERVAL;
     loop {
-        TypeConfig::<E>::sleep(every).await;
+        TypeConfig::<E>::sleep(interval).await;
         let Some(node) = node.upgrade() else { return };
         if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
             return;
         }
-        let available = node.refresh_builds().await;
+        let available = node.refresh_versions().await;
         if node.log_time_ms().is_some() {
-            every = ASK_EVERY;
+            interval = REFRESH_INTERVAL;
         }
-        if node.level() > noted {
-            noted = node.level();
+        if node.level() > recorded {
+            recorded = node.level();
             let volume = node.volume.clone();
-            if let Err(error) = E::blocking(move || Identity::note_level(&*volume, noted)).await {
-                tracing::warn!(%error, "the feature level could not be noted");
-                noted = Level::FIRST;
+            let record = move || Identity::record_level(&*volume, recorded);
+            if let Err(error) = E::blocking(record).await {
+                tracing::warn!(%error, "the feature level could not be recorded");
+                recorded = Level::FIRST;
             }
         }
         node.check_clock().await;
-        // Until the policy is set the cluster is new, and `begin_with_level` decides.
+        // While the policy is not set, the cluster is new, and `set_initial_level` raises its
+        // level.
         let (true, Some((level, since))) = (node.is_leader(), available) else { continue };
         if level <= node.level() || !node.view().state.policy_is_set() {
             continue;
@@ -340,8 +343,8 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
                 level = %node.level(),
                 available = %level,
                 after_s = millis(node.settings.raise_level_after) / 1000,
-                "every member can do a higher feature level: it is raised after this time, or with \
-                 `pygmy cluster raise-level`"
+                "every member supports a higher feature level: it is raised after this time, or \
+                 with `pygmy cluster raise-level`"
             );
             announced = Some(level);
         }

@@ -1,40 +1,49 @@
-//! Adds new members, and replaces a member that lost its disk by a new one of the same name.
+//! Membership changes: adds learners, promotes them to voters, and replaces members that lost their
+//! disks.
 
 use std::{collections::BTreeSet, sync::Weak, time::Duration};
 
-use openraft::{ChangeMembers, type_config::TypeConfigExt};
-use pygmy_storage::command::{Command, Outcome};
-
-use super::{Node, millis};
-use crate::{
-    network::{
-        Transport,
-        client::call,
-        wire::{
-            LeaderStatus, MemberStatus, MembershipError, NameInUse, NotLeader, PeerRequest,
-            PeerResponse, Proposed,
-        },
-    },
-    types::{ClusterId, Environment, Member, NodeId, TypeConfig},
+use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use pygmy_storage::{
+    command::{Command, Outcome},
+    volume::{self, Volume},
 };
 
+use super::Node;
+use crate::{
+    environment::{Environment, millis},
+    member::{ClusterId, Member, NodeId},
+    member_change::PROMOTE_LAG_MAX,
+    network::{
+        Transport,
+        call::call,
+        wire::{LeaderStatus, MemberStatus, MembershipError, NameInUse, PeerRequest, PeerResponse},
+    },
+    proposal::{NotLeader, Proposed, WriteError},
+    sabotage,
+    types::TypeConfig,
+};
+
+/// The timeout of the leader's command that reserves a node id.
 const RESERVE_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a member of the same name may take to answer.
-const ASK_TIMEOUT: Duration = Duration::from_secs(1);
-/// Entries that a new member may be behind when it begins to vote.
-const PROMOTE_LAG_MAX: u64 = 1000;
-const PROMOTE_EVERY: Duration = Duration::from_millis(300);
+const PROMOTE_TIMEOUT: Duration = Duration::from_secs(5);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// This file exists from the join of a node until it is a voter for the first time. So a restart
+/// continues the join, and does not undo a later demotion.
+const JOINING: &str = "joining";
+/// The interval of a learner's requests to be promoted.
+const PROMOTE_INTERVAL: Duration = Duration::from_millis(300);
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// As the leader: adds a member as a learner, under an id that was never used before. Learners of
-    /// the same name are removed: an interrupted or repeated join left them.
+    /// On the leader: adds a member as a learner, with an id that was never used. Removes learners
+    /// with the same name, which an interrupted or repeated join has left.
     ///
-    /// Errors: a member of this name is up, or was until a moment ago.
+    /// Errors: a member with this name is up, or was up within the failure window.
     pub(super) async fn add_learner(
         &self,
         member: Member,
     ) -> Result<(ClusterId, NodeId), MembershipError> {
-        let _alone = self.membership_change.lock().await;
+        let _change = self.membership_change.lock().await;
         let (Ok(status), Some(cluster)) = (self.leader_status(), self.credentials.cluster()) else {
             return Err(MembershipError::NotLeader(NotLeader { leader: self.leader() }));
         };
@@ -50,17 +59,18 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 .map_err(failed)?;
         }
         let at_least = status.members.iter().map(|m| m.id).max().unwrap_or(0) + 1;
-        let command = Command::ReserveNodeId { at_least };
-        let reserved = self
-            .propose(&Proposed { key: None, command }, RESERVE_TIMEOUT)
-            .await
-            .map_err(failed)?;
-        let Outcome::NodeId(id) = reserved.applied.outcome else {
+        let Outcome::NodeId(id) = self.reserve_node_id(at_least).await.map_err(failed)? else {
             return Err(MembershipError::Failed("no id could be reserved".to_owned()));
         };
         tracing::info!(name = member.name, id, "adding a new member");
         self.raft.add_learner(id, member, false).await.map_err(failed)?;
         Ok((cluster, id))
+    }
+
+    /// On the leader: reserves a node id. No later member gets this id or a lower one.
+    pub(super) async fn reserve_node_id(&self, at_least: NodeId) -> Result<Outcome, WriteError> {
+        let proposed = Proposed { key: None, command: Command::ReserveNodeId { at_least } };
+        Ok(self.propose(&proposed, RESERVE_TIMEOUT).await?.applied.outcome)
     }
 
     /// Checks that these members are down, because the node that joins replaces them.
@@ -69,14 +79,17 @@ impl<E: Environment, T: Transport> Node<E, T> {
         status: &LeaderStatus,
         members: &[&MemberStatus],
     ) -> Result<(), MembershipError> {
+        if sabotage::active(sabotage::REPLACE_RUNNING_MEMBER) {
+            return Ok(());
+        }
         for MemberStatus { id, member, last_heard_ms, .. } in members {
             if *id == status.leader || self.is_reachable(*id, member).await {
                 let Member { name, peer, .. } = member.clone();
                 return Err(MembershipError::NameInUse(NameInUse { name, peer }));
             }
-            // A busy member may answer too late. One that has ended is silent from now on.
+            // A busy member may answer too late. A stopped one stays silent for the whole window.
             let window = millis(self.settings.failure_window);
-            if last_heard_ms.is_some_and(|ago| ago <= window) {
+            if last_heard_ms.is_some_and(|silent_ms| silent_ms <= window) {
                 return Err(MembershipError::Failed(format!(
                     "{} at {} does not answer, but was up within the last {window} ms",
                     member.name, member.peer
@@ -86,17 +99,17 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Ok(())
     }
 
-    async fn is_reachable(&self, id: NodeId, member: &Member) -> bool {
+    pub(super) async fn is_reachable(&self, id: NodeId, member: &Member) -> bool {
         let request = PeerRequest::<E>::Hello;
         let Self { transport, credentials, .. } = self;
-        let reply = call(transport, credentials, id, &member.peer, &request, ASK_TIMEOUT).await;
+        let reply = call(transport, credentials, id, &member.peer, &request, HELLO_TIMEOUT).await;
         matches!(reply, Ok(PeerResponse::Hello(hello)) if hello.node_id == id)
     }
 
-    /// As the leader: makes a learner a voter. All other members of its name leave the configuration
-    /// with the same change.
+    /// On the leader: promotes a learner to a voter. The same change removes all other members with
+    /// its name.
     pub(super) async fn promote(&self, id: NodeId) -> Result<(), MembershipError> {
-        let _alone = self.membership_change.lock().await;
+        let _change = self.membership_change.lock().await;
         let Ok(status) = self.leader_status() else {
             return Err(MembershipError::NotLeader(NotLeader { leader: self.leader() }));
         };
@@ -117,7 +130,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             .filter(|m| m.id == id || (m.voter && !is_namesake(m)))
             .map(|m| m.id)
             .collect();
-        tracing::info!(id, ?voters, "making a member a voter");
+        tracing::info!(id, ?voters, "promoting a learner to a voter");
         let voters = ChangeMembers::ReplaceAllVoters(voters);
         let change = match stale.is_empty() {
             true => voters,
@@ -131,40 +144,52 @@ fn failed(error: impl std::fmt::Display) -> MembershipError {
     MembershipError::Failed(error.to_string())
 }
 
-/// As a new member: asks the leader for a vote once this node has caught up. Ends when it votes.
+/// Whether the node has joined to become a voter, and has not been one yet.
+pub(super) fn awaits_promotion(volume: &dyn Volume) -> pygmy_storage::Result<bool> {
+    Ok(volume.files()?.iter().any(|name| name == JOINING))
+}
+
+pub(super) fn set_awaits_promotion(volume: &dyn Volume, awaits: bool) -> pygmy_storage::Result<()> {
+    match (awaits_promotion(volume)?, awaits) {
+        (false, true) => volume::write_file(volume, JOINING, b""),
+        (true, false) => volume.remove_file(JOINING),
+        (false, false) | (true, true) => Ok(()),
+    }
+}
+
+/// On a new member: requests its promotion until it is a voter. The leader refuses until the member
+/// has caught up.
 pub(super) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut reason = None;
-    loop {
-        TypeConfig::<E>::sleep(PROMOTE_EVERY).await;
+    let volume = loop {
+        TypeConfig::<E>::sleep(PROMOTE_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
         if node.is_draining() {
             return;
         }
-        let members = node.members();
-        let Some((_, _, voter)) = members.iter().find(|(id, ..)| *id == node.id()) else {
-            continue;
-        };
-        if *voter {
-            // Without a request of this process it was a voter before: its own log may be outdated.
-            if reason.is_some() {
-                tracing::info!("this node votes now");
-            }
-            return;
+        let committed = node.raft.metrics().borrow_watched().committed_membership_config.clone();
+        if committed.voter_ids().any(|id| id == node.id()) {
+            break node.volume.clone();
         }
-        let Some((leader, member)) = node.leader() else { continue };
+        let is_learner = node.members().iter().any(|(id, _, voter)| *id == node.id() && !voter);
+        let Some((leader, member)) = node.leader().filter(|_| is_learner) else { continue };
         let request = PeerRequest::<E>::Promote;
         let Node { transport, credentials, .. } = &*node;
         let reply =
-            call(transport, credentials, leader, &member.peer, &request, RESERVE_TIMEOUT).await;
+            call(transport, credentials, leader, &member.peer, &request, PROMOTE_TIMEOUT).await;
         let refused = match reply {
-            Ok(PeerResponse::Promote(Ok(()))) => String::new(),
+            Ok(PeerResponse::Promote(Ok(()))) => break node.volume.clone(),
             Ok(PeerResponse::Promote(Err(error))) => error.to_string(),
             Ok(_) => "the leader's reply is of another kind than the request".to_owned(),
             Err(error) => error.to_string(),
         };
-        if !refused.is_empty() && reason.as_ref() != Some(&refused) {
+        if reason.as_ref() != Some(&refused) {
             tracing::info!(reason = refused, "not a voter yet");
         }
         reason = Some(refused);
+    };
+    if let Err(error) = E::blocking(move || set_awaits_promotion(&*volume, false)).await {
+        tracing::warn!(%error, "the end of the join could not be recorded");
     }
+    tracing::info!("this node is now a voter");
 }

@@ -1,22 +1,31 @@
-//! One member of the cluster: starts, writes, reads, tells how it is, stops.
+//! One member of the cluster: start and stop, writes, reads, status, and background tasks.
 
+mod address_change;
+mod background;
 mod backup;
 mod bootstrap;
-mod changes;
 mod clock;
+mod clock_check;
+mod cluster_events;
 mod disk;
-mod distance;
+mod election_timeout;
+mod exclusion;
+mod fast_failover;
+mod forward;
 mod heartbeat;
+mod leadership_transfer;
 mod level;
 mod membership;
+mod metrics;
 mod read;
-mod search;
+mod reconfiguration;
+mod recovery;
+mod search_index;
 mod service;
-mod standing;
+mod snapshot_receiver;
+mod staleness;
 mod start;
 mod status;
-mod succession;
-mod upkeep;
 mod warnings;
 mod write;
 
@@ -25,82 +34,122 @@ use std::{
         Arc, Mutex, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use openraft::{
-    Raft, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt,
-    type_config::alias::InstantOf,
+    Raft,
+    async_runtime::watch::WatchReceiver,
+    type_config::{TypeConfigExt, alias::InstantOf},
 };
 use pygmy_storage::{command::Policy, level::Level, query::View, volume::Volume};
 use tokio::sync::mpsc;
 
+use crate::{
+    credentials::Credentials,
+    environment::{Environment, millis},
+    log_store::{LogStats, LogStore},
+    log_throttle::LogThrottle,
+    member::{ClusterId, Member, NodeId},
+    network::{
+        Transport, address_book::AddressBook, commit_index::SentCommitIndex,
+        match_index::MatchIndexes, quorum::QuorumContact,
+    },
+    read_view::ReadViews,
+    state_machine::{CheckpointPolicy, StateMachine},
+    types::TypeConfig,
+};
+
 pub(crate) use self::start::LOG_ENGINE;
 pub use self::{
     backup::Backup,
-    disk::{DiskRoom, FULL_BYTES},
-    level::{Build, RaiseError},
+    level::{MemberHealth, MemberVersion, RaiseError},
+    metrics::{MemberMetrics, NodeMetrics},
     read::{Freshness, ReadError},
     start::StartError,
     status::{ClusterStatus, NodeStatus},
-    write::{DiskFull, LevelTooLow, WriteError},
-};
-use crate::{
-    identity::Credentials,
-    log_store::{LogStats, LogStore},
-    network::{Transport, acknowledged::Acknowledged, notices::Notices, quorum::QuorumContact},
-    published::Published,
-    repeats::Repeats,
-    state_machine::{CheckpointPolicy, StateMachine},
-    types::{ClusterId, Environment, Member, NodeId, TypeConfig},
 };
 
-/// What a node is told when it starts.
+/// The settings of a node.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Who it is: name, addresses, roles.
+    /// This member: name, addresses, roles.
     pub member: Member,
-    /// The members at bootstrap, itself among them. Not read any more once the node has an identity.
+    /// The members at bootstrap, including this one. Later only their addresses are used.
     pub bootstrap: Vec<(NodeId, Member)>,
-    /// Take part in a cluster that exists, as a new member in the place of the one with this name.
+    /// Whether to join an existing cluster as a new member. It replaces a member of the same name.
     pub join: bool,
-    /// Part of what peers check.
+    /// Whether a node that joins stays a learner.
+    pub learner: bool,
+    /// The cluster's name. Peers check it together with the secret.
     pub cluster_name: String,
-    /// Part of what peers check.
+    /// The cluster's secret.
     pub secret: String,
     /// Raft's times.
     pub timing: Timing,
     /// When to write checkpoints.
     pub checkpoint: CheckpointPolicy,
-    /// Build a snapshot after so many entries.
+    /// The number of entries after which a snapshot is built.
     pub snapshot_entries: u64,
-    /// Entries below a snapshot that are kept for followers that are a little behind.
+    /// The number of entries below a snapshot that are kept for lagging followers.
     pub keep_log_entries: u64,
-    /// About the most bytes of the log: a snapshot is built after half of them, and a quarter is
-    /// kept behind it at most.
+    /// The approximate maximum of the log in bytes. A snapshot is built after half of it, and at
+    /// most a quarter is kept below the snapshot.
     pub log_limit_bytes: u64,
-    /// Bytes of the log's end in memory.
+    /// The size of the cache with the newest log entries, in bytes.
     pub log_cache_bytes: usize,
-    /// Seeds the replicated policy when nobody has set it.
+    /// The initial replicated policy, while none is set.
     pub policy: Policy,
-    /// A member that the leader has not heard from for so long is down.
+    /// A member counts as down when the leader has not heard from it for this long.
     pub failure_window: Duration,
-    /// The most writes and reads that wait at once.
+    /// The capacity of each queue of pending writes and reads.
     pub waiting_max: usize,
-    /// The program's version, told to others.
+    /// The program's version, as the status shows it.
     pub version: String,
-    /// The highest feature level that this node can do: [`Level::LATEST`], except where a test plays
-    /// an earlier version.
+    /// The highest feature level that this node supports: [`Level::LATEST`], except in tests that
+    /// simulate an earlier version.
     pub level: Level,
-    /// The leader raises the cluster's feature level when every member has been able to do the higher
-    /// one for so long.
+    /// How long every member must support a higher feature level before the leader raises the
+    /// cluster's level to it.
     pub raise_level_after: Duration,
+}
+
+impl Default for Settings {
+    /// Defaults for all settings except the identity of the node and its cluster: `member`,
+    /// `bootstrap`, `cluster_name` and `secret` are empty.
+    fn default() -> Self {
+        Self {
+            member: Member::default(),
+            bootstrap: Vec::new(),
+            join: false,
+            learner: false,
+            cluster_name: String::new(),
+            secret: String::new(),
+            timing: Timing {
+                heartbeat: Duration::from_millis(50),
+                election_min: Duration::from_millis(150),
+                election_max: Duration::from_millis(300),
+            },
+            checkpoint: CheckpointPolicy { entries: 50_000, interval: Duration::from_secs(5) },
+            snapshot_entries: 1_000_000,
+            keep_log_entries: 50_000,
+            log_limit_bytes: 1 << 30,
+            log_cache_bytes: 16 << 20,
+            policy: Policy::default(),
+            failure_window: Duration::from_millis(1500),
+            // Above the default limit of the REST interface, which refuses requests first.
+            waiting_max: 16_384,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            level: Level::LATEST,
+            raise_level_after: Duration::from_secs(60 * 60),
+        }
+    }
 }
 
 /// Raft's times.
 #[derive(Debug, Clone, Copy)]
 pub struct Timing {
-    /// Between heartbeats.
+    /// The interval of heartbeats.
     pub heartbeat: Duration,
     /// The shortest election timeout.
     pub election_min: Duration,
@@ -115,35 +164,43 @@ pub struct Node<E: Environment, T: Transport> {
     volume: Arc<dyn Volume>,
     raft: Raft<TypeConfig<E>, StateMachine<E>>,
     log: LogStore<E>,
-    published: Arc<Published>,
-    notices: Notices,
-    acknowledged: Acknowledged,
-    transport: T,
+    read_views: Arc<ReadViews>,
+    commit_index: SentCommitIndex,
+    match_indexes: MatchIndexes,
+    transport: AddressBook<T>,
     started: InstantOf<TypeConfig<E>>,
-    contact: read::Contact,
-    /// How the last leader left, until the next one is logged.
-    departure: Mutex<Option<(NodeId, changes::Departure)>>,
-    refusals: Arc<Repeats<E>>,
+    /// Identifies this process in the times that it sends to leaders.
+    process: u64,
+    contact: staleness::LeaderContact,
+    /// How the last leader lost leadership, until the next leader is logged.
+    leader_exit: Mutex<Option<(NodeId, cluster_events::LeaderExit)>>,
+    refusals: Arc<LogThrottle<E>>,
     quorum: Arc<QuorumContact<E>>,
-    /// Whether the state is as new as any that this node has shown before it was last stopped.
+    /// Whether the state is at least as new as any that this node showed before it was restarted.
     recovered: AtomicBool,
     draining: AtomicBool,
-    read_index: mpsc::Sender<read::Waiter>,
+    /// The queue of [`read::run_rounds`]. When one of these three queues is full, the request fails
+    /// as overloaded.
+    read_index: mpsc::Sender<read::PendingRead>,
+    /// The queue of [`write::run_submitter`].
     submit: mpsc::Sender<write::Submitted<E>>,
-    forward: mpsc::Sender<write::Forward>,
-    incoming: tokio::sync::Mutex<Option<service::Incoming>>,
+    /// The queue of [`forward::run_forwarder`].
+    forward: mpsc::Sender<forward::Forward>,
+    incoming: tokio::sync::Mutex<Option<snapshot_receiver::Incoming>>,
+    /// When the last restock was due.
     restocked: Mutex<Option<InstantOf<TypeConfig<E>>>>,
     /// The index at which a snapshot was last requested, and when.
     snapshot_requested: Mutex<Option<(u64, InstantOf<TypeConfig<E>>)>>,
+    last_backup: Mutex<Option<SystemTime>>,
     disk: disk::Disk,
-    /// Held while a leader that is gone is followed.
-    succession: tokio::sync::Mutex<()>,
-    builds: Mutex<level::Builds<E>>,
+    /// Held during a fast fail-over.
+    failover_running: tokio::sync::Mutex<()>,
+    versions: Mutex<level::MemberVersions<E>>,
     clock: clock::LogClock<E>,
     warnings: warnings::Warnings<E>,
-    /// Why this node must not take part any more.
+    /// Why this node must not take part in the cluster any more.
     excluded: OnceLock<String>,
-    /// Held while a member is added or promoted.
+    /// Held while the membership is changed.
     membership_change: tokio::sync::Mutex<()>,
 }
 
@@ -153,7 +210,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.credentials.node_id()
     }
 
-    /// The cluster that this node belongs to, if it belongs to one yet.
+    /// The cluster that this node belongs to, if any.
     pub fn cluster(&self) -> Option<ClusterId> {
         self.credentials.cluster()
     }
@@ -163,23 +220,28 @@ impl<E: Environment, T: Transport> Node<E, T> {
         &self.settings.member.name
     }
 
-    /// What it was told when it started.
+    /// The settings that the node was started with.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// The newest state, however old it is. For what needs no promise; reads use
-    /// [`read`](Self::read).
+    /// The newest state of this replica, without any guarantee of freshness. Requests of clients
+    /// use [`read`](Self::read).
     pub fn view(&self) -> Arc<View> {
-        self.published.view()
+        self.read_views.view()
     }
 
-    /// What the state machine shows.
-    pub fn published(&self) -> &Arc<Published> {
-        &self.published
+    /// The read views of the state machine.
+    pub fn read_views(&self) -> &Arc<ReadViews> {
+        &self.read_views
     }
 
-    /// What the log has done.
+    /// Shows a warning in the status for the next seconds, and logs it once a minute.
+    pub fn warn(&self, warning: String) {
+        self.warnings.note(warning);
+    }
+
+    /// The log's counters.
     pub fn log_stats(&self) -> LogStats {
         self.log.stats()
     }
@@ -198,29 +260,30 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.raft.server_metrics().borrow_watched().current_leader
     }
 
-    /// Whether this node believes that it leads.
+    /// Whether this node is the leader, as far as it knows.
     pub fn is_leader(&self) -> bool {
         self.leader_id() == Some(self.id())
     }
 
-    /// Whether reads may be answered: see [`ReadError::Recovering`].
+    /// Whether reads are served: see [`ReadError::Recovering`].
     pub fn has_recovered(&self) -> bool {
         self.recovered.load(Ordering::Acquire) && self.excluded.get().is_none()
     }
 
-    /// Whether the node is on its way out.
+    /// Whether the node is shutting down.
     pub fn is_draining(&self) -> bool {
         self.draining.load(Ordering::Acquire) || self.excluded.get().is_some()
     }
 
-    /// Waits until the Raft core has stopped, and says why. A node whose core has stopped for a
-    /// fault can do nothing more: the process must end.
+    /// Waits until the Raft core has stopped, and returns the reason. A node cannot work without
+    /// its core, so the process must end.
     pub async fn stopped(&self) -> String {
         let metrics = self.raft.metrics();
-        // These change seldom, and end with the core; all of them change with every write.
-        let mut seldom = self.raft.server_metrics();
+        // The server metrics change seldom and are closed with the core. `metrics` changes with
+        // every write.
+        let mut server_metrics = self.raft.server_metrics();
         loop {
-            let ended = seldom.changed().await.is_err();
+            let ended = server_metrics.changed().await.is_err();
             let running = metrics.borrow_watched().running_state.clone();
             if let (true, Some(reason)) = (ended || running.is_err(), self.excluded.get()) {
                 return reason.clone();
@@ -236,11 +299,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// Finishes, and makes everything durable. Reads and writes that arrive from now on are refused.
-    /// A leader should [`hand_over`](Self::hand_over) first.
+    /// Stops the node, with a last checkpoint and a sync of the log. New reads and writes are
+    /// refused. A leader should [transfer leadership](Self::transfer_leadership) first.
     pub async fn stop(&self) {
         self.draining.store(true, Ordering::Release);
-        self.log.give_up_waiting();
+        self.log.fail_when_full();
         let checkpoint = self
             .raft
             .with_state_machine(|machine: &mut StateMachine<E>| {
@@ -250,21 +313,25 @@ impl<E: Environment, T: Transport> Node<E, T> {
         match checkpoint {
             Ok(Ok(())) => {}
             Ok(Err(error)) => tracing::error!(%error, "the last checkpoint failed"),
-            Err(error) => tracing::warn!(%error, "the core had stopped before the last checkpoint"),
+            Err(error) => {
+                tracing::warn!(%error, "the Raft core had stopped before the last checkpoint");
+            }
         }
         if let Err(error) = self.log.sync().await {
             tracing::error!(%error, "the last sync of the log failed");
         }
+        self.shut_down_core().await;
+    }
+
+    /// Shuts down the Raft core. Nothing waits for disk space any more.
+    async fn shut_down_core(&self) {
+        self.log.fail_when_full();
         if let Err(error) = self.raft.shutdown().await {
-            tracing::error!(%error, "the Raft core did not end well");
+            tracing::error!(%error, "the Raft core failed to shut down");
         }
     }
 
     fn since_start_ms(&self) -> u64 {
         millis(TypeConfig::<E>::now() - self.started)
     }
-}
-
-pub(crate) fn millis(duration: Duration) -> u64 {
-    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }

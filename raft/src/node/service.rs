@@ -1,40 +1,26 @@
-//! What a node answers to its peers.
+//! Serves the calls of peers.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use openraft::{
-    OptionalSend,
-    errors::RaftError,
-    raft::{AppendEntriesResponse, SnapshotResponse},
-};
-use pygmy_storage::{
-    codec,
-    volume::{NewFile, Volume},
-};
+use openraft::{OptionalSend, errors::RaftError, raft::AppendEntriesResponse};
+use pygmy_storage::codec;
 
-use super::{DiskRoom, Node, WriteError, changes::Departure};
+use super::{Node, cluster_events::LeaderExit};
 use crate::{
+    credentials::CallHeader,
+    environment::Environment,
     network::{
-        CallHeader, OldVersion, Refusal, Transport, quorum,
-        wire::{PeerRequest, PeerResponse, SnapshotChunk},
+        OldVersion, Refusal, Transport, quorum,
+        wire::{PeerRequest, PeerResponse},
     },
-    state_machine::{self, SnapshotFile},
-    types::{Environment, TypeConfig, alias::Snapshot},
+    proposal::WriteError,
+    types::TypeConfig,
 };
 
-/// The file that a snapshot is received into.
-const INCOMING: &str = "incoming";
-/// How long a write that was passed on may take here; the node that passed it on gives up first.
-const PROPOSE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(30);
-
-/// A snapshot that is being received.
-pub(super) struct Incoming {
-    transfer: u64,
-    next: u64,
-    file: Box<dyn NewFile>,
-}
+/// The timeout of a forwarded write on the leader. Longer than that of the node that forwarded it.
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// Answers a call of a peer: checks the header, then decodes and serves the body.
@@ -61,14 +47,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
             && header.cluster.is_some()
             && self.credentials.cluster().is_some();
         let response = self.answer(&header, among_members, request).await?;
-        // A caller that cannot read the reply takes the connection for broken: it draws no conclusion
-        // about what the request did.
+        // A caller that cannot decode the reply reports a broken connection: the outcome of its
+        // request stays unknown.
         let sealed = codec::seal_for(header.level, &response);
         Ok(sealed.unwrap_or_else(|| codec::seal(&response)))
     }
 
-    /// A version that cannot do the cluster's feature level takes no part: it could not read what it is
-    /// sent. It is told who is here, so that it can say why.
+    /// Refuses a caller whose version does not support the cluster's feature level, because it
+    /// could not decode the cluster's messages. Only `Hello` is answered, so that the caller can
+    /// report the reason.
     fn check_level(&self, header: &CallHeader, request: &PeerRequest<E>) -> Result<(), Refusal> {
         let cluster = self.level();
         if header.level >= cluster || matches!(request, PeerRequest::Hello) {
@@ -84,8 +71,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     fn log_refusal(&self, header: &CallHeader, refusal: &Refusal) {
-        if let Some(left_out) = self.refusals.due(&format!("{} {refusal}", header.from)) {
-            tracing::warn!(from = header.from, left_out, "refused a peer call: {refusal}");
+        if let Some(suppressed) = self.refusals.due(&format!("{} {refusal}", header.from)) {
+            tracing::warn!(from = header.from, suppressed, "refused a peer call: {refusal}");
         }
     }
 
@@ -100,7 +87,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     fn check_header(&self, header: &CallHeader) -> Result<(), Refusal> {
         self.check_secret(header)?;
-        // Target 0 asks whoever is at the address; only what needs no identity is answered to it.
+        // Target 0 stands for any node at the address. Only requests that need no identity are
+        // served then.
         if header.target != 0 && header.target != self.id() {
             return Err(Refusal::WrongTarget { target: header.target, there: self.id() });
         }
@@ -108,7 +96,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             (Some(ours), Some(theirs)) if ours != theirs => {
                 self.warnings.note(format!(
                     "node {} of cluster {ours} calls this node, which belongs to cluster {theirs}: \
-                     two clusters have the same name. Both go on; stop the one that is not wanted",
+                     two clusters have the same name. Both continue; stop the wrong one",
                     header.from
                 ));
                 Err(Refusal::WrongCluster { ours: ours.to_string(), theirs: theirs.to_string() })
@@ -124,7 +112,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         request: PeerRequest<E>,
     ) -> Result<PeerResponse<E>, Refusal> {
         match request {
-            PeerRequest::Hello => return Ok(PeerResponse::Hello(self.hello())),
+            PeerRequest::Hello => return Ok(PeerResponse::Hello(self.hello(header.from))),
             PeerRequest::Adopt(cluster) => {
                 return self.adopt(cluster).await.map(PeerResponse::Adopt);
             }
@@ -132,24 +120,38 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 let added = self.add_learner(member).await;
                 return Ok(PeerResponse::Join(added.map_err(|e| e.for_level(header.level))));
             }
-            // A node that belongs to no cluster can neither vote nor append: it may have forgotten.
+            // A node that belongs to no cluster can neither vote nor append: it may have lost votes
+            // and entries with its disk.
             _ if !among_members => return Err(Refusal::NoCluster),
             _ => {}
         }
         Ok(match request {
-            PeerRequest::Append(rpc, _) if self.disk.log_is_full() && !rpc.entries.is_empty() => {
+            // The Raft core may be waiting for the disk, and would queue all appends meanwhile.
+            PeerRequest::Append(..) if self.disk.hangs() => {
+                return Err(Refusal::Stopped("the disk does not complete writes".to_owned()));
+            }
+            PeerRequest::Append(rpc, ..) if self.disk.log_is_full() && !rpc.entries.is_empty() => {
                 return Err(Refusal::disk_full(self.name()));
             }
-            PeerRequest::Append(rpc, quorum_age_ms) => {
+            PeerRequest::Append(rpc, quorum_age_ms, reply_time) => {
                 let (vote, committed) = (rpc.vote, rpc.leader_commit);
                 let response = self.raft.append_entries(rpc).await.map_err(stopped)?;
-                let is_told = self.level() >= quorum::SENT_SINCE;
-                let quorum_age_ms = quorum_age_ms.or((!is_told).then_some(0));
-                match (&response, quorum_age_ms) {
-                    (AppendEntriesResponse::HigherVote(_), _) | (_, None) => {}
-                    (_, Some(ago)) => self.heard_from_leader(vote, committed, ago),
+                // Below this level, leaders do not send the age, and each append counts as fresh.
+                let is_sent = self.level() >= quorum::SENT_SINCE;
+                let quorum_age_ms = quorum_age_ms.or((!is_sent).then_some(0));
+                let sent_ms = self.earliest_sending_time(reply_time, header.level);
+                if let (Some(age_ms), Some(sent_ms)) = (quorum_age_ms, sent_ms)
+                    && !matches!(response, AppendEntriesResponse::HigherVote(_))
+                {
+                    self.heard_from_leader(vote, committed, sent_ms, age_ms);
                 }
-                PeerResponse::Append(response)
+                PeerResponse::Append(response, quorum_age_ms.and_then(|_| self.reply_time()))
+            }
+            PeerRequest::Vote(rpc) | PeerRequest::PreVote(rpc)
+                if self.match_indexes.proves_loss(header.from, rpc.last_log_id) =>
+            {
+                let synced = self.match_indexes.durable(header.from);
+                return Err(Refusal::LostEntries(synced.unwrap_or_default()));
             }
             PeerRequest::Vote(rpc) => {
                 PeerResponse::Vote(self.raft.vote(rpc).await.map_err(stopped)?)
@@ -158,106 +160,41 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 PeerResponse::Vote(self.raft.pre_vote(rpc).await.map_err(stopped)?)
             }
             PeerRequest::TransferLeader(rpc) => {
-                self.note_departure(rpc.from_leader().leader_id.node_id, Departure::HandedOver);
+                self.record_leader_exit(
+                    rpc.from_leader().leader_id.node_id,
+                    LeaderExit::Transferred,
+                );
                 let result = self.raft.handle_transfer_leader(rpc).await;
                 PeerResponse::TransferLeader(result.map_err(|e| Refusal::Stopped(e.to_string()))?)
             }
             PeerRequest::Snapshot(chunk) => self.receive_snapshot(chunk).await?,
-            PeerRequest::TellVote => PeerResponse::TellVote(self.vote()),
+            PeerRequest::GetVote => PeerResponse::GetVote(self.vote()),
             PeerRequest::ReadIndex(vote) => {
                 PeerResponse::ReadIndex(self.read_index_for_peer(header.from, vote).await)
             }
             PeerRequest::Propose(all) => {
                 let results = self.propose_many(&all, PROPOSE_TIMEOUT).await;
-                let known =
-                    |result: Result<_, WriteError>| result.map_err(|e| e.known_to(header.level));
-                PeerResponse::Propose(results.into_iter().map(known).collect())
+                let for_caller =
+                    |result: Result<_, WriteError>| result.map_err(|e| e.for_level(header.level));
+                PeerResponse::Propose(results.into_iter().map(for_caller).collect())
             }
-            PeerRequest::Status => PeerResponse::Status(self.leader_status()),
+            PeerRequest::Status => PeerResponse::Status(self.acknowledged_status().await),
             PeerRequest::Promote => {
                 let promoted = self.promote(header.from).await;
                 PeerResponse::Promote(promoted.map_err(|e| e.for_level(header.level)))
             }
+            PeerRequest::Change(change) => {
+                // Boxed, so that these rare calls do not enlarge the future of each append.
+                PeerResponse::Change(Box::pin(self.execute_change(&change)).await)
+            }
+            PeerRequest::Moved(new) => {
+                PeerResponse::Moved(Box::pin(self.accept_move(header.from, new)).await)
+            }
+            PeerRequest::GetProcess(()) => PeerResponse::GetProcess(self.process),
             PeerRequest::Hello | PeerRequest::Adopt(_) | PeerRequest::Join(_) => {
                 return Err(Refusal::Malformed("answered above".to_owned()));
             }
         })
-    }
-
-    /// Takes in one piece of a snapshot; with the last one the snapshot is installed.
-    async fn receive_snapshot(&self, chunk: SnapshotChunk) -> Result<PeerResponse<E>, Refusal> {
-        let mut slot = self.incoming.lock().await;
-        let failed = |e: pygmy_storage::Error| {
-            tracing::error!(error = %e, "receiving a snapshot failed");
-            Refusal::Malformed(e.to_string())
-        };
-        if chunk.offset == 0 {
-            // It needs several times its size, and what it replaces goes only at the end.
-            if self.disk_room() > DiskRoom::Enough {
-                return Err(Refusal::disk_full(self.name()));
-            }
-            let bytes = chunk.data.len();
-            tracing::info!(
-                transfer = chunk.transfer,
-                bytes,
-                last = chunk.last,
-                "a snapshot arrives"
-            );
-            let file = self.volume.create_file(INCOMING).map_err(failed)?;
-            *slot = Some(Incoming { transfer: chunk.transfer, next: 0, file });
-        }
-        let Some(mut incoming) = slot.take_if(|incoming| {
-            incoming.transfer == chunk.transfer && incoming.next == chunk.offset
-        }) else {
-            return Ok(PeerResponse::SnapshotRestart);
-        };
-        let data = chunk.data.clone();
-        let write = move || {
-            incoming.file.write_all(&data)?;
-            incoming.next += data.len() as u64;
-            Ok(incoming)
-        };
-        let incoming: std::io::Result<Incoming> = E::blocking(write).await;
-        let incoming = incoming
-            .map_err(|e| failed(pygmy_storage::Error::io("writing an incoming snapshot", e)))?;
-        if !chunk.last {
-            *slot = Some(incoming);
-            return Ok(PeerResponse::SnapshotMore);
-        }
-        let bytes = incoming.next;
-        tracing::info!(transfer = chunk.transfer, bytes, "a snapshot has arrived");
-        E::blocking(move || incoming.file.commit()).await.map_err(failed)?;
-        let response = self.install(chunk, bytes).await?;
-        Ok(PeerResponse::SnapshotDone(response))
-    }
-
-    async fn install(
-        &self,
-        chunk: SnapshotChunk,
-        bytes: u64,
-    ) -> Result<SnapshotResponse<TypeConfig<E>>, Refusal> {
-        let file = SnapshotFile::new(self.volume.clone(), INCOMING.to_owned(), bytes);
-        // The whole file is checked before openraft hears of it: what arrives damaged is the
-        // sender's or the network's fault, and no reason to stop this node.
-        let verify = {
-            let file = file.clone();
-            move || pygmy_storage::snapshot::verify(&mut file.open()?)
-        };
-        let malformed = |detail: String| {
-            tracing::error!(detail, "refused a snapshot");
-            Refusal::Malformed(detail)
-        };
-        let header = E::blocking(verify).await.map_err(|e| malformed(e.to_string()))?;
-        let meta =
-            state_machine::snapshot_meta(&header.raft).map_err(|e| malformed(e.to_string()))?;
-        if meta != chunk.meta {
-            return Err(malformed("the snapshot is not the one that was announced".to_owned()));
-        }
-        let snapshot = Snapshot { meta, snapshot: file };
-        self.raft
-            .install_full_snapshot(chunk.vote, snapshot)
-            .await
-            .map_err(|e| Refusal::Stopped(e.to_string()))
     }
 }
 
@@ -266,9 +203,4 @@ where
     TypeConfig<E>: OptionalSend,
 {
     Refusal::Stopped(error.to_string())
-}
-
-/// Removes what an interrupted transfer left.
-pub(super) fn remove_incoming(volume: &dyn Volume) -> pygmy_storage::Result<()> {
-    volume.remove_file(INCOMING)
 }

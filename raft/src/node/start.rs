@@ -1,12 +1,12 @@
-//! Starting a node: what is on the disk, what is wrong with it, and what to do about it.
+//! Starts a node: checks its data directory, opens log and state, and spawns its tasks.
 
-use std::sync::{
-    Arc, Mutex, OnceLock, Weak,
-    atomic::{AtomicBool, Ordering},
+use std::{
+    sync::{Arc, Mutex, OnceLock, atomic::AtomicBool},
+    time::Duration,
 };
 
 use futures_util::future::BoxFuture;
-use openraft::{Config, Raft, SnapshotPolicy, metrics::WaitError, type_config::TypeConfigExt};
+use openraft::{Config, Raft, SnapshotPolicy, type_config::TypeConfigExt};
 use pygmy_storage::{
     level::Level,
     snapshot,
@@ -16,65 +16,72 @@ use pygmy_storage::{
 use tokio::sync::mpsc;
 
 use super::{
-    Node, Settings, Timing, bootstrap, changes, clock, disk, distance, heartbeat, level,
-    membership, read, service, standing, upkeep, write,
+    Node, Settings, Timing, address_change, background, bootstrap, clock, cluster_events, disk,
+    election_timeout, exclusion, forward, heartbeat, level, membership, read, recovery,
+    snapshot_receiver, staleness, write,
 };
 use crate::{
-    identity::{Credentials, Identity},
+    credentials::{Credentials, SecretProof},
+    environment::{Environment, millis, random_id},
+    identity::Identity,
     log_store::LogStore,
+    log_throttle::LogThrottle,
+    member::{ClusterId, NodeId},
     network::{
-        PeerNetworkFactory, SecretProof, Transport, acknowledged::Acknowledged, notices::Notices,
-        quorum::QuorumContact, wire::NameInUse,
+        PeerNetworkFactory, Transport, address_book::AddressBook, commit_index::SentCommitIndex,
+        match_index::MatchIndexes, quorum::QuorumContact, wire::NameInUse,
     },
-    repeats::Repeats,
     restore, sabotage,
     state_machine::StateMachine,
-    types::{Environment, NodeId, TypeConfig},
+    types::{TypeConfig, alias::LogId},
 };
 
-/// The engine of the log.
+/// The name of the log's engine.
 pub(crate) const LOG_ENGINE: &str = "log";
-/// How long a call that carries passed-on writes may take.
-const FORWARD_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
+/// The timeout of a call that forwards writes to the leader.
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Why a node cannot start, or must not take part.
+/// Why a node cannot start, or must not take part in the cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The log is damaged.
     #[error(
         "the log of this node is damaged ({location}/db/log): {source}.\n\
-         It may have forgotten what it promised, so it must not take part any more. Move the \
-         directory away and start it again with `--join`: it then comes back as a new member and \
-         gets everything from the others"
+         It may lack votes or entries that this node has acknowledged, so the node must not take \
+         part any more. Move the directory away and start it again with `--join`: it then joins as \
+         a new member and gets all data from the others"
     )]
     LogDamaged {
         /// The data directory.
         location: String,
-        /// What is wrong.
+        /// The damage.
         #[source]
         source: pygmy_storage::Error,
     },
-    /// The log has been purged beyond what state and snapshot hold.
+    /// The state is lost, and the log was purged too far to rebuild it.
     #[error(
         "the state and every snapshot in {location} are lost ({damage}), and the log begins only \
          after index {purged}. Move the directory away and start this node again with `--join`: it \
-         then comes back as a new member and gets everything from the others"
+         then joins as a new member and gets all data from the others"
     )]
     StateLost {
         /// The data directory.
         location: String,
-        /// What was wrong with state and snapshots.
+        /// The damage to state and snapshots.
         damage: String,
         /// The newest purged index.
         purged: u64,
     },
     /// The directory is empty, but the cluster exists.
     #[error(
-        "the data of {name} is gone: its directory is empty, but cluster {cluster} exists and may \
-         count on what it had. Start it again with `--join`: it then comes back as a new member and \
-         gets everything from the others"
+        "{location} has no data of {name}, but cluster {cluster} exists and may rely on votes and \
+         entries of this node. If the data is in another directory, correct `data_dir`; a relative \
+         path starts at the working directory. If the data is lost, start the node again with \
+         `--join`: it then joins as a new member and gets all data from the others"
     )]
     DataGone {
+        /// The data directory.
+        location: String,
         /// The member's name.
         name: String,
         /// The cluster.
@@ -88,17 +95,17 @@ pub enum StartError {
     OtherNode {
         /// The data directory.
         location: String,
-        /// Whose it is.
+        /// The name of the member that it belongs to.
         found: String,
-        /// Whose it should be.
+        /// The name of this member.
         wanted: String,
     },
-    /// A restore into the directory was cut off.
+    /// A restore into the directory was interrupted.
     #[error(
-        "{location} is half of what `pygmy restore` makes: it was cut off there. Run it again, with \
-         the same file or another one: it begins from the start. Or move the directory away"
+        "{location} is incomplete: `pygmy restore` was interrupted there. Run it again, with the \
+         same file or another one; it starts from the beginning. Or move the directory away"
     )]
-    HalfRestored {
+    UnfinishedRestore {
         /// The data directory.
         location: String,
     },
@@ -107,7 +114,7 @@ pub enum StartError {
         "{name} belongs to another cluster; check the addresses, or reset the one that is wrong"
     )]
     OtherCluster {
-        /// Which member.
+        /// The member's name.
         name: String,
     },
     /// The configuration does not list this member.
@@ -116,32 +123,32 @@ pub enum StartError {
         /// The member's name.
         name: String,
     },
-    /// A member of the same name is up.
+    /// A member with the same name is up.
     #[error("cannot join the cluster: {0}")]
     NameInUse(NameInUse),
-    /// Others refuse this node.
+    /// The other members refuse this node.
     #[error("{0}")]
     Refused(String),
     /// Reading or writing failed.
     #[error(transparent)]
     Storage(#[from] pygmy_storage::Error),
-    /// openraft refuses the configuration or what the disk holds.
+    /// openraft refuses the configuration or the stored data.
     #[error("Raft cannot start: {0}")]
     Raft(String),
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// Starts a node on a volume. It answers peers from now on, and forms or joins its cluster in
-    /// the background: see [`established`](Self::establish).
+    /// Starts a node on a volume. Then [`handle_peer`](Self::handle_peer) answers its peers, and
+    /// [`establish`](Self::establish) bootstraps the cluster.
     pub async fn start(
         volume: Arc<dyn Volume>,
         settings: Settings,
         transport: T,
     ) -> Result<Arc<Self>, StartError> {
         if restore::is_unfinished(&*volume)? {
-            return Err(StartError::HalfRestored { location: volume.location() });
+            return Err(StartError::UnfinishedRestore { location: volume.location() });
         }
-        service::remove_incoming(&*volume)?;
+        snapshot_receiver::remove_incoming(&*volume)?;
         let identity =
             identify::<E, T>(volume.clone(), settings.clone(), transport.clone()).await?;
         let location = volume.location();
@@ -154,9 +161,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
             })?
         };
         let (mut machine, origin) = StateMachine::<E>::open(volume.clone(), settings.checkpoint)?;
-        machine.follow(log.clone());
-        machine.read_up_to(settings.level);
-        settings.level.allow(machine.published().level().number(), "the state")?;
+        machine.sync_before_checkpoint(log.clone());
+        machine.set_max_level(settings.level);
+        settings.level.allow(machine.read_views().level().number(), "the state")?;
         let last_applied = machine.last_applied().map_err(|e| StartError::Raft(e.to_string()))?;
         log.check_vote(last_applied.is_some())
             .map_err(|source| StartError::LogDamaged { location: location.clone(), source })?;
@@ -165,23 +172,25 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let proof = SecretProof::new(&settings.cluster_name, &settings.secret);
         let credentials =
             Credentials::new(identity.node_id, identity.cluster, proof, settings.level);
-        let published = machine.published();
-        let notices = Notices::default();
-        let acknowledged = Acknowledged::default();
+        let read_views = machine.read_views();
+        let commit_index = SentCommitIndex::default();
+        let match_indexes = MatchIndexes::default();
         let quorum = Arc::<QuorumContact<E>>::default();
-        let refusals = Arc::<Repeats<E>>::default();
+        let refusals = Arc::<LogThrottle<E>>::default();
+        let transport = AddressBook::new(transport);
+        let awaits_promotion = membership::awaits_promotion(&*volume)?;
         let network = PeerNetworkFactory::new(
             transport.clone(),
             credentials.clone(),
-            notices.clone(),
-            acknowledged.clone(),
+            commit_index.clone(),
+            match_indexes.clone(),
             quorum.clone(),
             refusals.clone(),
         );
-        let round_trip = distance::longest(&transport, &settings).await;
+        let round_trip = election_timeout::longest_round_trip(&transport, &settings).await;
         let timing = settings.timing.over(round_trip);
         let config = raft_config(&settings, timing).map_err(|e| StartError::Raft(e.to_string()))?;
-        // Boxed for the same reason as in `identify`.
+        // Boxed: the compiler cannot prove the nested future `Send` otherwise.
         let raft: BoxFuture<'static, _> =
             Box::pin(Raft::new(identity.node_id, Arc::new(config), network, log.clone(), machine));
         let raft = raft.await.map_err(|e| StartError::Raft(e.to_string()))?;
@@ -194,13 +203,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
             volume,
             raft,
             log,
-            published,
-            notices,
-            acknowledged,
+            read_views,
+            commit_index,
+            match_indexes,
             transport,
             started: TypeConfig::<E>::now(),
-            contact: read::Contact::default(),
-            departure: Mutex::default(),
+            process: random_id::<E>(),
+            contact: staleness::LeaderContact::default(),
+            leader_exit: Mutex::default(),
             refusals,
             quorum,
             recovered: AtomicBool::new(false),
@@ -211,9 +221,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
             incoming: tokio::sync::Mutex::new(None),
             restocked: Mutex::new(None),
             snapshot_requested: Mutex::default(),
+            last_backup: Mutex::default(),
             disk: disk::Disk::default(),
-            succession: tokio::sync::Mutex::new(()),
-            builds: Mutex::default(),
+            failover_running: tokio::sync::Mutex::new(()),
+            versions: Mutex::default(),
             clock: clock::LogClock::new(),
             warnings: Default::default(),
             excluded: OnceLock::new(),
@@ -223,42 +234,48 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let weak = Arc::downgrade(&node);
         drop(TypeConfig::<E>::spawn(read::run_rounds(weak.clone(), reads)));
         drop(TypeConfig::<E>::spawn(write::run_submitter(node.raft.clone(), submitted)));
-        drop(TypeConfig::<E>::spawn(write::run_forwarder(weak.clone(), forwards, FORWARD_TIMEOUT)));
-        drop(TypeConfig::<E>::spawn(upkeep::run(weak.clone())));
+        drop(TypeConfig::<E>::spawn(forward::run_forwarder(
+            weak.clone(),
+            forwards,
+            FORWARD_TIMEOUT,
+        )));
+        drop(TypeConfig::<E>::spawn(background::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(disk::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(disk::run_balance(weak.clone())));
+        drop(TypeConfig::<E>::spawn(disk::run_comparison(weak.clone())));
         drop(TypeConfig::<E>::spawn(heartbeat::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(changes::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(distance::run(weak.clone(), timing)));
+        drop(TypeConfig::<E>::spawn(cluster_events::run(weak.clone())));
+        drop(TypeConfig::<E>::spawn(election_timeout::run(weak.clone(), timing)));
         drop(TypeConfig::<E>::spawn(level::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(standing::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(await_recovery(weak.clone())));
-        if node.settings.join {
+        drop(TypeConfig::<E>::spawn(exclusion::run(weak.clone())));
+        drop(TypeConfig::<E>::spawn(recovery::await_recovery(weak.clone())));
+        drop(TypeConfig::<E>::spawn(address_change::run(weak.clone())));
+        if awaits_promotion {
             drop(TypeConfig::<E>::spawn(membership::run_promotion(weak)));
         }
         Ok(node)
     }
 
-    /// Forms the cluster or waits to be told of it, where the node belongs to none yet. The peer
-    /// listener must be up: the others ask this node as well.
+    /// Bootstraps the cluster, or waits until another member has done so. Does nothing if this node
+    /// already belongs to a cluster. The peer listener must be up, because the other members call
+    /// this node, too.
     ///
-    /// Errors: this node must not take part, and why.
+    /// Errors: this node must not take part in the cluster.
     pub fn establish(self: &Arc<Self>) -> BoxFuture<'static, Result<(), StartError>> {
         Box::pin(bootstrap::run(Arc::downgrade(self)))
     }
 }
 
-/// What is known of a node before it starts.
-struct Known {
+/// The ids of a node, known before its log is opened.
+struct NodeIds {
     node_id: NodeId,
-    cluster: Option<crate::types::ClusterId>,
+    cluster: Option<ClusterId>,
 }
 
 fn identify<E: Environment, T: Transport>(
     volume: Arc<dyn Volume>,
     settings: Settings,
     transport: T,
-) -> BoxFuture<'static, Result<Known, StartError>> {
+) -> BoxFuture<'static, Result<NodeIds, StartError>> {
     // Boxed and owned: the compiler cannot prove the nested futures `Send` otherwise.
     Box::pin(async move {
         let name = settings.member.name.clone();
@@ -267,27 +284,29 @@ fn identify<E: Environment, T: Transport>(
                 let location = volume.location();
                 return Err(StartError::OtherNode { location, found: identity.name, wanted: name });
             }
-            return Ok(Known { node_id: identity.node_id, cluster: Some(identity.cluster) });
+            return Ok(NodeIds { node_id: identity.node_id, cluster: Some(identity.cluster) });
         }
         if settings.join {
+            let stays_learner = settings.learner;
             let (cluster, node_id) = bootstrap::join::<E, T>(settings, transport).await?;
+            membership::set_awaits_promotion(&*volume, !stays_learner)?;
             Identity { name, node_id, cluster, level: Level::FIRST }.store(&*volume)?;
             tracing::info!(%cluster, node_id, "joined the cluster as a new member");
-            return Ok(Known { node_id, cluster: Some(cluster) });
+            return Ok(NodeIds { node_id, cluster: Some(cluster) });
         }
         match settings.bootstrap.iter().find(|(_, member)| member.name == name) {
-            Some((node_id, _)) => Ok(Known { node_id: *node_id, cluster: None }),
+            Some((node_id, _)) => Ok(NodeIds { node_id: *node_id, cluster: None }),
             None => Err(StartError::NotListed { name }),
         }
     })
 }
 
-/// Checks that nothing is missing between state and log.
+/// Checks that there is no gap between the state and the log.
 fn check_origin(
     volume: &dyn Volume,
     origin: &Origin,
     purged: Option<u64>,
-    applied: Option<crate::types::alias::LogId>,
+    applied: Option<LogId>,
 ) -> Result<(), StartError> {
     let damage = match origin {
         Origin::Empty | Origin::Checkpoint => String::new(),
@@ -296,21 +315,21 @@ fn check_origin(
             damage.join("; ")
         }
         Origin::Lost { damage } => {
-            tracing::warn!(?damage, "the state is lost; the log rebuilds it if it can");
+            tracing::warn!(?damage, "the state is lost; rebuilding it from the log if possible");
             damage.join("; ")
         }
     };
     let Some(purged) = purged else { return Ok(()) };
     let reaches = |index: Option<u64>| index.is_some_and(|index| index >= purged);
-    // A state that is behind what was purged is brought forward by openraft, from the snapshot.
-    if reaches(applied.map(|id| id.index)) || reaches(newest_whole_snapshot(volume)?) {
+    // openraft installs the snapshot if the state is older than the purged entries.
+    if reaches(applied.map(|id| id.index)) || reaches(newest_intact_snapshot(volume)?) {
         return Ok(());
     }
     Err(StartError::StateLost { location: volume.location(), damage, purged })
 }
 
-/// The newest index in the newest snapshot, if that is whole.
-fn newest_whole_snapshot(volume: &dyn Volume) -> Result<Option<u64>, StartError> {
+/// The index of the newest snapshot, unless it is damaged.
+fn newest_intact_snapshot(volume: &dyn Volume) -> Result<Option<u64>, StartError> {
     let Some((name, header, _)) = store::newest_snapshot(volume)? else { return Ok(None) };
     let (mut input, _) = volume.open_file(&name)?;
     match snapshot::verify(&mut input) {
@@ -321,72 +340,37 @@ fn newest_whole_snapshot(volume: &dyn Volume) -> Result<Option<u64>, StartError>
 }
 
 fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::ConfigError> {
-    let election_max = super::millis(timing.election_max);
+    let election_max = millis(timing.election_max);
     Config {
         cluster_name: settings.cluster_name.clone(),
-        // How long the answer to a heartbeat may take. They are sent more often: see `heartbeat`.
-        heartbeat_interval: super::millis(timing.election_min * 4 / 5),
-        election_timeout_min: super::millis(timing.election_min),
+        // Here this is only the timeout of a heartbeat's reply. `heartbeat` sends more of them.
+        heartbeat_interval: millis(timing.election_min * 4 / 5),
+        election_timeout_min: millis(timing.election_min),
         election_timeout_max: election_max,
-        // Entries in one AppendEntries call; bytes are bounded by the log's reader.
+        // The most entries in one AppendEntries call. The log's reader limits its bytes.
         max_payload_entries: 1024,
-        // A follower gets a snapshot only when the log no longer has what it needs.
+        // A follower gets a snapshot only if the entries that it needs are purged.
         replication_lag_threshold: u64::MAX / 2,
-        // This node triggers snapshots and purges by itself; see `upkeep`. Without the second line
-        // openraft would purge right after each snapshot, checkpoint or not.
+        // `background` triggers snapshots and purges. openraft would purge right after each
+        // snapshot, even entries that no checkpoint covers.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
+        // A node that was isolated must not depose a working leader with its higher term.
         enable_pre_vote: Some(true),
-        // Off by default (openraft#2080): a leader cut off from its quorum stops holding voters back.
+        // Without this, a leader that lost its quorum would go on sending heartbeats to the members
+        // that it still reaches, and these would refuse to vote for another candidate.
         quorum_loss_probe_interval: Some(election_max * 4),
+        // Sends entries to the followers before the leader has synced them.
         broadcast_submitted_on_append: Some(true),
-        // On by default in this version, and wrong together with the line above: a leader that
-        // crashed with entries sent but not synced would lead on in the same term and give their log
-        // ids to others.
+        // Must be off: premise 4 of `node::read`. With the line above, replicas would diverge: a
+        // restored leader continues in its old term, and gives the log ids of entries that it had
+        // sent but not synced to new entries.
         enable_leader_restore: Some(sabotage::active(sabotage::LEADER_RESTORE)),
-        allow_log_reversion: Some(false),
+        // Must be off: a member that has lost acknowledged entries could vote for a candidate that
+        // lacks them, too.
+        allow_log_reversion: Some(sabotage::active(sabotage::IGNORE_LOST_ENTRIES)),
         backoff: "50ms 100ms ..500ms".to_owned(),
         ..Config::default()
     }
     .validate()
-}
-
-/// Between two log lines of a node that has not caught up.
-const LOG_RECOVERY_EVERY: std::time::Duration = std::time::Duration::from_secs(60);
-
-/// Between two checks whether the state is that of a leader.
-const RECOVERY_EVERY: std::time::Duration = std::time::Duration::from_millis(10);
-
-/// Allows reads once the state is as new as any that this node can have shown before it was stopped.
-/// What it had applied may be ahead of the `committed` that it had synced.
-async fn await_recovery<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
-    loop {
-        let raft = match node.upgrade() {
-            Some(node) => node.raft.clone(),
-            None => return,
-        };
-        match raft.wait_for_recovery(Some(LOG_RECOVERY_EVERY)).await {
-            Ok(_) => break,
-            // The core has stopped, in order or not: it will not catch up any more.
-            Err(WaitError::ShuttingDown) => return,
-            Err(WaitError::Timeout(..)) => {
-                let Some(node) = node.upgrade() else { return };
-                let index = node.published.applied();
-                tracing::info!(index, "not caught up yet: waiting for a leader with a quorum");
-            }
-        }
-    }
-    // openraft also counts what was committed in an earlier term. This node may have shown more.
-    while let Some(node) = node.upgrade() {
-        if node.staleness().is_some() {
-            node.recovered.store(true, Ordering::Release);
-            tracing::info!(index = node.view().index(), "caught up; reads are served");
-            return;
-        }
-        if node.is_draining() {
-            return;
-        }
-        drop(node);
-        TypeConfig::<E>::sleep(RECOVERY_EVERY).await;
-    }
 }

@@ -1,27 +1,33 @@
-//! How the node is, and how the cluster is as its leader sees it.
+//! The status of this node, and of the cluster as the leader sees it.
 
 use std::time::Duration;
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::level::Level;
 
-use super::{Node, millis, read::quorum_age};
+use super::Node;
 use crate::{
+    environment::{Environment, millis},
+    member::{ClusterId, Member, NodeId},
     network::{
         Transport,
-        client::call,
-        wire::{HelloReply, LeaderStatus, MemberStatus, NotLeader, PeerRequest, PeerResponse},
+        call::call,
+        wire::{HelloReply, LeaderStatus, MemberStatus, PeerRequest, PeerResponse},
     },
-    types::{ClusterId, Environment, Member, NodeId, TypeConfig},
+    node::staleness::quorum_age,
+    proposal::NotLeader,
+    types::TypeConfig,
 };
 
-/// How long to wait for another member's word about the cluster.
-const ASK_TIMEOUT: Duration = Duration::from_millis(400);
+/// The timeout of status requests to other members.
+const STATUS_TIMEOUT: Duration = Duration::from_millis(400);
+/// How long a new leader waits for its first acknowledgement before it reports no quorum.
+const FIRST_ACK_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How this node is.
+/// The status of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeStatus {
-    /// Its Raft state, in openraft's words.
+    /// Its Raft state, with openraft's name.
     pub state: String,
     /// Its term.
     pub term: u64,
@@ -35,29 +41,29 @@ pub struct NodeStatus {
     pub purged_index: Option<u64>,
 }
 
-/// How the cluster is.
+/// The status of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterStatus {
-    /// Which cluster.
+    /// The cluster's id.
     pub cluster: Option<ClusterId>,
-    /// The leader, where one could be asked.
+    /// The leader, if one answered.
     pub leader: Option<NodeId>,
     /// The term.
     pub term: u64,
     /// The newest index in the leader's log.
     pub last_index: u64,
-    /// Everybody, by id, with whether it is up.
+    /// All members, by id, and whether each is up.
     pub members: Vec<(MemberStatus, bool)>,
-    /// The feature level in force, as far as this node has applied the log.
+    /// The cluster's feature level, as far as this node has applied the log.
     pub level: Level,
-    /// The highest feature level that every member can do, as far as is known.
+    /// The highest feature level that every member is known to support.
     pub available_level: Level,
-    /// Conditions that an operator must look at, as the leader and this node see them.
+    /// Conditions that need an operator, as reported by the leader and this node.
     pub warnings: Vec<String>,
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// How this node is.
+    /// The status of this node.
     pub fn status(&self) -> NodeStatus {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -71,21 +77,48 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// How the cluster is: as the leader sees it, or where nobody leads, as the members answer.
+    /// The status of the cluster: from the leader, or without one, from each member.
     pub async fn cluster_status(&self) -> ClusterStatus {
-        let asked = match self.leader() {
-            Some((id, _)) if id == self.id() => self.leader_status().ok(),
-            Some((id, member)) => self.ask_leader(id, &member).await,
+        tokio::select! {
+            // Without this, tokio polls the branches in random order and a simulation is not
+            // repeatable.
+            biased;
+            status = self.status_by(self.leader()) => status,
+            // The old leader may be silent, and a facade needs to know the new one soon.
+            () = self.leader_change() => self.status_by(self.leader()).await,
+        }
+    }
+
+    /// Waits until another node leads.
+    async fn leader_change(&self) {
+        let before = self.leader_id();
+        let mut metrics = self.raft.server_metrics();
+        loop {
+            let leader = metrics.borrow_and_update().current_leader;
+            if leader.is_some() && leader != before {
+                return;
+            }
+            if metrics.changed().await.is_err() {
+                // The Raft core has stopped.
+                return std::future::pending().await;
+            }
+        }
+    }
+
+    async fn status_by(&self, leader: Option<(NodeId, Member)>) -> ClusterStatus {
+        let by_leader = match leader {
+            Some((id, _)) if id == self.id() => self.acknowledged_status().await.ok(),
+            Some((id, member)) => self.status_from_leader(id, &member).await,
             None => None,
         };
         let cluster = self.credentials.cluster();
         let mut warnings = self.warnings.current();
-        match asked {
+        match by_leader {
             Some(status) => {
                 let window = millis(self.settings.failure_window);
                 let up = |member: &MemberStatus| {
                     member.id == status.leader
-                        || member.last_heard_ms.is_some_and(|ago| ago <= window)
+                        || member.last_heard_ms.is_some_and(|silent_ms| silent_ms <= window)
                 };
                 let shown = |member: &MemberStatus| MemberStatus {
                     matched_index: member.matched_index.filter(|_| !member.has_lost_entries),
@@ -110,19 +143,20 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    async fn ask_leader(&self, id: NodeId, member: &Member) -> Option<LeaderStatus> {
+    async fn status_from_leader(&self, id: NodeId, member: &Member) -> Option<LeaderStatus> {
         let request = PeerRequest::<E>::Status;
         let Self { transport, credentials, .. } = self;
-        match call(transport, credentials, id, &member.peer, &request, ASK_TIMEOUT).await {
+        match call(transport, credentials, id, &member.peer, &request, STATUS_TIMEOUT).await {
             Ok(PeerResponse::Status(Ok(status))) => Some(status),
             Ok(_) | Err(_) => None,
         }
     }
 
-    /// Nobody leads, so nobody's word counts: each member is asked itself.
+    /// Collects the status from each member, because without a leader no member knows that of the
+    /// others.
     async fn status_without_leader(&self, cluster: Option<ClusterId>) -> ClusterStatus {
         let own = self.status();
-        let asked = self.members().into_iter().map(|(id, member, voter)| async move {
+        let statuses = self.members().into_iter().map(|(id, member, voter)| async move {
             if id == self.id() {
                 let own = MemberStatus {
                     last_heard_ms: Some(0),
@@ -134,7 +168,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
             let request = PeerRequest::<E>::Hello;
             let Self { transport, credentials, .. } = self;
-            let reply = call(transport, credentials, id, &member.peer, &request, ASK_TIMEOUT).await;
+            let reply =
+                call(transport, credentials, id, &member.peer, &request, STATUS_TIMEOUT).await;
             match reply {
                 Ok(PeerResponse::Hello(hello)) => {
                     let answered = MemberStatus {
@@ -148,7 +183,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 Ok(_) | Err(_) => (silent(id, member, voter), false),
             }
         });
-        let members = futures_util::future::join_all(asked).await;
+        let members = futures_util::future::join_all(statuses).await;
         let last_index = own.last_log_index.unwrap_or(0);
         let (level, available_level) = (self.level(), self.level());
         let (leader, term) = (None, own.term);
@@ -165,12 +200,28 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// The members of the newest membership: id, member, whether it votes.
+    /// The members of the newest membership: id, member, and whether it is a voter.
     pub fn members(&self) -> Vec<(NodeId, Member, bool)> {
         let metrics = self.raft.server_metrics();
         let membership = metrics.borrow_watched().membership_config.clone();
         let voters: Vec<NodeId> = membership.voter_ids().collect();
         membership.nodes().map(|(id, m)| (*id, m.clone(), voters.contains(id))).collect()
+    }
+
+    /// The leader's status. A leader that was just elected first waits until a quorum has
+    /// acknowledged it, because it would report a lost quorum before.
+    pub(super) async fn acknowledged_status(&self) -> Result<LeaderStatus, NotLeader> {
+        let mut metrics = self.raft.metrics();
+        let acknowledged = async {
+            while self.is_leader() && quorum_age(&metrics.borrow_and_update()).is_none() {
+                if metrics.changed().await.is_err() {
+                    return;
+                }
+            }
+        };
+        // After a timeout, the status reports the missing quorum.
+        let _ = TypeConfig::<E>::timeout(FIRST_ACK_TIMEOUT, acknowledged).await;
+        self.leader_status()
     }
 
     pub(super) fn leader_status(&self) -> Result<LeaderStatus, NotLeader> {
@@ -180,7 +231,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             drop(metrics);
             return Err(NotLeader { leader: self.leader() });
         };
-        // A leader that lost its quorum does not notice by itself.
+        // openraft still reports a leader that has lost its quorum as the leader.
         if quorum_age(&metrics).is_none_or(|age| age > self.settings.failure_window) {
             return Err(NotLeader { leader: None });
         }
@@ -188,7 +239,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let voters: Vec<NodeId> = metrics.membership_config.voter_ids().collect();
         let mut warnings = self.warnings.current();
         let members = metrics.membership_config.nodes().map(|(id, member)| {
-            let has_lost_entries = self.acknowledged.is_lost(*id, &metrics.vote);
+            let has_lost_entries = self.match_indexes.is_lost(*id, &metrics.vote);
             if has_lost_entries {
                 warnings.push(format!(
                     "{} has lost entries that it acknowledged: an older copy of its data directory \
@@ -204,7 +255,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 ),
             };
             MemberStatus {
-                // The leader gets replies from it, but cannot replicate to it.
+                // Such a member still replies, but the leader cannot replicate to it.
                 last_heard_ms: last_heard_ms.filter(|_| !has_lost_entries),
                 matched_index,
                 version: self.version_of(*id),
@@ -225,7 +276,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         })
     }
 
-    pub(super) fn hello(&self) -> HelloReply {
+    pub(super) fn hello(&self, caller: NodeId) -> HelloReply {
         HelloReply {
             name: self.name().to_owned(),
             node_id: self.id(),
@@ -235,16 +286,18 @@ impl<E: Environment, T: Transport> Node<E, T> {
             version: self.settings.version.clone(),
             level: self.settings.level.number(),
             clock_ms: E::clock_ms(),
-            disk: self.disk_room(),
+            disk: self.disk_state(),
+            durable_index: own_applied(self).min(self.log.written_index()),
+            durable_index_of_caller: self.match_indexes.durable(caller),
         }
     }
 }
 
 fn own_applied<E: Environment, T: Transport>(node: &Node<E, T>) -> Option<u64> {
-    node.published.applied()
+    node.read_views.applied()
 }
 
-/// A member that nothing was heard of.
+/// The status of a member that did not answer.
 fn silent(id: NodeId, member: Member, voter: bool) -> MemberStatus {
     MemberStatus {
         id,

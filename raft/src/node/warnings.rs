@@ -1,4 +1,4 @@
-//! Conditions that an operator must look at: in the log, and in the status while they last.
+//! Conditions that need an operator: logged, and shown in the status while they last.
 
 use std::{
     collections::BTreeMap,
@@ -8,34 +8,33 @@ use std::{
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 
-use crate::{
-    repeats::Repeats,
-    types::{Environment, TypeConfig},
-};
+use crate::{environment::Environment, log_throttle::LogThrottle, types::TypeConfig};
 
 /// A warning is shown for this time after its cause was last observed.
 const SHOWN_FOR: Duration = Duration::from_secs(10);
-/// Warnings that are shown at once. Callers can choose some of what the texts name.
+/// The most warnings that are shown at the same time. Peers can influence their text, so the number
+/// needs a bound.
 const SHOWN_MAX: usize = 64;
 
 /// The warnings of one node.
 pub(super) struct Warnings<E: Environment> {
-    log: Repeats<E>,
+    log: LogThrottle<E>,
     /// When the cause of each was last observed.
     seen: Mutex<BTreeMap<String, InstantOf<TypeConfig<E>>>>,
 }
 
 impl<E: Environment> Default for Warnings<E> {
     fn default() -> Self {
-        Self { log: Repeats::default(), seen: Mutex::default() }
+        Self { log: LogThrottle::default(), seen: Mutex::default() }
     }
 }
 
 impl<E: Environment> Warnings<E> {
-    /// Notes that a cause exists now. The text must be the same each time.
+    /// Logs and shows a warning whose cause was just observed. Its text must not change while the
+    /// cause lasts.
     pub(super) fn note(&self, warning: String) {
-        if let Some(left_out) = self.log.due(&warning) {
-            tracing::warn!(left_out, "{warning}");
+        if let Some(suppressed) = self.log.due(&warning) {
+            tracing::warn!(suppressed, "{warning}");
         }
         self.show(warning);
     }

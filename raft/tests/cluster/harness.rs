@@ -1,5 +1,5 @@
-//! Clusters in this process: each node on a runtime of its own with a real HTTP peer listener, links
-//! that can be cut, disks in memory or in a directory.
+//! Clusters in this process. Each node has its own runtime and a real HTTP peer listener. Links can
+//! be cut, and disks are in memory or in a directory.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -9,52 +9,55 @@ use std::{
     path::PathBuf,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicU32, Ordering},
+        atomic::{AtomicBool, AtomicU32, Ordering},
     },
     time::{Duration, Instant},
 };
 
 use pygmy_raft::{
-    network::{
-        CallError, CallHeader, Transport,
-        http::{HttpTransport, router},
-        wire::PeerRequest,
-    },
-    node::{Freshness, Node, ReadError, Settings, StartError, Timing, WriteError},
+    credentials::CallHeader,
+    environment::Tokio,
+    member::{Member, NodeId, Role},
+    network::{CallError, Transport, http::HttpTransport, listener::router, wire::PeerRequest},
+    node::{Freshness, Node, ReadError, Settings, StartError, Timing},
+    proposal::{Reply, WriteError},
     state_machine::CheckpointPolicy,
-    types::{Member, NodeId, Reply, Role, Tokio},
 };
 use pygmy_storage::{
-    catalog::ItemId,
     codec,
     command::{
         Applied, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine, Policy, Precondition,
         PutItem,
     },
+    ids::ItemId,
     level::Level,
     query::{OrderFilter, View},
     verify,
     volume::{DirVolume, MemoryVolume, Volume},
 };
-use tokio::{net::TcpListener, runtime::Runtime, sync::oneshot};
+use tokio::{net::TcpListener, runtime::Runtime, sync::oneshot, task::JoinHandle};
 
-/// A node of ours as these tests run it.
-pub(crate) type TestNode = Node<Tokio, Cuttable>;
+use crate::latency::Latency;
 
-/// How long anything may take that must happen at all. Generous: the machine may be busy.
+/// A node in these tests.
+pub(crate) type TestNode = Node<Tokio, CuttableTransport>;
+
+/// The timeout for everything that must succeed. Long, because the machine may be busy.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
-/// How long a client waits where it is meant to be refused.
+/// The deadline of requests that are expected to fail.
 pub(crate) const SHORT: Duration = Duration::from_millis(1500);
-/// When a connection on which nothing is acknowledged is given up.
-const GIVEN_UP: Duration = Duration::from_secs(4);
-/// The item that everybody buys.
+/// The time after which a silent connection is closed.
+const SILENCE_MAX: Duration = Duration::from_secs(4);
+/// How late [delayed](Cluster::delay) messages are delivered.
+const LATE: Duration = Duration::from_secs(1);
+/// The item of all orders.
 pub(crate) const ITEM: ItemId = 7;
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Waits until a condition holds; panics with the message when it does not in time.
+/// Waits until a condition holds. Panics with the message after [`DEADLINE`].
 pub(crate) async fn eventually<F: Future<Output = bool>>(what: &str, condition: impl Fn() -> F) {
     let until = Instant::now() + DEADLINE;
     while !condition().await {
@@ -63,16 +66,18 @@ pub(crate) async fn eventually<F: Future<Output = bool>>(what: &str, condition: 
     }
 }
 
-/// The faults of the links between peer addresses.
+/// The links between peer addresses, with their faults.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Links(Arc<Mutex<Faults>>);
 
 #[derive(Debug, Default)]
 struct Faults {
-    /// Links that carry nothing, from one address to another.
+    /// Links that drop all messages, as pairs of sender and receiver.
     cut: BTreeSet<(String, String)>,
-    /// Addresses that get no log entries, but everything else.
+    /// Addresses to which only messages without log entries are delivered.
     starved: BTreeSet<String>,
+    /// Addresses to which messages are delivered late, also if their sender has given up.
+    delayed: BTreeSet<String>,
 }
 
 impl Links {
@@ -80,32 +85,36 @@ impl Links {
         lock(&self.0).cut.contains(&(from.to_owned(), to.to_owned()))
     }
 
+    fn delays(&self, to: &str) -> bool {
+        lock(&self.0).delayed.contains(to)
+    }
+
     fn drops(&self, to: &str, body: &[u8]) -> bool {
         lock(&self.0).starved.contains(to)
             && matches!(
                 codec::unseal::<PeerRequest<Tokio>>(body, "a request"),
-                Ok(PeerRequest::Append(rpc, _)) if !rpc.entries.is_empty()
+                Ok(PeerRequest::Append(rpc, ..)) if !rpc.entries.is_empty()
             )
     }
 }
 
-/// HTTP, with links that can be cut.
+/// HTTP over links that can be cut.
 #[derive(Debug, Clone)]
-pub(crate) struct Cuttable {
+pub(crate) struct CuttableTransport {
     http: HttpTransport,
     own: String,
     links: Links,
     round_trip: Option<Duration>,
 }
 
-impl Transport for Cuttable {
+impl Transport for CuttableTransport {
     async fn reach(
         &self,
         address: &str,
         header: &CallHeader,
         timeout: Duration,
     ) -> Result<(), CallError> {
-        // A connection is not noticed to be cut before something is sent on it.
+        // An open connection shows a cut link only after a message was sent on it.
         match self.links.is_cut(&self.own, address) {
             true => Ok(()),
             false => self.http.reach(address, header, timeout).await,
@@ -127,18 +136,29 @@ impl Transport for Cuttable {
         body: Vec<u8>,
         timeout: Duration,
     ) -> Result<Vec<u8>, CallError> {
-        // A cut link looks like silence, as it does where packets are dropped, until the connection
-        // is given up.
+        // A cut link drops packets, so the caller gets no answer until the connection is closed.
         let silence = || async {
             let address = address.to_owned();
-            tokio::time::sleep(timeout.min(GIVEN_UP)).await;
-            Err(match timeout <= GIVEN_UP {
+            tokio::time::sleep(timeout.min(SILENCE_MAX)).await;
+            Err(match timeout <= SILENCE_MAX {
                 true => CallError::Timeout { address, waited: timeout },
-                false => CallError::Broken { address, detail: "no word any more".to_owned() },
+                false => CallError::Broken { address, detail: "the link is cut".to_owned() },
             })
         };
         if self.links.is_cut(&self.own, address) || self.links.drops(address, &body) {
             return silence().await;
+        }
+        if self.links.delays(address) {
+            let (http, to) = (self.http.clone(), address.to_owned());
+            let delivery = tokio::spawn(async move {
+                tokio::time::sleep(LATE).await;
+                http.call(&to, header, body, timeout).await
+            });
+            let address = address.to_owned();
+            return match tokio::time::timeout(timeout, delivery).await {
+                Ok(Ok(reply)) => reply,
+                Ok(Err(_)) | Err(_) => Err(CallError::Timeout { address, waited: timeout }),
+            };
         }
         let reply = self.http.call(address, header, body, timeout).await;
         match self.links.is_cut(address, &self.own) {
@@ -148,9 +168,7 @@ impl Transport for Cuttable {
     }
 }
 
-use crate::distance::Distance;
-
-/// Where a node keeps its data.
+/// The disk of a node.
 #[derive(Debug, Clone)]
 pub(crate) enum Disk {
     Memory(MemoryVolume),
@@ -174,27 +192,26 @@ struct Running {
 /// A change to the settings of a node.
 type Adjustment = Box<dyn Fn(&mut Settings) + Send>;
 
-/// A place for a node: who it is, its disk, and the node while it runs.
-pub(crate) struct Seat {
+/// A slot for a node: its id and addresses, its disk, and the node while it runs.
+pub(crate) struct Slot {
     pub(crate) id: NodeId,
     pub(crate) member: Member,
-    /// Where it listens: behind the address in `member` where that is far away.
+    /// The address that it binds. With latency, a proxy has the address in `member`.
     listen: String,
     disk: Mutex<Disk>,
     running: Mutex<Option<Running>>,
     adjust: Mutex<Adjustment>,
 }
 
-/// A cluster, and what stands between its nodes.
+/// A cluster and its links.
 pub(crate) struct Cluster {
     pub(crate) name: String,
-    pub(crate) seats: Vec<Seat>,
+    pub(crate) slots: Vec<Slot>,
     links: Links,
-    distance: Option<Distance>,
+    latency: Option<Latency>,
 }
 
-/// An address of the loopback network that nobody else uses, so that a port on it stays free while
-/// its node is down.
+/// A loopback address that no other test uses, so that its ports stay free while a node is down.
 pub(crate) fn own_address() -> SocketAddr {
     static NEXT: AtomicU32 = AtomicU32::new(1);
     let number = NEXT.fetch_add(1, Ordering::Relaxed);
@@ -203,12 +220,12 @@ pub(crate) fn own_address() -> SocketAddr {
     SocketAddr::from(([127, byte(process / 254), byte(process), byte(number)], 0))
 }
 
-impl Seat {
-    async fn new(id: NodeId, name: String, distance: Option<&Distance>) -> Self {
-        // Bound once to learn a port; the nodes bind it again, each time they start.
+impl Slot {
+    async fn new(id: NodeId, name: String, latency: Option<&Latency>) -> Self {
+        // Bound here only to get a free port. The node binds it at each start.
         let listen = TcpListener::bind(own_address()).await.unwrap().local_addr().unwrap();
-        let peer = match distance {
-            Some(distance) => distance.put_before(listen).await,
+        let peer = match latency {
+            Some(latency) => latency.proxy(listen).await,
             None => listen,
         };
         let member = Member {
@@ -225,44 +242,44 @@ impl Seat {
 }
 
 impl Cluster {
-    /// Seats for so many nodes with disks in memory; none runs yet.
-    pub(crate) async fn seats(count: u64) -> Self {
-        Self::seats_apart(count, None).await
+    /// A cluster of stopped nodes with disks in memory.
+    pub(crate) async fn stopped(count: u64) -> Self {
+        Self::with_latency(count, None).await
     }
 
-    /// The same, at a distance from each other.
-    pub(crate) async fn seats_apart(count: u64, distance: Option<Distance>) -> Self {
-        let mut seats = Vec::new();
+    /// A cluster of stopped nodes, with latency between them.
+    pub(crate) async fn with_latency(count: u64, latency: Option<Latency>) -> Self {
+        let mut slots = Vec::new();
         for id in 1..=count {
-            seats.push(Seat::new(id, format!("node{id}"), distance.as_ref()).await);
+            slots.push(Slot::new(id, format!("node{id}"), latency.as_ref()).await);
         }
-        Self { name: "tested".to_owned(), seats, links: Links::default(), distance }
+        Self { name: "tested".to_owned(), slots, links: Links::default(), latency }
     }
 
-    /// A cluster that is formed, has a leader, and has the item with so many pieces of it.
+    /// A running cluster with a leader, and with this stock of the item.
     pub(crate) async fn started(count: u64, stock: u64) -> Self {
-        let cluster = Self::seats(count).await;
+        let cluster = Self::stopped(count).await;
         cluster.start_all().await;
         cluster.put_item(stock).await;
         cluster
     }
 
-    /// Adds a seat for a node with the name of another one and an address of its own, and gives the
-    /// number of the seat. The node joins the cluster when it is started.
+    /// Adds a slot for a node with the name of another one and its own address. The node joins the
+    /// cluster when it is started. Returns the slot's id.
     pub(crate) async fn add_namesake(&mut self, of: NodeId) -> NodeId {
-        let id = self.seats.iter().map(|seat| seat.id).max().unwrap_or(0) + 1;
-        let seat = Seat::new(id, self.seat(of).member.name.clone(), self.distance.as_ref()).await;
-        self.seats.push(seat);
+        let id = self.slots.iter().map(|slot| slot.id).max().unwrap_or(0) + 1;
+        let slot = Slot::new(id, self.slot(of).member.name.clone(), self.latency.as_ref()).await;
+        self.slots.push(slot);
         self.adjust(id, |settings| settings.join = true);
         id
     }
 
-    fn seat(&self, id: NodeId) -> &Seat {
-        self.seats.iter().find(|seat| seat.id == id).unwrap()
+    fn slot(&self, id: NodeId) -> &Slot {
+        self.slots.iter().find(|slot| slot.id == id).unwrap()
     }
 
     pub(crate) fn ids(&self) -> Vec<NodeId> {
-        self.seats.iter().map(|seat| seat.id).collect()
+        self.slots.iter().map(|slot| slot.id).collect()
     }
 
     pub(crate) fn others(&self, id: NodeId) -> Vec<NodeId> {
@@ -270,26 +287,27 @@ impl Cluster {
     }
 
     pub(crate) fn adjust(&self, id: NodeId, adjust: impl Fn(&mut Settings) + Send + 'static) {
-        *lock(&self.seat(id).adjust) = Box::new(adjust);
+        *lock(&self.slot(id).adjust) = Box::new(adjust);
     }
 
     pub(crate) fn set_disk(&self, id: NodeId, disk: Disk) {
-        *lock(&self.seat(id).disk) = disk;
+        *lock(&self.slot(id).disk) = disk;
     }
 
     pub(crate) fn memory(&self, id: NodeId) -> MemoryVolume {
-        match &*lock(&self.seat(id).disk) {
+        match &*lock(&self.slot(id).disk) {
             Disk::Memory(volume) => volume.clone(),
             Disk::Dir(path) => panic!("the disk is in {}", path.display()),
         }
     }
 
     fn settings(&self, id: NodeId) -> Settings {
-        let seat = self.seat(id);
+        let slot = self.slot(id);
         let mut settings = Settings {
-            member: seat.member.clone(),
-            bootstrap: self.seats.iter().map(|seat| (seat.id, seat.member.clone())).collect(),
+            member: slot.member.clone(),
+            bootstrap: self.slots.iter().map(|slot| (slot.id, slot.member.clone())).collect(),
             join: false,
+            learner: false,
             cluster_name: self.name.clone(),
             secret: "a secret of these tests".to_owned(),
             timing: Timing {
@@ -309,17 +327,16 @@ impl Cluster {
             level: Level::LATEST,
             raise_level_after: Duration::ZERO,
         };
-        lock(&seat.adjust)(&mut settings);
+        lock(&slot.adjust)(&mut settings);
         settings
     }
 
-    /// Starts a node and its listener. The node forms or finds its cluster in the background.
+    /// Starts a node and its listener. The node bootstraps or joins its cluster in the background.
     ///
-    /// Errors: it does not start; or it must not take part, as far as that shows before it is part
-    /// of a cluster.
+    /// Errors: it does not start, or must not take part in the cluster.
     pub(crate) async fn try_start(&self, id: NodeId) -> Result<(), StartError> {
-        let seat = self.seat(id);
-        assert!(lock(&seat.running).is_none(), "node {id} runs");
+        let slot = self.slot(id);
+        assert!(lock(&slot.running).is_none(), "node {id} is running");
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .thread_name(format!("node{id}"))
@@ -327,13 +344,13 @@ impl Cluster {
             .build()
             .unwrap();
         let settings = self.settings(id);
-        let transport = Cuttable {
+        let transport = CuttableTransport {
             http: HttpTransport::new().unwrap(),
-            own: seat.member.peer.clone(),
+            own: slot.member.peer.clone(),
             links: self.links.clone(),
-            round_trip: self.distance.as_ref().map(|distance| distance.round_trip),
+            round_trip: self.latency.as_ref().map(|latency| latency.round_trip),
         };
-        let (disk, peer) = (lock(&seat.disk).clone(), seat.listen.clone());
+        let (disk, peer) = (lock(&slot.disk).clone(), slot.listen.clone());
         let starting = runtime.spawn(async move {
             let listener = TcpListener::bind(&peer).await.unwrap();
             let node = TestNode::start(disk.open(), settings, transport).await?;
@@ -345,30 +362,31 @@ impl Cluster {
         let node = match node {
             Ok(node) => node,
             Err(error) => {
-                end(runtime).await;
+                shut_down(runtime).await;
                 return Err(error);
             }
         };
-        let (told, mut refused) = oneshot::channel();
+        let (refusal, mut refused) = oneshot::channel();
         let establishing = node.clone();
         runtime.spawn(async move {
             if let Err(error) = establishing.establish().await {
-                let _ = told.send(error);
+                let _ = refusal.send(error);
             }
         });
-        *lock(&seat.running) = Some(Running { runtime, node: node.clone() });
+        *lock(&slot.running) = Some(Running { runtime, node: node.clone() });
         loop {
             match refused.try_recv() {
                 Ok(error) => {
                     self.crash(id).await;
                     return Err(error);
                 }
-                // Established: nothing is told any more.
+                // The node belongs to a cluster.
                 Err(oneshot::error::TryRecvError::Closed) => return Ok(()),
                 Err(oneshot::error::TryRecvError::Empty) => {}
             }
-            if self.seats.iter().any(|seat| lock(&seat.running).is_none()) {
-                // Not everybody is there, so it may have to wait; unless others know better.
+            if self.slots.iter().any(|slot| lock(&slot.running).is_none()) {
+                // While some nodes are stopped, it may have to wait. The running ones may refuse
+                // it.
                 let wait = tokio::time::timeout(Duration::from_millis(1500), &mut refused).await;
                 if let Ok(Ok(error)) = wait {
                     self.crash(id).await;
@@ -403,32 +421,33 @@ impl Cluster {
         }
     }
 
-    /// Ends a node at once: nothing of it runs any more when this returns.
+    /// Crashes a node, and waits until all its tasks have ended.
     pub(crate) async fn crash(&self, id: NodeId) {
-        let running = lock(&self.seat(id).running).take();
+        let running = lock(&self.slot(id).running).take();
         if let Some(Running { runtime, node }) = running {
             drop(node);
-            end(runtime).await;
+            shut_down(runtime).await;
         }
     }
 
-    /// Stops a node in order.
+    /// Stops a node gracefully.
     pub(crate) async fn stop(&self, id: NodeId) {
         self.ask(id, |node| async move { node.stop().await }).await;
         self.crash(id).await;
     }
 
     pub(crate) fn running(&self) -> Vec<NodeId> {
-        let runs = |seat: &&Seat| lock(&seat.running).is_some();
-        self.seats.iter().filter(runs).map(|seat| seat.id).collect()
+        let is_running = |slot: &&Slot| lock(&slot.running).is_some();
+        self.slots.iter().filter(is_running).map(|slot| slot.id).collect()
     }
 
     pub(crate) fn node(&self, id: NodeId) -> Arc<TestNode> {
-        let running = lock(&self.seat(id).running);
-        running.as_ref().unwrap_or_else(|| panic!("node {id} does not run")).node.clone()
+        let running = lock(&self.slot(id).running);
+        running.as_ref().unwrap_or_else(|| panic!("node {id} is not running")).node.clone()
     }
 
-    /// Has a node do something on its own runtime. `None` when it does not run, or died meanwhile.
+    /// Runs a request to a node on the node's runtime. `None` if the node is stopped or crashes
+    /// meanwhile.
     pub(crate) async fn try_ask<T, F>(
         &self,
         id: NodeId,
@@ -439,7 +458,7 @@ impl Cluster {
         F: Future<Output = T> + Send + 'static,
     {
         let task = {
-            let running = lock(&self.seat(id).running);
+            let running = lock(&self.slot(id).running);
             let Running { runtime, node } = running.as_ref()?;
             runtime.spawn(request(node.clone()))
         };
@@ -452,7 +471,7 @@ impl Cluster {
         F: Future<Output = T> + Send + 'static,
     {
         let answer = self.try_ask(id, request).await;
-        answer.unwrap_or_else(|| panic!("node {id} died under a request"))
+        answer.unwrap_or_else(|| panic!("node {id} crashed during a request"))
     }
 
     /// Cuts the link between two nodes, both ways.
@@ -461,32 +480,54 @@ impl Cluster {
         self.cut_one_way(other, one);
     }
 
-    /// What one node says does not reach the other any more.
+    /// Drops all messages from one node to another.
     pub(crate) fn cut_one_way(&self, from: NodeId, to: NodeId) {
         let link = (self.peer(from).to_owned(), self.peer(to).to_owned());
         lock(&self.links.0).cut.insert(link);
     }
 
-    /// No log entries reach a node any more, while heartbeats do.
+    /// Drops log entries to a node, but no heartbeats.
     pub(crate) fn starve(&self, id: NodeId) {
         lock(&self.links.0).starved.insert(self.peer(id).to_owned());
     }
 
-    /// Where a node listens for its peers.
-    pub(crate) fn peer(&self, id: NodeId) -> &str {
-        &self.seat(id).member.peer
+    /// Delivers all messages to a node late, as after a pause of its process.
+    pub(crate) fn delay(&self, id: NodeId) {
+        lock(&self.links.0).delayed.insert(self.peer(id).to_owned());
     }
 
-    /// Cuts a node off from all others.
+    /// The peer address of a node.
+    pub(crate) fn peer(&self, id: NodeId) -> &str {
+        &self.slot(id).member.peer
+    }
+
+    /// Cuts all links of a node.
     pub(crate) fn isolate(&self, id: NodeId) {
         self.others(id).into_iter().for_each(|other| self.cut(id, other));
+    }
+
+    /// Isolates a follower until the others have purged entries that it lacks. After
+    /// [`heal`](Self::heal) it needs a snapshot. Returns its id and the orders that it lacks.
+    pub(crate) async fn isolate_until_purge(&self) -> (NodeId, BTreeMap<String, u64>) {
+        let leader = self.leader().await;
+        // The last one, because `buy_many` uses the first node that answers.
+        let lagging = self.others(leader).pop().unwrap();
+        self.isolate(lagging);
+        let last = self.node(lagging).status().last_log_index;
+        let bought = self.buy_many("missed", 150).await;
+        eventually("the others have purged entries that the follower lacks", || async {
+            let purged = |id: NodeId| self.node(id).status().purged_index;
+            self.others(lagging).into_iter().all(|id| purged(id) > last.map(|last| last + 1))
+        })
+        .await;
+        (lagging, bought)
     }
 
     pub(crate) fn heal(&self) {
         *lock(&self.links.0) = Faults::default();
     }
 
-    /// Waits until all of some nodes agree on a leader among them, and gives it.
+    /// Waits until these nodes agree on a leader among them, and returns it.
     pub(crate) async fn leader_among(&self, ids: &[NodeId]) -> NodeId {
         eventually(&format!("nodes {ids:?} agree on a leader"), || async {
             self.agreed_leader(ids).is_some()
@@ -538,10 +579,10 @@ impl Cluster {
             ..PutItem::default()
         });
         let id = self.running()[0];
-        self.write(id, None, command, DEADLINE).await.expect("the item can be put there");
+        self.write(id, None, command, DEADLINE).await.expect("the item is stored");
     }
 
-    /// Buys a piece through a node, under a key and with a reference of that name.
+    /// Orders one unit through a node. The name is the idempotency key and the order's reference.
     pub(crate) async fn buy(
         &self,
         id: NodeId,
@@ -553,8 +594,9 @@ impl Cluster {
         Ok(self.write(id, Some(key), command, deadline).await?.applied)
     }
 
-    /// Buys until it is confirmed, through whatever node runs, and gives the order's number.
-    pub(crate) async fn buy_surely(&self, name: &str) -> u64 {
+    /// Orders one unit through any running node, with retries until the order is confirmed. Returns
+    /// the order's id.
+    pub(crate) async fn buy_with_retries(&self, name: &str) -> u64 {
         let until = Instant::now() + DEADLINE;
         loop {
             for id in self.running() {
@@ -568,35 +610,36 @@ impl Cluster {
         }
     }
 
+    /// Places this many orders. Returns their ids by name.
     pub(crate) async fn buy_many(&self, prefix: &str, count: u64) -> BTreeMap<String, u64> {
         let mut bought = BTreeMap::new();
         for number in 1..=count {
             let name = format!("{prefix}-{number}");
-            let order = self.buy_surely(&name).await;
+            let order = self.buy_with_retries(&name).await;
             bought.insert(name, order);
         }
         bought
     }
 
-    /// Waits until all nodes that run have the same state, and checks that it adds up.
+    /// Waits until all running nodes have the same state, and verifies it.
     pub(crate) async fn assert_equal(&self) -> Arc<View> {
         let ids = self.running();
         let views = || ids.iter().map(|id| self.node(*id).view()).collect::<Vec<_>>();
         let same = |views: &[Arc<View>]| {
-            let told = |view: &View| (view.state.applied(), view.state.state_hash());
-            views.iter().all(|view| told(view) == told(&views[0]))
+            let hash = |view: &View| (view.state.applied(), view.state.state_hash());
+            views.iter().all(|view| hash(view) == hash(&views[0]))
         };
         eventually("all nodes have the same state", || async { same(&views()) }).await;
         let views = views();
         for view in &views {
             for check in verify::verify(view).unwrap() {
-                assert!(check.wrong.is_empty(), "{}: {:?}", check.name, check.wrong);
+                assert!(check.mismatches.is_empty(), "{}: {:?}", check.name, check.mismatches);
             }
         }
         views.into_iter().next().unwrap()
     }
 
-    /// Checks that each purchase is there once, under its number.
+    /// Checks that each of these orders exists once, under its id.
     pub(crate) async fn assert_bought(&self, bought: &BTreeMap<String, u64>) {
         let view = self.assert_equal().await;
         let found = orders_by_reference(&view);
@@ -609,16 +652,16 @@ impl Cluster {
     }
 }
 
-/// Ends a runtime with all that runs on it, and waits for that.
-async fn end(runtime: Runtime) {
+/// Shuts down a runtime, and waits until all its tasks have ended.
+async fn shut_down(runtime: Runtime) {
     let ended = tokio::task::spawn_blocking(move || runtime.shutdown_timeout(DEADLINE)).await;
     ended.unwrap();
 }
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        for seat in &self.seats {
-            if let Some(running) = lock(&seat.running).take() {
+        for slot in &self.slots {
+            if let Some(running) = lock(&slot.running).take() {
                 drop(running.node);
                 running.runtime.shutdown_background();
             }
@@ -628,13 +671,13 @@ impl Drop for Cluster {
 
 pub(crate) fn purchase(name: &str) -> Command {
     Command::PlaceOrder(PlaceOrder {
-        lines: vec![PlaceOrderLine { item: ITEM, quantity: 1, expected_price_cents: None }],
-        customer: None,
+        lines: vec![PlaceOrderLine { item: ITEM, quantity: 1, ..PlaceOrderLine::default() }],
         reference: Some(name.to_owned()),
+        ..PlaceOrder::default()
     })
 }
 
-/// The orders there are, by reference.
+/// The ids of all orders, by reference.
 pub(crate) fn orders_by_reference(view: &View) -> BTreeMap<String, Vec<u64>> {
     let mut found: BTreeMap<String, Vec<u64>> = BTreeMap::new();
     for order in view.orders(&OrderFilter::default(), None, 1 << 20).unwrap().rows {
@@ -647,72 +690,72 @@ pub(crate) fn orders_by_reference(view: &View) -> BTreeMap<String, Vec<u64>> {
 /// Unwraps an error, for tests of refusals.
 pub(crate) fn refused<T: Debug, E>(result: Result<T, E>) -> E {
     match result {
-        Ok(value) => panic!("this must be refused, and was not: {value:?}"),
+        Ok(value) => panic!("not refused: {value:?}"),
         Err(error) => error,
     }
 }
 
-/// Buyers in the background, until they are told to stop.
+/// Clients that order in the background.
 pub(crate) struct Load {
-    stop: Arc<std::sync::atomic::AtomicBool>,
-    buyers: Vec<tokio::task::JoinHandle<BTreeMap<String, u64>>>,
+    stop: Arc<AtomicBool>,
+    clients: Vec<JoinHandle<BTreeMap<String, u64>>>,
     confirmed: Arc<AtomicU32>,
 }
 
 impl Load {
-    pub(crate) fn start(cluster: &Arc<Cluster>, buyers: usize) -> Self {
-        let stop = Arc::new(std::sync::atomic::AtomicBool::new(false));
+    pub(crate) fn start(cluster: &Arc<Cluster>, clients: usize) -> Self {
+        let stop = Arc::new(AtomicBool::new(false));
         let confirmed = Arc::new(AtomicU32::new(0));
-        let tasks = (0..buyers).map(|buyer| {
+        let tasks = (0..clients).map(|client| {
             let (cluster, stop, confirmed) = (cluster.clone(), stop.clone(), confirmed.clone());
-            tokio::spawn(async move { buy_on(&cluster, buyer, &stop, &confirmed).await })
+            tokio::spawn(async move { run_client(&cluster, client, &stop, &confirmed).await })
         });
-        let buyers = tasks.collect();
-        Self { stop, buyers, confirmed }
+        let clients = tasks.collect();
+        Self { stop, clients, confirmed }
     }
 
-    /// Waits until so many more purchases are confirmed.
-    pub(crate) async fn goes_on(&self, more: u32) {
+    /// Waits until this many more orders are confirmed.
+    pub(crate) async fn await_orders(&self, more: u32) {
         let target = self.confirmed.load(Ordering::Relaxed) + more;
-        eventually(&format!("{more} more purchases are confirmed"), || async {
+        eventually(&format!("{more} more orders are confirmed"), || async {
             self.confirmed.load(Ordering::Relaxed) >= target
         })
         .await;
     }
 
-    /// Stops the buyers and gives what was confirmed to them.
+    /// Stops the clients and returns their confirmed orders.
     pub(crate) async fn finish(self) -> BTreeMap<String, u64> {
         self.stop.store(true, Ordering::Relaxed);
         let mut bought = BTreeMap::new();
-        for buyer in self.buyers {
-            bought.extend(buyer.await.unwrap());
+        for client in self.clients {
+            bought.extend(client.await.unwrap());
         }
         bought
     }
 }
 
-/// Buys through the nodes in turn. What is not confirmed is asked for again, with the same key, by
-/// the same buyer: at the end nothing of his is in doubt but the last.
-async fn buy_on(
+/// Places orders through all nodes, round-robin. An unconfirmed order is retried with the same key,
+/// so at the end only the outcome of the last one can be unknown.
+async fn run_client(
     cluster: &Cluster,
-    buyer: usize,
-    stop: &std::sync::atomic::AtomicBool,
+    client: usize,
+    stop: &AtomicBool,
     confirmed: &AtomicU32,
 ) -> BTreeMap<String, u64> {
     let ids = cluster.ids();
     let mut bought = BTreeMap::new();
-    let mut turn = buyer;
+    let mut attempt = client;
     for number in 1.. {
-        let name = format!("buyer{buyer}-{number}");
+        let name = format!("client{client}-{number}");
         let command = purchase(&name);
         let key = KeyClaim::new(&name, &command);
         loop {
             if stop.load(Ordering::Relaxed) {
                 return bought;
             }
-            turn += 1;
+            attempt += 1;
             let command = command.clone();
-            let write = cluster.try_ask(ids[turn % ids.len()], move |node| async move {
+            let write = cluster.try_ask(ids[attempt % ids.len()], move |node| async move {
                 node.write(Some(key), command, SHORT).await
             });
             match write.await {

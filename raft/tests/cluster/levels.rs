@@ -1,21 +1,23 @@
-//! Feature levels: members of two versions in one cluster, and the way from one to the other.
+//! Feature levels: members of two versions in one cluster, and upgrades.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use pygmy_raft::{
-    network::{CallError, CallHeader, Refusal, SecretProof, Transport, http::HttpTransport, wire},
-    node::{RaiseError, WriteError},
-    types::Tokio,
+    credentials::{CallHeader, SecretProof},
+    environment::Tokio,
+    network::{CallError, Refusal, Transport, http::HttpTransport, wire},
+    node::{Freshness, RaiseError},
+    proposal::WriteError,
 };
 use pygmy_storage::{
     codec,
-    command::{Command, Outcome, PatchItem},
+    command::{Command, Outcome, PatchItem, PutItem},
     level::Level,
 };
 
 use crate::harness::{Cluster, DEADLINE, ITEM, Load, eventually, refused};
 
-/// Waits until every node that runs has applied the command that raised the level.
+/// Waits until every running node has applied the command that raised the level.
 pub(crate) async fn await_level(cluster: &Cluster, level: Level) {
     eventually(&format!("all nodes are at feature level {level}"), || async {
         cluster.running().into_iter().all(|id| cluster.node(id).level() == level)
@@ -28,8 +30,8 @@ async fn raise(cluster: &Cluster, id: u64, level: Option<Level>) -> Result<Level
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn level_rises_once_every_member_can_do_it() {
-    let cluster = std::sync::Arc::new(Cluster::seats(3).await);
+async fn level_rises_when_all_members_support_it() {
+    let cluster = Arc::new(Cluster::stopped(3).await);
     cluster.adjust(3, |settings| {
         settings.level = Level::FIRST;
         settings.version = "0.1.0".to_owned();
@@ -37,18 +39,17 @@ async fn level_rises_once_every_member_can_do_it() {
     cluster.start_all().await;
     cluster.put_item(100_000).await;
     let load = Load::start(&cluster, 2);
-    load.goes_on(50).await;
+    load.await_orders(50).await;
 
-    // Every node answers the same: the first release takes part.
+    // Every node refuses, because one member runs the first release.
     for id in [1, 2] {
         let error = refused(raise(&cluster, id, None).await);
         let text = error.to_string();
-        assert!(text.contains("node3 runs version 0.1.0, which can do level 1"), "{text}");
+        assert!(text.contains("node3 runs version 0.1.0, which supports level 1"), "{text}");
     }
-    let beyond = Level::new(Level::LATEST.number() + 1);
-    let error = refused(raise(&cluster, 1, Some(beyond)).await);
+    let unknown = Level::new(Level::LATEST.number() + 1);
+    let error = refused(raise(&cluster, 1, Some(unknown)).await);
     assert!(matches!(error, RaiseError::Unknown { .. }), "{error}");
-    // Two rounds in which the leader could have raised it.
     let leader = cluster.leader().await;
     let status = || cluster.ask(leader, |node| async move { node.cluster_status().await });
     eventually("the leader knows every version", || async {
@@ -61,33 +62,59 @@ async fn level_rises_once_every_member_can_do_it() {
     assert_eq!(status().await.available_level, Level::FIRST);
     assert_eq!(cluster.node(leader).level(), Level::FIRST);
 
-    // The member of the first release leads, and loses its log to a purge.
+    // The member with the first release misses entries that are purged, and then leads.
     cluster.crash(3).await;
-    load.goes_on(200).await;
+    load.await_orders(200).await;
     cluster.start(3).await;
     eventually("node 3 leads", || async {
         let leader = cluster.leader().await;
         if leader != 3 {
-            cluster.ask(leader, |node| async move { node.hand_over().await }).await;
+            cluster.ask(leader, |node| async move { node.transfer_leadership().await }).await;
         }
         leader == 3
     })
     .await;
-    load.goes_on(50).await;
+    load.await_orders(50).await;
 
     cluster.stop(3).await;
     cluster.adjust(3, |_| {});
     cluster.start(3).await;
     await_level(&cluster, Level::LATEST).await;
-    load.goes_on(50).await;
+    load.await_orders(50).await;
     cluster.assert_bought(&load.finish().await).await;
     assert_eq!(raise(&cluster, 1, None).await.unwrap(), Level::LATEST);
 }
 
-/// A field that feature level 2 added waits until every member can read it.
+/// The first write arrives before the leader has raised the level.
+#[tokio::test(flavor = "multi_thread")]
+async fn new_cluster_accepts_new_fields_at_once() {
+    let cluster = Cluster::stopped(1).await;
+    cluster.start(1).await;
+    let item = PutItem {
+        id: ITEM,
+        title: "A title".to_owned(),
+        topic: "tests".to_owned(),
+        sku: Some("RR-1".to_owned()),
+        ..PutItem::default()
+    };
+    let reply = cluster.write(1, None, Command::PutItem(item), DEADLINE).await.unwrap();
+    let Outcome::Item(item) = reply.applied.outcome else { panic!() };
+    assert_eq!(item.sku.as_deref(), Some("RR-1"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_cluster_has_level_and_policy_before_reads() {
+    let cluster = Cluster::stopped(1).await;
+    cluster.start(1).await;
+    let view = cluster.read(1, Freshness::Linearizable, DEADLINE).await.unwrap();
+    assert!(view.state.policy_is_set());
+    assert_eq!(cluster.node(1).level(), Level::LATEST);
+}
+
+/// Feature level 2 added the field.
 #[tokio::test(flavor = "multi_thread")]
 async fn new_field_is_refused_below_its_level() {
-    let cluster = Cluster::seats(3).await;
+    let cluster = Cluster::stopped(3).await;
     cluster.adjust(3, |settings| settings.level = Level::FIRST);
     cluster.start_all().await;
     cluster.put_item(10).await;
@@ -115,7 +142,7 @@ async fn new_field_is_refused_below_its_level() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn earlier_versions_stay_out_after_the_level_was_raised() {
+async fn earlier_version_is_refused_after_raise() {
     let cluster = Cluster::started(3, 10).await;
     await_level(&cluster, Level::LATEST).await;
     let cluster_id =
@@ -132,10 +159,10 @@ async fn earlier_versions_stay_out_after_the_level_was_raised() {
         let (transport, address) = (HttpTransport::new().unwrap(), cluster.peer(1));
         transport.call(address, header, codec::seal(&request), Duration::from_secs(5)).await
     };
-    let join = wire::PeerRequest::Join(cluster.seats[2].member.clone());
+    let join = wire::PeerRequest::Join(cluster.slots[2].member.clone());
     let by_member = CallHeader { cluster: cluster_id, from: 3, target: 1, ..header.clone() };
     for (header, request) in [(header.clone(), join), (by_member, wire::PeerRequest::Status)] {
-        // As text, because the first release does not know this refusal.
+        // The first release does not know this refusal, so it gets the reason as text.
         let error = refused(call(header, request).await);
         let CallError::Refused { refusal: Refusal::Malformed(text), .. } = error else {
             panic!("{error}");
@@ -144,11 +171,11 @@ async fn earlier_versions_stay_out_after_the_level_was_raised() {
             format!("has feature level {} and this member's version can do only 1", Level::LATEST);
         assert!(text.contains(&both) && text.contains("install version tested"), "{text}");
     }
-    // It is told who is here, in a form that it knows.
+    // `Hello` is answered, in a form that the first release knows.
     let reply = call(header, wire::PeerRequest::Hello).await.unwrap();
     assert_eq!(codec::unseal_body(&reply, "a reply").unwrap().0, Level::FIRST);
 
-    // Nor does it start on the data of a later level.
+    // The earlier version does not start on data of a later level.
     cluster.stop(3).await;
     cluster.adjust(3, |settings| settings.level = Level::FIRST);
     let error = refused(cluster.try_start(3).await).to_string();
@@ -160,8 +187,8 @@ async fn earlier_versions_stay_out_after_the_level_was_raised() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn level_waits_for_members_that_do_not_answer() {
-    let cluster = Cluster::seats(3).await;
+async fn level_waits_for_stopped_members() {
+    let cluster = Cluster::stopped(3).await;
     for id in cluster.ids() {
         cluster.adjust(id, |settings| settings.level = Level::FIRST);
     }
@@ -178,7 +205,7 @@ async fn level_waits_for_members_that_do_not_answer() {
     cluster.crash(down).await;
     let error = refused(raise(&cluster, 1, None).await).to_string();
     assert!(error.contains("node3 does not answer"), "{error}");
-    cluster.buy_surely("meanwhile").await;
+    cluster.buy_with_retries("meanwhile").await;
     assert_eq!(cluster.node(1).level(), Level::FIRST);
     cluster.adjust(down, |_| {});
     cluster.start(down).await;

@@ -1,17 +1,18 @@
-//! Clusters of ours in one process: real HTTP between the peers, cut links, crashes, lost disks.
+//! Whole clusters in one process: real HTTP between the peers, cut links, crashes, lost disks.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
-mod disks;
-mod distance;
-mod forming;
+mod damaged_disks;
+mod fast_failover;
+mod foreign_nodes;
 mod full_disks;
+mod hanging_disks;
 mod harness;
+mod latency;
 mod levels;
 mod membership;
 mod partitions;
-mod reporting;
+mod reads_and_writes;
 mod restarts;
-mod restoring;
-mod serving;
-mod succession;
+mod restore;
+mod status;

@@ -1,19 +1,25 @@
-//! Members that join, are replaced, or come back with other data or addresses than the cluster knows.
+//! Membership changes: members that join, are replaced, or restart with other data or addresses.
 
-use std::time::Duration;
+use std::sync::Arc;
 
 use pygmy_raft::{
+    credentials::{CallHeader, SecretProof},
+    environment::Tokio,
+    member::NodeId,
+    member_change::{Action, MemberChange},
     network::{
-        CallHeader, SecretProof, Transport,
+        Transport,
         http::HttpTransport,
         wire::{PeerRequest, PeerResponse},
     },
     node::{ClusterStatus, Freshness, StartError},
-    types::{NodeId, Tokio},
 };
 use pygmy_storage::{codec, level::Level, volume::MemoryVolume};
 
-use crate::harness::{Cluster, DEADLINE, Disk, SHORT, eventually, refused};
+use crate::{
+    harness::{Cluster, DEADLINE, Disk, SHORT, TestNode, eventually, refused},
+    levels::await_level,
+};
 
 async fn status(cluster: &Cluster, id: NodeId) -> ClusterStatus {
     cluster.ask(id, |node| async move { node.cluster_status().await }).await
@@ -32,7 +38,7 @@ fn ids_of(cluster: &Cluster, name: &str) -> (Vec<NodeId>, Vec<NodeId>) {
 async fn stopped(cluster: &Cluster, id: NodeId) -> String {
     let stopped =
         cluster.ask(id, |node| async move { tokio::time::timeout(DEADLINE, node.stopped()).await });
-    stopped.await.unwrap_or_else(|_| panic!("node {id} goes on"))
+    stopped.await.unwrap_or_else(|_| panic!("node {id} did not stop"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -50,9 +56,9 @@ async fn join_with_name_of_running_member_is_refused() {
     cluster.all_serve().await;
 }
 
-/// Asks for a place in the cluster, as a node does that is killed right after the reply.
+/// Joins the cluster like a node that crashes right after the reply.
 async fn join_interrupted(cluster: &Cluster, id: NodeId) -> Option<NodeId> {
-    let member = cluster.seats.iter().find(|seat| seat.id == id).unwrap().member.clone();
+    let member = cluster.slots.iter().find(|slot| slot.id == id).unwrap().member.clone();
     let header = CallHeader {
         cluster: None,
         from: 0,
@@ -121,11 +127,11 @@ async fn removed_member_stops_and_serves_no_reads() {
         assert_eq!(stopped(&cluster, removed).await, reason);
     }
     cluster.crash(removed).await;
-    cluster.buy_surely("after").await;
+    cluster.buy_with_retries("after").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn member_with_older_copy_of_its_disk_counts_as_down_and_stops() {
+async fn member_with_old_copy_of_disk_stops() {
     let cluster = Cluster::started(3, 100).await;
     cluster.buy_many("before", 5).await;
     let leader = cluster.leader().await;
@@ -158,17 +164,108 @@ async fn member_with_older_copy_of_its_disk_counts_as_down_and_stops() {
     cluster.assert_equal().await;
 }
 
+/// The index up to which a member is known to have synced committed entries, according to another
+/// one.
+async fn durable_index(cluster: &Cluster, of: NodeId, according_to: NodeId) -> Option<u64> {
+    let header = CallHeader {
+        cluster: None,
+        from: of,
+        target: according_to,
+        proof: SecretProof::new(&cluster.name, "a secret of these tests"),
+        level: Level::LATEST,
+    };
+    let request = codec::seal(&PeerRequest::<Tokio>::Hello);
+    let (transport, address) = (HttpTransport::new().unwrap(), cluster.peer(according_to));
+    let reply = transport.call(address, header, request, DEADLINE).await.unwrap();
+    match codec::unseal(&reply, "the reply").unwrap() {
+        PeerResponse::<Tokio>::Hello(hello) => hello.durable_index_of_caller,
+        _ => panic!("a reply of another kind"),
+    }
+}
+
+/// With the vote of this member, one that lacks the lost entries, too, could win the election.
 #[tokio::test(flavor = "multi_thread")]
-async fn member_reports_addresses_that_the_cluster_does_not_know() {
-    let cluster = Cluster::started(3, 10).await;
-    cluster.stop(3).await;
-    cluster.adjust(3, |settings| settings.member.api = "moved:80".to_owned());
-    cluster.start(3).await;
-    eventually("the node reports both addresses", || async {
-        let warnings = status(&cluster, 3).await.warnings;
-        warnings.iter().any(|text| text.contains("moved:80") && text.contains("api3:80"))
+async fn member_with_old_copy_of_disk_elects_no_leader() {
+    let cluster = Cluster::started(3, 100).await;
+    let leader = cluster.leader().await;
+    let [id, other] = cluster.others(leader)[..] else { panic!("three nodes") };
+    cluster.stop(id).await;
+    let old = cluster.memory(id).fork();
+    cluster.start(id).await;
+    let bought = cluster.buy_many("lost", 10).await;
+    let last = cluster.assert_equal().await.index();
+    eventually("the other member knows what this one has synced", || async {
+        durable_index(&cluster, id, other).await >= Some(last)
     })
     .await;
-    let waited = tokio::time::timeout(Duration::from_millis(10), cluster.node(3).stopped()).await;
-    assert!(waited.is_err(), "it goes on");
+    cluster.stop(id).await;
+    cluster.crash(leader).await;
+
+    cluster.set_disk(id, Disk::Memory(old));
+    cluster.start(id).await;
+    let reason = stopped(&cluster, id).await;
+    assert!(reason.contains("older than what this node has acknowledged"), "{reason}");
+    assert!(!cluster.node(other).is_leader());
+    cluster.crash(id).await;
+    cluster.start(leader).await;
+    cluster.assert_bought(&bought).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn changed_api_address_is_recorded_for_follower_and_leader() {
+    for count in [3, 1] {
+        let cluster = Cluster::started(count, 10).await;
+        await_level(&cluster, Level::LATEST).await;
+        cluster.stop(count).await;
+        cluster.adjust(count, |settings| settings.member.api = "moved:80".to_owned());
+        cluster.start(count).await;
+        eventually("the membership has the new address", || async {
+            cluster.node(1).members().iter().any(|(id, m, _)| *id == count && m.api == "moved:80")
+        })
+        .await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unreachable_new_address_is_reported_and_not_recorded() {
+    let cluster = Cluster::started(3, 10).await;
+    await_level(&cluster, Level::LATEST).await;
+    cluster.stop(3).await;
+    let wrong = cluster.peer(2).to_owned();
+    cluster.adjust(3, move |settings| settings.member.peer = wrong.clone());
+    cluster.start(3).await;
+    eventually("the node reports both addresses", || async {
+        let reason = format!("cannot reach it at {}", cluster.peer(2));
+        let warnings = status(&cluster, 3).await.warnings;
+        warnings.iter().any(|text| text.contains(&reason) && text.contains(cluster.peer(3)))
+    })
+    .await;
+    assert_eq!(cluster.node(1).members()[2].1.peer, cluster.peer(3));
+    cluster.all_serve().await;
+}
+
+/// The followers get no entries until the request has timed out, between the two entries of its
+/// joint consensus.
+#[tokio::test(flavor = "multi_thread")]
+async fn interrupted_change_is_completed() {
+    let cluster = Cluster::started(3, 10).await;
+    await_level(&cluster, Level::LATEST).await;
+    eventually("a demotion is interrupted", || async {
+        cluster.all_serve().await;
+        let leader = cluster.leader().await;
+        let others = cluster.others(leader);
+        others.iter().for_each(|id| cluster.starve(*id));
+        let before = cluster.node(leader).status().last_log_index;
+        let member = others[0].to_string();
+        let change = MemberChange { action: Action::Demote, member, force: true };
+        let demote = |node: Arc<TestNode>| async move { node.change_member(&change, SHORT).await };
+        let result = cluster.ask(leader, demote).await;
+        cluster.heal();
+        result.is_err() && cluster.node(leader).status().last_log_index > before
+    })
+    .await;
+    eventually("one member is a learner", || async {
+        cluster.node(1).members().iter().any(|(.., voter)| !voter)
+    })
+    .await;
 }

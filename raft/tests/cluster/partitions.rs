@@ -1,4 +1,4 @@
-//! Cut links and missing majorities: the majority goes on, the minority is honest about itself.
+//! Network partitions: the majority continues, and the minority reports correct errors.
 
 use std::{
     collections::BTreeMap,
@@ -9,27 +9,30 @@ use std::{
     time::Duration,
 };
 
-use pygmy_raft::node::{Freshness, ReadError, WriteError};
+use pygmy_raft::{
+    node::{Freshness, ReadError},
+    proposal::WriteError,
+};
 use pygmy_storage::command::Outcome;
 use tokio::net::TcpListener;
 
 use crate::harness::{Cluster, DEADLINE, Load, SHORT, eventually, orders_by_reference, refused};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_deposed_leader_refuses_and_the_majority_goes_on() {
+async fn deposed_leader_refuses_while_majority_continues() {
     let cluster = Cluster::started(3, 100).await;
     let deposed = cluster.leader().await;
     let majority = cluster.others(deposed);
     cluster.isolate(deposed);
 
-    // It may believe for a moment that it still leads; that must not be enough for anything.
+    // The deposed leader still considers itself the leader for a short time.
     let read = refused(cluster.read(deposed, Freshness::Linearizable, SHORT).await);
     assert_eq!(read, ReadError::NoLeader);
-    let fate = refused(cluster.buy(deposed, "cut off", SHORT).await);
+    let error = refused(cluster.buy(deposed, "isolated", SHORT).await);
     let bounded = Freshness::Stale(Some(Duration::from_millis(300)));
     let stale = refused(cluster.read(deposed, bounded, SHORT).await);
     assert!(matches!(stale, ReadError::TooStale { staleness_ms: Some(_) }), "{stale:?}");
-    cluster.read(deposed, Freshness::Stale(None), SHORT).await.expect("lookups go on");
+    cluster.read(deposed, Freshness::Stale(None), SHORT).await.expect("stale reads are served");
 
     let leader = cluster.leader_among(&majority).await;
     assert_ne!(leader, deposed);
@@ -46,24 +49,24 @@ async fn a_deposed_leader_refuses_and_the_majority_goes_on() {
     cluster.heal();
     cluster.all_serve().await;
     let view = cluster.assert_equal().await;
-    let there = orders_by_reference(&view).contains_key("cut off");
-    assert!(!(there && fate.not_applied()), "{fate} said that nothing would happen");
-    // Asked again with its key, it is found out, and happens once.
-    let order = cluster.buy_surely("cut off").await;
-    bought.insert("cut off".to_owned(), order);
+    let is_applied = orders_by_reference(&view).contains_key("isolated");
+    assert!(!(is_applied && error.not_applied()), "applied, but the error was {error}");
+    // A retry with the same key returns the outcome, and the order exists once.
+    let order = cluster.buy_with_retries("isolated").await;
+    bought.insert("isolated".to_owned(), order);
     cluster.assert_bought(&bought).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_that_nobody_hears_is_replaced() {
+async fn leader_that_only_receives_is_replaced() {
     let cluster = Cluster::started(3, 100).await;
-    let silent = cluster.leader().await;
-    for other in cluster.others(silent) {
-        cluster.cut_one_way(silent, other);
+    let muted = cluster.leader().await;
+    for other in cluster.others(muted) {
+        cluster.cut_one_way(muted, other);
     }
-    let majority = cluster.others(silent);
+    let majority = cluster.others(muted);
     let leader = cluster.leader_among(&majority).await;
-    assert_ne!(leader, silent);
+    assert_ne!(leader, muted);
     let bought = {
         let order = cluster.buy(majority[0], "by the majority", DEADLINE).await.unwrap();
         let Outcome::Ordered(order) = order.outcome else { panic!("{order:?}") };
@@ -75,66 +78,66 @@ async fn a_leader_that_nobody_hears_is_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_reaches_the_leader_no_more_does_not_disturb_the_others() {
+async fn isolated_follower_does_not_depose_leader() {
     let cluster = Arc::new(Cluster::started(3, 100_000).await);
     let leader = cluster.leader().await;
     let term = cluster.node(leader).status().term;
-    let away = cluster.others(leader)[0];
+    let isolated = cluster.others(leader)[0];
     let load = Load::start(&cluster, 2);
-    cluster.isolate(away);
-    load.goes_on(30).await;
-    eventually("the node that is away notices", || async {
+    cluster.isolate(isolated);
+    load.await_orders(30).await;
+    eventually("the isolated node is stale", || async {
         let bounded = Freshness::Stale(Some(Duration::from_millis(300)));
-        cluster.read(away, bounded, SHORT).await.is_err()
+        cluster.read(isolated, bounded, SHORT).await.is_err()
     })
     .await;
     cluster.heal();
-    load.goes_on(30).await;
+    load.await_orders(30).await;
     let bought = load.finish().await;
     cluster.all_serve().await;
-    // It asked before it stood for election, and was told that there is a leader.
+    // The others refused its pre-vote, because they had a leader.
     assert_eq!(cluster.node(leader).status().term, term);
     cluster.assert_bought(&bought).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_minority_fails_honestly() {
+async fn minority_reports_correct_write_errors() {
     let cluster = Cluster::started(3, 100).await;
     let mut bought = cluster.buy_many("before", 3).await;
-    let left = 1;
-    for other in cluster.others(left) {
+    let running = 1;
+    for other in cluster.others(running) {
         cluster.crash(other).await;
     }
-    let mut fates = Vec::new();
+    let mut errors = Vec::new();
     for number in 0..3 {
         let name = format!("alone-{number}");
-        fates.push((refused(cluster.buy(left, &name, SHORT).await), name));
+        errors.push((refused(cluster.buy(running, &name, SHORT).await), name));
     }
-    let read = refused(cluster.read(left, Freshness::Linearizable, SHORT).await);
+    let read = refused(cluster.read(running, Freshness::Linearizable, SHORT).await);
     assert_eq!(read, ReadError::NoLeader);
-    let view = cluster.read(left, Freshness::Stale(None), SHORT).await.unwrap();
-    assert_eq!(view.state.order_count(), 3, "nothing of it shows");
+    let view = cluster.read(running, Freshness::Stale(None), SHORT).await.unwrap();
+    assert_eq!(view.state.order_count(), 3, "an uncommitted order is visible");
 
-    for other in cluster.others(left) {
+    for other in cluster.others(running) {
         cluster.start(other).await;
     }
     cluster.all_serve().await;
     let view = cluster.assert_equal().await;
-    for (fate, name) in fates {
-        let there = orders_by_reference(&view).contains_key(&name);
-        assert!(!(there && fate.not_applied()), "{name}: {fate} said that nothing would happen");
-        let order = cluster.buy_surely(&name).await;
+    for (error, name) in errors {
+        let is_applied = orders_by_reference(&view).contains_key(&name);
+        assert!(!(is_applied && error.not_applied()), "{name}: applied, but the error was {error}");
+        let order = cluster.buy_with_retries(&name).await;
         bought.insert(name, order);
     }
     cluster.assert_bought(&bought).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_partitions_come_and_go_everything_ends_equal() {
+async fn replicas_are_equal_after_partitions() {
     let cluster = Arc::new(Cluster::started(3, 100_000).await);
     let load = Load::start(&cluster, 4);
     for round in 0..4usize {
-        load.goes_on(20).await;
+        load.await_orders(20).await;
         let leader = cluster.leader().await;
         let other = cluster.others(leader)[round % 2];
         match round {
@@ -143,38 +146,38 @@ async fn what_partitions_come_and_go_everything_ends_equal() {
             2 => cluster.cut_one_way(other, leader),
             _ => cluster.isolate(other),
         }
-        load.goes_on(20).await;
+        load.await_orders(20).await;
         cluster.heal();
     }
-    load.goes_on(20).await;
+    load.await_orders(20).await;
     let bought = load.finish().await;
     cluster.all_serve().await;
     cluster.assert_bought(&bought).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_write_that_never_left_the_node_is_not_in_doubt() {
+async fn unsent_write_is_certainly_not_applied() {
     let cluster = Cluster::started(3, 100).await;
     let leader = cluster.leader().await;
     let others = cluster.others(leader);
-    // Its election is lost before it begins, and it goes on to believe in the leader that is gone.
+    // The last node cannot win an election, so it still considers the crashed node the leader.
     cluster.crash(leader).await;
     cluster.crash(others[0]).await;
-    // What takes connections there says nothing on them.
-    let deaf = TcpListener::bind(cluster.peer(leader)).await.unwrap();
-    let asked = Arc::new(AtomicBool::new(false));
-    let held = tokio::spawn({
-        let asked = asked.clone();
+    // This server accepts connections and never answers.
+    let silent = TcpListener::bind(cluster.peer(leader)).await.unwrap();
+    let is_called = Arc::new(AtomicBool::new(false));
+    let server = tokio::spawn({
+        let is_called = is_called.clone();
         async move {
-            let mut held = Vec::new();
+            let mut connections = Vec::new();
             loop {
-                held.push(deaf.accept().await.unwrap());
-                asked.store(true, Ordering::Relaxed);
+                connections.push(silent.accept().await.unwrap());
+                is_called.store(true, Ordering::Relaxed);
             }
         }
     });
-    let fate = refused(cluster.buy(others[1], "never sent", SHORT).await);
-    assert!(asked.load(Ordering::Relaxed), "nobody was asked");
-    assert_eq!(fate, WriteError::NoLeader);
-    held.abort();
+    let error = refused(cluster.buy(others[1], "never sent", SHORT).await);
+    assert!(is_called.load(Ordering::Relaxed), "the node did not connect to the leader");
+    assert_eq!(error, WriteError::NoLeader);
+    server.abort();
 }

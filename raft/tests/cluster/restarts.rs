@@ -1,55 +1,58 @@
-//! Nodes that go and come back: with their log, from a snapshot, all at once, after a power cut.
+//! Restarts of nodes: with their log, from a snapshot, all at once, after a power cut.
 
 use std::sync::Arc;
 
-use pygmy_storage::changes::{ChangeKind, Changes};
+use pygmy_storage::{
+    changes::{ChangeKind, Changes},
+    command::Outcome,
+};
 
 use crate::harness::{Cluster, DEADLINE, Disk, Load, eventually};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_follower_that_was_away_past_a_purge_comes_back_by_snapshot() {
+async fn lagging_follower_installs_snapshot_after_purge() {
     let cluster = Cluster::started(3, 10_000).await;
     let early = cluster.buy_many("early", 5).await;
     let leader = cluster.leader().await;
-    let [away, other] = cluster.others(leader)[..] else { panic!("three nodes") };
-    let had = cluster.node(away).status().last_log_index.unwrap();
-    cluster.crash(away).await;
+    let [lagging, other] = cluster.others(leader)[..] else { panic!("three nodes") };
+    let last = cluster.node(lagging).status().last_log_index.unwrap();
+    cluster.crash(lagging).await;
 
-    let mut bought = cluster.buy_many("while away", 150).await;
+    let mut bought = cluster.buy_many("late", 150).await;
     bought.extend(early);
-    eventually("the leader has purged what the follower lacks", || async {
-        cluster.node(leader).status().purged_index.is_some_and(|purged| purged > had + 1)
+    eventually("the leader has purged entries that the follower lacks", || async {
+        cluster.node(leader).status().purged_index.is_some_and(|purged| purged > last + 1)
     })
     .await;
-    cluster.start(away).await;
+    cluster.start(lagging).await;
     cluster.all_serve().await;
     cluster.assert_bought(&bought).await;
-    let status = cluster.node(away).status();
+    let status = cluster.node(lagging).status();
     assert!(
-        status.purged_index.is_some_and(|purged| purged > had + 1),
-        "its log must begin after a snapshot: {status:?}, it had {had}"
+        status.purged_index.is_some_and(|purged| purged > last + 1),
+        "its log must begin after a snapshot: {status:?}, it ended at {last}"
     );
 
-    // What changed while it was away is known from the snapshot, without a gap.
+    // The snapshot contains all changes, without a gap.
     let changes = |id| cluster.node(id).view().changes(0, usize::MAX).unwrap();
-    let Changes::Page(page) = changes(away) else { panic!("it has no changes from the start") };
+    let Changes::Page(page) = changes(lagging) else { panic!("it lacks the first changes") };
     let orders = page.changes.iter().filter(|change| change.kind == ChangeKind::Order);
     assert!(orders.map(|change| change.id).eq(1..=bought.len() as u64));
-    assert_eq!(changes(away), changes(leader));
+    assert_eq!(changes(lagging), changes(leader));
 
-    // It leads now, and remembers the requests of a time that it knows from the snapshot only.
+    // The snapshot contains the idempotency records: as the leader it returns the old outcomes.
     cluster.crash(other).await;
-    eventually("the one that was away leads", || async {
-        if !cluster.node(away).is_leader() {
-            cluster.ask(leader, |node| async move { node.hand_over().await }).await;
+    eventually("the restarted node leads", || async {
+        if !cluster.node(lagging).is_leader() {
+            cluster.ask(leader, |node| async move { node.transfer_leadership().await }).await;
         }
-        cluster.node(away).is_leader()
+        cluster.node(lagging).is_leader()
     })
     .await;
     for (name, order) in &bought {
-        let again = cluster.buy(away, name, DEADLINE).await.unwrap();
-        assert!(again.replayed, "{name}");
-        assert_eq!(again.outcome, pygmy_storage::command::Outcome::Ordered(*order), "{name}");
+        let retry = cluster.buy(lagging, name, DEADLINE).await.unwrap();
+        assert!(retry.replayed, "{name}");
+        assert_eq!(retry.outcome, Outcome::Ordered(*order), "{name}");
     }
     cluster.start(other).await;
     cluster.all_serve().await;
@@ -57,7 +60,7 @@ async fn a_follower_that_was_away_past_a_purge_comes_back_by_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn everybody_stopped_and_started_again_keeps_everything() {
+async fn full_restart_keeps_all_orders() {
     let cluster = Cluster::started(3, 1000).await;
     let mut bought = cluster.buy_many("first", 30).await;
     for id in cluster.ids() {
@@ -71,20 +74,20 @@ async fn everybody_stopped_and_started_again_keeps_everything() {
     }
     cluster.start_all().await;
     cluster.assert_bought(&bought).await;
-    cluster.buy_surely("third").await;
+    cluster.buy_with_retries("third").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_power_cut_of_everybody_under_load_loses_no_confirmed_order() {
+async fn power_cut_of_all_nodes_keeps_confirmed_orders() {
     let cluster = Arc::new(Cluster::started(3, 100_000).await);
     let load = Load::start(&cluster, 4);
     for round in 0..3usize {
-        load.goes_on(40).await;
+        load.await_orders(40).await;
         for id in cluster.ids() {
             cluster.crash(id).await;
         }
         for (number, id) in cluster.ids().into_iter().enumerate() {
-            // Of what was not synced, a disk may have written nothing, all, or some.
+            // A disk may have written none, all or some of the unsynced data.
             cluster.memory(id).power_cut(|unsynced| match (round + number) % 3 {
                 0 => 0,
                 1 => unsynced,
@@ -93,33 +96,33 @@ async fn a_power_cut_of_everybody_under_load_loses_no_confirmed_order() {
         }
         cluster.start_all().await;
     }
-    load.goes_on(20).await;
+    load.await_orders(20).await;
     let bought = load.finish().await;
     cluster.all_serve().await;
     cluster.assert_bought(&bought).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nodes_killed_in_turn_under_load_keep_everything() {
+async fn crashes_one_by_one_keep_confirmed_orders() {
     let cluster = Arc::new(Cluster::started(3, 100_000).await);
     let load = Load::start(&cluster, 4);
     for id in cluster.ids() {
-        load.goes_on(30).await;
+        load.await_orders(30).await;
         cluster.crash(id).await;
         cluster.memory(id).power_cut(|_| 0);
-        load.goes_on(30).await;
+        load.await_orders(30).await;
         cluster.start(id).await;
     }
-    load.goes_on(30).await;
+    load.await_orders(30).await;
     let bought = load.finish().await;
     cluster.all_serve().await;
     cluster.assert_bought(&bought).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn on_real_disks_everything_is_there_after_crashes_and_stops() {
+async fn real_disks_keep_confirmed_orders_after_restarts() {
     let dir = tempfile::tempdir().unwrap();
-    let cluster = Cluster::seats(3).await;
+    let cluster = Cluster::stopped(3).await;
     for id in cluster.ids() {
         cluster.set_disk(id, Disk::Dir(dir.path().join(id.to_string())));
     }
@@ -127,12 +130,12 @@ async fn on_real_disks_everything_is_there_after_crashes_and_stops() {
     cluster.start_all().await;
     cluster.put_item(100_000).await;
     let load = Load::start(&cluster, 4);
-    load.goes_on(60).await;
+    load.await_orders(60).await;
     let leader = cluster.leader().await;
     cluster.crash(leader).await;
-    load.goes_on(30).await;
+    load.await_orders(30).await;
     cluster.start(leader).await;
-    load.goes_on(30).await;
+    load.await_orders(30).await;
     let bought = load.finish().await;
     cluster.all_serve().await;
     cluster.assert_bought(&bought).await;

@@ -1,5 +1,5 @@
-//! A node's disk: a volume in memory that the power can be cut from at any operation, and that can
-//! be made to lie about its syncs.
+//! The simulated disk: a volume in memory. Its power can be cut before any operation, and it can
+//! ignore syncs.
 
 use std::{
     io::{self, Read, Write},
@@ -19,24 +19,26 @@ use pygmy_storage::{
 
 use crate::runtime::lock;
 
-/// What one incarnation of a node sees of its disk.
+/// The disk of one node process.
 #[derive(Debug, Clone)]
 pub(crate) struct Disk {
     volume: MemoryVolume,
     power: Arc<Power>,
-    lies: bool,
+    ignores_syncs: bool,
 }
 
 #[derive(Debug, Default)]
 struct Power {
-    /// Operations until the power goes; `None` for many.
+    /// The number of operations until the power fails; `None` for no failure.
     fuse: Mutex<Option<u64>>,
     off: AtomicBool,
 }
 
 impl Power {
-    /// Called before whatever changes the disk.
-    fn draw(&self) -> Result<()> {
+    /// Counts an operation. Called before every change of the disk.
+    ///
+    /// Errors: the power is off.
+    fn count_operation(&self) -> Result<()> {
         let mut fuse = lock(&self.fuse);
         if let Some(left) = fuse.as_mut() {
             *left = left.saturating_sub(1);
@@ -52,12 +54,12 @@ impl Power {
 }
 
 impl Disk {
-    /// `lies`: a sync is said to be done and is not.
-    pub(crate) fn new(volume: MemoryVolume, lies: bool) -> Self {
-        Self { volume, power: Arc::default(), lies }
+    /// With `ignores_syncs`, a sync reports success without any effect.
+    pub(crate) fn new(volume: MemoryVolume, ignores_syncs: bool) -> Self {
+        Self { volume, power: Arc::default(), ignores_syncs }
     }
 
-    /// Lets the power go after so many more operations; `None` for never.
+    /// Cuts the power after this many further operations; `None` for never.
     pub(crate) fn set_fuse(&self, operations: Option<u64>) {
         *lock(&self.power.fuse) = operations;
     }
@@ -66,7 +68,7 @@ impl Disk {
         self.power.off.load(Ordering::Relaxed)
     }
 
-    /// Nothing of this incarnation reaches the volume any more.
+    /// Cuts the power: this process cannot change the volume any more.
     pub(crate) fn switch_off(&self) {
         self.power.off.store(true, Ordering::Relaxed);
     }
@@ -74,9 +76,10 @@ impl Disk {
 
 impl Volume for Disk {
     fn open_engine(&self, name: &str) -> Result<Arc<dyn Engine>> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         let engine = self.volume.open_engine(name)?;
-        Ok(Arc::new(DiskEngine { engine, power: self.power.clone(), lies: self.lies }))
+        let (power, ignores_syncs) = (self.power.clone(), self.ignores_syncs);
+        Ok(Arc::new(DiskEngine { engine, power, ignores_syncs }))
     }
 
     fn engines(&self) -> Result<Vec<String>> {
@@ -84,12 +87,12 @@ impl Volume for Disk {
     }
 
     fn remove_engine(&self, name: &str) -> Result<()> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         self.volume.remove_engine(name)
     }
 
     fn create_file(&self, name: &str) -> Result<Box<dyn NewFile>> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         let file = self.volume.create_file(name)?;
         Ok(Box::new(DiskFile { file, power: self.power.clone() }))
     }
@@ -103,17 +106,17 @@ impl Volume for Disk {
     }
 
     fn remove_file(&self, name: &str) -> Result<()> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         self.volume.remove_file(name)
     }
 
     fn rename_file(&self, from: &str, to: &str) -> Result<()> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         self.volume.rename_file(from, to)
     }
 
     fn scratch(&self) -> Result<Scratch> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         self.volume.scratch()
     }
 
@@ -126,7 +129,7 @@ impl Volume for Disk {
 struct DiskEngine {
     engine: Arc<dyn Engine>,
     power: Arc<Power>,
-    lies: bool,
+    ignores_syncs: bool,
 }
 
 impl Engine for DiskEngine {
@@ -139,13 +142,13 @@ impl Engine for DiskEngine {
     }
 
     fn write(&self, batch: Batch) -> Result<()> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         self.engine.write(batch)
     }
 
     fn sync(&self) -> Result<()> {
-        self.power.draw()?;
-        match self.lies {
+        self.power.count_operation()?;
+        match self.ignores_syncs {
             true => Ok(()),
             false => self.engine.sync(),
         }
@@ -163,7 +166,7 @@ struct DiskFile {
 
 impl Write for DiskFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         self.file.write(bytes)
     }
 
@@ -174,7 +177,7 @@ impl Write for DiskFile {
 
 impl NewFile for DiskFile {
     fn commit(self: Box<Self>) -> Result<()> {
-        self.power.draw()?;
+        self.power.count_operation()?;
         self.file.commit()
     }
 }

@@ -1,18 +1,18 @@
-//! Whole clusters of ours in a simulated world: runtime, clock, network and disks from one seed.
+//! Deterministic simulation of whole clusters: one seed decides runtime, clocks, network and disks.
 //!
 //! The same seed gives the same run, event by event. `PYGMY_SIM_SEED=17` runs one seed and prints
-//! what happened, `PYGMY_SIM_SEEDS=1000` runs so many instead of the few that every build runs.
+//! its trace. `PYGMY_SIM_SEEDS=1000` runs this many seeds instead of the default.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 mod clients;
+mod cluster;
 mod disk;
 mod nemesis;
 mod network;
 mod oracle;
 mod runtime;
 mod trace;
-mod world;
 
 use std::{
     collections::BTreeMap,
@@ -24,131 +24,137 @@ use std::{
 };
 
 use openraft_rt::AsyncRuntime;
-use pygmy_raft::node::{Freshness, WriteError};
+use pygmy_raft::{node::Freshness, proposal::WriteError};
 use pygmy_storage::{command::Command, level::Level, query::View};
 
 use crate::{
     clients::Ledger,
-    oracle::{Fate, Purchase},
+    cluster::{NODES, SimCluster},
+    oracle::{ObservedOutcome, Purchase},
     runtime::{Chance, Runtime, lock, right_time_ms},
     trace::Run,
-    world::{NODES, World},
 };
 
+/// The default number of seeds.
 const SEEDS: u64 = 20;
-/// How long harm is done, in virtual time.
-const HARM: Duration = Duration::from_secs(5);
-/// How long a healed cluster may take until everything works again.
+/// The duration of the fault injection, in virtual time.
+const FAULTS_DURATION: Duration = Duration::from_secs(5);
+/// The longest time until a cluster without faults works again.
 const RECOVERY_MAX: Duration = Duration::from_secs(10);
-/// How far log time may be off in the end: less than a second, whatever clocks did.
-const TIME_OFF_MS: u64 = 1000;
-/// Virtual time in which any run must have ended.
+/// The largest error of log time at the end of a run.
+const TIME_ERROR_MAX_MS: u64 = 1000;
+/// The longest run, in virtual time.
 const RUN_MAX: Duration = Duration::from_secs(90);
 
-/// A deliberate fault of the world, which the oracle has to notice.
+/// A fault that breaks the assumptions of Raft. The oracle must detect its effects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fault {
-    /// None: everything keeps its contract.
     None,
-    /// Disks say that they synced and did not.
+    /// Disks report syncs that they did not make.
     LyingDisk,
-    /// A node comes back under its old id with an empty log.
+    /// A crashed node restarts with its old id and an empty log.
     ForgottenDisk,
 }
 
 fn run(seed: u64, fault: Fault) -> Run {
     let mut runtime = Runtime::with_seed(seed);
     runtime.block_on(async move {
-        let world = World::new(seed, fault);
-        let played = world.scope.spawn(play(world.clone()));
-        if Runtime::timeout(RUN_MAX, played).await.is_err() {
-            world.trace.violation("the run does not end");
+        let cluster = SimCluster::new(seed, fault);
+        let scenario = cluster.scope.spawn(run_scenario(cluster.clone()));
+        if Runtime::timeout(RUN_MAX, scenario).await.is_err() {
+            cluster.trace.violation("the run does not end");
         }
-        world.end();
-        world.trace.to_run()
+        cluster.end();
+        cluster.trace.to_run()
     })
 }
 
-/// The scenario: harm under load, then healing, then everything is looked at.
-async fn play(world: Arc<World>) {
-    for who in 0..NODES {
-        world.start(who);
+/// The scenario: faults under load, then recovery, then all checks.
+async fn run_scenario(cluster: Arc<SimCluster>) {
+    for slot in 0..NODES {
+        cluster.start(slot);
     }
-    // Some worlds are harmed while the cluster is still being formed.
-    if !world.seed.is_multiple_of(3) {
-        recover(&world).await;
+    // With every third seed, the faults begin during the bootstrap.
+    if !cluster.seed.is_multiple_of(3) {
+        recover(&cluster).await;
     }
-    let until = world.trace.now() + HARM;
+    let until = cluster.trace.now() + FAULTS_DURATION;
     let ledger = Arc::new(Ledger::default());
-    drop(world.scope.spawn(nemesis::attend(world.clone())));
-    let raging = world.scope.spawn(nemesis::rage(world.clone(), until));
+    drop(cluster.scope.spawn(nemesis::restart_after_power_cuts(cluster.clone())));
+    let faults = cluster.scope.spawn(nemesis::inject_faults(cluster.clone(), until));
     let mut clients =
-        vec![world.scope.spawn(clients::supply(world.clone(), ledger.clone(), until))];
+        vec![cluster.scope.spawn(clients::supply(cluster.clone(), ledger.clone(), until))];
     for n in 1..=5 {
-        let buying = clients::buy(world.clone(), format!("buyer{n}"), ledger.clone(), until);
-        clients.push(world.scope.spawn(buying));
+        let buying = clients::buy(cluster.clone(), format!("buyer{n}"), ledger.clone(), until);
+        clients.push(cluster.scope.spawn(buying));
     }
     for n in 1..=2 {
-        clients.push(world.scope.spawn(clients::read(world.clone(), format!("reader{n}"), until)));
+        clients.push(cluster.scope.spawn(clients::read(
+            cluster.clone(),
+            format!("reader{n}"),
+            until,
+        )));
     }
-    // A client that panicked has told the trace.
+    // The trace contains the panics of clients.
     for client in clients {
         let _ = client.await;
     }
-    let _ = raging.await;
-    if world.trace.is_violated() {
+    let _ = faults.await;
+    if cluster.trace.is_violated() {
         return;
     }
-    heal(&world).await;
-    if !recover(&world).await {
+    heal(&cluster).await;
+    if !recover(&cluster).await {
         return;
     }
-    resolve(&world, &ledger).await;
-    if !raise_level(&world).await || !check_log_time(&world).await {
+    resolve(&cluster, &ledger).await;
+    if !raise_level(&cluster).await || !check_log_time(&cluster).await {
         return;
     }
-    if let Some(views) = settle(&world).await {
-        world.oracle.check_replicas(&views);
+    if let Some(views) = settle(&cluster).await {
+        cluster.oracle.check_replicas(&views);
         let bought: Vec<Purchase> = lock(&ledger.bought).iter().map(|(p, ..)| p.clone()).collect();
-        world.oracle.check_orders(&views[0].1, &bought, &lock(&ledger.delivered));
+        cluster.oracle.check_orders(&views[0].1, &bought, &lock(&ledger.delivered));
     }
-    world.oracle.check_real_time();
+    cluster.oracle.check_real_time();
 }
 
-/// Everything works again, and every node is back.
-async fn heal(world: &Arc<World>) {
-    // What was to mend later has mended by then.
+/// Ends all faults and starts all nodes.
+async fn heal(cluster: &Arc<SimCluster>) {
+    // All delayed actions of the fault injection have run after this.
     Runtime::sleep(Duration::from_secs(3)).await;
-    world.trace.event("heal");
-    world.network.mend_all();
-    for who in 0..NODES {
-        world.set_disk_ms(who, 3);
-        world.set_fuse(who, None);
-        world.start(who);
+    cluster.trace.event("heal");
+    cluster.network.restore_all();
+    for slot in 0..NODES {
+        cluster.set_disk_ms(slot, 3);
+        cluster.set_fuse(slot, None);
+        cluster.start(slot);
     }
 }
 
-/// Waits until every node answers a linearizable read. Bounded: a healed cluster is live.
-async fn recover(world: &Arc<World>) -> bool {
-    let until = world.trace.now() + RECOVERY_MAX;
-    for who in 0..NODES {
+/// Waits until every node answers a linearizable read, at most [`RECOVERY_MAX`].
+async fn recover(cluster: &Arc<SimCluster>) -> bool {
+    let until = cluster.trace.now() + RECOVERY_MAX;
+    for slot in 0..NODES {
         loop {
             let wait = Duration::from_millis(500);
-            let read = world.ask(who, |node| async move {
+            let read = cluster.ask(slot, |node| async move {
                 node.read(Freshness::Linearizable, wait).await.map(|view| view.index())
             });
             match read.await {
                 Ok(Ok(index)) => {
-                    world.trace.event(format!("{who} is back at {index}"));
+                    cluster.trace.event(format!("{slot} has recovered at {index}"));
                     break;
                 }
-                Ok(Err(error)) if world.trace.now() >= until => {
-                    let status = world.node(who).map(|node| node.status());
-                    world.trace.violation(format!("{who} is not back: {error}; {status:?}"));
+                Ok(Err(error)) if cluster.trace.now() >= until => {
+                    let status = cluster.node(slot).map(|node| node.status());
+                    cluster
+                        .trace
+                        .violation(format!("{slot} does not recover: {error}; {status:?}"));
                     return false;
                 }
-                Err(error) if world.trace.now() >= until => {
-                    world.trace.violation(format!("{who} is not back: {error:?}"));
+                Err(error) if cluster.trace.now() >= until => {
+                    cluster.trace.violation(format!("{slot} does not recover: {error:?}"));
                     return false;
                 }
                 Ok(Err(_)) | Err(_) => Runtime::sleep(Duration::from_millis(20)).await,
@@ -158,106 +164,106 @@ async fn recover(world: &Arc<World>) -> bool {
     true
 }
 
-/// Upgrades the nodes that still run the earlier version, and waits until the cluster's feature level
-/// has followed everywhere.
-async fn raise_level(world: &Arc<World>) -> bool {
-    world.upgrade_all().await;
-    let until = world.trace.now() + RECOVERY_MAX;
+/// Upgrades all nodes, and waits until each has the newest feature level.
+async fn raise_level(cluster: &Arc<SimCluster>) -> bool {
+    cluster.upgrade_all().await;
+    let until = cluster.trace.now() + RECOVERY_MAX;
     loop {
-        let levels: Vec<_> = (0..NODES).map(|who| Some(world.node(who)?.level())).collect();
+        let levels: Vec<_> = (0..NODES).map(|slot| Some(cluster.node(slot)?.level())).collect();
         if levels.iter().all(|level| *level == Some(Level::LATEST)) {
-            world.trace.count("levels raised");
-            return recover(world).await;
+            cluster.trace.count("levels raised");
+            return recover(cluster).await;
         }
-        if world.trace.now() >= until {
-            world.trace.violation(format!("the feature level does not rise: {levels:?}"));
+        if cluster.trace.now() >= until {
+            cluster.trace.violation(format!("the feature level does not rise: {levels:?}"));
             return false;
         }
         Runtime::sleep(Duration::from_millis(20)).await;
     }
 }
 
-/// Waits until a new entry has the right time, whatever single clocks said meanwhile. Log time that went
-/// ahead could not come back.
-async fn check_log_time(world: &Arc<World>) -> bool {
-    if !world.has_jumping_clocks() {
+/// Waits until a new entry has the right log time. This fails if a wrong clock has ever advanced
+/// log time, because it never falls.
+async fn check_log_time(cluster: &Arc<SimCluster>) -> bool {
+    if !cluster.has_jumping_clocks() {
         return true;
     }
-    let until = world.trace.now() + RECOVERY_MAX;
+    let until = cluster.trace.now() + RECOVERY_MAX;
     loop {
-        let before = right_time_ms(&world.trace);
-        let ticked = world.ask(0, |node| async move {
+        let before = right_time_ms(&cluster.trace);
+        let ticked = cluster.ask(0, |node| async move {
             let reply = node.write(None, Command::Tick, Duration::from_secs(2)).await?;
             let at = Freshness::AtIndex(reply.applied.index);
             let view = node.read(at, Duration::from_secs(2)).await;
             Ok::<_, WriteError>(view.ok().map(|view| view.state.log_time_ms()))
         });
         let log_time = ticked.await;
-        let right = before.saturating_sub(TIME_OFF_MS)..=right_time_ms(&world.trace) + TIME_OFF_MS;
+        let earliest = before.saturating_sub(TIME_ERROR_MAX_MS);
+        let right = earliest..=right_time_ms(&cluster.trace) + TIME_ERROR_MAX_MS;
         if let Ok(Ok(Some(log_time))) = log_time
             && right.contains(&log_time)
         {
             return true;
         }
-        if world.trace.now() >= until {
-            world.trace.violation(format!("log time is {log_time:?}, and it is {right:?}"));
+        if cluster.trace.now() >= until {
+            cluster.trace.violation(format!("log time is {log_time:?}, expected {right:?}"));
             return false;
         }
         Runtime::sleep(Duration::from_millis(100)).await;
     }
 }
 
-/// Asks again, with their keys, for what is unknown and for some of what is known: the former is
-/// found out, the latter must come out the same.
-async fn resolve(world: &Arc<World>, ledger: &Ledger) {
-    let chance = Chance::new(world.seed, "resolve");
+/// Retries all writes with an unknown outcome, and some with a known one, with the same keys. The
+/// former get an outcome, and the latter must get the same one.
+async fn resolve(cluster: &Arc<SimCluster>, ledger: &Ledger) {
+    let chance = Chance::new(cluster.seed, "resolve");
     let open = std::mem::take(&mut *lock(&ledger.open));
     for (key, command) in open {
-        let (fate, _) = clients::write(world, &chance, 5, Some(key), &command).await;
-        match fate {
-            Fate::Known(index, outcome) => {
-                clients::note_change(ledger, &command, index, &outcome);
+        let (observed, _) = clients::write(cluster, &chance, 5, Some(key), &command).await;
+        match observed {
+            ObservedOutcome::Known(index, outcome) => {
+                clients::record_change(ledger, &command, index, &outcome);
             }
-            Fate::NotApplied | Fate::Unknown => {
-                world.trace.violation("a change of stock cannot be found out");
+            ObservedOutcome::NotApplied | ObservedOutcome::Unknown => {
+                cluster.trace.violation("a retried change of stock has no outcome");
             }
         }
     }
     let bought = lock(&ledger.bought).clone();
     for (number, (purchase, key, command)) in bought.into_iter().enumerate() {
-        let unknown = purchase.fate == Fate::Unknown;
+        let unknown = purchase.observed == ObservedOutcome::Unknown;
         let (Some(key), true) = (key, unknown || chance.percent(15)) else { continue };
-        if purchase.fate == Fate::NotApplied {
+        if purchase.observed == ObservedOutcome::NotApplied {
             continue;
         }
-        let (fate, reply) = clients::write(world, &chance, 5, Some(key), &command).await;
-        world.trace.expect(matches!(fate, Fate::Known(..)), || {
-            format!("{purchase:?} cannot be found out: {fate:?}")
+        let (observed, reply) = clients::write(cluster, &chance, 5, Some(key), &command).await;
+        cluster.trace.expect(matches!(observed, ObservedOutcome::Known(..)), || {
+            format!("{purchase:?} has no outcome after a retry: {observed:?}")
         });
         if unknown {
-            lock(&ledger.bought)[number].0.fate = fate;
+            lock(&ledger.bought)[number].0.observed = observed;
             continue;
         }
         let replayed = reply.is_some_and(|reply| reply.applied.replayed);
-        let same = replayed && fate == purchase.fate;
-        world.trace.expect(same, || format!("{purchase:?} asked again: {fate:?}"));
-        world.trace.count("outcomes replayed");
+        let same = replayed && observed == purchase.observed;
+        cluster.trace.expect(same, || format!("{purchase:?} has another outcome: {observed:?}"));
+        cluster.trace.count("outcomes replayed");
     }
 }
 
-/// Waits until all nodes have applied the same, and gives what they have.
-async fn settle(world: &Arc<World>) -> Option<Vec<(String, Arc<View>)>> {
-    let until = world.trace.now() + RECOVERY_MAX;
+/// Waits until all nodes have applied the same index. Returns their views.
+async fn settle(cluster: &Arc<SimCluster>) -> Option<Vec<(String, Arc<View>)>> {
+    let until = cluster.trace.now() + RECOVERY_MAX;
     loop {
         let views: Vec<_> = (0..NODES)
-            .filter_map(|who| Some((world.address(who).to_owned(), world.node(who)?.view())))
+            .filter_map(|slot| Some((cluster.address(slot).to_owned(), cluster.node(slot)?.view())))
             .collect();
         let index = views.first().map_or(0, |(_, view)| view.index());
         if views.len() == NODES && views.iter().all(|(_, view)| view.index() == index) {
             return Some(views);
         }
-        if world.trace.now() >= until {
-            world.trace.violation("the replicas do not come to the same index");
+        if cluster.trace.now() >= until {
+            cluster.trace.violation("the replicas do not reach the same index");
             return None;
         }
         Runtime::sleep(Duration::from_millis(20)).await;
@@ -268,7 +274,7 @@ fn number_in_env(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().expect("a seed is a number"))
 }
 
-/// Runs seeds on all processors, gives the runs that went wrong and what was counted in all.
+/// Runs seeds in parallel. Returns the runs with violations, and the event counts of all runs.
 fn run_all(seeds: &[u64], fault: Fault) -> (Vec<(u64, Run)>, BTreeMap<&'static str, u64>) {
     let next = AtomicU64::new(0);
     let results = Mutex::new((Vec::new(), BTreeMap::<&'static str, u64>::new()));
@@ -278,8 +284,8 @@ fn run_all(seeds: &[u64], fault: Fault) -> (Vec<(u64, Run)>, BTreeMap<&'static s
             let Some(seed) = seeds.get(at) else { return };
             let run = run(*seed, fault);
             let mut results = lock(&results);
-            for (what, count) in &run.counts {
-                *results.1.entry(what).or_default() += count;
+            for (event, count) in &run.counts {
+                *results.1.entry(event).or_default() += count;
             }
             if !run.violations.is_empty() {
                 results.0.push((*seed, run));
@@ -298,7 +304,7 @@ fn run_all(seeds: &[u64], fault: Fault) -> (Vec<(u64, Run)>, BTreeMap<&'static s
 }
 
 #[test]
-fn no_seed_breaks_a_promise() {
+fn invariants_hold_for_all_seeds() {
     if let Some(seed) = number_in_env("PYGMY_SIM_SEED") {
         let run = run(seed, Fault::None);
         run.events.iter().for_each(|event| println!("{event}"));
@@ -311,44 +317,45 @@ fn no_seed_breaks_a_promise() {
     let seeds: Vec<u64> = (first..first + count).collect();
     let (failed, counts) = run_all(&seeds, Fault::None);
     println!("{count} seeds: {counts:#?}");
-    let told: Vec<String> = failed
+    let reports: Vec<String> = failed
         .iter()
         .map(|(seed, run)| format!("PYGMY_SIM_SEED={seed}: {}", run.violations.join("\n    ")))
         .collect();
-    assert!(failed.is_empty(), "{} of {count} seeds failed:\n{}", told.len(), told.join("\n"));
-    // A quiet run shows nothing.
-    for what in [
+    let report = reports.join("\n");
+    assert!(failed.is_empty(), "{} of {count} seeds failed:\n{report}", failed.len());
+    // The runs prove nothing about events that do not happen.
+    for event in [
         "crashes",
-        "crashes of all at once",
-        "power cuts in the middle of something",
-        "orderly stops",
+        "crashes of all nodes",
+        "power cuts during disk operations",
+        "graceful stops",
         "nodes isolated",
         "links cut",
-        "foul weather",
+        "unreliable networks",
         "slow disks",
-        "leadership handed over",
+        "leadership transfers",
         "messages repeated",
         "snapshots installed",
         "orders confirmed",
-        "orders refused",
+        "orders rejected",
         "outcomes replayed",
-        "purchases unknown",
+        "orders with unknown outcome",
         "linearizable reads",
         "stale reads",
         "members upgraded",
-        "members put back to the earlier version",
+        "members downgraded",
         "levels raised",
         "clocks jumped",
     ] {
-        // Some worlds have members of two versions, the others clocks that jump.
-        let least = if what.starts_with("members") { count / 4 } else { count / 2 };
-        let counted = counts.get(what).copied().unwrap_or(0);
-        assert!(counted >= least, "{what}: only {counted} in {count} seeds");
+        // Half of the seeds have members with two versions; the others have jumping clocks.
+        let least = if event.starts_with("members") { count / 4 } else { count / 2 };
+        let counted = counts.get(event).copied().unwrap_or(0);
+        assert!(counted >= least, "{event}: only {counted} in {count} seeds");
     }
 }
 
 #[test]
-fn the_same_seed_gives_the_same_run() {
+fn same_seed_gives_same_run() {
     for seed in [3, 1001] {
         let (first, second) = (run(seed, Fault::None), run(seed, Fault::None));
         let pairs = first.events.iter().zip(&second.events).enumerate();
@@ -361,28 +368,28 @@ fn the_same_seed_gives_the_same_run() {
 }
 
 #[test]
-fn disks_that_lie_about_their_syncs_are_noticed() {
+fn oracle_detects_lying_disk() {
     let (failed, counts) = run_all(&[1, 2, 3, 4, 5, 6], Fault::LyingDisk);
-    assert!(!failed.is_empty(), "nobody noticed: {counts:#?}");
+    assert!(!failed.is_empty(), "not detected: {counts:#?}");
 }
 
 #[test]
-fn a_node_that_comes_back_with_an_empty_log_is_noticed() {
+fn oracle_detects_lost_log() {
     let (failed, counts) = run_all(&[1, 2, 3, 4, 5, 6], Fault::ForgottenDisk);
-    assert!(!failed.is_empty(), "nobody noticed: {counts:#?}");
+    assert!(!failed.is_empty(), "not detected: {counts:#?}");
 }
 
-/// With the feature `sabotage`, and `PYGMY_SABOTAGE` naming a known bug that is put back.
+/// Needs the feature `sabotage`. `PYGMY_SABOTAGE` names the known bug that is put back.
 #[cfg(feature = "sabotage")]
 #[test]
-fn the_known_bug_that_is_put_back_is_noticed() {
+fn oracle_detects_injected_bug() {
     let bug = std::env::var("PYGMY_SABOTAGE").expect("PYGMY_SABOTAGE names a known bug");
-    assert!(pygmy_raft::sabotage::ALL.contains(&bug.as_str()), "{bug} is no known bug");
+    assert!(pygmy_raft::sabotage::ALL.contains(&bug.as_str()), "{bug} is not a known bug");
     let seeds: Vec<u64> = (1..=SEEDS).collect();
     let (failed, counts) = run_all(&seeds, Fault::None);
-    println!("{bug}: noticed in {} of {SEEDS} seeds", failed.len());
+    println!("{bug}: detected with {} of {SEEDS} seeds", failed.len());
     if let Some((seed, run)) = failed.first() {
         println!("seed {seed}: {}", run.violations[0]);
     }
-    assert!(!failed.is_empty(), "nobody noticed {bug}: {counts:#?}");
+    assert!(!failed.is_empty(), "{bug} is not detected: {counts:#?}");
 }

@@ -1,135 +1,143 @@
-//! Who does the harm: crashes, power cuts, cut links, foul weather, slow disks, orderly stops.
+//! Fault injection: crashes, power cuts, cut links, an unreliable network, slow disks, wrong
+//! clocks, graceful stops.
 
 use std::{sync::Arc, time::Duration};
 
 use openraft_rt::AsyncRuntime;
 
 use crate::{
+    cluster::{End, NODES, SimCluster},
     runtime::Runtime,
-    world::{End, NODES, World},
 };
 
-/// Does harm until told to stop. What it breaks mends after a while, most of it before the next.
-pub(crate) async fn rage(world: Arc<World>, until: Duration) {
-    while world.trace.is_before(until) {
-        Runtime::sleep(world.chance.millis(50, 500)).await;
-        harm(&world).await;
+/// Injects faults until a time. Each fault ends by itself, usually before the next one.
+pub(crate) async fn inject_faults(cluster: Arc<SimCluster>, until: Duration) {
+    while cluster.trace.is_before(until) {
+        Runtime::sleep(cluster.chance.millis(50, 500)).await;
+        inject_fault(&cluster).await;
     }
 }
 
-async fn harm(world: &Arc<World>) {
-    let chance = &world.chance;
-    let who = match chance.percent(40) {
-        true => world.leader().unwrap_or_else(|| chance.index(NODES)),
+async fn inject_fault(cluster: &Arc<SimCluster>) {
+    let chance = &cluster.chance;
+    let slot = match chance.percent(40) {
+        true => cluster.leader().unwrap_or_else(|| chance.index(NODES)),
         false => chance.index(NODES),
     };
-    if world.has_jumping_clocks() && chance.percent(20) {
-        world.jump_clock(who);
+    if cluster.has_jumping_clocks() && chance.percent(20) {
+        cluster.jump_clock(slot);
     }
     match chance.within(0, 100) {
         0..25 => {
-            world.crash(who, end(world));
-            // Away for long enough sometimes to need a snapshot when it is back.
-            let away =
+            cluster.crash(slot, end(cluster));
+            // Some downtimes are so long that the node needs a snapshot afterwards.
+            let downtime =
                 if chance.percent(30) { chance.millis(1500, 3000) } else { chance.millis(20, 800) };
-            later(world, away, move |world| world.start(who));
+            later(cluster, downtime, move |cluster| cluster.start(slot));
         }
         25..32 => {
-            world.trace.count("crashes of all at once");
-            let end = end(world);
-            for who in 0..NODES {
-                world.crash(who, end);
-                later(world, chance.millis(20, 400), move |world| world.start(who));
+            cluster.trace.count("crashes of all nodes");
+            let end = end(cluster);
+            for slot in 0..NODES {
+                cluster.crash(slot, end);
+                later(cluster, chance.millis(20, 400), move |cluster| cluster.start(slot));
             }
         }
-        32..42 => world.set_fuse(who, Some(chance.within(1, 60))),
-        42..62 => isolate(world, who),
+        32..42 => cluster.set_fuse(slot, Some(chance.within(1, 60))),
+        42..62 => isolate(cluster, slot),
         62..70 => {
-            let other = (who + 1 + chance.index(NODES - 1)) % NODES;
-            world.trace.event(format!("cut {who} -> {other}"));
-            world.trace.count("links cut");
-            world.network.cut(world.address(who), world.address(other));
-            later(world, chance.millis(200, 1500), move |world| {
-                world.network.mend(world.address(who), world.address(other));
+            let other = (slot + 1 + chance.index(NODES - 1)) % NODES;
+            cluster.trace.event(format!("cut {slot} -> {other}"));
+            cluster.trace.count("links cut");
+            cluster.network.cut(cluster.address(slot), cluster.address(other));
+            later(cluster, chance.millis(200, 1500), move |cluster| {
+                cluster.network.restore(cluster.address(slot), cluster.address(other));
             });
         }
         70..80 => {
-            world.trace.event("foul weather");
-            world.trace.count("foul weather");
-            world.network.set_foul(chance.within(0, 30), 20, chance.within(5, 150));
-            later(world, chance.millis(200, 1000), |world| world.network.set_fair());
+            cluster.trace.event("unreliable network");
+            cluster.trace.count("unreliable networks");
+            cluster.network.set_unreliable(chance.within(0, 30), 20, chance.within(5, 150));
+            later(cluster, chance.millis(200, 1000), |cluster| cluster.network.set_reliable());
         }
         80..88 => {
-            world.trace.event(format!("slow disk {who}"));
-            world.trace.count("slow disks");
-            world.set_disk_ms(who, chance.within(20, 150));
-            later(world, chance.millis(200, 1000), move |world| world.set_disk_ms(who, 3));
+            cluster.trace.event(format!("slow disk {slot}"));
+            cluster.trace.count("slow disks");
+            cluster.set_disk_ms(slot, chance.within(20, 150));
+            later(cluster, chance.millis(200, 1000), move |cluster| cluster.set_disk_ms(slot, 3));
         }
         88..95 => {
-            if let Some(leader) = world.leader() {
-                world.trace.event(format!("hand over {leader}"));
-                world.trace.count("leadership handed over");
-                let _ = world.ask(leader, |node| async move { node.hand_over().await }).await;
+            if let Some(leader) = cluster.leader() {
+                cluster.trace.event(format!("transfer leadership from {leader}"));
+                cluster.trace.count("leadership transfers");
+                let _ = cluster
+                    .ask(leader, |node| async move { node.transfer_leadership().await })
+                    .await;
             }
         }
         _ => {
-            let stopping = world.clone();
-            drop(world.scope.spawn(async move {
-                stopping.stop(who).await;
+            let stopping = cluster.clone();
+            drop(cluster.scope.spawn(async move {
+                stopping.stop(slot).await;
                 Runtime::sleep(Duration::from_millis(100)).await;
-                stopping.start(who);
+                stopping.start(slot);
             }));
         }
     }
 }
 
-fn end(world: &World) -> End {
-    if world.chance.percent(60) { End::PowerCut } else { End::Kill }
+fn end(cluster: &SimCluster) -> End {
+    if cluster.chance.percent(60) { End::PowerCut } else { End::Kill }
 }
 
-/// Cuts a node off from the others: both ways, or only what it says, or only what it hears.
-fn isolate(world: &Arc<World>, who: usize) {
-    let (says, hears) = match world.chance.within(0, 4) {
+/// Cuts the outgoing links of a node, the incoming ones, or both.
+fn isolate(cluster: &Arc<SimCluster>, slot: usize) {
+    let (outgoing, incoming) = match cluster.chance.within(0, 4) {
         0 => (true, false),
         1 => (false, true),
         _ => (true, true),
     };
-    world.trace.event(format!("isolate {who}: says {says}, hears {hears}"));
-    world.trace.count("nodes isolated");
-    let others = move || (0..NODES).filter(move |other| *other != who);
+    cluster.trace.event(format!("isolate {slot}: outgoing {outgoing}, incoming {incoming}"));
+    cluster.trace.count("nodes isolated");
+    let others = move || (0..NODES).filter(move |other| *other != slot);
     for other in others() {
-        if says {
-            world.network.cut(world.address(who), world.address(other));
+        if outgoing {
+            cluster.network.cut(cluster.address(slot), cluster.address(other));
         }
-        if hears {
-            world.network.cut(world.address(other), world.address(who));
+        if incoming {
+            cluster.network.cut(cluster.address(other), cluster.address(slot));
         }
     }
-    later(world, world.chance.millis(200, 2000), move |world| {
+    later(cluster, cluster.chance.millis(200, 2000), move |cluster| {
         for other in others() {
-            world.network.mend(world.address(who), world.address(other));
-            world.network.mend(world.address(other), world.address(who));
+            cluster.network.restore(cluster.address(slot), cluster.address(other));
+            cluster.network.restore(cluster.address(other), cluster.address(slot));
         }
     });
 }
 
-fn later(world: &Arc<World>, after: Duration, what: impl FnOnce(&Arc<World>) + Send + 'static) {
-    let later = world.clone();
-    drop(world.scope.spawn(async move {
-        Runtime::sleep(after).await;
-        what(&later);
+/// Runs an action after a delay.
+fn later(
+    cluster: &Arc<SimCluster>,
+    delay: Duration,
+    action: impl FnOnce(&Arc<SimCluster>) + Send + 'static,
+) {
+    let later = cluster.clone();
+    drop(cluster.scope.spawn(async move {
+        Runtime::sleep(delay).await;
+        action(&later);
     }));
 }
 
-/// Finishes off nodes whose power went by itself, and starts them again after a while.
-pub(crate) async fn attend(world: Arc<World>) {
+/// Crashes nodes whose power was cut by a fuse, and restarts them after a delay.
+pub(crate) async fn restart_after_power_cuts(cluster: Arc<SimCluster>) {
     loop {
         Runtime::sleep(Duration::from_millis(5)).await;
-        for who in 0..NODES {
-            if world.is_dark(who) {
-                world.trace.count("power cuts in the middle of something");
-                world.crash(who, End::PowerCut);
-                later(&world, world.chance.millis(20, 500), move |world| world.start(who));
+        for slot in 0..NODES {
+            if cluster.has_no_power(slot) {
+                cluster.trace.count("power cuts during disk operations");
+                cluster.crash(slot, End::PowerCut);
+                later(&cluster, cluster.chance.millis(20, 500), move |cluster| cluster.start(slot));
             }
         }
     }

@@ -1,4 +1,4 @@
-//! The network between the nodes: delays, loses, repeats and reorders, and can be cut link by link.
+//! The simulated network. It delays, loses, repeats and reorders messages, and links can be cut.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,12 +10,13 @@ use bytes::Bytes;
 use openraft::vote::RaftLeaderId;
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
+    credentials::CallHeader,
+    member::NodeId,
     network::{
-        CallError, CallHeader, Refusal, Transport,
+        CallError, Refusal, Transport,
         wire::{PeerRequest, PeerResponse},
     },
     node::Node,
-    types::NodeId,
 };
 use pygmy_storage::codec;
 use tokio::sync::oneshot;
@@ -25,27 +26,27 @@ use crate::{
     runtime::{Chance, Runtime, Scope, Sim, lock},
 };
 
-/// When a connection on which nothing is acknowledged is given up.
-const GIVEN_UP: Duration = Duration::from_secs(4);
+/// The time after which a silent connection is closed.
+const SILENCE_MAX: Duration = Duration::from_secs(4);
 
-/// A node of ours in the simulation.
+/// A node in the simulation.
 pub(crate) type SimNode = Node<Sim, SimTransport>;
 
-/// A node that listens, in its incarnation.
+/// A listening node, with the scope of its process.
 #[derive(Clone)]
 pub(crate) struct Listener {
     pub(crate) node: Arc<SimNode>,
     pub(crate) scope: Arc<Scope>,
 }
 
-/// How the links are.
+/// The faults of the links.
 #[derive(Debug, Default)]
-struct Weather {
-    /// Links that carry nothing, from address to address.
+struct Faults {
+    /// Links that drop all messages, as pairs of sender and receiver.
     cut: BTreeSet<(String, String)>,
-    /// Of a hundred messages, so many are lost.
+    /// The percentage of lost messages.
     loss: u64,
-    /// Of a hundred Raft messages, so many arrive twice.
+    /// The percentage of repeatable messages that arrive twice.
     repeats: u64,
     /// The longest delay in milliseconds.
     delay_ms: u64,
@@ -54,23 +55,23 @@ struct Weather {
 /// All links and listeners.
 pub(crate) struct Network {
     listeners: Mutex<BTreeMap<String, Listener>>,
-    weather: Mutex<Weather>,
+    faults: Mutex<Faults>,
     chance: Chance,
-    /// What is under way belongs to nobody: it arrives even if the sender is gone.
-    world: Arc<Scope>,
+    /// The scope of messages in flight: they arrive even if the sender has crashed.
+    scope: Arc<Scope>,
     oracle: Arc<Oracle>,
 }
 
 impl Network {
-    pub(crate) fn new(seed: u64, world: Arc<Scope>, oracle: Arc<Oracle>) -> Arc<Self> {
+    pub(crate) fn new(seed: u64, scope: Arc<Scope>, oracle: Arc<Oracle>) -> Arc<Self> {
         let network = Self {
             listeners: Mutex::default(),
-            weather: Mutex::default(),
+            faults: Mutex::default(),
             chance: Chance::new(seed, "network"),
-            world,
+            scope,
             oracle,
         };
-        network.set_fair();
+        network.set_reliable();
         Arc::new(network)
     }
 
@@ -88,52 +89,53 @@ impl Network {
 
     /// Cuts one direction of a link.
     pub(crate) fn cut(&self, from: &str, to: &str) {
-        lock(&self.weather).cut.insert((from.to_owned(), to.to_owned()));
+        lock(&self.faults).cut.insert((from.to_owned(), to.to_owned()));
     }
 
-    pub(crate) fn mend(&self, from: &str, to: &str) {
-        lock(&self.weather).cut.remove(&(from.to_owned(), to.to_owned()));
+    /// Restores one direction of a link.
+    pub(crate) fn restore(&self, from: &str, to: &str) {
+        lock(&self.faults).cut.remove(&(from.to_owned(), to.to_owned()));
     }
 
-    pub(crate) fn set_foul(&self, loss: u64, repeats: u64, delay_ms: u64) {
-        let mut weather = lock(&self.weather);
-        (weather.loss, weather.repeats, weather.delay_ms) = (loss, repeats, delay_ms);
+    pub(crate) fn set_unreliable(&self, loss: u64, repeats: u64, delay_ms: u64) {
+        let mut faults = lock(&self.faults);
+        (faults.loss, faults.repeats, faults.delay_ms) = (loss, repeats, delay_ms);
     }
 
-    /// Short delays, nothing lost. Cut links stay cut.
-    pub(crate) fn set_fair(&self) {
-        self.set_foul(0, 5, 4);
+    /// Sets short delays without losses. Cut links stay cut.
+    pub(crate) fn set_reliable(&self) {
+        self.set_unreliable(0, 5, 4);
     }
 
-    /// Every link carries again.
-    pub(crate) fn mend_all(&self) {
-        lock(&self.weather).cut.clear();
-        self.set_fair();
+    /// Restores all links.
+    pub(crate) fn restore_all(&self) {
+        lock(&self.faults).cut.clear();
+        self.set_reliable();
     }
 
     fn is_cut(&self, from: &str, to: &str) -> bool {
-        lock(&self.weather).cut.contains(&(from.to_owned(), to.to_owned()))
+        lock(&self.faults).cut.contains(&(from.to_owned(), to.to_owned()))
     }
 
     fn is_lost(&self, from: &str, to: &str) -> bool {
-        let loss = lock(&self.weather).loss;
+        let loss = lock(&self.faults).loss;
         self.is_cut(from, to) || self.chance.percent(loss)
     }
 
     fn delay(&self) -> Duration {
-        let longest = lock(&self.weather).delay_ms;
-        // Most messages are quick, some are late: that is what reorders them.
+        let longest = lock(&self.faults).delay_ms;
+        // Most delays are short and some are long, so that messages overtake each other.
         match self.chance.percent(80) {
             true => self.chance.millis(0, longest.div_ceil(4)) + Duration::from_micros(100),
             false => self.chance.millis(0, longest) + Duration::from_micros(100),
         }
     }
 
-    /// Carries a request, and the reply back. Whoever waits hears nothing of what is lost, until the
-    /// connection is given up.
-    async fn carry(
+    /// Delivers a request and its reply. If one of them is lost, the caller gets no answer until
+    /// the connection is closed after [`SILENCE_MAX`].
+    async fn deliver(
         self: Arc<Self>,
-        speaker: String,
+        incarnation: String,
         from: String,
         to: String,
         header: CallHeader,
@@ -145,18 +147,18 @@ impl Network {
             |detail: &str| CallError::Broken { address: to.clone(), detail: detail.to_owned() };
         Runtime::sleep(self.delay()).await;
         if self.is_lost(&from, &to) {
-            self.world.trace.event(format!("{from} -> {to} {name} lost"));
-            Runtime::sleep(GIVEN_UP).await;
-            let _ = reply.send(Err(broken("it does not answer any more")));
+            self.scope.trace.event(format!("{from} -> {to} {name} lost"));
+            Runtime::sleep(SILENCE_MAX).await;
+            let _ = reply.send(Err(broken("no answer")));
             return;
         }
         let Some(listener) = self.listener(&to) else {
-            let (address, detail) = (to.clone(), "nobody listens".to_owned());
+            let (address, detail) = (to.clone(), "connection refused".to_owned());
             let _ = reply.send(Err(CallError::Unreachable { address, detail }));
             return;
         };
-        self.oracle.see_request(&speaker, &body);
-        self.world.trace.event(format!("{from} -> {to} {name}"));
+        self.oracle.observe_request(&incarnation, &body);
+        self.scope.trace.event(format!("{from} -> {to} {name}"));
         let Listener { node, scope } = listener;
         let (done, answered) = oneshot::channel();
         let handler = scope.spawn(async move {
@@ -165,36 +167,36 @@ impl Network {
         });
         drop(handler);
         let Ok((answer, node)) = answered.await else {
-            // The receiver died with the request in its hands.
+            // The receiver crashed during the request.
             let _ = reply.send(Err(broken("reset by the peer")));
             return;
         };
-        self.oracle.see_state(&to, &node);
+        self.oracle.observe_state(&to, &node);
         drop(node);
         Runtime::sleep(self.delay()).await;
         if self.is_lost(&to, &from) {
-            self.world.trace.event(format!("{from} <- {to} {name} lost"));
-            Runtime::sleep(GIVEN_UP).await;
-            let _ = reply.send(Err(broken("it does not answer any more")));
+            self.scope.trace.event(format!("{from} <- {to} {name} lost"));
+            Runtime::sleep(SILENCE_MAX).await;
+            let _ = reply.send(Err(broken("no answer")));
             return;
         }
         let answer = match answer {
             Ok(bytes) => {
                 let size = bytes.len();
-                self.world
+                self.scope
                     .trace
                     .event(format!("{from} <- {to} {name} {size} {}", short_hash(&bytes)));
                 if let Ok(PeerResponse::<Sim>::SnapshotDone(_)) = codec::unseal(&bytes, "a reply") {
-                    self.world.trace.count("snapshots installed");
+                    self.scope.trace.count("snapshots installed");
                 }
                 Ok(bytes)
             }
             Err(refusal) => {
-                self.world.trace.event(format!("{from} <- {to} {name} refused: {refusal}"));
+                self.scope.trace.event(format!("{from} <- {to} {name} refused: {refusal}"));
                 if let Refusal::Malformed(_) = refusal
                     && scope.is_alive()
                 {
-                    self.world.trace.count("calls refused as malformed");
+                    self.scope.trace.count("calls refused as malformed");
                 }
                 Err(CallError::Refused { address: to, refusal })
             }
@@ -203,12 +205,12 @@ impl Network {
     }
 }
 
-/// One node's way into the network.
+/// The transport of one node.
 #[derive(Clone)]
 pub(crate) struct SimTransport {
     pub(crate) from: String,
-    /// The incarnation that speaks.
-    pub(crate) speaker: String,
+    /// The name of the node's process.
+    pub(crate) incarnation: String,
     pub(crate) network: Arc<Network>,
 }
 
@@ -222,25 +224,26 @@ impl Transport for SimTransport {
     ) -> Result<Vec<u8>, CallError> {
         let network = &self.network;
         let body = Bytes::from(body);
-        let repeats = lock(&network.weather).repeats;
-        if network.chance.percent(repeats) && may_arrive_twice(&body) {
-            let (nobody, _) = oneshot::channel();
+        let repeats = lock(&network.faults).repeats;
+        if network.chance.percent(repeats) && is_repeatable(&body) {
+            let (ignored_reply, _) = oneshot::channel();
             let (header, body) = (header.clone(), body.clone());
-            network.world.trace.count("messages repeated");
-            drop(network.world.spawn(network.clone().carry(
-                self.speaker.clone(),
+            network.scope.trace.count("messages repeated");
+            drop(network.scope.spawn(network.clone().deliver(
+                self.incarnation.clone(),
                 self.from.clone(),
                 address.to_owned(),
                 header,
                 body,
-                nobody,
+                ignored_reply,
             )));
         }
         let (reply, answered) = oneshot::channel();
-        let (speaker, from) = (self.speaker.clone(), self.from.clone());
-        let carry = network.clone().carry(speaker, from, address.to_owned(), header, body, reply);
-        // Keeps the reply's sender when the message is lost, so that the caller waits.
-        let _carrier = network.world.spawn(carry);
+        let (incarnation, from) = (self.incarnation.clone(), self.from.clone());
+        let delivery =
+            network.clone().deliver(incarnation, from, address.to_owned(), header, body, reply);
+        // The task keeps the reply's sender if the message is lost, so that the caller waits.
+        let _delivery = network.scope.spawn(delivery);
         match Runtime::timeout(timeout, answered).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(_)) | Err(_) => {
@@ -250,8 +253,8 @@ impl Transport for SimTransport {
     }
 }
 
-/// Raft's own messages may, and so may writes with a key: that is what the key is for.
-fn may_arrive_twice(body: &[u8]) -> bool {
+/// Whether a request may arrive twice: Raft's own messages, and writes with idempotency keys.
+fn is_repeatable(body: &[u8]) -> bool {
     match codec::unseal::<PeerRequest<Sim>>(body, "a request") {
         Ok(
             PeerRequest::Append(..)
@@ -263,21 +266,24 @@ fn may_arrive_twice(body: &[u8]) -> bool {
         Ok(PeerRequest::Propose(all)) => all.iter().all(|one| one.key.is_some()),
         Ok(
             PeerRequest::ReadIndex(_)
-            | PeerRequest::TellVote
+            | PeerRequest::GetVote
             | PeerRequest::Status
             | PeerRequest::Hello
             | PeerRequest::Adopt(_)
             | PeerRequest::Join(_)
-            | PeerRequest::Promote,
+            | PeerRequest::Promote
+            | PeerRequest::Change(_)
+            | PeerRequest::Moved(_)
+            | PeerRequest::GetProcess(()),
         )
         | Err(_) => false,
     }
 }
 
-/// The votes under which a leader speaks, for the check that a term has one leader.
+/// The leader that sent a request, as term and node id, for the check of election safety.
 pub(crate) fn leader_in(request: &PeerRequest<Sim>) -> Option<(u64, NodeId)> {
     match request {
-        PeerRequest::Append(rpc, _) => {
+        PeerRequest::Append(rpc, ..) => {
             Some((rpc.vote.leader_id.term(), *rpc.vote.leader_id.node_id()))
         }
         PeerRequest::Snapshot(chunk) => {
@@ -287,18 +293,21 @@ pub(crate) fn leader_in(request: &PeerRequest<Sim>) -> Option<(u64, NodeId)> {
         | PeerRequest::PreVote(_)
         | PeerRequest::TransferLeader(_)
         | PeerRequest::ReadIndex(_)
-        | PeerRequest::TellVote
+        | PeerRequest::GetVote
         | PeerRequest::Propose(_)
         | PeerRequest::Status
         | PeerRequest::Hello
         | PeerRequest::Adopt(_)
         | PeerRequest::Join(_)
-        | PeerRequest::Promote => None,
+        | PeerRequest::Promote
+        | PeerRequest::Change(_)
+        | PeerRequest::Moved(_)
+        | PeerRequest::GetProcess(()) => None,
     }
 }
 
 fn describe(body: &[u8]) -> String {
-    // The first byte after version and checksum is the number of the variant.
+    // The first byte of the body is the number of the variant.
     let variant = codec::unseal_body(body, "a request").ok().and_then(|(_, b)| b.first().copied());
     format!("request {} {} {}", variant.unwrap_or(u8::MAX), body.len(), short_hash(body))
 }

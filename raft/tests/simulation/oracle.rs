@@ -1,4 +1,5 @@
-//! What must hold of everything that nodes say and clients see.
+//! The oracle: checks the invariants of Raft and of the store, on all messages of the nodes and all
+//! replies to clients.
 
 use std::{
     collections::BTreeMap,
@@ -7,14 +8,14 @@ use std::{
 };
 
 use openraft::EntryPayload;
-use pygmy_raft::{network::wire::PeerRequest, types::NodeId};
+use pygmy_raft::{member::NodeId, network::wire::PeerRequest};
 use pygmy_storage::{
-    catalog::ItemId,
     codec,
     command::{Outcome, Rejection},
-    orders::{Order, OrderId},
+    ids::{ItemId, OrderId},
+    orders::Order,
     query::{OrderFilter, View},
-    verify,
+    verify::{self, Check},
 };
 
 use crate::{
@@ -23,28 +24,28 @@ use crate::{
     trace::Trace,
 };
 
-/// What became of a write, as its client knows it.
+/// The outcome of a write, as far as its client knows.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Fate {
-    /// It has this outcome, at this index.
+pub(crate) enum ObservedOutcome {
+    /// The index and the outcome.
     Known(u64, Outcome),
-    /// Every attempt certainly had no effect.
+    /// No attempt was applied, and none will be.
     NotApplied,
-    /// Some attempt may have had its effect, or may have it yet.
+    /// Some attempt may have been applied, or may be applied later.
     Unknown,
 }
 
-/// A purchase, as its client knows it.
+/// An order, as far as its client knows.
 #[derive(Debug, Clone)]
 pub(crate) struct Purchase {
-    /// Found again in the order.
+    /// The order's reference, which identifies it.
     pub(crate) reference: String,
     pub(crate) item: ItemId,
     pub(crate) quantity: u64,
-    pub(crate) fate: Fate,
+    pub(crate) observed: ObservedOutcome,
 }
 
-/// A change of stock that certainly happened.
+/// A change of stock with a known outcome.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Delivery {
     pub(crate) index: u64,
@@ -52,60 +53,62 @@ pub(crate) struct Delivery {
     pub(crate) delta: i64,
 }
 
-/// Something with a beginning and an end in real time, and a place in the log.
+/// A request with its real-time interval and its position in the log.
 #[derive(Debug, Clone)]
 struct Span {
     began: Duration,
     ended: Duration,
+    /// The index of a write's own entry, or of the newest entry that a read has shown.
     index: u64,
-    /// Whether the index is that of its own effect; a read's is that of the newest it saw.
-    write: bool,
-    /// Told when something is wrong.
+    is_write: bool,
+    /// Describes the request in a violation.
     #[allow(dead_code, reason = "read by Debug")]
-    what: String,
+    request: String,
 }
 
 #[derive(Debug, Default)]
-struct Seen {
-    /// Incarnations of nodes, by the term and the node id that they lead with.
+struct Observed {
+    /// Node processes, by the term and the node id with which they lead.
     leaders: BTreeMap<(u64, NodeId), String>,
     /// Hashes of entries, by index, term and node id of the leader.
     entries: BTreeMap<(u64, u64, NodeId), u128>,
-    /// State hashes by index, with who had it first.
+    /// State hashes by index, with the first node that had each.
     states: BTreeMap<u64, (u128, String)>,
-    /// The newest state that each node has shown to a reader.
+    /// The newest index that each node has shown to a reader.
     shown: BTreeMap<String, u64>,
     spans: Vec<Span>,
 }
 
-/// Sees everything, and tells the trace of what must not be.
+/// Observes all messages and replies, and records violations in the trace.
 #[derive(Debug)]
 pub(crate) struct Oracle {
     trace: Arc<Trace>,
-    seen: Mutex<Seen>,
+    observed: Mutex<Observed>,
 }
 
 impl Oracle {
     pub(crate) fn new(trace: Arc<Trace>) -> Arc<Self> {
-        Arc::new(Self { trace, seen: Mutex::default() })
+        Arc::new(Self { trace, observed: Mutex::default() })
     }
 
-    /// Election safety: a leader id is that of one incarnation of one node. (In openraft's votes a
-    /// term can see several leaders, of rising node ids; what is unique is term and node together.)
-    /// Log matching: an index and a leader id have one entry.
-    pub(crate) fn see_request(&self, speaker: &str, body: &[u8]) {
+    /// Checks a request from a node process.
+    ///
+    /// Election safety: only one process ever leads with a leader id. In openraft this id is the
+    /// pair of term and node id; a term can have several leaders, with increasing node ids. Log
+    /// matching: an index and a leader id identify one entry.
+    pub(crate) fn observe_request(&self, incarnation: &str, body: &[u8]) {
         let Ok(request) = codec::unseal::<PeerRequest<Sim>>(body, "a request") else { return };
-        let mut seen = lock(&self.seen);
+        let mut observed = lock(&self.observed);
         if let Some(leader) = leader_in(&request) {
-            let first = seen.leaders.entry(leader).or_insert_with(|| {
+            let first = observed.leaders.entry(leader).or_insert_with(|| {
                 self.trace.count("leaders");
-                speaker.to_owned()
+                incarnation.to_owned()
             });
-            self.trace.expect(first == speaker, || {
-                format!("{first} and {speaker} both lead as {leader:?} (term, node)")
+            self.trace.expect(first == incarnation, || {
+                format!("{first} and {incarnation} both lead as {leader:?} (term, node)")
             });
         }
-        let PeerRequest::Append(rpc, _) = request else { return };
+        let PeerRequest::Append(rpc, ..) = request else { return };
         for entry in &rpc.entries {
             let bytes = match &entry.payload {
                 EntryPayload::Normal(data) => data.0.to_vec(),
@@ -114,58 +117,59 @@ impl Oracle {
             };
             let hash = codec::hash128(0, &bytes);
             let leader = entry.log_id.leader_id;
-            let place = (entry.log_id.index, leader.term, leader.node_id);
-            let first = *seen.entries.entry(place).or_insert(hash);
+            let log_id = (entry.log_id.index, leader.term, leader.node_id);
+            let first = *observed.entries.entry(log_id).or_insert(hash);
             self.trace
-                .expect(first == hash, || format!("two entries at (index, term, node) {place:?}"));
+                .expect(first == hash, || format!("two entries at (index, term, node) {log_id:?}"));
         }
     }
 
-    /// State-machine safety: at an index there is one state.
-    pub(crate) fn see_state(&self, who: &str, node: &SimNode) {
-        self.see_view(who, &node.view());
+    /// State machine safety: all nodes have the same state at an index.
+    pub(crate) fn observe_state(&self, name: &str, node: &SimNode) {
+        self.observe_view(name, &node.view());
     }
 
-    fn see_view(&self, who: &str, view: &View) {
+    fn observe_view(&self, name: &str, view: &View) {
         let Some(index) = view.state.applied() else { return };
         let hash = view.state.state_hash();
-        let mut seen = lock(&self.seen);
-        let (first, by) = seen.states.entry(index).or_insert_with(|| (hash, who.to_owned()));
+        let mut observed = lock(&self.observed);
+        let (first, by) = observed.states.entry(index).or_insert_with(|| (hash, name.to_owned()));
         self.trace.expect(*first == hash, || {
-            format!("at index {index}, {who} has another state than {by} had")
+            format!("the states of {name} and {by} differ at index {index}")
         });
     }
 
-    /// What a node showed to a reader: never older than what it has shown before, restarts or not.
-    pub(crate) fn see_shown(&self, who: &str, view: &View) {
-        self.see_view(who, view);
+    /// Checks a state that a node has shown to a reader: never older than one that it has shown
+    /// before, even after a restart.
+    pub(crate) fn observe_shown(&self, name: &str, view: &View) {
+        self.observe_view(name, view);
         let index = view.index();
-        let mut seen = lock(&self.seen);
-        let before = seen.shown.insert(who.to_owned(), index).unwrap_or(0);
+        let mut observed = lock(&self.observed);
+        let before = observed.shown.insert(name.to_owned(), index).unwrap_or(0);
         self.trace.expect(before <= index, || {
-            format!("{who} showed index {index} after it had shown {before}")
+            format!("{name} showed index {index} after it had shown {before}")
         });
     }
 
-    /// A write whose outcome became known: its effect lies between beginning and end.
-    pub(crate) fn see_write(&self, began: Duration, index: u64, what: &str) {
-        self.see_span(began, index, true, what);
+    /// Records a write with a known outcome. It took effect between its beginning and its end.
+    pub(crate) fn observe_write(&self, began: Duration, index: u64, request: &str) {
+        self.observe_span(began, index, true, request);
     }
 
-    /// A linearizable read.
-    pub(crate) fn see_read(&self, began: Duration, index: u64, what: &str) {
-        self.see_span(began, index, false, what);
+    /// Records a linearizable read.
+    pub(crate) fn observe_read(&self, began: Duration, index: u64, request: &str) {
+        self.observe_span(began, index, false, request);
     }
 
-    fn see_span(&self, began: Duration, index: u64, write: bool, what: &str) {
-        let (ended, what) = (self.trace.now(), what.to_owned());
-        lock(&self.seen).spans.push(Span { began, ended, index, write, what });
+    fn observe_span(&self, began: Duration, index: u64, is_write: bool, request: &str) {
+        let (ended, request) = (self.trace.now(), request.to_owned());
+        lock(&self.observed).spans.push(Span { began, ended, index, is_write, request });
     }
 
-    /// Real time and the log agree: what ended before something else began comes before it in the
-    /// log; a read sees every write that ended before it began, and none that began after its end.
+    /// Linearizability: a request that ended before another one began precedes it in the log. So a
+    /// read contains every write that ended before it began, and none that began after its end.
     pub(crate) fn check_real_time(&self) {
-        let mut spans = lock(&self.seen).spans.clone();
+        let mut spans = lock(&self.observed).spans.clone();
         spans.sort_by_key(|span| span.began);
         let mut by_end = spans.clone();
         by_end.sort_by_key(|span| span.ended);
@@ -178,38 +182,42 @@ impl Oracle {
                 }
             }
             let Some(newest) = &newest else { continue };
-            // Two writes are two entries; a read has the index of the newest entry that it saw.
-            let holds = match span.write {
+            // A read may have the same index as the write before it.
+            let holds = match span.is_write {
                 true => span.index > newest.index,
                 false => span.index >= newest.index,
             };
-            self.trace
-                .expect(holds, || format!("real time: {span:?} began after {newest:?} ended"));
+            self.trace.expect(holds, || {
+                format!("not linearizable: {span:?} began after {newest:?} ended")
+            });
         }
     }
 
-    /// Every replica has the same state, and it adds up.
+    /// Checks that all replicas have the same state, and verifies each.
     pub(crate) fn check_replicas(&self, views: &[(String, Arc<View>)]) {
-        for (who, view) in views {
-            self.see_view(who, view);
+        for (name, view) in views {
+            self.observe_view(name, view);
             match verify::verify(view) {
                 Ok(checks) => {
-                    for check in checks.iter().filter(|check| !check.wrong.is_empty()) {
-                        self.trace.violation(format!("{who}: {}: {:?}", check.name, check.wrong));
+                    for Check { name: check, mismatches, .. } in checks {
+                        self.trace.expect(mismatches.is_empty(), || {
+                            format!("{name}: {check}: {mismatches:?}")
+                        });
                     }
                 }
-                Err(error) => self.trace.violation(format!("{who} cannot be verified: {error}")),
+                Err(error) => self.trace.violation(format!("{name} cannot be verified: {error}")),
             }
         }
         let hash = |view: &View| (view.state.applied(), view.state.state_hash());
         let first = views.first().map(|(_, view)| hash(view));
-        for (who, view) in views {
-            self.trace
-                .expect(Some(hash(view)) == first, || format!("{who} differs from the first"));
+        for (name, view) in views {
+            self.trace.expect(Some(hash(view)) == first, || {
+                format!("the state of {name} differs from that of the first node")
+            });
         }
     }
 
-    /// What clients were told is what the store has.
+    /// Compares the orders in the store with the replies that the clients got.
     pub(crate) fn check_orders(&self, view: &View, bought: &[Purchase], delivered: &[Delivery]) {
         let Ok(page) = view.orders(&OrderFilter::default(), None, usize::MAX >> 1) else {
             return self.trace.violation("the orders cannot be read");
@@ -220,49 +228,57 @@ impl Oracle {
         }
         for purchase in bought {
             let orders = found.remove(purchase.reference.as_str()).unwrap_or_default();
-            let there: Vec<(u64, OrderId)> = orders.iter().map(|o| (o.index, o.id)).collect();
-            let right = match &purchase.fate {
-                Fate::Known(index, Outcome::Ordered(id)) => there == [(*index, *id)],
-                Fate::Known(_, _) | Fate::NotApplied => there.is_empty(),
-                Fate::Unknown => there.len() <= 1,
+            let stored: Vec<(u64, OrderId)> = orders.iter().map(|o| (o.index, o.id)).collect();
+            let expected = match &purchase.observed {
+                ObservedOutcome::Known(index, Outcome::Ordered(id)) => stored == [(*index, *id)],
+                ObservedOutcome::Known(_, _) | ObservedOutcome::NotApplied => stored.is_empty(),
+                ObservedOutcome::Unknown => stored.len() <= 1,
             };
-            self.trace.expect(right, || format!("{purchase:?} has the orders {there:?}"));
-            let same = orders.iter().all(|order| {
-                matches!(&order.lines[..], [line] if (line.item, line.quantity) == (purchase.item, purchase.quantity))
-            });
-            self.trace.expect(same, || format!("{purchase:?} has another order: {orders:?}"));
+            self.trace.expect(expected, || format!("{purchase:?} has the orders {stored:?}"));
+            let wanted = (purchase.item, purchase.quantity);
+            let same = orders.iter().all(
+                |order| matches!(&order.lines[..], [line] if (line.item, line.quantity) == wanted),
+            );
+            self.trace.expect(same, || format!("{purchase:?} has other lines: {orders:?}"));
         }
-        self.trace.expect(found.is_empty(), || format!("nobody placed {:?}", found.keys()));
+        let unexpected = found.keys();
+        self.trace.expect(found.is_empty(), || format!("no client placed {unexpected:?}"));
         self.check_stock(&page.rows, bought, delivered);
     }
 
-    /// Stock, followed along the log: never oversold, and refused only what was not there.
+    /// Replays all changes of stock in log order: no item is oversold, and an order is rejected
+    /// only if there was not enough stock.
     fn check_stock(&self, orders: &[Arc<Order>], bought: &[Purchase], delivered: &[Delivery]) {
         enum Event<'a> {
             Delivered(&'a Delivery),
             Sold(&'a Order),
-            Refused { item: ItemId, requested: u64, available: u64 },
-            Unknown(ItemId),
+            OutOfStock { item: ItemId, requested: u64, available: u64 },
+            UnknownItem(ItemId),
         }
         let mut events: Vec<(u64, Event<'_>)> = Vec::new();
         events.extend(delivered.iter().map(|d| (d.index, Event::Delivered(d))));
         events.extend(orders.iter().map(|order| (order.index, Event::Sold(order))));
         for purchase in bought {
-            match &purchase.fate {
-                Fate::Known(
+            match &purchase.observed {
+                ObservedOutcome::Known(
                     index,
                     Outcome::Rejected(Rejection::OutOfStock { item, requested, available, .. }),
                 ) => {
                     let (item, requested, available) = (*item, *requested, *available);
-                    events.push((*index, Event::Refused { item, requested, available }));
+                    events.push((*index, Event::OutOfStock { item, requested, available }));
                 }
-                Fate::Known(index, Outcome::Rejected(Rejection::UnknownItem { item, .. })) => {
-                    events.push((*index, Event::Unknown(*item)));
+                ObservedOutcome::Known(
+                    index,
+                    Outcome::Rejected(Rejection::UnknownItem { item, .. }),
+                ) => {
+                    events.push((*index, Event::UnknownItem(*item)));
                 }
-                Fate::Known(_, Outcome::Rejected(rejection)) => {
-                    self.trace.violation(format!("{purchase:?} was refused: {rejection}"));
+                ObservedOutcome::Known(_, Outcome::Rejected(rejection)) => {
+                    self.trace.violation(format!("{purchase:?} was rejected: {rejection}"));
                 }
-                Fate::Known(..) | Fate::NotApplied | Fate::Unknown => {}
+                ObservedOutcome::Known(..)
+                | ObservedOutcome::NotApplied
+                | ObservedOutcome::Unknown => {}
             }
         }
         events.sort_by_key(|(index, _)| *index);
@@ -279,14 +295,17 @@ impl Oracle {
                         self.trace.expect(*left >= 0, || format!("oversold at index {index}"));
                     }
                 }
-                Event::Unknown(item) => self.trace.expect(!stock.contains_key(&item), || {
-                    format!("item {item} is unknown at index {index}, after it was put there")
+                Event::UnknownItem(item) => self.trace.expect(!stock.contains_key(&item), || {
+                    format!("item {item} was unknown at index {index}, but created before")
                 }),
-                Event::Refused { item, requested, available } => {
+                Event::OutOfStock { item, requested, available } => {
                     let left = stock.get(&item).copied().unwrap_or_default();
-                    let right = i64::try_from(available) == Ok(left) && requested > available;
-                    self.trace.expect(right, || {
-                        format!("refused at index {index}: {requested} of {item} wanted, {available} there, in truth {left}")
+                    let expected = i64::try_from(available) == Ok(left) && requested > available;
+                    self.trace.expect(expected, || {
+                        format!(
+                            "item {item} was out of stock at index {index}: requested {requested}, \
+                             available {available}, actual stock {left}"
+                        )
                     });
                 }
             }

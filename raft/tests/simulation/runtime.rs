@@ -1,5 +1,6 @@
-//! The runtime of a simulated world: the seeded one of openraft, with tasks that belong to a node's
-//! incarnation and die with it at once, as they do when a process is killed.
+//! The runtime of the simulation: openraft's seeded runtime, with tasks that belong to a scope.
+//! When a node crashes, all tasks of its scope end immediately, like the threads of a killed
+//! process.
 
 use std::{
     any::Any,
@@ -19,23 +20,23 @@ use std::{
 
 use openraft_rt::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
-use pygmy_raft::types::{Environment, Rests};
+use pygmy_raft::environment::{Environment, Throttle};
 use rand::{Rng, SeedableRng, rngs::StdRng};
 
 use crate::trace::Trace;
 
 thread_local! {
-    /// To whom the task belongs that is being polled.
+    /// The scope of the task that is being polled.
     static CURRENT: RefCell<Option<Arc<Scope>>> = const { RefCell::new(None) };
 }
 
-/// A lock that no simulated code can leave poisoned in a way that matters.
+/// Locks a mutex. A panic in simulated code is a violation anyway, so poisoning is ignored.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// One stream of chances of a world. Streams are independent, so that a change in what one part
-/// draws does not change all others.
+/// A seeded stream of random decisions. Streams are independent, so that a change in one part of
+/// the simulation does not change the decisions of the others.
 #[derive(Debug)]
 pub(crate) struct Chance(Mutex<StdRng>);
 
@@ -68,15 +69,15 @@ impl Chance {
     }
 }
 
-/// What tasks belong to: one incarnation of a node, or the world around the nodes.
+/// The owner of tasks: one process of a node, or the environment of the nodes.
 pub(crate) struct Scope {
     name: String,
     alive: AtomicBool,
-    tasks: Mutex<BTreeMap<u64, Arc<dyn Mortal>>>,
+    tasks: Mutex<BTreeMap<u64, Arc<dyn Abort>>>,
     next_task: AtomicU64,
-    /// How far its clock is off, in milliseconds.
+    /// The offset of its clock, in milliseconds.
     skew_ms: AtomicI64,
-    /// The longest that a disk operation takes, in milliseconds.
+    /// The longest duration of a disk operation, in milliseconds.
     disk_ms: AtomicU64,
     chance: Chance,
     pub(crate) trace: Arc<Trace>,
@@ -97,7 +98,7 @@ impl Scope {
         self.alive.load(Ordering::Relaxed)
     }
 
-    /// Sets its clock, so far from the right time.
+    /// Sets the offset of its clock.
     pub(crate) fn set_skew_ms(&self, skew_ms: i64) {
         self.skew_ms.store(skew_ms, Ordering::Relaxed);
     }
@@ -106,16 +107,16 @@ impl Scope {
         self.disk_ms.store(longest, Ordering::Relaxed);
     }
 
-    /// Ends everything that runs in it, now, wherever it waits.
+    /// Aborts all tasks of the scope immediately.
     pub(crate) fn kill(&self) {
         self.alive.store(false, Ordering::Relaxed);
         let tasks = std::mem::take(&mut *lock(&self.tasks));
         for task in tasks.into_values() {
-            task.die();
+            task.abort();
         }
     }
 
-    /// Runs a task in it.
+    /// Spawns a task in the scope.
     pub(crate) fn spawn<F>(
         self: &Arc<Self>,
         future: F,
@@ -128,7 +129,7 @@ impl Scope {
         let number = self.next_task.fetch_add(1, Ordering::Relaxed);
         match self.is_alive() {
             true => drop(lock(&self.tasks).insert(number, body.clone())),
-            false => body.die(),
+            false => body.abort(),
         }
         SimRuntime::spawn(Task { scope: self.clone(), number, body })
     }
@@ -140,15 +141,16 @@ impl fmt::Debug for Scope {
     }
 }
 
-trait Mortal: Send + Sync {
-    fn die(&self);
+trait Abort: Send + Sync {
+    fn abort(&self);
 }
 
 struct Body<F>(Mutex<Option<Pin<Box<F>>>>);
 
-impl<F: Send> Mortal for Body<F> {
-    fn die(&self) {
-        // A task that kills its own scope is being polled right now; it ends after that.
+impl<F: Send> Abort for Body<F> {
+    fn abort(&self) {
+        // A task that kills its own scope is locked, because it is being polled. `Task::poll` ends
+        // it.
         let taken = self.0.try_lock().ok().and_then(|mut slot| slot.take());
         drop(taken);
     }
@@ -181,18 +183,15 @@ impl<F: Future + Send> Future for Task<F> {
         match polled {
             Ok(polled) => polled,
             Err(panic) => {
-                self.scope.trace.violation(format!(
-                    "panic in {}: {}",
-                    self.scope.name,
-                    told(&*panic)
-                ));
+                let message = panic_message(&*panic);
+                self.scope.trace.violation(format!("panic in {}: {message}", self.scope.name));
                 resume_unwind(panic)
             }
         }
     }
 }
 
-fn told(panic: &(dyn Any + Send)) -> String {
+fn panic_message(panic: &(dyn Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_default()
 }
@@ -201,14 +200,14 @@ fn current() -> Arc<Scope> {
     CURRENT.with_borrow(Clone::clone).expect("simulated code runs in a scope")
 }
 
-/// What a clock says that is right.
+/// The time of a correct clock.
 pub(crate) fn right_time_ms(trace: &Trace) -> u64 {
     let now = u64::try_from(trace.now().as_millis()).expect("a simulation is short");
-    // Decades, so that a clock can be wrong by as much.
+    // Starts in 2023, so that a wrong clock can be 20 years behind.
     1_700_000_000_000 + now
 }
 
-/// What a simulated node runs in.
+/// The environment of simulated nodes.
 #[derive(Debug)]
 pub(crate) struct Sim;
 
@@ -230,7 +229,7 @@ impl Environment for Sim {
         Self::blocking(work).await
     }
 
-    fn rests(_: Rests) -> impl FnMut() + Send + 'static {
+    fn throttle(_: Throttle) -> impl FnMut() + Send + 'static {
         || {}
     }
 
@@ -244,7 +243,7 @@ impl Environment for Sim {
     }
 }
 
-/// openraft's simulated runtime, whose tasks belong to the scope that spawned them.
+/// openraft's simulated runtime. A task belongs to the scope of the task that spawned it.
 #[derive(Debug)]
 pub(crate) struct Runtime(SimRuntime);
 

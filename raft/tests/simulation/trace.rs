@@ -1,4 +1,4 @@
-//! What happened in a world, in order, and what of it must not have.
+//! The trace of a simulation: its events in order, and the violations of invariants.
 
 use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 
@@ -9,20 +9,19 @@ use crate::runtime::lock;
 
 type SimInstant = <SimRuntime as AsyncRuntime>::Instant;
 
-/// Violations that are told of one run; the first is the one that matters.
+/// The most reported violations of one run. Later ones usually follow from the first.
 const VIOLATIONS_MAX: usize = 10;
 
-/// A run, when it is over.
+/// The result of a run.
 pub(crate) struct Run {
-    /// What happened, in order.
+    /// The events, in order.
     pub(crate) events: Vec<String>,
-    /// What must not have happened.
     pub(crate) violations: Vec<String>,
-    /// How often what happened.
+    /// The number of events of each counted kind.
     pub(crate) counts: BTreeMap<&'static str, u64>,
 }
 
-/// The record of a run that goes on. Two runs of the same seed have the same.
+/// The record of a run in progress. Two runs with the same seed have the same trace.
 #[derive(Debug)]
 pub(crate) struct Trace {
     began: SimInstant,
@@ -41,12 +40,12 @@ impl Trace {
         }
     }
 
-    /// Virtual time since the beginning.
+    /// The virtual time since the start of the run.
     pub(crate) fn now(&self) -> Duration {
         SimInstant::now() - self.began
     }
 
-    /// Whether a run goes on until a time: it does not once something has gone wrong.
+    /// Whether the time is before `until`. Also `false` after a violation, which ends the run.
     pub(crate) fn is_before(&self, until: Duration) -> bool {
         self.now() < until && !self.is_violated()
     }
@@ -56,7 +55,7 @@ impl Trace {
         lock(&self.events).push(event);
     }
 
-    /// Something that must never happen did.
+    /// Records the violation of an invariant.
     pub(crate) fn violation(&self, text: impl AsRef<str>) {
         self.event(format!("VIOLATION {}", text.as_ref()));
         let mut violations = lock(&self.violations);
@@ -79,7 +78,7 @@ impl Trace {
         !lock(&self.violations).is_empty()
     }
 
-    /// What was recorded.
+    /// The result of the run.
     pub(crate) fn to_run(&self) -> Run {
         Run {
             events: lock(&self.events).clone(),

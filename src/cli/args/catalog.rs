@@ -1,24 +1,25 @@
-//! Items and files of them.
+//! Arguments for items, catalogs, imports and exports.
 
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{Args, value_parser};
 use pygmy_storage::search::Sort;
 
-use super::{Page, Reading, Remote, Writing};
+use super::{Page, Reading, Remote, Writing, orders::parse_time};
+use crate::{amount::parse_cents, api::AMOUNT_MAX, table::DecimalMark};
 
-/// Why stock may change.
+/// Reasons for stock changes.
 const REASONS: [&str; 5] = ["received", "count", "damaged", "returned", "correction"];
 
-/// What items are listed by, as the interface takes it.
+/// Checks a sort order of the REST interface.
 fn parse_sort(text: &str) -> Result<String, String> {
     match Sort::parse(text) {
         Some(_) => Ok(text.into()),
-        None => Err(format!("choose {}, or one of them after a -", Sort::NAMES.join(", "))),
+        None => Err(format!("choose {}, or one of them with a leading -", Sort::NAMES.join(", "))),
     }
 }
 
-/// How files are written.
+/// File formats.
 const FORMATS: [&str; 2] = ["csv", "ndjson"];
 
 #[derive(Debug, Args)]
@@ -31,19 +32,22 @@ pub(in crate::cli) struct Search {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Items {
-    /// Only this topic
+    /// Only items of this topic
     #[arg(long)]
     pub(in crate::cli) topic: Option<String>,
-    /// Only titles and topics with words that begin with these; case and accents do not matter
+    /// Only items with words that start with these, in title or topic; ignores case and accents
     #[arg(long, value_name = "WORDS")]
     pub(in crate::cli) q: Option<String>,
-    /// Only what can be bought now
+    /// Only available items
     #[arg(long)]
     pub(in crate::cli) in_stock: bool,
     /// Only the item with this SKU
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
-    /// The order: id, title, price or updated; with a - before it the reverse
+    /// Only items with fewer available units
+    #[arg(long, value_name = "UNITS", value_parser = value_parser!(u64).range(1..=AMOUNT_MAX))]
+    pub(in crate::cli) available_below: Option<u64>,
+    /// Sort by id, title, price or updated; a leading - reverses the order
     #[arg(long, default_value = "id", allow_hyphen_values = true)]
     #[arg(value_parser = parse_sort)]
     pub(in crate::cli) sort: String,
@@ -55,7 +59,7 @@ pub(in crate::cli) struct Items {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Ledger {
-    /// The item number
+    /// Number of the item
     pub(in crate::cli) number: u64,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
@@ -65,7 +69,7 @@ pub(in crate::cli) struct Ledger {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct PutItem {
-    /// The item number
+    /// Number of the item
     pub(in crate::cli) number: u64,
     /// The title
     #[arg(long)]
@@ -73,30 +77,64 @@ pub(in crate::cli) struct PutItem {
     /// The topic
     #[arg(long)]
     pub(in crate::cli) topic: String,
-    /// The price, as in 19.99
-    #[arg(long, value_parser = crate::cli::show::parse_cents)]
+    /// The price, for example 19.99
+    #[arg(long, value_parser = parse_cents)]
     pub(in crate::cli) price: u64,
-    /// Pieces; left as it is on replace, 0 on create
+    /// Number of units; replaces the current one [default: 0 for a new item, else unchanged]
     #[arg(long)]
     pub(in crate::cli) stock: Option<u64>,
-    /// Your own stock keeping unit, unique; left as it is on replace
+    /// Your stock keeping unit, unique [default: unchanged]
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
-    /// Only create: an item that exists is left alone
+    #[command(flatten)]
+    pub(in crate::cli) optional: OptionalFields,
+    /// Only create; an existing item stays unchanged
     #[arg(long, conflicts_with = "if_version")]
     pub(in crate::cli) create: bool,
-    /// Only replace this version
+    /// Only replace the item if it has this version
     #[arg(long, value_name = "VERSION")]
     pub(in crate::cli) if_version: Option<u64>,
     #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
 
+/// The fields that an item need not have.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct OptionalFields {
+    /// A string of your own under a key, for example colour=red. Can be repeated; replaces all
+    /// others
+    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_entry)]
+    pub(in crate::cli) metadata: Vec<(String, String)>,
+    /// Number of units that may be sold beyond the stock
+    #[arg(long, value_name = "UNITS")]
+    pub(in crate::cli) backorder_limit: Option<u64>,
+}
+
+/// Parses `colour=red`.
+pub(super) fn parse_entry(text: &str) -> Result<(String, String), String> {
+    match parse_entry_change(text)? {
+        (key, Some(value)) => Ok((key, value)),
+        (_, None) => Err("write it like colour=red".into()),
+    }
+}
+
+/// Parses `colour=red`, or `colour` without a value.
+pub(super) fn parse_entry_change(text: &str) -> Result<(String, Option<String>), String> {
+    let (key, value) = match text.split_once('=') {
+        Some((key, value)) => (key, Some(value.to_owned())),
+        None => (text, None),
+    };
+    match key {
+        "" => Err("the key is missing; write it like colour=red".into()),
+        key => Ok((key.to_owned(), value)),
+    }
+}
+
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Stock {
-    /// The item number
+    /// Number of the item
     pub(in crate::cli) number: u64,
-    /// Pieces to add, or to take away when negative
+    /// Number of units to add; a negative number removes units
     #[arg(
         long,
         allow_negative_numbers = true,
@@ -104,16 +142,16 @@ pub(in crate::cli) struct Stock {
         conflicts_with = "set"
     )]
     pub(in crate::cli) delta: Option<i64>,
-    /// Pieces that there are
+    /// New number of units
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
-    /// Why
+    /// Reason of the change
     #[arg(long, default_value = "received", value_parser = REASONS)]
     pub(in crate::cli) reason: String,
-    /// A reference of your own, kept in the ledger
+    /// Your reference, stored in the ledger
     #[arg(long)]
     pub(in crate::cli) reference: Option<String>,
-    /// Only when the item has this version
+    /// Only change the item if it has this version
     #[arg(long, value_name = "VERSION")]
     pub(in crate::cli) if_version: Option<u64>,
     #[command(flatten)]
@@ -128,23 +166,30 @@ pub(in crate::cli) struct CreateItem {
     /// The topic
     #[arg(long)]
     pub(in crate::cli) topic: String,
-    /// The price, as in 19.99
-    #[arg(long, value_parser = crate::cli::show::parse_cents)]
+    /// The price, for example 19.99
+    #[arg(long, value_parser = parse_cents)]
     pub(in crate::cli) price: u64,
-    /// Pieces
+    /// Number of units
     #[arg(long, default_value_t = 0)]
     pub(in crate::cli) stock: u64,
-    /// Your own stock keeping unit, unique
+    /// Your stock keeping unit, unique
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) optional: OptionalFields,
     #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
 
 #[derive(Debug, Args)]
-#[group(id = "new", multiple = true, required = true, args = ["title", "topic", "price", "sku"])]
+#[group(
+    id = "new",
+    multiple = true,
+    required = true,
+    args = ["title", "topic", "price", "sku", "metadata", "backorder_limit"]
+)]
 pub(in crate::cli) struct PatchItem {
-    /// The item number
+    /// Number of the item
     pub(in crate::cli) number: u64,
     /// The new title
     #[arg(long)]
@@ -152,13 +197,19 @@ pub(in crate::cli) struct PatchItem {
     /// The new topic
     #[arg(long)]
     pub(in crate::cli) topic: Option<String>,
-    /// The new price, as in 19.99
-    #[arg(long, value_parser = crate::cli::show::parse_cents)]
+    /// The new price, for example 19.99
+    #[arg(long, value_parser = parse_cents)]
     pub(in crate::cli) price: Option<u64>,
-    /// The new stock keeping unit; an empty one removes it
+    /// The new stock keeping unit; an empty string removes it
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
-    /// Only when the item has this version
+    /// A string of your own under a key; a key alone removes it. Can be repeated
+    #[arg(long, value_name = "KEY[=VALUE]", value_parser = parse_entry_change)]
+    pub(in crate::cli) metadata: Vec<(String, Option<String>)>,
+    /// Number of units that may be sold beyond the stock; 0 allows none
+    #[arg(long, value_name = "UNITS")]
+    pub(in crate::cli) backorder_limit: Option<u64>,
+    /// Only change the item if it has this version
     #[arg(long, value_name = "VERSION")]
     pub(in crate::cli) if_version: Option<u64>,
     #[command(flatten)]
@@ -167,53 +218,83 @@ pub(in crate::cli) struct PatchItem {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct DeleteItem {
-    /// The item number
+    /// Number of the item
     pub(in crate::cli) number: u64,
-    /// Only when the item has this version
+    /// Only change the item if it has this version
     #[arg(long, value_name = "VERSION")]
     pub(in crate::cli) if_version: Option<u64>,
     #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
 
+/// What a file does not show itself.
+#[derive(Debug, Default, Args)]
+pub(in crate::cli) struct FileForm {
+    /// Field of a column, for example Artikel=title; Notes= leaves a column out
+    #[arg(long, value_name = "COLUMN=FIELD")]
+    pub(in crate::cli) map: Vec<String>,
+    /// Encoding of the text, for example windows-1252 [default: by its content]
+    #[arg(long, value_name = "NAME")]
+    pub(in crate::cli) encoding: Option<String>,
+    /// Mark before decimals [default: as the numbers of the file show]
+    #[arg(long, value_parser = DecimalMark::NAMES)]
+    pub(in crate::cli) decimal: Option<String>,
+}
+
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Load {
-    /// The catalog
+    /// The catalog file; - for standard input
     #[arg(value_name = "CATALOG.csv")]
     pub(in crate::cli) catalog: PathBuf,
+    #[command(flatten)]
+    pub(in crate::cli) form: FileForm,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Import {
-    /// The items; - for standard input
+    /// The file; - for standard input
     #[arg(value_name = "FILE")]
     pub(in crate::cli) file: PathBuf,
-    /// Check everything and say what would happen; change nothing
+    /// Check the file and show what would change, without changing anything
     #[arg(long)]
     pub(in crate::cli) dry_run: bool,
-    /// Whose stock the file says: that of items that are new, or set for all
+    /// Take the stock from the file for new items only, or set it for all items
     #[arg(long, default_value = "new", value_parser = ["new", "set"])]
     pub(in crate::cli) stock: String,
-    /// How the file is written [default: by its name, or csv]
+    /// File format [default: by the name and the content of the file]
     #[arg(long, value_parser = FORMATS)]
     pub(in crate::cli) format: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) form: FileForm,
     #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Export {
-    /// What is exported
+    /// Data to export
     #[arg(long, default_value = "items", value_parser = ["items", "orders"])]
     pub(in crate::cli) what: String,
-    /// How it is written [default: by the file's name, or csv]
+    /// Only orders placed at or after this time; a date means its first moment in UTC
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    pub(in crate::cli) from: Option<String>,
+    /// Only orders placed before this time
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    pub(in crate::cli) to: Option<String>,
+    /// File format [default: by the name of the file, else csv]
     #[arg(long, value_parser = FORMATS)]
     pub(in crate::cli) format: Option<String>,
-    /// Where to [default: standard output]
+    /// Output file [default: standard output]
     #[arg(long, short, value_name = "FILE")]
     pub(in crate::cli) output: Option<PathBuf>,
+    /// Exact, to import it again, or as a table for spreadsheets
+    #[arg(long = "for", default_value = "exchange", value_parser = ["exchange", "spreadsheet"])]
+    pub(in crate::cli) purpose: String,
+    /// Mark before decimals in a table for spreadsheets
+    #[arg(long, default_value = "point", value_parser = DecimalMark::NAMES)]
+    pub(in crate::cli) decimal: String,
     #[command(flatten)]
     pub(in crate::cli) remote: Remote,
 }

@@ -1,37 +1,47 @@
-//! What can be typed.
+//! The subcommands, their arguments and their help.
 
 mod catalog;
+mod local;
 mod operate;
 mod orders;
 
 use std::time::Duration;
 
-use clap::builder::RangedU64ValueParser;
-use clap::{Args, Parser, Subcommand, value_parser};
+use clap::{
+    ArgMatches, Args, FromArgMatches, Parser, Subcommand, builder::RangedU64ValueParser,
+    parser::ValueSource, value_parser,
+};
 
-use super::Stop;
+pub(super) use self::{
+    catalog::{
+        CreateItem, DeleteItem, Export, FileForm, Import, Items, Ledger, Load, OptionalFields,
+        PatchItem, PutItem, Search, Stock,
+    },
+    local::{Down, Local, LocalProcess, PROFILES, Up},
+    operate::{
+        Backup, Bench, ChangeMember, Cluster, ClusterCommand, Completions, Facade, Maintenance,
+        MaintenanceCommand, Manual, Own, Policy, PolicyCommand, RaiseLevel, Restore, Serve,
+        SetPolicy, Verify, Wait,
+    },
+    orders::{
+        Amounts, Buy, Cancel, Confirm, EraseCustomer, Extend, OrderBatch, Orders, PatchOrder,
+        Reservations, Reserve, Return,
+    },
+};
+use super::CommandError;
 use crate::client::{Client, Timeouts, is_key};
-
-pub(super) use catalog::{
-    CreateItem, DeleteItem, Export, Import, Items, Ledger, Load, PatchItem, PutItem, Search, Stock,
-};
-pub(super) use operate::{
-    Backup, Bench, Cluster, ClusterCommand, Completions, Facade, Maintenance, MaintenanceCommand,
-    Own, Policy, PolicyCommand, RaiseLevel, Restore, Serve, SetPolicy, Verify, Wait,
-};
-pub(super) use orders::{Buy, Cancel, OrderBatch, Orders, Reservations, Reserve};
 
 const EXIT_CODES: &str = "\
 Exit codes:
-  0  it worked
+  0  success
   1  the answer is no: out of stock, not found, verification failed; or a server ended with an error
-  2  the command or the configuration is wrong
-  3  the store cannot be reached or cannot answer now; nothing was changed
-  4  whether the change was made is not known; the message says how to find out
+  2  the command or the configuration is invalid
+  3  the store is unreachable or cannot reply now; nothing was changed
+  4  the outcome of a write is unknown; the message says how to find out
 
-Start: pygmy serve --single        Then: pygmy load config/catalog.csv && pygmy shop";
+Start: pygmy up --example        Then: pygmy shop";
 
-/// Up to a day: longer is a slip of the hand.
+/// Parses a duration of at most a day; a longer one is probably a typing error.
 fn seconds() -> RangedU64ValueParser {
     value_parser!(u64).range(1..=86_400)
 }
@@ -46,9 +56,33 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
+    /// Start three nodes and a facade in the background of this machine
+    #[command(after_help = "Examples:
+  pygmy up --example
+  pygmy up --dir shop --catalog items.csv
+The first start writes the configuration files. A later one starts the missing processes.")]
+    Up(Up),
+    /// Stop the processes of `pygmy up`; the data stays
+    #[command(after_help = "Examples:
+  pygmy down
+  pygmy down --delete")]
+    Down(Down),
+    /// Show the processes of `pygmy up`, and the members
+    #[command(after_help = "Example:
+  pygmy status")]
+    Status(Local),
+    /// Kill a process of `pygmy up` with SIGKILL
+    #[command(after_help = "Examples:
+  pygmy kill node2
+  pygmy kill leader")]
+    Kill(LocalProcess),
+    /// Start one process of `pygmy up` again
+    #[command(after_help = "Example:
+  pygmy start node2")]
+    Start(LocalProcess),
     /// Run a node
     #[command(after_help = "Examples:
-  pygmy serve --single --data /tmp/pygmy
+  pygmy serve --single --data /var/lib/pygmy
   pygmy serve --config config/cluster/node1.toml
   pygmy serve --config config/cluster/node2.toml --join
   pygmy serve --config config/cluster/node1.toml --set raft.heartbeat_ms=50")]
@@ -57,39 +91,40 @@ pub(super) enum Command {
     #[command(after_help = "Example:
   pygmy facade --config config/cluster/facade.toml")]
     Facade(Facade),
-    /// Visit the shop: search, look up and buy in a menu
+    /// Search, look up and buy items in a menu
     #[command(after_help = "Examples:
   pygmy shop
   printf '2\\n5\\n' | pygmy shop --url http://127.0.0.1:8101")]
     Shop(Remote),
-    /// Titles under a topic
+    /// List the titles of a topic
     #[command(after_help = "Example:
   pygmy search DistributedSystems")]
     Search(Search),
-    /// One item as the original shows it
+    /// Show an item in the format of the legacy API
     #[command(after_help = "Example:
   pygmy lookup 5 --json")]
     Lookup(ReadNumber),
     /// Buy an item
     #[command(after_help = "Examples:
   pygmy buy 5
-  pygmy buy 5 --quantity 2 --customer ada --key order-4711
-With the same key the same order is never booked twice.")]
+  pygmy buy 5 --quantity 2 --customer ada --key order-4711-try-1
+  pygmy buy 5 --price 8.99 --shipping 4.90 --included-tax 2.21
+If the command is repeated with the same key, the order is still placed only once.")]
     Buy(Buy),
-    /// Place many orders at once
+    /// Place a batch of orders
     #[command(after_help = "Examples:
   pygmy order-batch orders.jsonl
   pygmy order-batch orders.json --atomic --key batch-4711
   echo '{\"lines\":[{\"item\":5,\"quantity\":1}]}' | pygmy order-batch -
-The file has an order on each line or is an array of orders, as POST /v1/orders/batch takes them.
-Exits with 1 when an order was not placed.")]
+The file contains one order per line or an array of orders, in the format of POST /v1/orders/batch.
+Exits with 1 if an order was not placed.")]
     OrderBatch(OrderBatch),
     /// List or search items
     #[command(after_help = "Examples:
   pygmy items --topic GraduateSchool --limit 20
   pygmy items --q 'distr sys' --in-stock --sort -price")]
     Items(Items),
-    /// One item, with all that the store knows of it
+    /// Show an item with all its fields
     #[command(after_help = "Example:
   pygmy item 5 --json")]
     Item(ReadNumber),
@@ -100,39 +135,67 @@ Exits with 1 when an order was not placed.")]
     /// List orders
     #[command(after_help = "Examples:
   pygmy orders --limit 20 --json
-  pygmy orders --customer ada --item 5
-  pygmy orders --from 2025-01-01T00:00:00Z --to 2025-02-01T00:00:00Z")]
+  pygmy orders --reference web-17
+  pygmy orders --customer ada --item 5 --newest
+  pygmy orders --from 2025-01-01 --to 2025-02-01
+  pygmy orders --from 2025-01-31T09:30:00Z")]
     Orders(Orders),
-    /// What changed an item's stock, sales among it, newest first
+    /// List the stock changes of an item, including sales, newest first
     #[command(after_help = "Example:
   pygmy ledger 5 --limit 20")]
     Ledger(Ledger),
-    /// One order
+    /// Show an order
     #[command(after_help = "Example:
   pygmy order 1")]
     Order(ReadNumber),
-    /// Take an order back: its pieces return
+    /// Cancel an order and return its units to stock
     #[command(after_help = "Examples:
   pygmy cancel 1
   pygmy cancel 1 --reason 'sent back' --key cancel-4711
-Exits with 1 when the order is cancelled already.")]
+Exits with 1 if the order is already cancelled.")]
     Cancel(Cancel),
-    /// Hold pieces for a time, until they are confirmed or released
+    /// Record units that a customer has returned
+    #[command(after_help = "Examples:
+  pygmy return 1 5
+  pygmy return 1 5:2 7 --damaged --refund 5.00 --reason 'torn cover'
+An order can have several returns. Exits with 1 if more units are returned than were sold.")]
+    Return(Return),
+    /// Change the label or the metadata of an order
+    #[command(after_help = "Examples:
+  pygmy patch-order 1 --label shipped --metadata parcel=DE-4711
+  pygmy patch-order 1 --label ''
+`pygmy orders --label shipped` lists the orders with a label.")]
+    PatchOrder(PatchOrder),
+    /// Erase a customer's personal data from all orders and reservations
+    #[command(after_help = "Examples:
+  pygmy erase-customer ada --reference --metadata
+  pygmy erase-customer ada --name-only
+Lines, amounts and times stay. So do references and metadata that are not erased, but they cannot be
+found by the customer afterwards. Nothing restores the data, except for a backup.")]
+    EraseCustomer(EraseCustomer),
+    /// Reserve units for a limited time, until they are sold or released
     #[command(after_help = "Examples:
   pygmy reserve 5
   pygmy reserve 5:2 7 --ttl 600 --customer ada
-All pieces or none; they are nobody else's until the time is up.")]
+Reserves all units or none. Other customers cannot buy them until the reservation ends.")]
     Reserve(Reserve),
-    /// Sell what a reservation holds
-    #[command(after_help = "Example:
+    /// Confirm a reservation: sell its units
+    #[command(after_help = "Examples:
   pygmy confirm 1 --key confirm-4711
-Exits with 1 when it holds nothing any more.")]
-    Confirm(WriteNumber),
-    /// Give back what a reservation holds
+  pygmy confirm 1 --shipping 4.90 --total 24.88
+Exits with 1 if the reservation has ended. The message names the order of an earlier
+confirmation.")]
+    Confirm(Confirm),
+    /// Prolong a reservation
+    #[command(after_help = "Example:
+  pygmy extend 1 --ttl 600
+It never expires earlier than before. Exits with 1 if it has ended.")]
+    Extend(Extend),
+    /// Release the units of a reservation
     #[command(after_help = "Example:
   pygmy release 1")]
     Release(WriteNumber),
-    /// One reservation
+    /// Show a reservation
     #[command(after_help = "Example:
   pygmy reservation 1 --json")]
     Reservation(ReadNumber),
@@ -140,95 +203,110 @@ Exits with 1 when it holds nothing any more.")]
     #[command(after_help = "Example:
   pygmy reservations --status held")]
     Reservations(Reservations),
-    /// What happened to items and orders, in the order of the log
+    /// List the changes of items and orders, in the order of the log
     #[command(after_help = "Examples:
+  pygmy changes
   pygmy changes --after 0
   pygmy changes --after 1200 --kinds order --json
   pygmy changes --follow
   pygmy changes --follow --after 1200 --json
-With --follow it prints a line for each change as it happens, through restarts of the store, until it
-is interrupted; exits with 3 when the store is away for longer than --timeout.")]
+With --follow, it prints a line for each new change until it is interrupted, and reconnects when the
+store restarts. Exits with 3 when the store is unreachable for longer than --timeout.")]
     Changes(Changes),
     /// Create or replace an item
     #[command(after_help = "Examples:
   pygmy put-item 8 --title 'Raft in Rhymes' --topic Misc --price 12.50 --stock 40
   pygmy put-item 8 --title 'Raft in Rhyme' --topic Misc --price 12.50 --if-version 97")]
     PutItem(PutItem),
-    /// Change an item's stock
+    /// Change the stock of an item
     #[command(after_help = "Examples:
   pygmy stock 5 --delta 20
   pygmy stock 5 --set 50 --reason count --reference inventory-7")]
     Stock(Stock),
-    /// Create an item under a number that the store gives
+    /// Create an item; the store assigns its number
     #[command(after_help = "Example:
   pygmy create-item --title 'Raft in Rhymes' --topic Misc --price 12.50 --stock 40")]
     CreateItem(CreateItem),
-    /// Change some of what an item says of itself
+    /// Change some fields of an item
     #[command(after_help = "Examples:
   pygmy patch-item 8 --price 9.99
   pygmy patch-item 8 --title 'Raft in Rhyme' --if-version 97")]
     PatchItem(PatchItem),
-    /// Take an item out of the catalog; orders keep their copy
+    /// Delete an item; existing orders keep their copy of it
     #[command(after_help = "Examples:
   pygmy delete-item 8
   pygmy delete-item 8 --if-version 97
-Exits with 1 when there is no such item, or when reservations hold pieces of it.")]
+Exits with 1 if the item does not exist, or if units of it are reserved.")]
     DeleteItem(DeleteItem),
-    /// What an item cost when, and its lowest price of the last 30 days
+    /// Show the price history of an item, and its lowest price of the last 30 days
     #[command(after_help = "Example:
   pygmy prices 5")]
     Prices(ReadNumber),
-    /// The replicated settings
+    /// Show or change the policy: settings that all replicas share
     Policy(Policy),
-    /// Refuse writes of clients for a while, on the whole cluster; reads go on
+    /// Start or end maintenance: the cluster refuses writes and still answers reads
     Maintenance(Maintenance),
-    /// About the cluster
+    /// Show or change the members, or finish an upgrade
     Cluster(Cluster),
-    /// Let every member check itself, and compare what they found
+    /// Verify every replica, and compare the replicas with each other
     #[command(after_help = "Example:
   pygmy verify && echo all replicas agree
-A member that does not answer is not a pass.")]
+The verification fails if a member does not reply.")]
     Verify(Verify),
-    /// Load a catalog: creates items that do not exist, leaves the others alone
+    /// Create the items of a catalog file; existing items stay unchanged
     #[command(after_help = "Example:
   pygmy load config/catalog.csv
-The columns are ItemNumber,Title,Topic,Cost,Stock; a cost is written 19.99.")]
+The columns are ItemNumber,Title,Topic,Cost,Stock, with a cost like 19.99. All files that `import`
+accepts are read. The whole file is checked first.")]
     Load(Load),
-    /// Create or replace items from a file of any length
+    /// Create or replace items from a file of any size
     #[command(after_help = "Examples:
   pygmy import items.csv --dry-run
   pygmy import items.csv --stock set
-  zcat items.ndjson.gz | pygmy import - --format ndjson
-CSV has a header line with id,title,topic,price_cents,stock in any order; stock may be left out. NDJSON has
-an object with these fields on each line. Rows that are wrong are shown and left out. The same file again
-changes nothing: an import that was interrupted goes on when it is started again.
-Exits with 1 when rows were refused.")]
+  pygmy import prices.xlsx --map 'Artikel=title,Gruppe=topic,Notiz='
+A table has a header line with the columns id,title,topic,price,stock,sku in any order. The price is
+an amount like 19.99; price_cents in its place has cents. Stock, and either id or sku, are optional.
+A table without titles or topics, such as sku,price, changes existing items only.
+The usual names in German, French, Spanish and Dutch are known, and those in the product exports of
+WooCommerce and Shopify; --map sets others. Files can be CSV as any spreadsheet saves it, xlsx, JSON
+with an object on each line or in an array, and packed with gzip.
+Invalid rows are shown and skipped. A second import of the same file changes nothing, so an
+interrupted one can be repeated. Exits with 1 if rows were refused.")]
     Import(Import),
-    /// Write all items or all orders into a file
+    /// Write all items or all orders to a file
     #[command(after_help = "Examples:
   pygmy export -o items.csv
   pygmy export --what orders --format ndjson | head
-All of it is as of one moment. Items can be imported again. A file that is there is replaced.")]
+  pygmy export --what orders --from 2025-01-01 --to 2025-02-01 -o january.csv
+  pygmy export --what orders --for spreadsheet --decimal comma -o orders.csv
+The export shows the store at one point in time. Exported items can be imported again. An existing
+file is replaced once the new one is complete. A table for spreadsheets has amounts in place of
+cents, and ' before texts that a spreadsheet would change, such as 00042. Its columns can be added
+up: the amounts of an order stand on its first line only, and a cancelled order has none. Times are
+in UTC.")]
     Export(Export),
-    /// Write the whole store into a file, from which it can be restored
+    /// Write a backup of the whole store to a file
     #[command(after_help = "Examples:
   pygmy backup store.backup
   pygmy backup store.backup --force --url http://127.0.0.1:8101
   pygmy backup --check store.backup
-All of it is as of one moment; orders go on meanwhile. The file is there when it is whole and checked, not
-before. One that is there is replaced only with --force. Exits with 1 when it is there, or is damaged.")]
+  pygmy backup --data run/node1/data store.backup
+  pygmy backup - | gzip > store.backup.gz
+The backup shows the store at one point in time; orders are accepted meanwhile. The file appears
+after it is complete and checked. An existing file is replaced only with --force.
+Exits with 1 if the file exists or the backup is damaged.")]
     Backup(Backup),
-    /// Make the empty data directory of one node from a backup
+    /// Restore a backup into the empty data directory of a node
     #[command(
-        after_help = "Example, for a cluster whose three nodes are stopped and whose directories were moved away:
+        after_help = "Example, for a cluster of three stopped nodes with empty data directories:
   pygmy restore --config config/cluster/node1.toml store.backup
   pygmy serve --config config/cluster/node1.toml
   pygmy serve --config config/cluster/node2.toml --join
   pygmy serve --config config/cluster/node3.toml --join
-The node is the only member of a new cluster, and serves by itself what is in the backup; the others, with
-empty directories, get everything from it. What was confirmed after the backup is not there any more. Run it
-on one node only. One that was interrupted is run again.
-Exits with 1 when the directory is not empty or the backup is damaged: nothing was changed then."
+The node becomes the only member of a new cluster, and serves the data of the backup. The other
+nodes join with empty directories and copy the data from it. Writes after the backup are lost.
+Restore on one node only. An interrupted restore can be repeated.
+Exits with 1 if the directory is not empty or the backup is damaged; nothing was changed then."
     )]
     Restore(Restore),
     /// Wait until the store answers linearizable reads
@@ -236,61 +314,109 @@ Exits with 1 when the directory is not empty or the backup is damaged: nothing w
   pygmy wait --timeout 60
   pygmy wait --ready --url http://127.0.0.1:8101")]
     Wait(Wait),
-    /// Measure how fast the store is
+    /// Measure the throughput and the latency of a store
     #[command(after_help = "Examples:
   pygmy bench --mix buy --clients 64 --seconds 10
   pygmy bench --mix shop --rate 2000 --seconds 30
   pygmy bench --direct --url http://127.0.0.1:8101 --mix get-stale --json
-The first sends as fast as replies come (closed loop). With --rate operations are due at fixed times,
-and a latency counts from the time at which its operation was due (open loop).
-It puts items of its own, numbered from 1000000001, and the orders it places stay: measure a store
-that is there to be measured. Other items are left alone.
-Exits with 1 when operations failed or the rate was not kept, with 3 when the store went away; the
-figures until then are shown.")]
+By default, each client sends its next request after a reply (closed loop). With --rate, operations
+are due at fixed times, and latency counts from the time at which an operation was due (open loop).
+The benchmark creates its own items, numbered from 1000000001, and its orders stay in the store, so
+use a store for tests. Other items are not changed.
+Exits with 1 if operations failed or the rate was not reached, and with 3 if the store became
+unreachable; the results until then are shown.")]
     Bench(Bench),
-    /// Print what a shell needs to complete commands and options
+    /// Print a completion script for a shell
     #[command(after_help = "Examples:
   pygmy completions bash > ~/.local/share/bash-completion/completions/pygmy
   pygmy completions zsh > ~/.zfunc/_pygmy
   pygmy completions fish > ~/.config/fish/completions/pygmy.fish
-zsh looks into ~/.zfunc if .zshrc has fpath+=~/.zfunc before compinit.")]
+zsh reads ~/.zfunc if .zshrc has fpath+=~/.zfunc before compinit.")]
     Completions(Completions),
+    /// Write a man page for each command
+    #[command(after_help = "Example:
+  pygmy manual ~/.local/share/man/man1")]
+    Manual(Manual),
 }
 
-/// Which store, and how long to try.
+/// The address of a facade with its default configuration.
+const URL_DEFAULT: &str = "http://127.0.0.1:8080";
+
+/// Address and time limit of requests to a store.
 #[derive(Debug, Args)]
 pub(super) struct Remote {
-    /// The store: a facade, a node, or several of its nodes with commas between them
-    #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
+    // Before the others, because parsing them removes them from the matches.
+    #[command(flatten)]
+    pub(super) given: Given,
+    /// URL of the store: a facade, a node, or several nodes separated by commas
+    #[arg(long, env = "PYGMY_URL", default_value = URL_DEFAULT)]
     pub(super) url: String,
-    /// How long to try before giving up, in seconds
+    /// Time limit for all attempts, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 15, value_parser = seconds())]
     pub(super) timeout: u64,
 }
 
 impl Remote {
-    pub(super) fn client(&self) -> Result<Client, Stop> {
-        let timeouts = Timeouts::within(Duration::from_secs(self.timeout));
-        Ok(Client::with_timeouts(&self.url, timeouts)?)
+    pub(super) fn client(&self) -> Result<Client, CommandError> {
+        let mut timeouts = Timeouts::within(Duration::from_secs(self.timeout));
+        if self.given.timeout {
+            timeouts.nobody_there = timeouts.total;
+        }
+        // An empty variable counts as not set, as for the settings of servers.
+        let is_unset = self.url.is_empty() && !self.given.url;
+        Ok(Client::with_timeouts(if is_unset { URL_DEFAULT } else { &self.url }, timeouts)?)
     }
 }
 
-/// [`Remote`] for commands that answer.
+/// The flags of [`Remote`] that the command line has.
+#[derive(Debug)]
+pub(super) struct Given {
+    pub(super) url: bool,
+    /// With `--timeout` a refused connection is retried for as long. Without it the address is
+    /// probably wrong, and the command fails soon.
+    pub(super) timeout: bool,
+}
+
+impl FromArgMatches for Given {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let has = |flag| matches.value_source(flag) == Some(ValueSource::CommandLine);
+        Ok(Self { url: has("url"), timeout: has("timeout") })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+/// It has no arguments of its own.
+impl Args for Given {
+    fn augment_args(command: clap::Command) -> clap::Command {
+        command
+    }
+
+    fn augment_args_for_update(command: clap::Command) -> clap::Command {
+        command
+    }
+}
+
+/// [`Remote`] for commands with output.
 #[derive(Debug, Args)]
 pub(super) struct Reading {
     #[command(flatten)]
     pub(super) remote: Remote,
-    /// Print one JSON document on one line
+    /// Print a JSON document on one line
     #[arg(long)]
     pub(super) json: bool,
 }
 
-/// [`Reading`] for commands that change something.
+/// [`Reading`] for commands that write.
 #[derive(Debug, Args)]
 pub(super) struct Writing {
     #[command(flatten)]
     pub(super) reading: Reading,
-    /// Idempotency key: repeating a command with its key never does it twice
+    /// Idempotency key: a command that is repeated with its key takes effect only once. Use a new
+    /// key for each attempt of the customer, and the same key for each retry of your program
     #[arg(long, value_parser = parse_key)]
     pub(super) key: Option<String>,
 }
@@ -305,13 +431,13 @@ fn parse_key(text: &str) -> Result<String, String> {
     if is_key(text) {
         Ok(text.into())
     } else {
-        Err("a key is 1 to 255 visible ASCII characters".into())
+        Err("a key has 1 to 255 visible ASCII characters".into())
     }
 }
 
 #[derive(Debug, Args)]
 pub(super) struct ReadNumber {
-    /// The number
+    /// Its number
     pub(super) number: u64,
     #[command(flatten)]
     pub(super) reading: Reading,
@@ -319,7 +445,7 @@ pub(super) struct ReadNumber {
 
 #[derive(Debug, Args)]
 pub(super) struct WriteNumber {
-    /// The number
+    /// Number of the reservation
     pub(super) number: u64,
     #[command(flatten)]
     pub(super) writing: Writing,
@@ -327,16 +453,16 @@ pub(super) struct WriteNumber {
 
 #[derive(Debug, Args)]
 pub(super) struct Changes {
-    /// Only what happened after this log index [default: from now on]
+    /// Only changes after this log index [default: the last ones; with --follow from now on]
     #[arg(long, value_name = "INDEX")]
     pub(super) after: Option<u64>,
-    /// Only these kinds, as in item,order [default: all]
+    /// Only changes of these kinds, for example item,order [default: all]
     #[arg(long, value_delimiter = ',')]
     pub(super) kinds: Vec<String>,
-    /// Go on with what happens
+    /// Wait for new changes and print them
     #[arg(long)]
     pub(super) follow: bool,
-    /// Rows, at most; all rows of a log index come together
+    /// Maximum number of rows; all rows of a log index are on the same page
     #[arg(long, default_value_t = 100, value_parser = value_parser!(u16).range(1..=1000))]
     #[arg(conflicts_with = "follow")]
     pub(super) limit: u16,
@@ -346,10 +472,10 @@ pub(super) struct Changes {
 
 #[derive(Debug, Args)]
 pub(super) struct Page {
-    /// Rows, at most
+    /// Maximum number of rows
     #[arg(long, default_value_t = 100, value_parser = value_parser!(u16).range(1..=1000))]
     pub(super) limit: u16,
-    /// Where the page before ended
+    /// Cursor from the end of the previous page
     #[arg(long)]
     pub(super) cursor: Option<String>,
 }

@@ -1,23 +1,24 @@
-//! Processes, the cluster, and the tool itself.
+//! Arguments for servers, cluster administration, benchmarks and shell completion.
 
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, value_parser};
 use clap_complete::Shell;
+use serde_json::Value;
 
 use super::{Reading, Writing, seconds};
 use crate::bench::Mix;
 
-/// Which node of this machine is meant.
+/// The configuration of a node on this machine.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Own {
-    /// The node's configuration file
+    /// Configuration file of the node
     #[arg(long, value_name = "FILE", required_unless_present = "single")]
     pub(in crate::cli) config: Option<PathBuf>,
-    /// One node on its own, without a file
+    /// Run a single node without a configuration file
     #[arg(long, conflicts_with = "config")]
     pub(in crate::cli) single: bool,
-    /// Directory of the databases [default with --single: pygmy-data]
+    /// Data directory [default with --single: pygmy-data]
     #[arg(long, value_name = "DIR")]
     pub(in crate::cli) data: Option<PathBuf>,
 }
@@ -26,16 +27,20 @@ pub(in crate::cli) struct Own {
 pub(in crate::cli) struct Serve {
     #[command(flatten)]
     pub(in crate::cli) own: Own,
-    /// With an empty directory: join the cluster that exists, in the place of the member of this name
+    /// Join an existing cluster with an empty data directory, as a new member or as a replacement
+    /// of the one with this name
     #[arg(long, conflicts_with = "single")]
     pub(in crate::cli) join: bool,
+    /// With --join: stay a learner, which serves reads and does not vote
+    #[arg(long, requires = "join")]
+    pub(in crate::cli) learner: bool,
     #[command(flatten)]
     pub(in crate::cli) overrides: Overrides,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Facade {
-    /// The facade's configuration file
+    /// Configuration file of the facade
     #[arg(long, value_name = "FILE")]
     pub(in crate::cli) config: PathBuf,
     #[command(flatten)]
@@ -44,13 +49,13 @@ pub(in crate::cli) struct Facade {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Overrides {
-    /// Where the REST interface listens
+    /// Address and port of the REST interface
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub(in crate::cli) listen: Option<String>,
-    /// Override a setting, as in --set log.format=json; may be given several times
+    /// Override a setting, for example --set log.format=json; can be repeated
     #[arg(long, value_name = "SECTION.KEY=VALUE", value_parser = parse_setting)]
     pub(in crate::cli) set: Vec<(String, String)>,
-    /// Check the configuration and end
+    /// Check the configuration and exit
     #[arg(long)]
     pub(in crate::cli) check: bool,
 }
@@ -70,34 +75,39 @@ pub(in crate::cli) struct Policy {
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum PolicyCommand {
-    /// What they are
+    /// Show the policy
     #[command(after_help = "Example:
   pygmy policy show --json")]
     Show(Reading),
-    /// Change some of them, and leave the others
+    /// Change settings of the policy; the others stay unchanged
     #[command(after_help = "Examples:
   pygmy policy set price_history=50
   pygmy policy set restock_interval_s=30 restock_quantity=20
   pygmy policy set restock_interval_s=never
-Exits with 1 when somebody else changes them at the same moment: nothing is changed then.")]
+  pygmy policy set currency=EUR
+Exits with 1 if the policy was changed at the same time; then this command changed nothing.")]
     Set(SetPolicy),
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct SetPolicy {
-    /// Settings, with names as policy show has them
+    /// Settings, with the names that `pygmy policy show` prints
     #[arg(value_name = "NAME=VALUE", required = true, value_parser = parse_policy)]
-    pub(in crate::cli) settings: Vec<(String, Option<u64>)>,
+    pub(in crate::cli) settings: Vec<(String, Value)>,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
 }
 
-/// A setting of the policy: a number, or `never`.
-fn parse_policy(text: &str) -> Result<(String, Option<u64>), String> {
+/// Parses a setting of the policy: a number or `never`, and for the currency a code or `none`.
+fn parse_policy(text: &str) -> Result<(String, Value), String> {
     let (name, value) = text.split_once('=').ok_or("write it like price_history=50")?;
-    let value = match value {
-        "never" => None,
-        number => Some(number.parse().map_err(|_| format!("{number:?} is no number"))?),
+    let value = match (name, value) {
+        ("currency", "none") | (_, "never") => Value::Null,
+        ("currency", code) => code.into(),
+        (_, number) => {
+            let number: u64 = number.parse().map_err(|_| format!("{number:?} is not a number"))?;
+            number.into()
+        }
     };
     Ok((name.into(), value))
 }
@@ -110,11 +120,11 @@ pub(in crate::cli) struct Maintenance {
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum MaintenanceCommand {
-    /// From now on refuse writes
+    /// Refuse writes
     #[command(after_help = "Example:
   pygmy maintenance on")]
     On(Writing),
-    /// Take writes again
+    /// Accept writes again
     #[command(after_help = "Example:
   pygmy maintenance off")]
     Off(Writing),
@@ -128,24 +138,67 @@ pub(in crate::cli) struct Cluster {
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum ClusterCommand {
-    /// The members: who leads, who is up, who lags
-    #[command(after_help = "Example:
+    /// Show the members: the leader, which are up, and how far each lags behind
+    #[command(after_help = "Examples:
   pygmy cluster status
-Exits with 3 when the cluster has no leader.")]
-    Status(Reading),
-    /// End an upgrade: let the cluster use what the new version brought
+  pygmy cluster status --watch
+Exits with 3 if the cluster has no leader.")]
+    Status(ClusterStatus),
+    /// Finish an upgrade: enable the features of the new version
     ///
-    /// Every member must run the new version, and no earlier one can take part afterwards. Without
-    /// this command the leader does it by itself after the time set in its configuration.
+    /// Every member must run the new version. Afterwards, earlier versions cannot join the cluster.
+    /// Without this command, the leader raises the feature level after a configured time.
     #[command(after_help = "Example:
   pygmy cluster raise-level
-Exits with 1 when a member cannot do it yet; nothing is changed then.")]
+Exits with 1 if a member does not support the level; then nothing was changed.")]
     RaiseLevel(RaiseLevel),
+    /// Remove a member for good; its process ends
+    #[command(after_help = "Example, from five members to three:
+  pygmy cluster remove node5 --force
+  pygmy cluster remove node4
+Exits with 1 if the change is refused. `pygmy serve --join` adds or replaces a member.")]
+    Remove(ChangeMember),
+    /// Make a learner a voter
+    #[command(after_help = "Example:
+  pygmy cluster promote node4
+Exits with 1 if the change is refused.")]
+    Promote(ChangeMember),
+    /// Make a voter a learner, which serves reads and does not vote
+    #[command(after_help = "Example:
+  pygmy cluster demote node4
+Exits with 1 if the change is refused.")]
+    Demote(ChangeMember),
+    /// Transfer leadership to a voter
+    #[command(after_help = "Example:
+  pygmy cluster transfer node2
+Exits with 1 if the member is down or a learner.")]
+    Transfer(ChangeMember),
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct ClusterStatus {
+    /// Show it twice a second until Ctrl-C, with round trips, clocks and disks
+    #[arg(long)]
+    pub(in crate::cli) watch: bool,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct ChangeMember {
+    /// Name or id of the member
+    pub(in crate::cli) member: String,
+    /// Accept an even number of voters, a member that lags behind, or a role without a member. A
+    /// change that costs the quorum is always refused
+    #[arg(long)]
+    pub(in crate::cli) force: bool,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct RaiseLevel {
-    /// The feature level; by default the highest that the answering node can do
+    /// The feature level [default: the highest level that the node supports]
     #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u8).range(1..))]
     pub(in crate::cli) to: Option<u8>,
     #[command(flatten)]
@@ -156,19 +209,25 @@ pub(in crate::cli) struct RaiseLevel {
 pub(in crate::cli) struct Verify {
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
-    /// How long one member may take to check itself, in seconds
+    /// Time limit for the check of one member, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = seconds())]
     pub(in crate::cli) member_timeout: u64,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Backup {
-    /// The file to write
+    /// The backup file, or - for standard output
     pub(in crate::cli) file: PathBuf,
-    /// Ask nobody: check a file that is there
+    /// Read the data directory of a stopped node; needs no store
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["check", "stale"])]
+    pub(in crate::cli) data: Option<PathBuf>,
+    /// Take the state of one running node; needs no quorum, and may lack the newest writes
+    #[arg(long, conflicts_with = "check")]
+    pub(in crate::cli) stale: bool,
+    /// Check an existing file, without a store
     #[arg(long, conflicts_with = "force")]
     pub(in crate::cli) check: bool,
-    /// Replace a file that is there
+    /// Replace an existing file
     #[arg(long)]
     pub(in crate::cli) force: bool,
     #[command(flatten)]
@@ -177,35 +236,36 @@ pub(in crate::cli) struct Backup {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Restore {
-    /// The backup
+    /// The backup file
     #[arg(value_name = "BACKUP")]
     pub(in crate::cli) file: PathBuf,
     #[command(flatten)]
     pub(in crate::cli) own: Own,
-    /// For a store whose log time lies in the future: set later times to the present time of this
-    /// machine. Idempotency keys and held reservations count from then on
+    /// Correct a store whose log time is in the future: replace times later than the clock of this
+    /// machine by its time, so check this clock first. Idempotency keys and reservations expire
+    /// counted from that time
     #[arg(long)]
     pub(in crate::cli) correct_times: bool,
-    /// Override a setting, as in --set log.format=json; may be given several times
+    /// Override a setting, for example --set log.format=json; can be repeated
     #[arg(long, value_name = "SECTION.KEY=VALUE", value_parser = parse_setting)]
     pub(in crate::cli) set: Vec<(String, String)>,
-    /// Print one JSON document on one line
+    /// Print a JSON document on one line
     #[arg(long)]
     pub(in crate::cli) json: bool,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Wait {
-    /// The store: a facade or a node
+    /// URL of the store: a facade or a node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
     pub(in crate::cli) url: String,
-    /// How long to wait, in seconds
+    /// Time limit, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = seconds())]
     pub(in crate::cli) timeout: u64,
-    /// Wait for this process alone, whether or not the cluster has a leader
+    /// Wait only for this process, even if the cluster has no leader
     #[arg(long)]
     pub(in crate::cli) ready: bool,
-    /// Say nothing while waiting
+    /// Print nothing while waiting
     #[arg(long)]
     pub(in crate::cli) quiet: bool,
 }
@@ -217,29 +277,35 @@ pub(in crate::cli) struct Completions {
 }
 
 #[derive(Debug, Args)]
+pub(in crate::cli) struct Manual {
+    /// The directory for the pages
+    pub(in crate::cli) directory: PathBuf,
+}
+
+#[derive(Debug, Args)]
 pub(in crate::cli) struct Bench {
-    /// The store: a facade or a node; with --direct any node
+    /// URL of the store: a facade or a node; with --direct any node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
     pub(in crate::cli) url: String,
-    /// Straight to the nodes that the store names: writes to the leader, reads to all
+    /// Send requests directly to the nodes: writes to the leader, reads to all nodes
     #[arg(long)]
     pub(in crate::cli) direct: bool,
-    /// With --direct: writes to all nodes, too, which pass them on
+    /// With --direct: send writes to all nodes; followers forward them to the leader
     #[arg(long, requires = "direct")]
     pub(in crate::cli) spread_writes: bool,
-    /// What is done
+    /// The mix of operations
     #[arg(long, value_enum, default_value = "buy")]
     pub(in crate::cli) mix: Mix,
-    /// Clients, each with one operation at a time and connections of its own
+    /// Number of clients; each has its own connections and sends one operation at a time
     #[arg(long, default_value_t = 64, value_parser = value_parser!(u32).range(1..=10_000))]
     pub(in crate::cli) clients: u32,
-    /// Operations a second of an open loop; as fast as replies come if not given
+    /// Operations per second of an open loop [default: closed loop]
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub(in crate::cli) rate: Option<u32>,
-    /// How long it is measured
+    /// Duration of the measurement, in seconds
     #[arg(long, default_value_t = 10, value_parser = seconds())]
     pub(in crate::cli) seconds: u64,
-    /// How long it runs before it is measured, in seconds
+    /// Duration of the warm-up before the measurement, in seconds
     #[arg(
         long,
         value_name = "SECONDS",
@@ -247,22 +313,22 @@ pub(in crate::cli) struct Bench {
         value_parser = value_parser!(u64).range(0..=3600)
     )]
     pub(in crate::cli) warmup: u64,
-    /// Items that operations are spread over
+    /// Number of items
     #[arg(long, default_value_t = 10_000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub(in crate::cli) items: u32,
-    /// Orders in a batch
+    /// Number of orders in a batch
     #[arg(long, default_value_t = 50, value_parser = value_parser!(u16).range(1..=1000))]
     pub(in crate::cli) batch: u16,
-    /// The items are there from an earlier run: do not put them again
+    /// Use the items of an earlier run, without creating them
     #[arg(long)]
     pub(in crate::cli) no_prepare: bool,
-    /// How long one operation may take, in seconds
+    /// Time limit for one operation, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = seconds())]
     pub(in crate::cli) timeout: u64,
-    /// The same seed chooses the same items
+    /// Random seed; the same seed selects the same items
     #[arg(long, default_value_t = 1)]
     pub(in crate::cli) seed: u64,
-    /// Print JSON lines: one for each second, and the result
+    /// Print a JSON line for each second, and one with the result
     #[arg(long)]
     pub(in crate::cli) json: bool,
 }

@@ -1,14 +1,15 @@
-//! Backups as files: nothing is replaced, and nothing appears, that should not.
+//! `pygmy backup` and `pygmy restore` with files and data directories.
 
 use std::{fs, path::Path, sync::Arc};
 
-use pygmy_raft::types::{
-    Environment, Tokio,
-    alias::{LeaderId, LogId, StoredMembership},
+use pygmy_raft::{
+    environment::{Environment, Tokio},
+    types::alias::{LeaderId, LogId, StoredMembership},
 };
 use pygmy_storage::{
     Error,
     apply::{Effects, apply},
+    apply_state::ApplyState,
     codec,
     command::{Command, PlaceOrder, PlaceOrderLine, Policy, Precondition, Proposal, PutItem},
     history::History,
@@ -18,41 +19,44 @@ use pygmy_storage::{
     store::StateStore,
     verify,
     volume::{DirVolume, MemoryVolume, Volume},
-    working::Working,
 };
 
 use super::*;
 use crate::http::node::time;
 
-/// A state with an item and an order, as a backup. It is of no cluster, so that it can be checked only.
+/// A backup of a state with an item and an order. It belongs to no cluster, so it can be checked
+/// but not restored.
 fn some_backup() -> Vec<u8> {
-    backup_at(1_700_000_000_000, &[])
+    backup_at([1_700_000_000_000; 2], &[])
 }
 
-/// The same with a log time, as a node gives it.
-fn backup_of_node(log_time_ms: u64) -> Vec<u8> {
+/// A backup of a cluster with an item and an order from these times.
+fn backup_of_node(times_ms: [u64; 2]) -> Vec<u8> {
     let last = LogId::new(LeaderId { term: 1, node_id: 1 }, 2);
-    backup_at(log_time_ms, &codec::encode(&(Some(last), StoredMembership::default())))
+    backup_at(times_ms, &codec::encode(&(Some(last), StoredMembership::default())))
 }
 
-fn backup_at(log_time_ms: u64, raft: &[u8]) -> Vec<u8> {
-    let mut working = Working::new(State::default());
-    let line = PlaceOrderLine { item: 7, quantity: 1, expected_price_cents: None };
+fn backup_at([item_ms, order_ms]: [u64; 2], raft: &[u8]) -> Vec<u8> {
+    let mut working = ApplyState::new(State::default());
+    let line = PlaceOrderLine { item: 7, quantity: 1, ..PlaceOrderLine::default() };
     let commands = [
-        Command::SetPolicy(Policy::default()),
-        Command::PutItem(PutItem {
-            id: 7,
-            title: "A title".into(),
-            topic: "Tests".into(),
-            price_cents: 100,
-            stock: Some(10),
-            precondition: Precondition::None,
-            ..PutItem::default()
-        }),
-        Command::PlaceOrder(PlaceOrder { lines: vec![line], customer: None, reference: None }),
+        (item_ms, Command::SetPolicy(Policy::default())),
+        (
+            item_ms,
+            Command::PutItem(PutItem {
+                id: 7,
+                title: "A title".into(),
+                topic: "Tests".into(),
+                price_cents: 100,
+                stock: Some(10),
+                precondition: Precondition::None,
+                ..PutItem::default()
+            }),
+        ),
+        (order_ms, Command::PlaceOrder(PlaceOrder { lines: vec![line], ..PlaceOrder::default() })),
     ];
-    for (index, command) in (0..).zip(commands) {
-        let proposal = Proposal { stamp_ms: log_time_ms, key: None, command };
+    for (index, (stamp_ms, command)) in (0..).zip(commands) {
+        let proposal = Proposal { stamp_ms, key: None, command };
         apply(&mut working, index, &proposal, &mut Effects::default());
     }
     working.set_raft(raft.into());
@@ -63,7 +67,7 @@ fn backup_at(log_time_ms: u64, raft: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// The names in a directory.
+/// The names of the files in a directory.
 fn names(dir: &Path) -> Vec<String> {
     let entries = fs::read_dir(dir).unwrap();
     let mut names: Vec<_> =
@@ -73,13 +77,13 @@ fn names(dir: &Path) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_backup_appears_whole_and_replaces_nothing_by_itself() {
+async fn backup_replaces_file_only_with_force() {
     let backup = some_backup();
     let given = backup.clone();
     let mock = Mock::start(move |seen| {
         assert_eq!(seen.line, "GET /v1/backup");
         assert_eq!(seen.headers["accept"], "application/octet-stream");
-        Say::bytes(200, given.clone())
+        MockReply::bytes(200, given.clone())
     })
     .await;
     let dir = tempfile::tempdir().unwrap();
@@ -87,8 +91,8 @@ async fn a_backup_appears_whole_and_replaces_nothing_by_itself() {
     let path = file.to_str().unwrap();
     let ran = pygmy(&mock.url, &["backup", path]).await;
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
-    let told = format!("{path}: index 2, 1 orders, 1 items, {} bytes (", backup.len());
-    assert!(ran.out.starts_with(&told), "{}", ran.out);
+    let expected = format!("{path}: index 2, 1 orders, 1 items, {} bytes (", backup.len());
+    assert!(ran.out.starts_with(&expected), "{}", ran.out);
     assert_eq!(
         (fs::read(&file).unwrap(), names(dir.path())),
         (backup.clone(), vec!["store.backup".to_owned()])
@@ -96,8 +100,8 @@ async fn a_backup_appears_whole_and_replaces_nothing_by_itself() {
 
     let ran = pygmy(&mock.url, &["backup", path]).await;
     assert_eq!(ran.exit, Exit::No);
-    assert!(ran.error.contains("add --force to replace it"), "{}", ran.error);
-    assert_eq!(mock.seen().len(), 1, "the store is not asked in vain");
+    assert!(ran.error.contains("pass --force to overwrite it"), "{}", ran.error);
+    assert_eq!(mock.seen().len(), 1, "no request is sent if the file exists");
     fs::write(&file, "an older one").unwrap();
     let ran = pygmy(&mock.url, &["backup", path, "--force", "--json"]).await;
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
@@ -108,28 +112,30 @@ async fn a_backup_appears_whole_and_replaces_nothing_by_itself() {
 }
 
 #[tokio::test]
-async fn what_arrives_damaged_or_not_at_all_leaves_no_file() {
+async fn failed_backup_leaves_no_file() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("store.backup");
     let path = file.to_str().unwrap();
     let mut damaged = some_backup();
     damaged[40] ^= 1;
     let cut = some_backup()[..60].to_vec();
-    for (bytes, word) in [(damaged, "damaged"), (cut, "cut off"), (b"<html>".to_vec(), "cut off")] {
-        let mock = Mock::start(move |_| Say::bytes(200, bytes.clone())).await;
+    for (bytes, word) in
+        [(damaged, "damaged"), (cut, "truncated"), (b"<html>".to_vec(), "truncated")]
+    {
+        let mock = Mock::start(move |_| MockReply::bytes(200, bytes.clone())).await;
         let ran = pygmy(&mock.url, &["backup", path]).await;
         assert_eq!(ran.exit, Exit::No, "{word}");
-        assert!(ran.error.contains(word) && ran.error.contains("take another"), "{}", ran.error);
+        assert!(ran.error.contains(word) && ran.error.contains("create another"), "{}", ran.error);
         assert!(names(dir.path()).is_empty());
     }
-    let mock = Mock::start(|_| Say::problem(503, "overloaded", None, true)).await;
+    let mock = Mock::start(|_| MockReply::problem(503, "overloaded", None, true)).await;
     let ran = pygmy(&mock.url, &["backup", path]).await;
     assert_eq!(ran.exit, Exit::Unavailable, "{}", ran.error);
     assert!(names(dir.path()).is_empty());
-    // What an interrupted one has left is in nobody's way; a backup that is under way is.
+    // The file of an interrupted backup is replaced. The file of a running backup is locked.
     let partial = dir.path().join("store.backup.partial");
     fs::write(&partial, vec![0; 100_000]).unwrap();
-    let mock = Mock::start(|_| Say::bytes(200, some_backup())).await;
+    let mock = Mock::start(|_| MockReply::bytes(200, some_backup())).await;
     let held = fs::File::open(&partial).unwrap();
     held.lock().unwrap();
     let ran = pygmy(&mock.url, &["backup", path]).await;
@@ -141,29 +147,29 @@ async fn what_arrives_damaged_or_not_at_all_leaves_no_file() {
     assert_eq!(names(dir.path()), ["store.backup"]);
     let ran = pygmy(&mock.url, &["backup", dir.path().join("none/x").to_str().unwrap()]).await;
     assert_eq!(ran.exit, Exit::No);
-    assert!(ran.error.contains("cannot be written"), "{}", ran.error);
+    assert!(ran.error.contains("cannot write"), "{}", ran.error);
 }
 
 #[tokio::test]
-async fn a_file_is_checked_without_a_store() {
-    let nobody = "http://127.0.0.1:1";
+async fn backup_is_checked_without_store() {
+    let closed = "http://127.0.0.1:1";
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("store.backup");
     let path = file.to_str().unwrap();
     fs::write(&file, some_backup()).unwrap();
-    let ran = pygmy(nobody, &["backup", "--check", path]).await;
+    let ran = pygmy(closed, &["backup", "--check", path]).await;
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
     assert!(ran.out.contains("index 2, 1 orders, 1 items"), "{}", ran.out);
     fs::write(&file, &some_backup()[..100]).unwrap();
-    let ran = pygmy(nobody, &["backup", "--check", path]).await;
+    let ran = pygmy(closed, &["backup", "--check", path]).await;
     assert_eq!(ran.exit, Exit::No);
-    assert!(ran.error.contains("no whole backup"), "{}", ran.error);
-    let ran = pygmy(nobody, &["backup", "--check", "/nowhere/x"]).await;
+    assert!(ran.error.contains("not a complete backup"), "{}", ran.error);
+    let ran = pygmy(closed, &["backup", "--check", "/nowhere/x"]).await;
     assert_eq!(ran.exit, Exit::Usage);
-    assert!(ran.error.contains("cannot be read"), "{}", ran.error);
+    assert!(ran.error.contains("cannot read"), "{}", ran.error);
 }
 
-/// A restore on this machine's own data, without a store.
+/// Restores a backup into a data directory; this needs no store.
 async fn restore(data: &Path, file: &Path) -> Ran {
     restore_with(data, file, &[]).await
 }
@@ -172,30 +178,34 @@ async fn restore_with(data: &Path, file: &Path, flags: &[&str]) -> Ran {
     let words = ["pygmy", "restore", "--single", "--data", data.to_str().unwrap()];
     let words = words.into_iter().chain([file.to_str().unwrap()]).chain(flags.iter().copied());
     let cli = Cli::try_parse_from(words).unwrap();
-    match act(cli.command).await {
-        Ok(Answer { text, note, exit }) => Ran { out: text, error: note.unwrap_or_default(), exit },
-        Err(Stop { message, exit }) => Ran { out: String::new(), error: message, exit },
+    match execute(cli.command).await {
+        Ok(CommandOutput { text, note, exit }) => {
+            Ran { out: text, error: note.unwrap_or_default(), exit }
+        }
+        Err(CommandError { message, exit }) => Ran { out: String::new(), error: message, exit },
     }
 }
 
 #[tokio::test]
-async fn a_restore_refuses_what_it_cannot_do_and_says_what_to_do() {
+async fn restore_refusals_name_next_step() {
     let dir = tempfile::tempdir().unwrap();
     let (data, file) = (dir.path().join("data"), dir.path().join("store.backup"));
     let ran = restore(&data, &file).await;
     assert_eq!(ran.exit, Exit::Usage);
-    assert!(ran.error.contains("cannot be read") && !data.exists(), "{}", ran.error);
+    assert!(ran.error.contains("cannot read"), "{}", ran.error);
 
     fs::write(&file, &some_backup()[..100]).unwrap();
     let ran = restore(&data, &file).await;
     assert_eq!(ran.exit, Exit::No);
-    assert!(ran.error.contains("cut off") && ran.error.contains("--check"), "{}", ran.error);
-    // Whole, but of no cluster: as of a node that has none yet.
+    assert!(ran.error.contains("truncated") && ran.error.contains("--check"), "{}", ran.error);
+    // A complete backup of a node that has not joined a cluster.
     fs::write(&file, some_backup()).unwrap();
     let ran = restore(&data, &file).await;
     assert_eq!(ran.exit, Exit::No);
-    assert!(ran.error.contains("nothing in the backup"), "{}", ran.error);
+    assert!(ran.error.contains("the backup is empty"), "{}", ran.error);
+    assert_eq!(names(dir.path()), ["store.backup"], "a refused restore leaves no directory");
 
+    fs::create_dir(&data).unwrap();
     fs::write(data.join("notes.txt"), "mine").unwrap();
     let ran = restore(&data, &file).await;
     assert_eq!(ran.exit, Exit::No);
@@ -209,18 +219,18 @@ async fn a_restore_refuses_what_it_cannot_do_and_says_what_to_do() {
     assert!(ran.error.contains("in use by another process"), "{}", ran.error);
 }
 
-/// The log time of a store that was restored, whose records add up.
+/// Verifies a restored state and returns its log time.
 fn log_time_in(data: &Path) -> u64 {
     let view = loop {
         let volume = DirVolume::open(data, 8 << 20);
         match volume.and_then(|volume| StateStore::open(Arc::new(volume))) {
-            // sled's threads release its files shortly after the last handle is dropped.
+            // The threads of sled release its files shortly after the last handle is dropped.
             Err(Error::Locked { .. }) => std::thread::yield_now(),
             opened => break opened.unwrap().1,
         }
     };
     for check in verify::verify(&view).unwrap() {
-        assert!(check.wrong.is_empty(), "{check:?}");
+        assert!(check.mismatches.is_empty(), "{check:?}");
     }
     view.state.log_time_ms()
 }
@@ -231,7 +241,7 @@ async fn restore_corrects_log_time_in_future_on_request() {
     let (data, file) = (|name: &str| dir.path().join(name), dir.path().join("store.backup"));
     let before_ms = Tokio::clock_ms();
     let ahead_ms = before_ms + 25 * 3_600_000;
-    fs::write(&file, backup_of_node(ahead_ms)).unwrap();
+    fs::write(&file, backup_of_node([before_ms, ahead_ms])).unwrap();
 
     let ran = restore(&data("unchanged"), &file).await;
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
@@ -244,13 +254,20 @@ async fn restore_corrects_log_time_in_future_on_request() {
     assert_eq!((ran.exit, ran.error.as_str()), (Exit::Ok, ""));
     let corrected_ms = log_time_in(&data("corrected"));
     assert!((before_ms..=Tokio::clock_ms()).contains(&corrected_ms), "{corrected_ms}");
-    let told = format!("Log time was {}. It is {} now", time(ahead_ms), time(corrected_ms));
-    assert!(ran.out.contains(&told), "{}", ran.out);
+    let (before, after) = (time(ahead_ms), time(corrected_ms));
+    let expected = format!("The log time was {before}. It and all later times are now {after}");
+    assert!(ran.out.contains(&expected), "{}", ran.out);
 
     let ran = restore_with(&data("json"), &file, &["--correct-times", "--json"]).await;
     let report: Value = serde_json::from_str(&ran.out).unwrap();
     assert_eq!(report["log_time"], time(log_time_in(&data("json"))));
     assert_eq!(report["corrected_from"], time(ahead_ms));
+
+    // The clock may be wrong, if it contradicts every time in the backup.
+    fs::write(&file, backup_of_node([ahead_ms; 2])).unwrap();
+    let ran = restore_with(&data("doubtful"), &file, &["--correct-times"]).await;
+    assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
+    assert!(ran.error.contains("If the clock is wrong, set it"), "{}", ran.error);
 }
 
 #[tokio::test]
@@ -258,15 +275,17 @@ async fn restore_keeps_log_time_in_past() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("store.backup");
     let log_time_ms = Tokio::clock_ms() - 1000;
-    fs::write(&file, backup_of_node(log_time_ms)).unwrap();
-    for (name, flags, told) in [
+    fs::write(&file, backup_of_node([log_time_ms; 2])).unwrap();
+    for (name, flags, expected) in [
         ("plain", &[][..], "Next:"),
         ("corrected", &["--correct-times"][..], "No time is later than"),
     ] {
         let data = dir.path().join(name);
         let ran = restore_with(&data, &file, flags).await;
         assert_eq!((ran.exit, ran.error.as_str()), (Exit::Ok, ""), "{name}");
-        assert!(ran.out.contains(told), "{}", ran.out);
+        assert!(ran.out.contains(expected), "{}", ran.out);
+        let next = format!("Next: pygmy serve --single --data {}", data.display());
+        assert!(ran.out.contains(&next), "{}", ran.out);
         assert_eq!(log_time_in(&data), log_time_ms);
     }
 }

@@ -1,4 +1,4 @@
-//! Loading a catalog.
+//! `pygmy load`
 
 use super::*;
 
@@ -17,21 +17,23 @@ async fn load(url: &str, text: &str) -> Ran {
 }
 
 #[tokio::test]
-async fn a_catalog_is_loaded_once_and_what_exists_is_left_alone() {
+async fn load_creates_missing_items() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
-        "PUT /v1/items/2" => Say::problem(412, "version_mismatch", Some("not_applied"), false),
-        _ => Say::json(201, item(1, "T", 40)),
+        "PUT /v1/items/2" => {
+            MockReply::problem(412, "version_mismatch", Some("not_applied"), false)
+        }
+        _ => MockReply::json(201, item(1, "T", 40)),
     })
     .await;
     let ran = load(
         &mock.url,
         "ItemNumber,Title,Topic,Cost,Stock\n1,\"A, and B\",Misc,9.99,4\n2,C,Misc,20,0\n3, D \
-        ,Misc,0.5,1\n",
+         ,Misc,0.5,1\n",
     )
     .await;
     assert_eq!(
         (ran.exit, ran.out.as_str()),
-        (Exit::Ok, "2 items created, 1 already there"),
+        (Exit::Ok, "2 items created, 1 already exist"),
         "{}",
         ran.error
     );
@@ -46,39 +48,48 @@ async fn a_catalog_is_loaded_once_and_what_exists_is_left_alone() {
 }
 
 #[tokio::test]
-async fn a_wrong_catalog_is_refused_before_anything_is_sent() {
-    let mock = Mock::start(|_| Say::json(201, item(1, "T", 40))).await;
+async fn invalid_catalog_sends_no_request() {
+    let mock = Mock::start(|_| MockReply::json(201, item(1, "T", 40))).await;
     let head = "ItemNumber,Title,Topic,Cost,Stock";
     for (text, words) in [
         (
             format!(
                 "{head}\n1,A,Misc,9.999,4\n1,B,Misc,1,1\n2,C,Misc,1,1\n2,D,Misc,1,1\n3,,Misc,1,1\n"
             ),
-            "nothing was loaded:\n\
-             FILE: row 1: Cost \"9.999\": an amount is written like 19.99\n\
-             FILE: row 4: ItemNumber 2 is there twice\n\
-             FILE: row 5: Title and Topic must not be empty",
+            "no item was loaded:\n\
+             FILE: line 2: Cost: \"9.999\" can mean 9999 or 9.999, and the other numbers do not \
+             show which; set decimal to point or comma\n\
+             FILE: line 5: item 2 is not unique\n\
+             FILE: line 6: Title: must be 1 to 1000 bytes without control characters, but is empty",
         ),
         (
             format!("{head}\n1,A,Misc,9.99\n"),
-            "nothing was loaded:\nFILE: row 1: has 4 fields instead of 5",
+            "no item was loaded:\nFILE: line 2: has 4 fields instead of 5",
         ),
         (
             format!("{head}\n1,A,Misc,9.99,-4\n"),
-            "nothing was loaded:\nFILE: row 1: field 4: invalid digit found in string; the \
-            columns are \
-             ItemNumber,Title,Topic,Cost,Stock",
+            "no item was loaded:\nFILE: line 2: Stock: \"-4\" is less than 0",
         ),
         (
             "Number,Title,Topic,Cost,Stock\n1,A,Misc,9.99,4\n".to_owned(),
-            "nothing was loaded:\nFILE: row 1: unknown field `Number`, expected one of \
-            `ItemNumber`, `Title`, \
-             `Topic`, `Cost`, `Stock`; the columns are ItemNumber,Title,Topic,Cost,Stock",
+            "no item was loaded:\nFILE: The column \"id\" is missing. The first line names the \
+             columns, for example id,title,topic,price_cents,stock,sku. If it has another name \
+             here, set map, for example map=NAME=id.",
+        ),
+        (
+            "ItemNumber,Cost\n1,9.99\n".to_owned(),
+            "no item was loaded:\nFILE: new items need the columns Title, Topic and Cost; pygmy \
+             import changes existing items without them",
+        ),
+        (
+            format!("{head}\n1,A,Misc,1,1\n2,\"Oak\nchair\",Misc,1,1\n"),
+            "no item was loaded:\nFILE: line 3: Title: continues over 2 lines; a quote may be \
+             missing, or remove the line breaks",
         ),
         (
             format!("{head}\n"),
-            "FILE: has no rows; the first line is ItemNumber,Title,Topic,Cost,Stock and an item \
-            follows on each",
+            "FILE: has no rows; write ItemNumber,Title,Topic,Cost,Stock on the first line, and an \
+             item on each further line",
         ),
     ] {
         let ran = load(&mock.url, &text).await;
@@ -87,22 +98,39 @@ async fn a_wrong_catalog_is_refused_before_anything_is_sent() {
     assert!(mock.seen().is_empty());
     let ran = pygmy(&mock.url, &["load", "/nowhere.csv"]).await;
     assert_eq!(ran.exit, Exit::Usage);
-    assert!(ran.error.starts_with("/nowhere.csv: cannot be read: No such file"), "{}", ran.error);
+    assert!(ran.error.starts_with("cannot read /nowhere.csv: No such file"), "{}", ran.error);
 }
 
 #[tokio::test]
-async fn a_load_that_is_cut_short_says_how_far_it_came() {
+async fn interrupted_load_reports_progress() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
-        "PUT /v1/items/2" => Say::problem(507, "disk_full", Some("not_applied"), false),
-        _ => Say::json(201, item(1, "T", 40)),
+        "PUT /v1/items/2" => MockReply::problem(507, "disk_full", Some("not_applied"), false),
+        _ => MockReply::json(201, item(1, "T", 40)),
     })
     .await;
     let rows: String = (1..=3).map(|id| format!("{id},A,Misc,1,1\n")).collect();
     let ran = load(&mock.url, &format!("ItemNumber,Title,Topic,Cost,Stock\n{rows}")).await;
     assert_eq!(ran.exit, Exit::Unavailable);
     assert!(
-        ran.error.contains("of 3 items done") && ran.error.contains("Load the file again"),
+        ran.error.contains("loaded 2 of 3 items (2 created,")
+            && ran.error.contains("Load the file again"),
         "{}",
         ran.error
+    );
+}
+
+#[tokio::test]
+async fn load_accepts_files_of_spreadsheets() {
+    let mock = Mock::start(|_| MockReply::json(201, item(1, "T", 40))).await;
+    let ran = load(&mock.url, "Nr;Name;Kategorie;Preis;SKU\r\n7;Tee;Drinks;9,50 €;T-7\r\n").await;
+    assert_eq!(ran.exit, Exit::Usage, "the number has no known name");
+    let file = catalog("Nr;Name;Kategorie;Preis;SKU;Notiz\r\n7;Tee;Drinks;9,50 €;T-7;x\r\n");
+    let path = file.path().to_str().expect("text");
+    let ran = pygmy(&mock.url, &["load", path, "--map", "Nr=id", "--map", "Notiz="]).await;
+    assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
+    assert_eq!(ran.error, "These columns were left out: Notiz.");
+    assert_eq!(
+        mock.seen()[0].body,
+        json!({"title": "Tee", "topic": "Drinks", "price_cents": 950, "sku": "T-7"})
     );
 }

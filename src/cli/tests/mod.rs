@@ -1,6 +1,7 @@
-//! Each subcommand against a store that says what the test wants: its words and its exit code.
+//! Runs subcommands against a mock of the store: requests, output and exit codes.
 
 mod backup;
+mod files;
 mod load;
 mod operate;
 mod shop;
@@ -12,9 +13,9 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
-use crate::client::mock::{Mock, Say, item, order};
+use crate::client::mock::{Mock, MockReply, item, order};
 
-/// What a command line printed and how it ended.
+/// Output and exit code of a command line.
 struct Ran {
     out: String,
     error: String,
@@ -26,14 +27,16 @@ async fn pygmy(url: &str, line: &[&str]) -> Ran {
     words.extend(line);
     words.extend(["--url", url]);
     let cli = Cli::try_parse_from(words).unwrap_or_else(|error| panic!("{error}"));
-    match act(cli.command).await {
-        Ok(Answer { text, note, exit }) => Ran { out: text, error: note.unwrap_or_default(), exit },
-        Err(Stop { message, exit }) => Ran { out: String::new(), error: message, exit },
+    match execute(cli.command).await {
+        Ok(CommandOutput { text, note, exit }) => {
+            Ran { out: text, error: note.unwrap_or_default(), exit }
+        }
+        Err(CommandError { message, exit }) => Ran { out: String::new(), error: message, exit },
     }
 }
 
 #[test]
-fn every_command_is_well_formed_and_shows_an_example() {
+fn every_command_has_example() {
     fn check(command: &clap::Command, path: &str) {
         let path = format!("{path} {}", command.get_name());
         if command.has_subcommands() {
@@ -52,7 +55,7 @@ fn every_command_is_well_formed_and_shows_an_example() {
 }
 
 #[test]
-fn what_cannot_be_meant_is_refused_before_anything_is_sent() {
+fn invalid_arguments_are_refused() {
     for line in [
         &["serve"][..],
         &["serve", "--single", "--config", "x"],
@@ -68,7 +71,8 @@ fn what_cannot_be_meant_is_refused_before_anything_is_sent() {
         &["orders", "--item", "five"],
         &["orders", "--status", "lost"],
         &["orders", "--from", "yesterday"],
-        &["orders", "--to", "2025-01-31"],
+        &["orders", "--to", "2025-01"],
+        &["orders", "--to", "2025-02-30"],
         &["ledger"],
         &["items", "--sort", "stock"],
         &["stock", "5"],
@@ -111,15 +115,25 @@ fn what_cannot_be_meant_is_refused_before_anything_is_sent() {
     }
 }
 
-/// Whoever reads commands for programs finds `--json` on each that answers.
+/// Without the flag, an address at which nothing listens is reported soon.
 #[test]
-fn every_command_that_asks_the_store_has_json() {
+fn given_timeout_applies_to_refused_connections() {
+    for (line, is_given) in
+        [(&["pygmy", "topics"][..], false), (&["pygmy", "topics", "--timeout", "15"], true)]
+    {
+        let Command::Topics(reading) = Cli::try_parse_from(line).unwrap().command else { panic!() };
+        assert_eq!((reading.remote.given.timeout, reading.remote.timeout), (is_given, 15));
+    }
+}
+
+#[test]
+fn every_request_command_has_json_flag() {
     fn check(command: &clap::Command) {
         for sub in command.get_subcommands() {
             check(sub);
         }
         let has = |name: &str| command.get_arguments().any(|arg| arg.get_long() == Some(name));
-        // The shop is a menu, `wait` answers with its exit code alone, and `export` in the format asked for.
+        // `shop` is interactive, `wait` has only an exit code, and `export` has its own formats.
         if has("url") && !["shop", "wait", "export"].contains(&command.get_name()) {
             assert!(has("json"), "{} has no --json", command.get_name());
         }
@@ -128,7 +142,7 @@ fn every_command_that_asks_the_store_has_json() {
 }
 
 #[test]
-fn every_shell_gets_a_script_that_knows_every_command() {
+fn completions_contain_every_command() {
     let command = Cli::command();
     for shell in Shell::value_variants() {
         let script = completions(*shell).text;
@@ -141,7 +155,7 @@ fn every_shell_gets_a_script_that_knows_every_command() {
 }
 
 #[tokio::test]
-async fn every_refusal_has_the_exit_code_of_the_help() {
+async fn refusals_have_documented_exit_codes() {
     let not_applied = Some("not_applied");
     for (status, code, outcome, retryable, expected) in [
         (400, "malformed", not_applied, false, Exit::Usage),
@@ -161,10 +175,10 @@ async fn every_refusal_has_the_exit_code_of_the_help() {
         (503, "leadership_lost", Some("unknown"), true, Exit::Unknown),
         (504, "timeout", Some("unknown"), true, Exit::Unknown),
         (507, "disk_full", not_applied, true, Exit::Unavailable),
-        // What says nothing about the outcome leaves it open.
+        // Without an outcome in the reply, the outcome is unknown.
         (500, "internal", None, true, Exit::Unknown),
     ] {
-        let mock = Mock::start(move |_| Say::problem(status, code, outcome, retryable)).await;
+        let mock = Mock::start(move |_| MockReply::problem(status, code, outcome, retryable)).await;
         let ran = pygmy(&mock.url, &["buy", "5", "--timeout", "1"]).await;
         assert_eq!(ran.exit, expected, "{code}: {}", ran.error);
         assert!(ran.error.contains(&format!("this is {code}")), "{}", ran.error);
@@ -172,30 +186,39 @@ async fn every_refusal_has_the_exit_code_of_the_help() {
 }
 
 #[tokio::test]
-async fn the_answer_no_is_exit_code_1() {
+async fn negative_replies_exit_with_1() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
-        "GET /search/Nothing/" => Say::json(200, json!({"items": {}})),
-        "GET /lookup/99/" => Say::json(200, json!({})),
-        "POST /v1/orders" => Say::problem_with(
+        "GET /search/Nothing/" => MockReply::json(200, json!({"items": {}})),
+        "GET /v1/items?topic=Nothing&limit=1000" => {
+            MockReply::json(200, json!({"items": [], "next_cursor": null}))
+        }
+        "GET /lookup/99/" => MockReply::json(200, json!({})),
+        "POST /v1/orders" => MockReply::problem_with(
             409,
             "out_of_stock",
             Some("not_applied"),
             false,
             json!({"item": 5, "line": 0, "requested": 2, "available": 1}),
         ),
-        "PUT /v1/items/8" => Say::problem(412, "version_mismatch", Some("not_applied"), false),
-        _ => Say::problem(404, "not_found", None, false),
+        "PUT /v1/items/8" => {
+            MockReply::problem(412, "version_mismatch", Some("not_applied"), false)
+        }
+        _ => MockReply::problem(404, "not_found", None, false),
     })
     .await;
     let put = ["put-item", "8", "--title", "T", "--topic", "T", "--price", "1", "--create"];
     for (line, words) in [
         (
             &["search", "Nothing"][..],
-            "There are no titles under \"Nothing\"; `pygmy items` lists all topics.",
+            "There are no titles under \"Nothing\"; `pygmy topics` lists all topics.",
         ),
         (&["lookup", "99"], "There is no item 99; `pygmy items` lists all."),
-        (&["order", "99"], "this is not_found"),
-        (&["buy", "5", "--quantity", "2"], "item 5 is out of stock: 2 wanted, 1 there"),
+        (
+            &["order", "99"],
+            "this is not_found `pygmy items`, `pygmy orders` and `pygmy reservations` list what \
+             exists.",
+        ),
+        (&["buy", "5", "--quantity", "2"], "item 5 is out of stock: 2 requested, 1 available"),
         (&put, "this is version_mismatch"),
     ] {
         let ran = pygmy(&mock.url, line).await;
@@ -212,17 +235,27 @@ async fn the_answer_no_is_exit_code_1() {
 }
 
 #[tokio::test]
-async fn trouble_has_its_own_exit_codes_and_says_what_to_do_next() {
+async fn errors_name_next_step() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
-        "POST /v1/orders" => Say::problem(504, "timeout", Some("unknown"), true),
-        "POST /v1/items/5/stock" => Say::problem_with(
+        "POST /v1/orders" => MockReply::problem(504, "timeout", Some("unknown"), true),
+        "DELETE /v1/items/5" => MockReply::problem_with(
+            400,
+            "malformed",
+            Some("not_applied"),
+            false,
+            json!({"errors": [
+                {"pointer": "/title", "detail": "is malformed"},
+                {"pointer": "/topic", "detail": "is malformed"},
+            ]}),
+        ),
+        "POST /v1/items/5/stock" => MockReply::problem_with(
             400,
             "malformed",
             Some("not_applied"),
             false,
             json!({"errors": [{"pointer": "/delta", "detail": "must not be 0"}]}),
         ),
-        _ => Say::problem(503, "no_leader", Some("not_applied"), true),
+        _ => MockReply::problem(503, "no_leader", Some("not_applied"), true),
     })
     .await;
     let ran = pygmy(&mock.url, &["buy", "5", "--key", "k-1", "--timeout", "1"]).await;
@@ -241,20 +274,23 @@ async fn trouble_has_its_own_exit_codes_and_says_what_to_do_next() {
     let ran = pygmy(&mock.url, &["stock", "5", "--delta", "0"]).await;
     assert_eq!(ran.exit, Exit::Usage);
     assert_eq!(ran.error, "this is malformed\n  /delta: must not be 0");
+    // The message has the first field already.
+    let ran = pygmy(&mock.url, &["delete-item", "5"]).await;
+    assert_eq!(ran.error, "this is malformed\n  /topic: is malformed");
 
     let ran = pygmy("https://elsewhere", &["items"]).await;
     assert_eq!(ran.exit, Exit::Usage);
-    assert!(ran.error.contains("write it like http://127.0.0.1:8080"), "{}", ran.error);
+    assert!(ran.error.contains("use one like http://127.0.0.1:8080"), "{}", ran.error);
 }
 
 #[tokio::test]
-async fn export_that_breaks_off_says_why() {
+async fn truncated_export_names_cause() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let store = tokio::spawn(async move {
         let (mut stream, _) = listener.accept().await.unwrap();
-        let mut asked = [0; 1024];
-        assert!(stream.read(&mut asked).await.unwrap() > 0);
+        let mut request = [0; 1024];
+        assert!(stream.read(&mut request).await.unwrap() > 0);
         let part = b"HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\nid,title";
         stream.write_all(part).await.unwrap();
     });
@@ -262,6 +298,10 @@ async fn export_that_breaks_off_says_why() {
     let ran = pygmy(&url, &["export", "-o", file.path().to_str().unwrap()]).await;
     store.await.unwrap();
     assert_eq!(ran.exit, Exit::Unavailable);
-    assert!(ran.error.contains("is not whole: the connection to the store ended"), "{}", ran.error);
+    assert!(
+        ran.error.contains("is incomplete: the connection to the store was closed"),
+        "{}",
+        ran.error
+    );
     assert!(!ran.error.contains("did not answer"), "{}", ran.error);
 }

@@ -1,4 +1,4 @@
-//! What an operator types.
+//! Subcommands for operators.
 
 use super::*;
 
@@ -7,9 +7,10 @@ fn members(up: bool, leader: Option<&str>, apis: &[&str]) -> Value {
         .iter()
         .enumerate()
         .map(|(place, api)| {
+            let (name, id) = (format!("node{}", place + 1), place + 1);
             json!({
-                "name": format!("node{}", place + 1), "id": place + 1, "roles": ["catalog", "order"],
-                "kind": "voter", "api": api, "peer": "127.0.0.1:9", "up": up || place == 0,
+                "name": name, "id": id, "roles": ["catalog", "order"], "kind": "voter",
+                "api": api, "peer": "127.0.0.1:9", "up": up || place == 0,
                 "last_heard_ms": 12, "applied_index": 99, "lag": null, "version": null,
             })
         })
@@ -18,28 +19,36 @@ fn members(up: bool, leader: Option<&str>, apis: &[&str]) -> Value {
 }
 
 #[tokio::test]
-async fn a_cluster_without_a_leader_is_no_success() {
-    let mock = Mock::start(|_| Say::json(200, members(true, Some("node2"), &["h:1", "h:2"]))).await;
+async fn status_without_leader_exits_with_3() {
+    let mock =
+        Mock::start(|_| MockReply::json(200, members(true, Some("node2"), &["h:1", "h:2"]))).await;
     let ran = pygmy(&mock.url, &["cluster", "status"]).await;
     assert_eq!(ran.exit, Exit::Ok);
     let end = "cluster c-1, term 3, feature level 1";
     assert!(ran.out.contains("leader") && ran.out.ends_with(end), "{}", ran.out);
 
-    let mock = Mock::start(|_| Say::json(200, members(false, None, &["h:1", "h:2", "h:3"]))).await;
+    let mock =
+        Mock::start(|_| MockReply::json(200, members(false, None, &["h:1", "h:2", "h:3"]))).await;
     let ran = pygmy(&mock.url, &["cluster", "status"]).await;
     assert_eq!(ran.exit, Exit::Unavailable);
     assert!(ran.out.contains("DOWN"), "{}", ran.out);
     assert!(ran.error.contains("2 of 3 members are down"), "{}", ran.error);
     let ran = pygmy(&mock.url, &["cluster", "status", "--json"]).await;
     assert_eq!((ran.exit, ran.error.as_str()), (Exit::Unavailable, ""));
+
+    let mock =
+        Mock::start(|_| MockReply::json(200, members(true, None, &["h:1", "h:2", "h:3"]))).await;
+    let ran = pygmy(&mock.url, &["cluster", "status"]).await;
+    assert_eq!(ran.exit, Exit::Unavailable);
+    assert!(ran.error.contains("A majority of the members is up"), "{}", ran.error);
 }
 
 #[tokio::test]
-async fn status_names_members_that_are_down_and_maintenance() {
+async fn status_shows_down_members_and_maintenance() {
     let mock = Mock::start(|_| {
         let mut cluster = members(false, Some("node1"), &["h:1", "h:2"]);
         cluster["maintenance"] = json!(true);
-        Say::json(200, cluster)
+        MockReply::json(200, cluster)
     })
     .await;
     let ran = pygmy(&mock.url, &["cluster", "status"]).await;
@@ -49,21 +58,25 @@ async fn status_names_members_that_are_down_and_maintenance() {
 }
 
 #[tokio::test]
-async fn raise_level_ends_an_upgrade() {
+async fn raise_level_finishes_upgrade() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
         "GET /v1/cluster" => {
             let mut cluster = members(true, Some("node1"), &["h:1"]);
             cluster["available_level"] = json!(2);
-            Say::json(200, cluster)
+            MockReply::json(200, cluster)
         }
-        "POST /v1/cluster/level" if seen.body == json!({}) => Say::json(200, json!({"level": 2})),
-        "POST /v1/cluster/level" => Say::problem(409, "wrong_state", Some("not_applied"), false),
+        "POST /v1/cluster/level" if seen.body == json!({}) => {
+            MockReply::json(200, json!({"level": 2}))
+        }
+        "POST /v1/cluster/level" => {
+            MockReply::problem(409, "wrong_state", Some("not_applied"), false)
+        }
         other => panic!("{other}"),
     })
     .await;
     let ran = pygmy(&mock.url, &["cluster", "status"]).await;
     assert!(
-        ran.out.contains("feature level 1\nEvery member can do feature level 2"),
+        ran.out.contains("feature level 1\nAll members support feature level 2"),
         "{}",
         ran.out
     );
@@ -79,11 +92,11 @@ async fn raise_level_ends_an_upgrade() {
 }
 
 #[tokio::test]
-async fn verify_asks_every_member_at_its_own_address() {
+async fn verify_compares_all_members() {
     let replica = |name: &'static str, hash: &'static str| {
         Mock::start(move |seen| match seen.line.as_str() {
-            "GET /v1/cluster" => Say::json(200, members(true, Some("node1"), &[])),
-            "GET /v1/verify" => Say::json(
+            "GET /v1/cluster" => MockReply::json(200, members(true, Some("node1"), &[])),
+            "GET /v1/verify" => MockReply::json(
                 200,
                 json!({"node": name, "index": 9, "ok": true, "state_hash": hash, "hash_ring": [],
                        "checks": [{"name": "ledger", "ok": true, "detail": "7 items"}]}),
@@ -97,7 +110,7 @@ async fn verify_asks_every_member_at_its_own_address() {
     let status = |apis: Vec<String>| {
         let body =
             members(true, Some("node1"), &apis.iter().map(String::as_str).collect::<Vec<_>>());
-        Mock::start(move |_| Say::json(200, body.clone()))
+        Mock::start(move |_| MockReply::json(200, body.clone()))
     };
 
     let front = status(vec![address(&a), address(&b)]).await;
@@ -105,12 +118,12 @@ async fn verify_asks_every_member_at_its_own_address() {
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.out);
     assert!(ran.out.ends_with("All 2 replicas are sound and equal at index 9."), "{}", ran.out);
 
-    // Who has joined anew stands there twice for a while, and is one replica all the same.
+    // A member that rejoined is listed twice at first, but is one replica.
     let mut twice = members(true, Some("node1"), &[&address(&a), &address(&b)]);
     let mut learner = twice["members"][1].clone();
     learner["id"] = json!(4);
     twice["members"].as_array_mut().expect("a list").push(learner);
-    let front = Mock::start(move |_| Say::json(200, twice.clone())).await;
+    let front = Mock::start(move |_| MockReply::json(200, twice.clone())).await;
     let ran = pygmy(&front.url, &["verify"]).await;
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.out);
 
@@ -123,11 +136,11 @@ async fn verify_asks_every_member_at_its_own_address() {
         ran.out
     );
 
-    let nobody = std::net::TcpListener::bind("127.0.0.1:0")
+    let closed = std::net::TcpListener::bind("127.0.0.1:0")
         .expect("binds")
         .local_addr()
         .expect("an address");
-    let front = status(vec![address(&a), nobody.to_string()]).await;
+    let front = status(vec![address(&a), closed.to_string()]).await;
     let ran = pygmy(&front.url, &["verify", "--json", "--member-timeout", "1"]).await;
     assert_eq!(ran.exit, Exit::No);
     let report: Value = serde_json::from_str(&ran.out).expect("JSON");
@@ -139,17 +152,17 @@ async fn verify_asks_every_member_at_its_own_address() {
 }
 
 #[tokio::test]
-async fn wait_ends_with_the_first_linearizable_read_or_with_the_reason() {
+async fn wait_returns_after_linearizable_read() {
     let mock = Mock::script(vec![
-        Say::problem(503, "no_leader", None, true),
-        Say::json(200, json!({"items": [], "next_cursor": null})),
+        MockReply::problem(503, "no_leader", None, true),
+        MockReply::json(200, json!({"items": [], "next_cursor": null})),
     ])
     .await;
     let ran = pygmy(&mock.url, &["wait", "--quiet"]).await;
     assert_eq!((ran.exit, ran.out.as_str()), (Exit::Ok, ""), "{}", ran.error);
     assert_eq!(mock.seen()[0].headers["pygmy-consistency"], "linearizable");
 
-    let mock = Mock::start(|_| Say::problem(503, "recovering", None, true)).await;
+    let mock = Mock::start(|_| MockReply::problem(503, "recovering", None, true)).await;
     for line in [
         &["wait", "--timeout", "1", "--quiet"][..],
         &["wait", "--ready", "--timeout", "1", "--quiet"],
@@ -165,11 +178,11 @@ async fn wait_ends_with_the_first_linearizable_read_or_with_the_reason() {
 }
 
 #[tokio::test]
-async fn a_configuration_is_checked_without_starting_anything() {
+async fn check_flag_only_checks_configuration() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("config/cluster");
     let run = async |line: Vec<String>| {
         let words = ["pygmy".to_owned()].into_iter().chain(line);
-        act(Cli::try_parse_from(words).expect("parses").command).await
+        execute(Cli::try_parse_from(words).expect("parses").command).await
     };
     let file = |name: &str| root.join(name).to_str().expect("text").to_owned();
     let flags = |text: &str| text.split(' ').map(str::to_owned).collect::<Vec<_>>();
@@ -181,10 +194,10 @@ async fn a_configuration_is_checked_without_starting_anything() {
     };
     let answer = run(line("serve --config", file("node1.toml"), "--check --data /tmp/x"))
         .await
-        .expect("fine");
-    assert_eq!(answer.text, "the configuration of node node1 is fine");
-    let answer = run(line("facade --config", file("facade.toml"), "--check")).await.expect("fine");
-    assert_eq!(answer.text, "the configuration of facade facade is fine");
+        .expect("valid");
+    assert_eq!(answer.text, "the configuration of node node1 is valid");
+    let answer = run(line("facade --config", file("facade.toml"), "--check")).await.expect("valid");
+    assert_eq!(answer.text, "the configuration of facade facade is valid");
     assert!(run(flags("serve --single --check")).await.is_ok());
     let stop = run(line("serve --config", file("node1.toml"), "--check --set raft.heartbeat_ms=0"))
         .await
@@ -192,13 +205,13 @@ async fn a_configuration_is_checked_without_starting_anything() {
     assert_eq!(stop.exit, Exit::Usage);
     assert_eq!(
         stop.message,
-        "flag --set raft.heartbeat_ms: raft.heartbeat_ms: 0 must be a whole number from 1 to \
-        60000 (default 50)"
+        "flag --set raft.heartbeat_ms: raft.heartbeat_ms: 0 must be a whole number from 1 to 60000 \
+         (default 50)"
     );
 }
 
 #[tokio::test]
-async fn the_policy_is_changed_by_name_and_only_the_one_that_was_seen() {
+async fn policy_set_changes_named_settings_of_version() {
     let policy = json!({
         "key_retention_hours": 24, "key_limit": 1000, "restock_quantity": 50,
         "restock_interval_s": 30, "change_history": 1000, "price_history": 100,
@@ -206,9 +219,11 @@ async fn the_policy_is_changed_by_name_and_only_the_one_that_was_seen() {
     });
     let shown = policy.clone();
     let mock = Mock::start(move |seen| match seen.line.as_str() {
-        "GET /v1/policy" => Say::json(200, shown.clone()).with("etag", "\"41\""),
-        "PUT /v1/policy" => Say::json(200, seen.body.clone()).with("etag", "\"42\""),
-        "POST /v1/cluster/maintenance" => Say::json(200, seen.body.clone()),
+        "GET /v1/policy" => MockReply::json(200, shown.clone()).with("etag", "W/\"41-gzip\""),
+        "PUT /v1/policy" => MockReply::json(200, seen.body.clone()).with("etag", "\"42\""),
+        "GET /v1/policy/currency" => MockReply::problem(404, "not_found", None, false),
+        "PUT /v1/policy/currency" => MockReply::json(200, seen.body.clone()),
+        "POST /v1/cluster/maintenance" => MockReply::json(200, seen.body.clone()),
         other => panic!("{other}"),
     })
     .await;
@@ -220,8 +235,13 @@ async fn the_policy_is_changed_by_name_and_only_the_one_that_was_seen() {
     expected["price_history"] = json!(7);
     expected["restock_interval_s"] = json!(null);
     assert_eq!(serde_json::from_str::<Value>(&ran.out).unwrap(), expected);
-    let sent = &mock.seen()[2];
+    let sent = &mock.seen()[3];
     assert_eq!((&sent.body, sent.headers["if-match"].as_str()), (&expected, "\"41\""));
+    let ran = pygmy(&mock.url, &["policy", "set", "currency=EUR"]).await;
+    assert!(ran.out.contains("currency") && ran.out.contains("EUR"), "{}", ran.out);
+    assert_eq!(mock.seen().last().expect("a request").body, json!({"currency": "EUR"}));
+    pygmy(&mock.url, &["policy", "set", "currency=none"]).await;
+    assert_eq!(mock.seen().last().expect("a request").body, json!({"currency": null}));
     for wrong in ["colour=1", "key_limit=never"] {
         assert_eq!(pygmy(&mock.url, &["policy", "set", wrong]).await.exit, Exit::Usage, "{wrong}");
     }
@@ -232,10 +252,10 @@ async fn the_policy_is_changed_by_name_and_only_the_one_that_was_seen() {
 }
 
 #[tokio::test]
-async fn a_measurement_of_nodes_that_are_not_there_is_refused() {
-    let nobody = json!({"cluster_id": "", "leader": null, "term": 0, "members": []});
-    let mock = Mock::start(move |_| Say::json(200, nobody.clone())).await;
+async fn bench_fails_without_reachable_nodes() {
+    let empty = json!({"cluster_id": "", "leader": null, "term": 0, "members": []});
+    let mock = Mock::start(move |_| MockReply::json(200, empty.clone())).await;
     let ran = pygmy(&mock.url, &["bench", "--direct", "--seconds", "1"]).await;
     assert_eq!(ran.exit, Exit::Unavailable);
-    assert!(ran.error.contains("no member that is up"), "{}", ran.error);
+    assert!(ran.error.contains("no member is up"), "{}", ran.error);
 }

@@ -1,7 +1,6 @@
-//! `GET /v1/backup`: the whole state of one index, streamed.
+//! `GET /v1/backup`: the whole state at one log index, streamed.
 //!
-//! A client holds nothing but a file that nobody else needs, however slowly it reads: see
-//! [`pygmy_raft::node::Backup`].
+//! A slow client occupies only a temporary file of its own: see [`pygmy_raft::node::Backup`].
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,19 +15,17 @@ use http::{
     HeaderMap, HeaderValue,
     header::{CONTENT_DISPOSITION, CONTENT_TYPE},
 };
-use pygmy_raft::{node::Backup, types::Tokio};
+use pygmy_raft::{environment::Tokio, node::Backup};
 use tokio::time::Instant;
 
-use super::{Api, extract::Params, openapi, respond::read_history_now};
+use super::{blocking::read_in_place, extract::Params, node_api::Api, openapi};
 use crate::{
     api::Consistency,
     http::problem::{ApiError, Code},
 };
 
-/// Backups at once; one more is refused. Each is work, and a file as large as the state, beside the rest.
-pub(super) const BACKUPS_MAX: usize = 2;
-/// The longest that a client may take. Whoever takes longer keeps the disk from others.
-const TAKEN_WITHIN: Duration = Duration::from_secs(6 * 3600);
+/// The maximum duration of a download. It bounds how long the temporary file occupies the disk.
+const DOWNLOAD_TIME_MAX: Duration = Duration::from_secs(6 * 3600);
 
 /// `GET /v1/backup`
 #[utoipa::path(
@@ -36,14 +33,14 @@ const TAKEN_WITHIN: Duration = Duration::from_secs(6 * 3600);
     path = "/v1/backup",
     operation_id = "backup",
     tag = "files",
-    summary = "The whole store, as of one index",
-    description = "Everything that a cluster needs to go on from there, idempotency keys and reservations \
-        among it, for `pygmy restore`. Streamed while it is made, which is done with rests so that others \
-        notice little of it. It ends with a checksum: one that breaks off, or has a byte changed, is refused \
-        by `pygmy backup --check` and by `pygmy restore`.",
+    summary = "Returns a backup of the whole store at one index",
+    description = "For `pygmy restore`. It includes idempotency keys and reservations. The backup \
+        is streamed while it is written, at a throttled rate that leaves CPU and disk to other \
+        requests. It ends with a checksum: `pygmy backup --check` and `pygmy restore` refuse a \
+        truncated or damaged file.",
     params(openapi::Read),
     responses(
-        (status = 200, description = "All of it", content((String = "application/octet-stream"))),
+        (status = 200, description = "The backup", content((String = "application/octet-stream"))),
         openapi::ReadErrors,
     ),
 )]
@@ -55,18 +52,18 @@ pub(super) async fn backup(
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
     let Ok(permit) = Arc::clone(&api.backups).try_acquire_owned() else {
-        let detail = "As many backups as this node makes are under way; try again later.";
+        let detail = "This node is at its limit of concurrent backups. Retry later.";
         return Err(ApiError::new(Code::Overloaded, detail));
     };
-    let answer = api.read(freshness).await?;
-    let backup = read_history_now(|| api.node.backup(&answer.view))?;
-    let until = Instant::now() + TAKEN_WITHIN;
-    let pieces = stream::try_unfold((backup, permit), move |(backup, permit)| async move {
-        let piece = next(backup, until).await?;
-        Ok::<_, std::io::Error>(piece.map(|(piece, backup)| (piece, (backup, permit))))
+    let reply = api.read(freshness).await?;
+    let backup = read_in_place(|| api.node.backup(&reply.view))?;
+    let deadline = Instant::now() + DOWNLOAD_TIME_MAX;
+    let chunks = stream::try_unfold((backup, permit), move |(backup, permit)| async move {
+        let chunk = next(backup, deadline).await?;
+        Ok::<_, std::io::Error>(chunk.map(|(chunk, backup)| (chunk, (backup, permit))))
     });
-    let mut response = answer.with_headers(Body::from_stream(pieces).into_response());
-    let name = format!("attachment; filename=\"pygmy-{}.backup\"", answer.view.index());
+    let mut response = reply.with_headers(Body::from_stream(chunks).into_response());
+    let name = format!("attachment; filename=\"pygmy-{}.backup\"", reply.view.index());
     let name = HeaderValue::from_str(&name).expect("an ASCII name");
     let kind = HeaderValue::from_static("application/octet-stream");
     response.headers_mut().insert(CONTENT_TYPE, kind);
@@ -74,17 +71,17 @@ pub(super) async fn backup(
     Ok(response)
 }
 
-/// The next piece. The client sees that the reply breaks off; what the fault is stands in the log.
+/// The next chunk. After an error the client sees a truncated reply, and the log has the reason.
 async fn next(
     backup: Backup<Tokio>,
-    until: Instant,
+    deadline: Instant,
 ) -> std::io::Result<Option<(Bytes, Backup<Tokio>)>> {
-    if Instant::now() >= until {
-        tracing::warn!("a backup is broken off: its client took it too slowly");
+    if Instant::now() >= deadline {
+        tracing::warn!("a backup was aborted: the client reads too slowly");
         return Err(std::io::ErrorKind::TimedOut.into());
     }
     backup.next().await.map_err(|error| {
-        tracing::error!(%error, "a backup is broken off");
+        tracing::error!(%error, "a backup was aborted");
         std::io::Error::other(error)
     })
 }

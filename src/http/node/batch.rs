@@ -1,14 +1,14 @@
 //! `POST /v1/orders/batch`.
 //!
-//! Three kinds of failure, kept apart: what is wrong with the request is found before the log and
-//! refuses all of it, with the place; what is wrong with the store is the request's as well, with what
-//! became of it; what is refused of an order stands in the order's result.
+//! There are three kinds of failures. An invalid request is refused as a whole, without a log
+//! entry, and the error names the places. A failure of the store is the error of the whole request
+//! and says whether it was applied. The refusal of an order is part of that order's result.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, StatusCode};
-use pygmy_raft::types::Reply;
+use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
     command::{
         BatchOrder, BatchOutcome, BatchResult, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrders,
@@ -18,28 +18,31 @@ use pygmy_storage::{
 };
 
 use super::{
-    Api,
-    extract::{self, Json, Params, before_the_log},
+    blocking::read_blocking,
+    errors::{self, rejection},
+    extract::{Json, Params, parse_write},
+    node_api::Api,
     openapi, orders,
-    ranges::Ranges,
-    render,
-    respond::{self, json, rejection},
+    render::{self, json_reply},
+    request_headers::{idempotency_key, is_idempotency_key},
+    validation::Validator,
 };
 use crate::{
     api::{self, BATCH_LINES_MAX, OrderResultStatus, WriteOutcome, header},
     http::problem::{ApiError, Code},
 };
 
-/// After so many wrong places the others are not looked for any more.
-const WRONG_PLACES_MAX: usize = 100;
+/// Validation stops after this number of errors.
+const ERRORS_MAX: usize = 100;
 
-/// A reply with more lines is rendered on a blocking thread; up to here that would cost more.
-const LINES_RENDERED_INLINE: usize = 250;
+/// Replies with more order lines are rendered on a blocking thread. For shorter ones the change of
+/// threads would cost more than the rendering.
+const INLINE_LINES_MAX: usize = 250;
 
-/// A batch that is well-formed.
+/// A valid batch.
 struct Batch {
     atomic: bool,
-    /// The key of the batch as a whole.
+    /// The idempotency key of the whole batch.
     key: Option<String>,
     orders: PlaceOrders,
 }
@@ -51,13 +54,15 @@ struct Batch {
     operation_id = "place_orders",
     tag = "orders",
     summary = "Places many orders",
-    description = "`atomic`: all or none, in one log entry; otherwise each for itself. A key of the \
-        batch stands in the header; or each order has one, as if it were sent alone. At most 10,000 \
-        lines in all.",
+    description = "With `atomic` all orders are placed or none, in one log entry; otherwise each \
+        order is decided independently. Either the header has an idempotency key for the whole \
+        batch, or each order has its own key, as if it were sent alone. A batch has at most 10,000 \
+        lines in total.",
     params(openapi::Write),
-    request_body = api::NewOrderBatch,
+    request_body = api::NewOrderBatchBody,
     responses(
-        (status = 200, description = "What came of each order, in order", body = api::OrderBatch),
+        (status = 200, description = "The results, in the order of the request",
+            body = api::OrderBatchDetails),
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -66,125 +71,121 @@ pub(super) async fn create(
     State(api): State<Api>,
     headers: HeaderMap,
     params: Params,
-    body: Result<Json<api::NewOrderBatch>, ApiError>,
+    body: Result<Json<api::NewOrderBatchBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let batch = before_the_log(|| {
+    let batch = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
-        read(body, &headers, api.settings.max_batch_orders)
+        parse(body, &headers, api.settings.max_batch_orders)
     })?;
     match batch.atomic {
-        true => place_together(&api, &headers, batch).await,
-        false => place_separately(&api, &headers, batch).await,
+        true => place_atomically(&api, &headers, batch).await,
+        false => place_independently(&api, &headers, batch).await,
     }
 }
 
-/// One entry: all orders or none.
-async fn place_together(
+/// Places all orders or none, in one log entry.
+async fn place_atomically(
     api: &Api,
     headers: &HeaderMap,
     batch: Batch,
 ) -> Result<Response, ApiError> {
-    let lines = lines_of(&batch.orders);
+    let lines = line_count(&batch.orders);
     let command = Command::PlaceOrders(batch.orders);
     let claim = batch.key.map(|key| KeyClaim::new(&key, &command));
     let reply = api.write_claimed(headers, claim, command).await?;
     let render = move || match &reply.applied.outcome {
-        Outcome::Batch(outcome) => answer(together(outcome, &reply), reply.applied.index),
-        // Where it is refused, the key of the batch belongs to another request.
-        _ => respond::refused(&reply),
+        Outcome::Batch(outcome) => {
+            batch_reply(atomic_results(outcome, &reply), reply.applied.index)
+        }
+        // A batch is refused as a whole if its key belongs to another request, and in maintenance.
+        _ => errors::refused(&reply),
     };
-    rendered(lines, render).await
+    render_inline_or_blocking(lines, render).await
 }
 
-fn lines_of(orders: &PlaceOrders) -> usize {
+fn line_count(orders: &PlaceOrders) -> usize {
     orders.orders.iter().map(|order| order.order.lines.len()).sum()
 }
 
-/// Renders a reply. One with many lines, up to 10 MB of them, does not hold up the threads that serve.
-async fn rendered(
+/// Renders a reply, on a blocking thread if it has many lines: it may have 10 MB.
+async fn render_inline_or_blocking(
     lines: usize,
     render: impl FnOnce() -> Response + Send + 'static,
 ) -> Result<Response, ApiError> {
-    if lines <= LINES_RENDERED_INLINE {
+    if lines <= INLINE_LINES_MAX {
         return Ok(render());
     }
-    let rendered = respond::read_history(move || Ok(render())).await;
-    // The orders are decided; only the reply is lost.
+    let rendered = read_blocking(move || Ok(render())).await;
+    // The log has decided the orders; only the reply is lost.
     rendered.map_err(|error| error.outcome(WriteOutcome::Unknown))
 }
 
-fn together(outcome: &BatchOutcome, reply: &Reply) -> Vec<api::OrderResult> {
-    let again = reply.applied.replayed;
+fn atomic_results(outcome: &BatchOutcome, reply: &Reply) -> Vec<api::OrderResultDetails> {
+    let batch_replayed = reply.applied.replayed;
     let mut orders = reply.orders.iter();
     let results = outcome.results().map(|result| match result {
-        BatchResult::Ordered(_) => placed(orders.next(), again),
+        BatchResult::Ordered(_) => placed(orders.next(), batch_replayed),
         BatchResult::Replayed(_) => placed(orders.next(), true),
-        BatchResult::Refused(refusal) => refused(&refusal.why, again || refusal.replayed),
-        BatchResult::NotApplied => api::OrderResult {
-            status: OrderResultStatus::NotApplied,
-            replayed: again,
-            order: None,
-            problem: None,
-        },
+        BatchResult::Refused(refusal) => {
+            refused(&refusal.reason, batch_replayed || refusal.replayed)
+        }
+        BatchResult::NotApplied => {
+            api::OrderResultDetails::new(OrderResultStatus::NotApplied, batch_replayed)
+        }
     });
     results.collect()
 }
 
-/// One entry for each order, proposed all at once.
-async fn place_separately(
+/// Places each order with a log entry of its own. The entries are in flight together.
+async fn place_independently(
     api: &Api,
     headers: &HeaderMap,
     batch: Batch,
 ) -> Result<Response, ApiError> {
-    let lines = lines_of(&batch.orders);
-    let commands = batch.orders.separately(batch.key.as_deref());
+    let lines = line_count(&batch.orders);
+    let commands = batch.orders.into_single_orders(batch.key.as_deref());
     let replies = api.write_many(headers, commands).await?;
-    // Under a key of the batch the orders stand or fall with it; maintenance is of the whole store.
+    // A reused key of the batch, and maintenance, refuse all orders for the same reason: this is
+    // the error of the whole request.
     if let Some(first) = replies.first()
         && let Outcome::Rejected(why) = &first.applied.outcome
         && (*why == Rejection::Maintenance || *why == Rejection::KeyReused && batch.key.is_some())
         && replies.iter().all(|reply| reply.applied.outcome == first.applied.outcome)
     {
-        return Ok(respond::refused(first));
+        return Ok(errors::refused(first));
     }
-    rendered(lines, move || separately(&replies)).await
+    render_inline_or_blocking(lines, move || independent_results(&replies)).await
 }
 
-fn separately(replies: &[Reply]) -> Response {
+fn independent_results(replies: &[Reply]) -> Response {
     let index = replies.iter().map(|reply| reply.applied.index).max().unwrap_or(0);
     let mut results = Vec::with_capacity(replies.len());
     for reply in replies {
         results.push(match &reply.applied.outcome {
             Outcome::Ordered(_) => placed(reply.orders.first(), reply.applied.replayed),
             Outcome::Rejected(why) => refused(why, reply.applied.replayed),
-            _ => return respond::refused(reply),
+            _ => return errors::refused(reply),
         });
     }
-    answer(results, index)
+    batch_reply(results, index)
 }
 
-fn placed(order: Option<&std::sync::Arc<Order>>, replayed: bool) -> api::OrderResult {
-    api::OrderResult {
-        status: OrderResultStatus::Placed,
-        replayed,
-        order: order.map(|order| render::order(order, None)),
-        problem: None,
-    }
+fn placed(order: Option<&Arc<Order>>, replayed: bool) -> api::OrderResultDetails {
+    let mut result = api::OrderResultDetails::new(OrderResultStatus::Placed, replayed);
+    result.order = order.map(|order| render::order(order, None, None));
+    result
 }
 
-fn refused(why: &Rejection, replayed: bool) -> api::OrderResult {
-    api::OrderResult {
-        status: OrderResultStatus::Refused,
-        replayed,
-        order: None,
-        problem: Some(rejection(why).to_problem()),
-    }
+fn refused(why: &Rejection, replayed: bool) -> api::OrderResultDetails {
+    let mut result = api::OrderResultDetails::new(OrderResultStatus::Refused, replayed);
+    result.problem = Some(rejection(why).to_details());
+    result
 }
 
-fn answer(results: Vec<api::OrderResult>, index: u64) -> Response {
+fn batch_reply(results: Vec<api::OrderResultDetails>, index: u64) -> Response {
     let replayed = results.iter().all(|result| result.replayed);
-    let mut response = json(StatusCode::OK, &api::OrderBatch { results });
+    let mut response = json_reply(StatusCode::OK, &api::OrderBatchDetails::new(results));
     let headers = response.headers_mut();
     headers.insert(header::INDEX, HeaderValue::from(index));
     if replayed {
@@ -193,49 +194,48 @@ fn answer(results: Vec<api::OrderResult>, index: u64) -> Response {
     response
 }
 
-/// Checks everything that can be checked before the log.
-fn read(
-    body: api::NewOrderBatch,
+/// Validates a batch as far as this is possible without the state.
+fn parse(
+    body: api::NewOrderBatchBody,
     headers: &HeaderMap,
     orders_max: usize,
 ) -> Result<Batch, ApiError> {
-    let mut size = Ranges::default();
+    let mut size = Validator::default();
     let count = body.orders.len();
-    let detail = format!("must be 1 to {orders_max} orders, and are {count}");
-    size.expect((1..=orders_max).contains(&count), "/orders", &detail);
+    let detail = format_args!("must have 1 to {orders_max} orders, not {count}");
+    size.check((1..=orders_max).contains(&count), "/orders", detail);
     let lines: usize = body.orders.iter().map(|order| order.lines.len()).sum();
-    let detail = format!("must have {BATCH_LINES_MAX} lines in all at most, and have {lines}");
-    size.expect(lines <= BATCH_LINES_MAX, "/orders", &detail);
+    let detail = format_args!("must have at most {BATCH_LINES_MAX} lines in total, not {lines}");
+    size.check(lines <= BATCH_LINES_MAX, "/orders", detail);
     size.finish()?;
     let key = batch_key(&body.orders, headers)?;
-    let mut ranges = Ranges::default();
+    let mut validator = Validator::default();
     let mut orders = Vec::with_capacity(count);
     for (position, order) in body.orders.into_iter().enumerate() {
-        if ranges.count() >= WRONG_PLACES_MAX {
+        if validator.error_count() >= ERRORS_MAX {
             break;
         }
-        let api::NewBatchOrder { lines, customer, reference, idempotency_key } = order;
-        let order = api::NewOrder { lines, customer, reference };
-        orders::check(&order, &format!("/orders/{position}"), &mut ranges);
-        let order = orders::plain_order(order);
+        let (order, idempotency_key) = order.into_parts();
+        orders::check_order(&order, &format!("/orders/{position}"), &mut validator);
+        let order = orders::to_command(order);
         let key = idempotency_key.map(|key| claim(&key, &order));
         orders.push(BatchOrder { key, order });
     }
-    ranges.finish()?;
+    validator.finish()?;
     Ok(Batch { atomic: body.atomic, key, orders: PlaceOrders { orders } })
 }
 
-/// An order's key claims it as the order alone would be claimed.
+/// The claim of an order with its own key: the same as for the order sent alone.
 fn claim(key: &str, order: &PlaceOrder) -> KeyClaim {
     KeyClaim::new(key, &Command::PlaceOrder(order.clone()))
 }
 
-/// The key of the batch as a whole. Either that or a key for every order, each another one.
+/// The key of the whole batch. Alternatively every order has its own, different key.
 fn batch_key(
-    orders: &[api::NewBatchOrder],
+    orders: &[api::NewBatchOrderBody],
     headers: &HeaderMap,
 ) -> Result<Option<String>, ApiError> {
-    let given = extract::idempotency_key(headers)?;
+    let given = idempotency_key(headers)?;
     if orders.iter().all(|order| order.idempotency_key.is_none()) {
         return Ok(given);
     }
@@ -244,20 +244,21 @@ fn batch_key(
         let detail = format!("{pointer} {what}.");
         Err(ApiError::new(Code::Malformed, detail).error(pointer, what))
     };
-    let made = headers.contains_key(header::KEY_MADE);
+    // A facade adds a generated key to each request without one. The keys of the orders win.
+    let is_generated = headers.contains_key(header::KEY_MADE);
     let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
     for (position, order) in orders.iter().enumerate() {
         let Some(key) = order.idempotency_key.as_deref() else {
-            return refuse(position, "is missing, while other orders have one");
+            return refuse(position, "is missing, although other orders have one");
         };
-        if given.is_some() && !made {
-            return refuse(position, "cannot stand together with the header Idempotency-Key");
+        if given.is_some() && !is_generated {
+            return refuse(position, "cannot be combined with the header Idempotency-Key");
         }
-        if !extract::is_idempotency_key(key) {
+        if !is_idempotency_key(key) {
             return refuse(position, "is not 1 to 255 visible ASCII characters");
         }
         if let Some(first) = seen.insert(key, position) {
-            return refuse(position, &format!("is that of order {first} as well"));
+            return refuse(position, &format!("is also the key of order {first}"));
         }
     }
     Ok(None)

@@ -1,9 +1,6 @@
-//! `GET /v1/changes`: what happened since a log index, as pages or as a live feed.
+//! `GET /v1/changes`: the changes after a log index, as pages or as a live feed.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use axum::{
     extract::State,
@@ -13,69 +10,39 @@ use http::{
     HeaderMap, HeaderValue, StatusCode,
     header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE},
 };
-use pygmy_storage::{
-    changes::{Change, ChangeKind, ChangePage, Changes},
-    command::LogIndex,
-};
+use pygmy_storage::{changes::ChangeKind, ids::LogIndex};
 
 use super::{
-    Api, Node,
     extract::Params,
-    feed::Form,
+    feed::{FeedOptions, Kinds, read_changes},
+    node_api::Api,
     openapi,
-    respond::{json, read_history, read_history_now},
+    render::{self, json_reply},
 };
 use crate::{
     api,
     http::{
         event_stream::{self, CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
-        problem::{ApiError, Code},
+        problem::ApiError,
     },
 };
 
-/// The longest that a request for a page may wait for a change.
-pub(super) const WAIT_MS_MAX: u64 = 10_000;
+/// How long a replica waits for an index that it has not applied. Shorter than a facade's timeout
+/// for one replica, so that the facade still gets the error and can try the next one.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(750);
 
-/// How long a replica may take to find out about an index that it does not have. Shorter than a
-/// facade waits for one replica, so that it asks the next one.
-const REACH_TIMEOUT: Duration = Duration::from_millis(750);
-
-/// A change as the interface shows it.
-fn shown(change: &Change) -> api::Change {
-    api::Change {
-        index: change.index,
-        kind: change.kind.as_str().to_owned(),
-        id: change.id,
-        what: change.what.as_str().to_owned(),
-    }
-}
-
-/// The kinds that a client asks for, as a set of bits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Kinds(u32);
-
-impl Kinds {
-    fn bit(kind: ChangeKind) -> u32 {
-        1 << kind as u32
-    }
-
-    fn has(self, kind: ChangeKind) -> bool {
-        self.0 & Self::bit(kind) != 0
-    }
-
-    fn from_params(params: &mut Params) -> Self {
-        let Some(names) = params.text("kinds") else {
-            return Self(ChangeKind::ALL.into_iter().fold(0, |bits, kind| bits | Self::bit(kind)));
-        };
-        Self(names.split(',').fold(0, |bits, wanted| {
-            let known = ChangeKind::ALL.into_iter().find(|kind| kind.as_str() == wanted);
-            if known.is_none() {
-                let all = ChangeKind::ALL.map(ChangeKind::as_str).join(", ");
-                params.refuse("kinds", format!("{wanted:?} is none of {all}"));
-            }
-            bits | known.map_or(0, Self::bit)
-        }))
-    }
+/// The kinds that the request asks for; all of them by default.
+fn requested_kinds(params: &mut Params) -> Kinds {
+    let Some(names) = params.text("kinds") else { return ChangeKind::ALL.into_iter().collect() };
+    let kinds = names.split(',').filter_map(|name| {
+        let kind = ChangeKind::ALL.into_iter().find(|kind| kind.as_str() == name);
+        if kind.is_none() {
+            let all = ChangeKind::ALL.map(ChangeKind::as_str).join(", ");
+            params.refuse("kinds", format!("{name:?} is not one of {all}"));
+        }
+        kind
+    });
+    kinds.collect()
 }
 
 /// `GET /v1/changes`
@@ -84,15 +51,16 @@ impl Kinds {
     path = "/v1/changes",
     operation_id = "list_changes",
     tag = "changes",
-    summary = "What happened since an index, in log order",
-    description = "With `Accept: text/event-stream` it is a live feed (server-sent events): `id` is the \
-        log index, the data the list of its changes, and `Last-Event-ID` resumes without gap or repeat. \
-        A feed takes neither `limit` nor `wait_ms`.",
+    summary = "Lists the changes after an index, in log order",
+    description = "With `Accept: text/event-stream` the reply is a live feed (server-sent events). \
+        The `id` of an event is a log index, its data the list of changes at this index. \
+        `Last-Event-ID` resumes a feed without gaps or duplicates. A feed does not accept `limit` \
+        and `wait_ms`.",
     params(openapi::Changes),
     responses(
-        (status = 200, description = "A page; none of it may be of the kinds asked for",
+        (status = 200, description = "A page. It may be empty although later pages are not.",
             content((api::ChangePage = "application/json"), (String = "text/event-stream"))),
-        openapi::Gone,
+        openapi::GoneErrors,
         openapi::ReadErrors,
     ),
 )]
@@ -102,7 +70,7 @@ pub(super) async fn changes(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let after = params.number("after", 0..=u64::MAX);
-    let kinds = Kinds::from_params(&mut params);
+    let kinds = requested_kinds(&mut params);
     match event_stream::is_wanted(&headers) {
         true => feed(&api, &headers, params, after, kinds).await,
         false => page(&api, params, after, kinds).await,
@@ -115,53 +83,57 @@ async fn page(
     after: Option<LogIndex>,
     kinds: Kinds,
 ) -> Result<Response, ApiError> {
-    let wait_ms = params.number("wait_ms", 0..=WAIT_MS_MAX).unwrap_or(0);
+    let wait_ms = params.number("wait_ms", 0..=openapi::WAIT_MS_MAX).unwrap_or(0);
     let limit = params.limit();
     params.finish()?;
-    let after = match begin(api, after).await {
+    let after = match start_index(api, after).await {
         Ok(after) => after,
-        Err(error) => return Ok(gone(api, error)),
+        Err(error) => return Ok(error_reply(api, error)),
     };
-    let mut found = read(&api.node, after, limit).await;
+    let mut found = read_changes(&api.node, after, limit).await;
     if let Ok(page) = &found
         && page.changes.is_empty()
         && wait_ms > 0
     {
-        let wait = api.node.published().beyond(page.next_after);
-        // Whether it ended by a change or by the time, what is there now is the answer.
+        let wait = api.node.read_views().wait_past(page.next_after);
+        // After a change and after the timeout alike, the current page is the reply.
         let _ = tokio::time::timeout(Duration::from_millis(wait_ms), wait).await;
-        found = read(&api.node, after, limit).await;
+        found = read_changes(&api.node, after, limit).await;
     }
     let page = match found {
         Ok(page) => page,
-        Err(error) => return Ok(gone(api, error)),
+        Err(error) => return Ok(error_reply(api, error)),
     };
     let changes = page.changes.iter().filter(|change| kinds.has(change.kind));
-    let body =
-        api::ChangePage { changes: changes.map(shown).collect(), next_after: page.next_after };
-    Ok(at(json(StatusCode::OK, &body), page.next_after))
+    let body = api::ChangePage {
+        changes: changes.map(render::change).collect(),
+        next_after: page.next_after,
+    };
+    Ok(with_index(json_reply(StatusCode::OK, &body), page.next_after))
 }
 
-/// The index after which to begin, once this replica has it; its own where none is given.
-async fn begin(api: &Api, after: Option<LogIndex>) -> Result<LogIndex, ApiError> {
-    let here = api.node.view().index();
+/// The index after which to begin: by default the newest one of this replica. Waits until the
+/// replica has applied the index.
+async fn start_index(api: &Api, after: Option<LogIndex>) -> Result<LogIndex, ApiError> {
+    let newest = api.node.view().index();
     match after {
-        Some(after) if after > here => {
-            api.read_at(after, Instant::now() + REACH_TIMEOUT).await?;
+        Some(after) if after > newest => {
+            api.read_at(after, Instant::now() + CATCH_UP_TIMEOUT).await?;
             Ok(after)
         }
         Some(after) => Ok(after),
-        None => Ok(here),
+        None => Ok(newest),
     }
 }
 
-/// An error that says where this replica is, so that whoever cannot go on knows where to begin.
-fn gone(api: &Api, error: ApiError) -> Response {
-    at(error.into_response(), api.node.view().index())
+/// An error with the newest index of this replica, from which a client can continue after it has
+/// read the current state.
+fn error_reply(api: &Api, error: ApiError) -> Response {
+    with_index(error.into_response(), api.node.view().index())
 }
 
-/// Begins a live feed. The header says where a client was cut off; the parameter, which a browser
-/// repeats when it comes back, only where it once began.
+/// Starts a live feed. `Last-Event-ID` has precedence over `after`: a browser that reconnects
+/// repeats the `after` of its first request.
 async fn feed(
     api: &Api,
     headers: &HeaderMap,
@@ -173,21 +145,21 @@ async fn feed(
         Some(value) if !value.is_empty() => {
             let index = value.to_str().ok().and_then(|text| text.parse().ok());
             if index.is_none() {
-                params.refuse("Last-Event-ID", "is no log index");
+                params.refuse("Last-Event-ID", "is not a log index");
             }
             index
         }
         Some(_) | None => None,
     };
     params.finish()?;
-    let after = match begin(api, last_seen.or(after)).await {
+    let after = match start_index(api, last_seen.or(after)).await {
         Ok(after) => after,
-        Err(error) => return Ok(gone(api, error)),
+        Err(error) => return Ok(error_reply(api, error)),
     };
     let gzip = event_stream::takes_gzip(headers);
-    let body = match api.feeds.follow(Form { kinds, gzip }, after).await {
+    let body = match api.feeds.subscribe(FeedOptions { kinds, gzip }, after).await {
         Ok(body) => body,
-        Err(error) => return Ok(gone(api, error)),
+        Err(error) => return Ok(error_reply(api, error)),
     };
     let mut response = Response::new(body);
     let headers = response.headers_mut();
@@ -196,54 +168,11 @@ async fn feed(
     if gzip {
         headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     }
-    Ok(at(response, after))
+    Ok(with_index(response, after))
 }
 
-/// Adds the index that a reply reflects.
-fn at(mut response: Response, index: LogIndex) -> Response {
+/// Adds the log index that a reply reflects.
+fn with_index(mut response: Response, index: LogIndex) -> Response {
     response.headers_mut().insert(api::header::INDEX, HeaderValue::from(index));
     response
-}
-
-/// The changes after an index, about `limit` of them.
-pub(super) async fn read(
-    node: &Arc<Node>,
-    after: LogIndex,
-    limit: usize,
-) -> Result<ChangePage, ApiError> {
-    let view = node.view();
-    let is_recent = view.state.changes_are_recent(after);
-    let page = move || view.changes(after, limit);
-    let read = match is_recent {
-        // In memory.
-        true => read_history_now(page)?,
-        false => read_history(page).await?,
-    };
-    match read {
-        Changes::Page(page) => Ok(page),
-        Changes::Gone { oldest } => {
-            let detail = format!(
-                "What happened after index {after} is not kept here any more; the oldest that can \
-                 be asked for is after={oldest}. Read what you need anew, and go on from the \
-                 Pygmy-Index of that reply."
-            );
-            Err(ApiError::new(Code::HistoryGone, detail).oldest_after(oldest))
-        }
-    }
-}
-
-/// Writes changes of these kinds as events, one for each log index, and gives the first index.
-pub(super) fn render(changes: &[Change], kinds: Kinds, bytes: &mut Vec<u8>) -> Option<LogIndex> {
-    let mut begin = None;
-    for changes in changes.chunk_by(|a, b| a.index == b.index) {
-        let wanted = changes.iter().filter(|change| kinds.has(change.kind));
-        let wanted: Vec<api::Change> = wanted.map(shown).collect();
-        let Some(first) = wanted.first() else { continue };
-        begin = begin.or(Some(first.index));
-        bytes.extend_from_slice(format!("id: {}\ndata: ", first.index).as_bytes());
-        serde_json::to_writer(&mut *bytes, &wanted)
-            .expect("a change has string keys and plain values only, and memory takes it");
-        bytes.extend_from_slice(b"\n\n");
-    }
-    begin
 }

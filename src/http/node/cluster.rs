@@ -1,20 +1,22 @@
-//! `/v1/cluster`, `/heartbeat/`, `/v1/verify`.
+//! `/v1/cluster`, `/v1/verify`.
 
 use axum::{extract::State, response::Response};
-use http::{HeaderMap, StatusCode, header::CACHE_CONTROL};
+use http::{HeaderMap, StatusCode};
 use pygmy_raft::node::{ClusterStatus, RaiseError};
 use pygmy_storage::{level::Level, verify};
-use serde_json::{Map, Value};
 
 use super::{
-    Api,
-    extract::{self, JsonOrNothing, Params, before_the_log},
+    blocking::read_blocking,
+    errors::{not_applied, write_error},
+    extract::{OptionalJson, Params, parse_write},
+    node_api::{Api, ReadReply},
     openapi,
-    ranges::Ranges,
-    respond::{self, Answer, json},
+    render::json_reply,
+    request_headers::idempotency_key,
+    validation::Validator,
 };
 use crate::{
-    api::{self, Consistency, PAGE_LIMIT_MAX, WriteOutcome},
+    api::{self, Consistency, PAGE_LIMIT_MAX},
     http::problem::{ApiError, Code},
 };
 
@@ -24,19 +26,19 @@ use crate::{
     path = "/v1/cluster",
     operation_id = "get_cluster",
     tag = "cluster",
-    summary = "The members and who leads",
+    summary = "Lists the members and shows the leader",
     responses(
-        (status = 200, description = "As this member knows it", body = api::ClusterStatus),
+        (status = 200, description = "The view of this member", body = api::ClusterStatus),
         openapi::ReadErrors,
     ),
 )]
 pub(super) async fn members(State(api): State<Api>, params: Params) -> Result<Response, ApiError> {
     params.finish()?;
     let status = api.node.cluster_status().await;
-    Ok(json(StatusCode::OK, &cluster(&api, &status)))
+    Ok(json_reply(StatusCode::OK, &cluster(&api, &status)))
 }
 
-fn cluster(api: &Api, status: &ClusterStatus) -> api::ClusterStatus {
+pub(super) fn cluster(api: &Api, status: &ClusterStatus) -> api::ClusterStatus {
     let members = status.members.iter().map(|(m, up)| api::Member {
         name: m.member.name.clone(),
         id: m.id,
@@ -54,16 +56,31 @@ fn cluster(api: &Api, status: &ClusterStatus) -> api::ClusterStatus {
         },
     });
     let name_of = |id| status.members.iter().find(|(m, _)| m.id == id).map(|(m, _)| &m.member.name);
-    api::ClusterStatus {
+    let cluster = api::Cluster {
         cluster_id: status.cluster.map_or_else(String::new, |id| id.to_string()),
         leader: status.leader.and_then(name_of).cloned(),
         term: status.term,
         maintenance: api.node.view().state.maintenance(),
-        level: status.level.number(),
-        available_level: status.available_level.number(),
         members: members.collect(),
-        warnings: status.warnings.clone(),
+    };
+    let (level, available_level) = (status.level.number(), status.available_level.number());
+    let mut reply =
+        api::ClusterStatus::new(cluster, level, available_level, status.warnings.clone());
+    reply.health = reply.members.iter().map(|member| health(api, member)).collect();
+    reply
+}
+
+fn health(api: &Api, member: &api::Member) -> api::MemberHealth {
+    let mut health = api::MemberHealth::new(member.id);
+    if member.up
+        && let Some(measured) = api.node.member_health(member.id)
+    {
+        health.round_trip_us =
+            measured.round_trip.and_then(|time| time.as_micros().try_into().ok());
+        health.clock_offset_ms = measured.clock_offset_ms;
+        health.disk = Some(measured.disk.as_str().to_owned());
     }
+    health
 }
 
 /// `POST /v1/cluster/level`
@@ -73,15 +90,15 @@ fn cluster(api: &Api, status: &ClusterStatus) -> api::ClusterStatus {
     operation_id = "raise_level",
     tag = "cluster",
     summary = "Raises the feature level of the cluster",
-    description = "The last step of an upgrade: from then on the cluster may use what the new version \
-        brought, and earlier versions can take no part any more. Without this request the leader does \
-        it by itself some time after every member runs the new version. The body may be left out. \
-        Where the level is in force already, nothing changes.",
+    description = "The last step of an upgrade: the cluster may then use the features of the new \
+        version, and earlier versions can no longer join. Without this request the leader raises \
+        the level some time after every member runs the new version. The body is optional. A \
+        request for the current level changes nothing.",
     params(openapi::Write),
     request_body = Option<api::FeatureLevel>,
     responses(
-        (status = 200, description = "The level in force", body = api::FeatureLevel),
-        openapi::WrongState,
+        (status = 200, description = "The current level", body = api::FeatureLevel),
+        openapi::WrongStateErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -90,63 +107,39 @@ pub(super) async fn raise_level(
     State(api): State<Api>,
     headers: HeaderMap,
     params: Params,
-    body: Result<JsonOrNothing<api::FeatureLevel>, ApiError>,
+    body: Result<OptionalJson<api::FeatureLevel>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (level, deadline) = before_the_log(|| {
+    let (level, timeout) = parse_write(|| {
         params.finish()?;
-        // A second try changes nothing, with or without a key.
-        extract::idempotency_key(&headers)?;
-        let JsonOrNothing(api::FeatureLevel { level }) = body?;
-        let mut ranges = Ranges::default();
-        ranges.expect(level != Some(0), "/level", "must be at least 1");
-        ranges.finish()?;
-        Ok((level.map(Level::new), extract::timeout(&headers, api.settings.request_timeout)?))
+        // A retry changes nothing, with or without a key, so the key is only validated.
+        idempotency_key(&headers)?;
+        let OptionalJson(api::FeatureLevel { level, .. }) = body?;
+        let mut validator = Validator::default();
+        validator.check(level != Some(0), "/level", "must be at least 1");
+        validator.finish()?;
+        Ok((level.map(Level::new), api.timeout(&headers)?))
     })?;
-    let level = api.node.raise_level(level, deadline).await.map_err(|error| match &error {
-        RaiseError::Write(error) => respond::write_error(error),
+    let level = api.node.raise_level(level, timeout).await.map_err(|error| match &error {
+        RaiseError::Write(error) => write_error(error),
         RaiseError::Unknown { .. } | RaiseError::Unable { .. } => {
-            let detail = format!("The level stays as it is: {error}.");
-            ApiError::new(Code::WrongState, detail).outcome(WriteOutcome::NotApplied)
+            let detail = format!("The level was not changed: {error}.");
+            not_applied(ApiError::new(Code::WrongState, detail))
         }
     })?;
-    Ok(json(StatusCode::OK, &api::FeatureLevel::new(Some(level.number()))))
+    Ok(json_reply(StatusCode::OK, &api::FeatureLevel::new(Some(level.number()))))
 }
 
-/// `GET /heartbeat/`: who is up, as the original showed it.
-#[utoipa::path(
-    get,
-    path = "/heartbeat/",
-    operation_id = "heartbeat",
-    tag = "original",
-    summary = "Who is up",
-    responses(
-        (status = 200, description = "1 or 0 by member", body = openapi::Flags),
-        openapi::Busy,
-    ),
-)]
-pub(super) async fn heartbeat(State(api): State<Api>) -> Response {
-    let status = api.node.cluster_status().await;
-    let flags: Map<String, Value> = status
-        .members
-        .iter()
-        .map(|(m, up)| (m.member.name.clone(), Value::from(u8::from(*up))))
-        .collect();
-    let mut response = json(StatusCode::OK, &Value::Object(flags));
-    let no_store = http::HeaderValue::from_static("no-store");
-    response.headers_mut().insert(CACHE_CONTROL, no_store);
-    response
-}
-
-/// `GET /v1/verify`: everything that is derived, derived anew and compared.
+/// `GET /v1/verify`: recomputes all derived data and compares it.
 #[utoipa::path(
     get,
     path = "/v1/verify",
     operation_id = "verify",
     tag = "cluster",
-    summary = "Everything that is derived, derived anew and compared",
+    summary = "Recomputes all derived data of a replica and compares it with the stored data",
     params(openapi::ReadStale),
     responses(
-        (status = 200, description = "What was found, right or wrong", body = api::VerificationReport),
+        (status = 200, description = "The result of each check, also of failed ones",
+            body = api::VerificationReport),
         openapi::ReadErrors,
     ),
 )]
@@ -157,24 +150,28 @@ pub(super) async fn verify(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Stale);
     params.finish()?;
-    let Ok(_permit) = api.verifying.try_acquire() else {
-        let detail = "A check is under way here; try again when it has ended.";
+    let Ok(_permit) = api.verifications.try_acquire() else {
+        let detail = "This node is already running a check. Retry when it has finished.";
         return Err(ApiError::new(Code::Overloaded, detail));
     };
-    let answer = api.read(freshness).await?;
-    let view = answer.view.clone();
-    let checks = api.read_history(move || verify::verify(&view)).await?;
-    Ok(answer.json(&verification(&api, &answer, checks)))
+    let reply = api.read(freshness).await?;
+    let view = reply.view.clone();
+    let checks = read_blocking(move || verify::verify(&view)).await?;
+    Ok(reply.json(&verification(&api, &reply, checks)))
 }
 
-fn verification(api: &Api, answer: &Answer, checks: Vec<verify::Check>) -> api::VerificationReport {
-    let state = &answer.view.state;
+fn verification(
+    api: &Api,
+    reply: &ReadReply,
+    checks: Vec<verify::Check>,
+) -> api::VerificationReport {
+    let state = &reply.view.state;
     debug_assert!(state.hash_ring().count() <= PAGE_LIMIT_MAX);
-    api::VerificationReport {
+    let cluster_id = api.node.cluster().map_or_else(String::new, |id| id.to_string());
+    let verification = api::Verification {
         node: api.node.name().to_owned(),
-        cluster_id: api.node.cluster().map_or_else(String::new, |id| id.to_string()),
-        index: answer.view.index(),
-        ok: checks.iter().all(|check| check.wrong.is_empty()),
+        index: reply.view.index(),
+        ok: checks.iter().all(|check| check.mismatches.is_empty()),
         state_hash: format!("{:032x}", state.state_hash()),
         hash_ring: state
             .hash_ring()
@@ -184,12 +181,13 @@ fn verification(api: &Api, answer: &Answer, checks: Vec<verify::Check>) -> api::
             .into_iter()
             .map(|check| api::Check {
                 name: check.name.to_owned(),
-                ok: check.wrong.is_empty(),
-                detail: match check.wrong.is_empty() {
+                ok: check.mismatches.is_empty(),
+                detail: match check.mismatches.is_empty() {
                     true => check.counted,
-                    false => check.wrong.join("; "),
+                    false => check.mismatches.join("; "),
                 },
             })
             .collect(),
-    }
+    };
+    api::VerificationReport::new(verification, cluster_id)
 }

@@ -1,9 +1,12 @@
 //! Conditional requests (RFC 9110, section 13).
 //!
-//! A version is the log index of the last change, and the `ETag` is the version in quotes. One
-//! exception to the RFC: a weak tag in `If-Match` stands for its version, where it should match
-//! nothing. Proxies that compress replies make their tags weak, and behind one nothing could be
-//! changed any more. The version is the same, however its reply was encoded.
+//! The version of an object is the log index of its last change, and the `ETag` is the version in
+//! quotes. One rule differs from the RFC, in which a weak tag in `If-Match` never matches: here it
+//! means its version. Proxies that compress replies make their tags weak or append the encoding,
+//! and their clients could not change anything otherwise. The version does not depend on the
+//! encoding of the reply.
+
+use std::time::Instant;
 
 use http::{
     HeaderMap, HeaderValue,
@@ -12,21 +15,22 @@ use http::{
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{command::Precondition, query::View};
 
-use super::Api;
+use super::node_api::Api;
 use crate::http::problem::{ApiError, Code};
 
-/// What `If-Match` asks for.
+/// The condition of `If-Match`.
 #[derive(Debug, PartialEq, Eq)]
-enum Wanted {
-    /// That the object exists.
+enum Condition {
+    /// `*`: the object exists.
     Any,
-    /// One of these versions. A tag that is no version of ours matches none, and is not among them.
+    /// The object has one of these versions. Tags that are not versions match nothing and are left
+    /// out.
     Versions(Vec<u64>),
 }
 
 impl Api {
-    /// The precondition of a write. `creatable` requests take `If-None-Match: *`; `version` gives
-    /// the version that the object has in a state.
+    /// The precondition of a write. `If-None-Match: *` is allowed if the request is `creatable`.
+    /// `version` returns the version of the object in a view.
     pub(super) async fn precondition(
         &self,
         headers: &HeaderMap,
@@ -40,27 +44,28 @@ impl Api {
             (None, Some(_)) => {
                 return Err(refusal(
                     "If-None-Match",
-                    "can only be * here, on a request that creates",
+                    "can only be *, and only on a request that creates an object",
                 ));
             }
             (Some(_), Some(_)) => {
-                return Err(refusal("If-Match", "cannot stand together with If-None-Match"));
+                return Err(refusal("If-Match", "cannot be combined with If-None-Match"));
             }
-            (Some(Wanted::Any), None) => return Ok(Precondition::Exists),
-            (Some(Wanted::Versions(versions)), None) => versions,
+            (Some(Condition::Any), None) => return Ok(Precondition::Exists),
+            (Some(Condition::Versions(versions)), None) => versions,
         };
         versions.sort_unstable();
         if let [first, .., last] = versions.as_slice()
             && first != last
         {
-            // A command has one version. Of those in the list it is the newest that the object can
-            // have had: the same one when the request is repeated under its idempotency key.
-            let answer = self.read_until(Freshness::Linearizable, self.deadline(headers)?).await?;
-            let current = version(&answer.view).unwrap_or(u64::MAX);
+            // A command carries one version: the newest of the list that the object can have had.
+            // A retry with the same idempotency key finds the same one.
+            let deadline = Instant::now() + self.timeout(headers)?;
+            let reply = self.read_until(Freshness::Linearizable, deadline).await?;
+            let current = version(&reply.view).unwrap_or(u64::MAX);
             let possible = versions.iter().rfind(|version| **version <= current);
             return Ok(Precondition::Version(*possible.unwrap_or(last)));
         }
-        // No object ever has this version.
+        // Without a valid tag the condition must fail: no object ever has the version u64::MAX.
         Ok(Precondition::Version(versions.first().copied().unwrap_or(u64::MAX)))
     }
 }
@@ -68,52 +73,56 @@ impl Api {
 /// Refuses a read whose `If-Match` does not name this version.
 pub(super) fn check_match(headers: &HeaderMap, version: u64) -> Result<(), ApiError> {
     match if_match(headers)? {
-        Some(Wanted::Versions(versions)) if !versions.contains(&version) => {
-            let detail = format!("The version is {version}, which If-Match does not name.");
+        Some(Condition::Versions(versions)) if !versions.contains(&version) => {
+            let detail =
+                format!("The current version is {version}. If-Match names other versions only.");
             Err(ApiError::new(Code::VersionMismatch, detail).current_version(version))
         }
-        Some(Wanted::Any | Wanted::Versions(_)) | None => Ok(()),
+        Some(Condition::Any | Condition::Versions(_)) | None => Ok(()),
     }
 }
 
 /// Whether `If-None-Match` of a read names this version.
 pub(super) fn none_match(headers: &HeaderMap, version: u64) -> bool {
-    let version = format!("\"{version}\"");
-    headers.get_all(IF_NONE_MATCH).iter().filter_map(|value| value.to_str().ok()).any(|text| {
-        text.split(',').map(str::trim).any(|tag| {
-            // Comparison for reads is weak (RFC 9110, section 13.1.2).
-            tag == "*" || tag.strip_prefix("W/").unwrap_or(tag) == version
-        })
-    })
+    let names = |tag: &str| {
+        // `If-None-Match` uses the weak comparison (RFC 9110, section 13.1.2).
+        let tag = tag.strip_prefix("W/").unwrap_or(tag);
+        let tag = tag.strip_prefix('"').and_then(|tag| tag.strip_suffix('"'));
+        tag.and_then(version_in) == Some(version)
+    };
+    headers
+        .get_all(IF_NONE_MATCH)
+        .iter()
+        .filter_map(|value| value.to_str().ok())
+        .any(|text| text.split(',').map(str::trim).any(|tag| tag == "*" || names(tag)))
 }
 
-/// `If-Match`: of all its lines, each with any number of tags.
-fn if_match(headers: &HeaderMap) -> Result<Option<Wanted>, ApiError> {
+/// Parses all lines of `If-Match`, each with any number of tags.
+fn if_match(headers: &HeaderMap) -> Result<Option<Condition>, ApiError> {
     let mut lines = headers.get_all(IF_MATCH).iter().peekable();
     if lines.peek().is_none() {
         return Ok(None);
     }
     let texts: Option<Vec<&str>> = lines.map(|line| line.to_str().ok()).collect();
     let text = texts.map(|texts| texts.join(",")).unwrap_or_default();
-    let wanted = match text.trim() {
-        "*" => Some(Wanted::Any),
-        text => versions(text).map(Wanted::Versions),
+    let condition = match text.trim() {
+        "*" => Some(Condition::Any),
+        text => versions(text).map(Condition::Versions),
     };
     let wrong = || refusal("If-Match", "must be * or versions in quotes, separated by commas");
-    wanted.map(Some).ok_or_else(wrong)
+    condition.map(Some).ok_or_else(wrong)
 }
 
-/// The versions of a list of entity tags, at least one. `None` where something in it is no tag.
+/// The versions in a list of at least one entity tag. `None` if the list is malformed.
 fn versions(mut text: &str) -> Option<Vec<u64>> {
-    const BETWEEN: [char; 3] = [' ', '\t', ','];
+    const SEPARATORS: [char; 3] = [' ', '\t', ','];
     let mut versions = Vec::new();
     loop {
-        text = text.trim_start_matches(BETWEEN);
+        text = text.trim_start_matches(SEPARATORS);
         let tag = text.strip_prefix("W/").unwrap_or(text).strip_prefix('"')?;
         let (tag, rest) = tag.split_once('"').filter(|(tag, _)| !tag.is_empty())?;
-        // Only as we write it.
-        versions.extend(tag.parse::<u64>().ok().filter(|version| version.to_string() == tag));
-        text = rest.trim_matches(BETWEEN);
+        versions.extend(version_in(tag));
+        text = rest.trim_matches(SEPARATORS);
         if text.is_empty() {
             return Some(versions);
         }
@@ -121,6 +130,13 @@ fn versions(mut text: &str) -> Option<Vec<u64>> {
             return None;
         }
     }
+}
+
+/// The version that an entity tag names. Only the exact text that an `ETag` has counts: "05" is not
+/// version 5. Apache appends the encoding to the tags of replies that it compresses: "5-gzip".
+fn version_in(tag: &str) -> Option<u64> {
+    let text = tag.split_once('-').map_or(tag, |(version, _)| version);
+    text.parse::<u64>().ok().filter(|version| version.to_string() == text)
 }
 
 fn refusal(name: &'static str, detail: &str) -> ApiError {
@@ -132,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn if_match_takes_lists_lines_and_weak_tags() {
+    fn if_match_accepts_lists_lines_and_weak_tags() {
         let read = |lines: &[&'static str]| {
             let mut headers = HeaderMap::new();
             for line in lines {
@@ -140,13 +156,14 @@ mod tests {
             }
             if_match(&headers)
         };
-        let named = |versions: &[u64]| Ok(Some(Wanted::Versions(versions.to_vec())));
+        let named = |versions: &[u64]| Ok(Some(Condition::Versions(versions.to_vec())));
         assert_eq!(read(&[]), Ok(None));
-        assert_eq!(read(&["*"]), Ok(Some(Wanted::Any)));
+        assert_eq!(read(&["*"]), Ok(Some(Condition::Any)));
         assert_eq!(read(&["\"5\""]), named(&[5]));
         assert_eq!(read(&["W/\"5\""]), named(&[5]));
         assert_eq!(read(&["\"5\", W/\"6\",,\"7\" ,"]), named(&[5, 6, 7]));
         assert_eq!(read(&["\"5\"", "\"6\""]), named(&[5, 6]));
+        assert_eq!(read(&["\"5-gzip\", W/\"6-br\""]), named(&[5, 6]), "compressed by a proxy");
         assert_eq!(read(&["\"a,b\", \"+5\", \"05\", \"6\""]), named(&[6]));
         for wrong in ["", ",", "5", "\"5", "\"\"", "\"5\" \"6\"", "*, \"5\"", "w/\"5\""] {
             assert!(read(&[wrong]).is_err(), "{wrong}");

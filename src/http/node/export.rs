@@ -1,6 +1,7 @@
-//! `GET /v1/export`: all items or all orders of one index, streamed.
+//! `GET /v1/export`: all items or all orders at one log index, streamed.
 //!
-//! Owns nothing but a view while a client reads: each piece is made when the one before has gone.
+//! A running export holds one view. Each chunk is rendered after the client has taken the previous
+//! one.
 
 use std::sync::Arc;
 
@@ -15,27 +16,28 @@ use http::{
     HeaderMap, HeaderValue,
     header::{CONTENT_DISPOSITION, CONTENT_TYPE},
 };
-use pygmy_storage::query::{OrderFilter, View};
+use pygmy_storage::{
+    orders::UsedFields,
+    query::{OrderFilter, UsedItemFields, View},
+};
 use serde::Serialize;
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::{Api, extract::Params, openapi, render, respond::read_history};
+use super::{blocking::read_blocking, extract::Params, node_api::Api, openapi, render};
 use crate::{
-    api::{Consistency, ItemFileRow, PAGE_LIMIT_MAX},
+    api::{Consistency, ItemFileRow, ItemRow, OrderDetails, OrderLineDetails, PAGE_LIMIT_MAX},
     http::problem::{ApiError, Code},
+    table::{DecimalMark, TableWriter},
 };
 
-/// Exports at once; one more is refused. Each keeps a view alive for as long as its client reads.
-pub(super) const EXPORTS_MAX: usize = 4;
-
-/// What is exported.
+/// The exported collection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum What {
+enum Collection {
     Items,
     Orders,
 }
 
-/// How it is written.
+/// The file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Format {
     Csv,
@@ -48,12 +50,15 @@ enum Format {
     path = "/v1/export",
     operation_id = "export",
     tag = "files",
-    summary = "All items or all orders, as of one index",
-    description = "Streamed. CSV has a header line; of orders it has a line for each line of an order. \
-        A reply that breaks off is not whole. Items as they are exported can be imported.",
+    summary = "Exports all items or all orders at one index",
+    description = "Streamed. CSV has a header line, and for orders one line for each order line. \
+        `total_cents` repeats the total of the order on each of its lines; `line_total_cents` and \
+        `refunded_cents` can be added up. A truncated reply is incomplete. Exported items can be \
+        imported. `for=spreadsheet` returns a table for reading, in which each amount of an order \
+        stands on its first line only, and a cancelled order has none.",
     params(openapi::Export, openapi::Read),
     responses(
-        (status = 200, description = "All of them", content(
+        (status = 200, description = "The file", content(
             (String = "text/csv"), (String = "application/x-ndjson"),
         )),
         openapi::ReadErrors,
@@ -65,34 +70,69 @@ pub(super) async fn export(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let format = match params.word("format", &["csv", "ndjson"]) {
+    let format = match params.choice("format", &["csv", "ndjson"]) {
         "ndjson" => Format::Ndjson,
         _ => Format::Csv,
     };
-    let what = match params.word("what", &["items", "orders"]) {
-        "orders" => What::Orders,
-        _ => What::Items,
+    let collection = match params.choice("what", &["items", "orders"]) {
+        "orders" => Collection::Orders,
+        _ => Collection::Items,
     };
+    let filter = OrderFilter {
+        from_ms: params.time("from"),
+        to_ms: params.time("to"),
+        ..OrderFilter::default()
+    };
+    if collection == Collection::Items {
+        for (name, is_given) in [("from", filter.from_ms.is_some()), ("to", filter.to_ms.is_some())]
+        {
+            if is_given {
+                params.refuse(name, "selects orders; add what=orders");
+            }
+        }
+    }
+    let decimal = DecimalMark::parse(params.choice("decimal", &DecimalMark::NAMES));
+    let is_for_spreadsheet = params.choice("for", &["exchange", "spreadsheet"]) == "spreadsheet";
+    if is_for_spreadsheet && format == Format::Ndjson {
+        params.refuse("for", "is spreadsheet, which needs format=csv");
+    }
+    if !is_for_spreadsheet && decimal == Some(DecimalMark::Comma) {
+        params.refuse("decimal", "is comma, which needs for=spreadsheet");
+    }
     params.finish()?;
+    let table = match decimal.filter(|_| is_for_spreadsheet) {
+        Some(decimal) => TableWriter::for_spreadsheet(decimal),
+        None => TableWriter::exact(),
+    };
     let Ok(permit) = Arc::clone(&api.exports).try_acquire_owned() else {
-        let detail = "As many exports as this node gives are under way; try again later.";
+        let detail = "This node is at its limit of concurrent exports. Retry later.";
         return Err(ApiError::new(Code::Overloaded, detail));
     };
-    let answer = api.read(freshness).await?;
-    let view = Arc::clone(&answer.view);
-    let export = Export { view, what, format, after: None, is_begun: false, _permit: permit };
-    let pieces = stream::try_unfold(Some(export), async |export| {
+    let reply = api.read(freshness).await?;
+    let view = Arc::clone(&reply.view);
+    let export = Export {
+        view,
+        collection,
+        filter,
+        format,
+        table,
+        item_fields: UsedItemFields::default(),
+        after: None,
+        has_header: false,
+        _permit: permit,
+    };
+    let chunks = stream::try_unfold(Some(export), async |export| {
         let Some(export) = export else { return Ok(None) };
-        let piece = read_history(move || export.piece()).await;
-        // The client sees that the reply breaks off; what the fault is stands in the log.
-        piece.map(Some).map_err(|error| std::io::Error::other(error.to_problem().detail))
+        let chunk = read_blocking(move || export.next_chunk()).await;
+        // After an error the client sees a truncated reply, and the log has the reason.
+        chunk.map(Some).map_err(|error| std::io::Error::other(error.to_problem().detail))
     });
-    let mut response = answer.with_headers(Body::from_stream(pieces).into_response());
-    let (kind, name) = match (format, what) {
-        (Format::Csv, What::Items) => ("text/csv; charset=utf-8", "items.csv"),
-        (Format::Csv, What::Orders) => ("text/csv; charset=utf-8", "orders.csv"),
-        (Format::Ndjson, What::Items) => ("application/x-ndjson", "items.ndjson"),
-        (Format::Ndjson, What::Orders) => ("application/x-ndjson", "orders.ndjson"),
+    let mut response = reply.with_headers(Body::from_stream(chunks).into_response());
+    let (kind, name) = match (format, collection) {
+        (Format::Csv, Collection::Items) => ("text/csv; charset=utf-8", "items.csv"),
+        (Format::Csv, Collection::Orders) => ("text/csv; charset=utf-8", "orders.csv"),
+        (Format::Ndjson, Collection::Items) => ("application/x-ndjson", "items.ndjson"),
+        (Format::Ndjson, Collection::Orders) => ("application/x-ndjson", "orders.ndjson"),
     };
     let disposition = format!("attachment; filename=\"{name}\"");
     let disposition = HeaderValue::from_str(&disposition).expect("an ASCII name");
@@ -101,7 +141,38 @@ pub(super) async fn export(
     Ok(response)
 }
 
-/// A line of an order, as CSV has it.
+/// An item in CSV.
+#[derive(Serialize)]
+struct ItemCsvRow<'a> {
+    id: Option<u64>,
+    title: &'a str,
+    topic: &'a str,
+    price_cents: u64,
+    stock: Option<u64>,
+    /// The columns that only some stores have.
+    others: Vec<String>,
+}
+
+impl<'a> ItemCsvRow<'a> {
+    fn new(item: &'a ItemFileRow, used: UsedItemFields) -> Self {
+        let mut others = Vec::new();
+        if used.sku {
+            others.push(item.sku.clone().unwrap_or_default());
+        }
+        if used.metadata {
+            let json = item.metadata.as_ref().map(serde_json::to_string);
+            others.push(json.transpose().expect("a map of strings is JSON").unwrap_or_default());
+        }
+        if used.backorder_limit {
+            others.push(item.backorder_limit.map(|limit| limit.to_string()).unwrap_or_default());
+        }
+        let ItemFileRow { id, title, topic, price_cents, stock, .. } = item;
+        Self { id: *id, title, topic, price_cents: *price_cents, stock: *stock, others }
+    }
+}
+
+/// An order line in CSV. Amounts of the whole order are only in its first line, so that columns can
+/// be added up; `total_cents` is older and stays in each line.
 #[derive(Serialize)]
 struct OrderRow<'a> {
     order: u64,
@@ -116,13 +187,13 @@ struct OrderRow<'a> {
     unit_price_cents: u64,
     total_cents: u64,
     index: u64,
+    line_total_cents: u64,
+    /// The columns that only some stores have.
+    others: Vec<String>,
 }
 
 const ITEM_COLUMNS: [&str; 5] = ["id", "title", "topic", "price_cents", "stock"];
-/// With the column that appears once an item has a SKU: until then a file has the columns of the first
-/// release.
-const ITEM_COLUMNS_WITH_SKU: [&str; 6] = ["id", "title", "topic", "price_cents", "stock", "sku"];
-const ORDER_COLUMNS: [&str; 12] = [
+const ORDER_COLUMNS: [&str; 13] = [
     "order",
     "status",
     "placed_at",
@@ -135,61 +206,153 @@ const ORDER_COLUMNS: [&str; 12] = [
     "unit_price_cents",
     "total_cents",
     "index",
+    "line_total_cents",
+];
+/// The columns once the shop has given amounts for an order.
+const CHARGED_COLUMNS: [&str; 7] = [
+    "line_discount_cents",
+    "catalog_price_cents",
+    "discount_cents",
+    "shipping_cents",
+    "tax_cents",
+    "tax_included",
+    "order_total_cents",
 ];
 
-/// What is still to come.
+/// The columns of a file of items. Those of the first release are always there.
+fn item_columns(used: UsedItemFields) -> Vec<&'static str> {
+    let mut columns = ITEM_COLUMNS.to_vec();
+    columns.extend(used.sku.then_some("sku"));
+    columns.extend(used.metadata.then_some("metadata"));
+    columns.extend(used.backorder_limit.then_some("backorder_limit"));
+    columns
+}
+
+/// The columns of a file of orders.
+fn order_columns(used: UsedFields) -> Vec<&'static str> {
+    let mut columns = ORDER_COLUMNS.to_vec();
+    if used.charged {
+        columns.extend(CHARGED_COLUMNS);
+    }
+    columns.extend(used.currency.then_some("currency"));
+    columns.extend(used.metadata.then_some("metadata"));
+    columns.extend(used.label.then_some("label"));
+    if used.returns {
+        columns.extend(["returned", "refunded_cents"]);
+    }
+    columns
+}
+
+/// The values of an order line for the columns after those of [`ORDER_COLUMNS`].
+fn other_values(
+    used: UsedFields,
+    order: &OrderDetails,
+    line: &OrderLineDetails,
+    is_first: bool,
+) -> Vec<String> {
+    let mut values = Vec::new();
+    let of_order = |value: String| if is_first { value } else { String::new() };
+    let cents = |cents: Option<u64>| cents.unwrap_or(0).to_string();
+    if used.charged {
+        values.push(cents(line.discount_cents));
+        values.push(line.catalog_price_cents.unwrap_or(line.unit_price_cents).to_string());
+        values.push(of_order(cents(order.discount_cents)));
+        values.push(of_order(cents(order.shipping_cents)));
+        values.push(of_order(cents(order.tax_cents)));
+        values.push(of_order(order.tax_included.unwrap_or(false).to_string()));
+        values.push(of_order(order.total_cents.to_string()));
+    }
+    if used.currency {
+        values.push(order.currency.clone().unwrap_or_default());
+    }
+    if used.metadata {
+        values.push(match is_first && !order.metadata.is_empty() {
+            true => serde_json::to_string(&order.metadata).expect("a map of strings is JSON"),
+            false => String::new(),
+        });
+    }
+    if used.label {
+        values.push(order.label.clone().unwrap_or_default());
+    }
+    if used.returns {
+        values.push(line.returned.unwrap_or(0).to_string());
+        values.push(of_order(cents(order.refunded_cents)));
+    }
+    values
+}
+
+/// The remaining part of an export.
 struct Export {
     view: Arc<View>,
-    what: What,
+    collection: Collection,
+    /// Of the orders.
+    filter: OrderFilter,
     format: Format,
+    table: TableWriter,
+    /// Of the items, once a table has its header.
+    item_fields: UsedItemFields,
     after: Option<u64>,
-    is_begun: bool,
+    has_header: bool,
     _permit: OwnedSemaphorePermit,
 }
 
 impl Export {
-    /// The next piece, and what comes after it. May wait for the disk.
-    fn piece(mut self) -> pygmy_storage::Result<(Bytes, Option<Self>)> {
-        let mut out = Piece::new(self.format);
-        if !self.is_begun && self.format == Format::Csv {
-            match self.what {
-                What::Items if self.view.state.has_skus() => out.header(&ITEM_COLUMNS_WITH_SKU),
-                What::Items => out.header(&ITEM_COLUMNS),
-                What::Orders => out.header(&ORDER_COLUMNS),
+    /// Renders the next chunk. Returns it with the remaining part. May wait for the disk.
+    fn next_chunk(mut self) -> pygmy_storage::Result<(Bytes, Option<Self>)> {
+        let mut out = RowWriter::new(self.format);
+        if !self.has_header && self.format == Format::Csv {
+            match self.collection {
+                Collection::Items => {
+                    self.item_fields = self.view.item_fields();
+                    out.header(&item_columns(self.item_fields));
+                }
+                Collection::Orders => {
+                    out.header(&order_columns(self.view.state.order_fields()));
+                }
             }
         }
-        self.is_begun = true;
-        let next = match self.what {
-            What::Items => self.items(&mut out),
-            What::Orders => self.orders(&mut out)?,
+        self.has_header = true;
+        let next = match self.collection {
+            Collection::Items => self.items(&mut out),
+            Collection::Orders => self.orders(&mut out)?,
+        };
+        let chunk = match self.format {
+            Format::Csv => self.table.write(out.finish()),
+            Format::Ndjson => out.finish(),
         };
         let rest = next.map(|after| Self { after: Some(after), ..self });
-        Ok((out.finish(), rest))
+        Ok((chunk, rest))
     }
 
-    fn items(&self, out: &mut Piece) -> Option<u64> {
+    fn items(&self, out: &mut RowWriter) -> Option<u64> {
         let page = self.view.items(None, self.after, PAGE_LIMIT_MAX);
-        let has_skus = self.view.state.has_skus();
         for item in &page.rows {
-            // Every row of CSV has every column.
-            let no_sku = (self.format == Format::Csv && has_skus).then(String::new);
-            out.row(&ItemFileRow {
-                id: Some(item.id),
+            let mut row = ItemFileRow::from(ItemRow {
+                id: item.id,
                 title: item.title.to_string(),
                 topic: item.topic.to_string(),
                 price_cents: item.price_cents,
                 stock: Some(item.stock),
-                sku: item.sku.as_deref().map(str::to_owned).or(no_sku),
             });
+            row.sku = item.sku.as_deref().map(str::to_owned);
+            let metadata = Some(&item.metadata).filter(|metadata| !metadata.is_empty());
+            row.metadata = metadata.map(|metadata| metadata.entries().collect());
+            row.backorder_limit = item.backorder_limit.filter(|limit| *limit > 0);
+            match self.format {
+                Format::Csv => out.row(&ItemCsvRow::new(&row, self.item_fields)),
+                Format::Ndjson => out.row(&row),
+            }
         }
         page.next_after
     }
 
-    fn orders(&self, out: &mut Piece) -> pygmy_storage::Result<Option<u64>> {
-        let page = self.view.orders(&OrderFilter::default(), self.after, PAGE_LIMIT_MAX)?;
+    fn orders(&self, out: &mut RowWriter) -> pygmy_storage::Result<Option<u64>> {
+        let page = self.view.orders(&self.filter, self.after, PAGE_LIMIT_MAX)?;
+        let used = self.view.state.order_fields();
         let cancelled = self.view.cancellations_of(&page.rows)?;
         for (order, cancelled) in page.rows.iter().zip(cancelled) {
-            let order = render::order(order, cancelled.as_deref());
+            let amendment = self.view.state.amendment(order.id).map(|found| &**found);
+            let order = render::order(order, cancelled.as_deref(), amendment);
             if self.format == Format::Ndjson {
                 out.row(&order);
                 continue;
@@ -208,6 +371,10 @@ impl Export {
                     unit_price_cents: sold.unit_price_cents,
                     total_cents: order.total_cents,
                     index: order.index,
+                    line_total_cents: sold
+                        .total_cents
+                        .unwrap_or_else(|| sold.quantity.saturating_mul(sold.unit_price_cents)),
+                    others: other_values(used, &order, sold, line == 1),
                 });
             }
         }
@@ -215,16 +382,30 @@ impl Export {
     }
 }
 
-/// A piece in the making.
-enum Piece {
+/// Writes a file of items like an export does, with all columns.
+#[doc(hidden)]
+pub fn write_items(is_csv: bool, rows: &[ItemFileRow]) -> Bytes {
+    let mut out = RowWriter::new(if is_csv { Format::Csv } else { Format::Ndjson });
+    if !is_csv {
+        rows.iter().for_each(|row| out.row(row));
+        return out.finish();
+    }
+    let used = UsedItemFields { sku: true, metadata: true, backorder_limit: true };
+    out.header(&item_columns(used));
+    rows.iter().for_each(|row| out.row(&ItemCsvRow::new(row, used)));
+    TableWriter::exact().write(out.finish())
+}
+
+/// Renders rows to memory.
+enum RowWriter {
     Csv(Box<csv::Writer<Vec<u8>>>),
     Ndjson(Vec<u8>),
 }
 
-impl Piece {
+impl RowWriter {
     fn new(format: Format) -> Self {
         match format {
-            // The header is written once, not with every piece.
+            // Otherwise every chunk would begin with a header.
             Format::Csv => {
                 let writer = csv::WriterBuilder::new().has_headers(false).from_writer(Vec::new());
                 Self::Csv(Box::new(writer))
@@ -235,17 +416,22 @@ impl Piece {
 
     fn header(&mut self, names: &[&str]) {
         if let Self::Csv(writer) = self {
-            writer.write_record(names).expect("memory takes all, and the row is the first");
+            writer
+                .write_record(names)
+                .expect("a Vec accepts every write, and this is the first row");
         }
     }
 
     fn row(&mut self, row: &impl Serialize) {
         match self {
             Self::Csv(writer) => {
-                writer.serialize(row).expect("memory takes all, and rows have as many fields");
+                writer.serialize(row).expect(
+                    "a Vec accepts every write, and all rows have the same number of fields",
+                );
             }
             Self::Ndjson(bytes) => {
-                serde_json::to_writer(&mut *bytes, row).expect("the rows are JSON objects");
+                serde_json::to_writer(&mut *bytes, row)
+                    .expect("a row has string keys, and a Vec accepts every write");
                 bytes.push(b'\n');
             }
         }
@@ -253,7 +439,7 @@ impl Piece {
 
     fn finish(self) -> Bytes {
         match self {
-            Self::Csv(writer) => writer.into_inner().expect("memory takes all").into(),
+            Self::Csv(writer) => writer.into_inner().expect("a Vec accepts every write").into(),
             Self::Ndjson(bytes) => bytes.into(),
         }
     }

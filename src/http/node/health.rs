@@ -7,10 +7,10 @@ use http::StatusCode;
 use pygmy_raft::node::Freshness;
 use serde_json::{Map, Value, json};
 
-use super::{Api, extract::Params, openapi, respond::json as json_reply};
+use super::{extract::Params, node_api::Api, openapi, render::json_reply};
 use crate::http::problem::{ApiError, Code};
 
-/// How long `/clusterz` waits for a leader: probes often give up after a second.
+/// The timeout of `/clusterz`. Probes often have a timeout of 1 s.
 const CLUSTER_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// `GET /livez`: the process is alive.
@@ -18,23 +18,24 @@ const CLUSTER_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
     get,
     path = "/livez",
     tag = "health",
-    summary = "Whether the process is alive",
-    responses((status = 200, description = "It is", body = openapi::Health)),
+    summary = "Checks that the process is alive",
+    responses((status = 200, description = "Alive", body = openapi::Health)),
 )]
 pub(super) async fn livez() -> Response {
     json_reply(StatusCode::OK, &json!({ "status": "ok" }))
 }
 
-/// `GET /readyz`: this node can work. Needs no leader, so that a cold cluster can start in any order.
+/// `GET /readyz`: this node can answer requests.
 #[utoipa::path(
     get,
     path = "/readyz",
     tag = "health",
-    summary = "Whether this node or facade can work",
-    description = "Needs no leader, so that a cold cluster can start in any order.",
+    summary = "Checks that this node or facade can answer requests",
+    description = "It does not require a leader, so that the nodes of a stopped cluster can start \
+        in any order.",
     params(openapi::Probe),
     responses(
-        (status = 200, description = "It can", body = openapi::Health),
+        (status = 200, description = "Ready", body = openapi::Health),
         openapi::ReadErrors,
     ),
 )]
@@ -47,16 +48,20 @@ pub(super) async fn readyz(
         .text("exclude")
         .map(|names| names.split(',').map(str::to_owned).collect())
         .unwrap_or_default();
-    // Others are ignored, as by a facade: a probe that is refused would end a process that is well.
+    // Unknown parameters are ignored, as by a facade: an error would report a healthy process as
+    // failed.
     let checks =
         [("not_draining", !api.node.is_draining()), ("recovered", api.node.has_recovered())];
-    let counted = || checks.iter().filter(|(name, _)| !excluded.iter().any(|e| e == name));
-    if let Some((name, _)) = counted().find(|(_, ok)| !ok) {
+    let mut included = checks.iter().filter(|(name, _)| !excluded.iter().any(|e| e == name));
+    if let Some((name, _)) = included.find(|(_, ok)| !ok) {
         let code = match *name {
             "recovered" => Code::Recovering,
             _ => Code::ShuttingDown,
         };
-        return Err(ApiError::new(code, format!("This node is not ready: {name} does not hold.")));
+        return Err(ApiError::new(
+            code,
+            format!("This node is not ready: the check {name} failed."),
+        ));
     }
     let mut body = Map::from_iter([("status".to_owned(), json!("ok"))]);
     if verbose {
@@ -74,7 +79,7 @@ pub(super) async fn readyz(
             "entries": log.entries, "syncs": log.syncs, "disk_bytes": log.disk_bytes,
         });
         body.insert("log".to_owned(), log);
-        let mut disk = json!({ "room": api.node.disk_room().as_str() });
+        let mut disk = json!({ "room": api.node.disk_state().as_str() });
         if let Ok(Some(space)) = api.node.disk_space() {
             disk["free_bytes"] = json!(space.free_bytes);
             disk["total_bytes"] = json!(space.total_bytes);
@@ -89,12 +94,15 @@ pub(super) async fn readyz(
     get,
     path = "/clusterz",
     tag = "health",
-    summary = "Whether the cluster has a leader and answers linearizable reads",
-    description = "Answers within a second, yes or no.",
-    responses((status = 200, description = "It has", body = openapi::Health), openapi::ReadErrors),
+    summary = "Checks that the cluster has a leader and answers linearizable reads",
+    description = "Replies within one second.",
+    responses(
+        (status = 200, description = "Available", body = openapi::Health),
+        openapi::ReadErrors,
+    ),
 )]
 pub(super) async fn clusterz(State(api): State<Api>) -> Result<Response, ApiError> {
     let deadline = Instant::now() + CLUSTER_PROBE_TIMEOUT.min(api.settings.request_timeout);
-    let answer = api.read_until(Freshness::Linearizable, deadline).await?;
-    Ok(answer.json(&json!({ "status": "ok" })))
+    let reply = api.read_until(Freshness::Linearizable, deadline).await?;
+    Ok(reply.json(&json!({ "status": "ok" })))
 }

@@ -4,26 +4,26 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
-use http::{
-    HeaderMap, HeaderValue, StatusCode,
-    header::{ETAG, LOCATION},
-};
-use pygmy_raft::types::Reply;
+use http::{HeaderMap, StatusCode, header::ETAG};
+use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
     catalog::StockReason,
     command::{
-        ChangeStock, Command, CreateItem, DeleteItem, Outcome, PatchItem, PutItem, StockChange,
+        ChangeStock, Command, CreateItem, DeleteItem, Outcome, PatchItem, Precondition, PutItem,
+        StockChange,
     },
     query::View,
 };
 
 use super::{
-    Api, conditions,
-    extract::{self, Id, Json, MergePatch, Params, before_the_log},
-    listing, openapi,
-    ranges::Ranges,
-    render,
-    respond::{self, json as json_reply, written},
+    blocking::read_blocking,
+    conditions, errors,
+    extract::{self, Id, Json, MergePatch, Params, parse_write},
+    listing,
+    node_api::Api,
+    openapi,
+    render::{self, etag, json_reply, with_location, with_write_headers},
+    validation::Validator,
 };
 use crate::{
     api::{
@@ -39,9 +39,12 @@ use crate::{
     path = "/v1/items",
     operation_id = "list_items",
     tag = "items",
-    summary = "Items: all, of a topic, or found by words",
+    summary = "Lists items: all, those of a topic, or the matches of a search",
     params(openapi::Items, openapi::Page, openapi::Read),
-    responses((status = 200, description = "A page", body = api::ItemDetailsPage), openapi::ReadErrors),
+    responses(
+        (status = 200, description = "A page", body = api::ItemDetailsPage),
+        openapi::ReadErrors,
+    ),
 )]
 pub(super) async fn list(
     State(api): State<Api>,
@@ -49,22 +52,29 @@ pub(super) async fn list(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let (limit, (listing, after)) = (params.limit(), listing::take(&mut params));
+    let (limit, (listing, after)) = (params.limit(), listing::from_params(&mut params));
     params.finish()?;
-    // Before the view: an index that knows more than its view would be of no use.
-    let index = api.node.published().index();
-    let answer = api.read(freshness).await?;
-    let page = match listing.is_long() {
-        false => answer.view.listing(index.as_deref(), &listing, after.as_ref(), limit),
-        true => {
-            let (view, listing) = (answer.view.clone(), listing.clone());
-            let read = move || Ok(view.listing(index.as_deref(), &listing, after.as_ref(), limit));
-            api.read_history(read).await?
+    // The search index must not be newer than the view, so it is taken first.
+    let index = api.node.read_views().search_index();
+    let reply = api.read(freshness).await?;
+    let read = {
+        let (view, listing) = (reply.view.clone(), listing.clone());
+        move || {
+            let read = |limit| view.listing(index.as_deref(), &listing, after.as_ref(), limit);
+            let page = read(limit);
+            match render::items_of_page(&page.rows) {
+                fitting if fitting < page.rows.len() => read(fitting),
+                _ => page,
+            }
         }
+    };
+    let page = match listing.may_be_slow() {
+        false => read(),
+        true => read_blocking(move || Ok(read())).await?,
     };
     let items = page.rows.iter().map(|item| render::item(item)).collect();
     let next_cursor = page.next.map(|position| listing::cursor(&listing, &position));
-    Ok(answer.json(&api::ItemDetailsPage { items, next_cursor }))
+    Ok(reply.json(&api::ItemDetailsPage::new(items, next_cursor)))
 }
 
 /// `GET /v1/topics`
@@ -73,9 +83,9 @@ pub(super) async fn list(
     path = "/v1/topics",
     operation_id = "list_topics",
     tag = "items",
-    summary = "Topics with their item counts",
+    summary = "Lists the topics with their item counts",
     params(openapi::Read),
-    responses((status = 200, description = "All of them", body = api::Topics), openapi::ReadErrors),
+    responses((status = 200, description = "All topics", body = api::Topics), openapi::ReadErrors),
 )]
 pub(super) async fn topics(
     State(api): State<Api>,
@@ -84,11 +94,11 @@ pub(super) async fn topics(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
-    let answer = api.read(freshness).await?;
-    let topics = answer.view.topics();
+    let reply = api.read(freshness).await?;
+    let topics = reply.view.topics();
     let topics =
         topics.map(|(topic, items)| api::Topic { topic: topic.to_owned(), items }).collect();
-    Ok(answer.json(&api::Topics { topics }))
+    Ok(reply.json(&api::Topics { topics }))
 }
 
 /// `GET /v1/items/{id}`
@@ -97,7 +107,7 @@ pub(super) async fn topics(
     path = "/v1/items/{id}",
     operation_id = "get_item",
     tag = "items",
-    summary = "An item",
+    summary = "Returns an item",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatchRead,
@@ -107,10 +117,10 @@ pub(super) async fn topics(
     responses(
         (status = 200, description = "The item", body = api::ItemDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
-        (status = 304, description = "It still has the version that the client has",
+        (status = 304, description = "The item still has the version that the client has",
             headers(("ETag" = String, description = "Its version, in quotes"))),
-        openapi::NoSuch,
-        openapi::Mismatch,
+        openapi::NotFoundErrors,
+        openapi::PreconditionErrors,
         openapi::ReadErrors,
     ),
 )]
@@ -122,16 +132,16 @@ pub(super) async fn get(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
-    let answer = api.read(freshness).await?;
-    let Some(item) = answer.view.item(id) else {
-        return Ok(answer.error(no_such_item(id)));
+    let reply = api.read(freshness).await?;
+    let Some(item) = reply.view.item(id) else {
+        return Ok(reply.error(no_such_item(id)));
     };
     if let Err(error) = conditions::check_match(&headers, item.version) {
-        return Ok(answer.error(error));
+        return Ok(reply.error(error));
     }
     let mut response = match conditions::none_match(&headers, item.version) {
-        true => answer.with_headers(StatusCode::NOT_MODIFIED.into_response()),
-        false => answer.json(&render::item(item)),
+        true => reply.with_headers(StatusCode::NOT_MODIFIED.into_response()),
+        false => reply.json(&render::item(item)),
     };
     response.headers_mut().insert(ETAG, etag(item.version));
     Ok(response)
@@ -143,11 +153,11 @@ pub(super) async fn get(
     path = "/v1/items/{id}/ledger",
     operation_id = "get_item_ledger",
     tag = "items",
-    summary = "Every movement of an item's stock, newest first; also of an item that was deleted",
+    summary = "Lists the stock movements of an item, newest first; also of a deleted item",
     params(("id" = u64, Path, description = "The item number"), openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::LedgerPage),
-        openapi::NoSuch,
+        openapi::NotFoundErrors,
         openapi::ReadErrors,
     ),
 )]
@@ -160,16 +170,16 @@ pub(super) async fn ledger(
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (limit, before) = (params.limit(), params.ledger_cursor());
     params.finish()?;
-    let answer = api.read(freshness).await?;
-    let view = answer.view.clone();
-    let page = api.read_history(move || view.ledger(id, before, limit)).await?;
-    let untold = page.rows.is_empty() && page.next.is_none() && before.is_none();
-    if untold && answer.view.item(id).is_none() {
-        return Ok(answer.error(no_such_item(id)));
+    let reply = api.read(freshness).await?;
+    let view = reply.view.clone();
+    let page = read_blocking(move || view.ledger(id, before, limit)).await?;
+    let has_no_rows = page.rows.is_empty() && page.next.is_none() && before.is_none();
+    if has_no_rows && reply.view.item(id).is_none() {
+        return Ok(reply.error(no_such_item(id)));
     }
     let rows = page.rows.iter().map(render::movement).collect();
     let next_cursor = page.next.map(extract::ledger_cursor);
-    Ok(answer.json(&api::LedgerPage { rows, next_cursor }))
+    Ok(reply.json(&api::LedgerPage { rows, next_cursor }))
 }
 
 /// `GET /v1/items/{id}/prices`
@@ -178,11 +188,11 @@ pub(super) async fn ledger(
     path = "/v1/items/{id}/prices",
     operation_id = "get_item_prices",
     tag = "items",
-    summary = "What an item cost when, and the lowest price of the last 30 days",
+    summary = "Returns the price history of an item and its lowest price of the last 30 days",
     params(("id" = u64, Path, description = "The item number"), openapi::Read),
     responses(
-        (status = 200, description = "The prices that are kept", body = api::Prices),
-        openapi::NoSuch,
+        (status = 200, description = "The retained prices", body = api::PricesDetails),
+        openapi::NotFoundErrors,
         openapi::ReadErrors,
     ),
 )]
@@ -194,19 +204,15 @@ pub(super) async fn prices(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
-    let answer = api.read(freshness).await?;
-    Ok(match answer.view.prices(id) {
-        Some(prices) => answer.json(&render::prices(&prices)),
-        None => answer.error(no_such_item(id)),
+    let reply = api.read(freshness).await?;
+    Ok(match reply.view.prices(id) {
+        Some(prices) => reply.json(&render::prices(&prices)),
+        None => reply.error(no_such_item(id)),
     })
 }
 
 fn no_such_item(id: u64) -> ApiError {
     ApiError::new(Code::NotFound, format!("There is no item {id}.")).item(id)
-}
-
-pub(super) fn etag(version: u64) -> HeaderValue {
-    HeaderValue::from_str(&format!("\"{version}\"")).expect("digits in quotes are a header value")
 }
 
 /// `POST /v1/items`
@@ -215,16 +221,16 @@ pub(super) fn etag(version: u64) -> HeaderValue {
     path = "/v1/items",
     operation_id = "create_item",
     tag = "items",
-    summary = "Creates an item under a number that the store gives",
+    summary = "Creates an item; the store assigns its number",
     params(openapi::Write),
     request_body = api::NewItemBody,
     responses(
         (status = 201, description = "Created", body = api::ItemDetails,
             headers(
                 ("ETag" = String, description = "Its version, in quotes"),
-                ("Location" = String, description = "Its path"),
+                ("Location" = String, description = "The path of the item"),
             )),
-        openapi::ItemConflict,
+        openapi::ItemConflictErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -235,11 +241,30 @@ pub(super) async fn create(
     params: Params,
     body: Result<Json<api::NewItemBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let command = before_the_log(|| {
+    let command = parse_write(|| {
         params.finish()?;
-        let Json(api::NewItemBody { title, topic, price_cents, stock, sku }) = body?;
-        check_item(Some(&title), Some(&topic), Some(price_cents), Some(stock), sku.as_deref())?;
-        Ok(Command::CreateItem(CreateItem { title, topic, price_cents, stock, sku }))
+        let Json(body) = body?;
+        let api::NewItemBody { title, topic, price_cents, stock, sku, .. } = body;
+        let (metadata, backorder_limit) = (body.metadata.unwrap_or_default(), body.backorder_limit);
+        let mut validator = validate_item(
+            Some(&title),
+            Some(&topic),
+            Some(price_cents),
+            Some(stock),
+            sku.as_deref(),
+        );
+        validator.check_metadata(&metadata, "/metadata");
+        check_backorder_limit(backorder_limit, &mut validator);
+        validator.finish()?;
+        Ok(Command::CreateItem(CreateItem {
+            title,
+            topic,
+            price_cents,
+            stock,
+            sku,
+            metadata: metadata.into_iter().collect(),
+            backorder_limit: backorder_limit.unwrap_or(0),
+        }))
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(item_reply(&reply))
@@ -252,10 +277,14 @@ pub(super) async fn create(
     operation_id = "put_item",
     tag = "items",
     summary = "Creates or replaces an item",
+    description = "An item that is replaced keeps the optional fields that the body does not have. \
+        The body may be an item as it was read: the fields that the store computes are ignored, \
+        and with `version` the item is replaced only if it still has this version. Without \
+        `version` and `If-Match`, `stock` undoes the sales since the item was read: leave it out.",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
-        openapi::OnlyCreate,
+        openapi::IfAbsent,
         openapi::Write,
     ),
     request_body = api::PutItemBody,
@@ -265,11 +294,11 @@ pub(super) async fn create(
         (status = 201, description = "Created", body = api::ItemDetails,
             headers(
                 ("ETag" = String, description = "Its version, in quotes"),
-                ("Location" = String, description = "Its path"),
+                ("Location" = String, description = "The path of the item"),
             )),
-        openapi::NoSuch,
-        openapi::ItemConflict,
-        openapi::Mismatch,
+        openapi::NotFoundErrors,
+        openapi::ItemConflictErrors,
+        openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -283,33 +312,48 @@ pub(super) async fn put(
 ) -> Result<Response, ApiError> {
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, true, version).await;
-    let command = before_the_log(|| {
+    let command = parse_write(|| {
         params.finish()?;
-        let Json(api::PutItemBody { title, topic, price_cents, stock, sku }) = body?;
-        check_item(Some(&title), Some(&topic), Some(price_cents), stock, sku.as_deref())?;
-        let precondition = precondition?;
-        Ok(Command::PutItem(PutItem { id, title, topic, price_cents, stock, precondition, sku }))
+        let Json(body) = body?;
+        let api::PutItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
+        let mut validator =
+            validate_item(Some(&title), Some(&topic), Some(price_cents), stock, sku.as_deref());
+        if let Some(metadata) = &metadata {
+            validator.check_metadata(metadata, "/metadata");
+        }
+        check_backorder_limit(body.backorder_limit, &mut validator);
+        check_id(body.id, id, &mut validator);
+        validator.finish()?;
+        Ok(Command::PutItem(PutItem {
+            id,
+            title,
+            topic,
+            price_cents,
+            stock,
+            precondition: or_version(precondition?, body.version),
+            sku,
+            metadata: metadata.map(|metadata| metadata.into_iter().collect()),
+            backorder_limit: body.backorder_limit,
+        }))
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(item_reply(&reply))
 }
 
-/// The reply to a write of an item: 201 with its place when it is new, 200 otherwise.
+/// The reply to `POST` and `PUT`: 201 with the item's path if it is new, 200 otherwise.
 fn item_reply(reply: &Reply) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
             let created = item.created_index == item.version;
             let status = if created { StatusCode::CREATED } else { StatusCode::OK };
             let mut response = json_reply(status, &render::item(item));
-            let headers = response.headers_mut();
-            headers.insert(ETAG, etag(item.version));
+            response.headers_mut().insert(ETAG, etag(item.version));
             if created {
-                let place = format!("/v1/items/{}", item.id);
-                headers.insert(LOCATION, HeaderValue::from_str(&place).expect("an ASCII path"));
+                response = with_location(response, &format!("/v1/items/{}", item.id));
             }
-            written(reply, response)
+            with_write_headers(reply, response)
         }
-        _ => respond::refused(reply),
+        _ => errors::refused_item(reply),
     }
 }
 
@@ -319,10 +363,11 @@ fn item_reply(reply: &Reply) -> Response {
     path = "/v1/items/{id}/stock",
     operation_id = "change_stock",
     tag = "items",
-    summary = "Changes how many pieces there are",
-    description = "`delta` adds or takes away, `set` says how many there are after a count: one of \
-        the two. `received` and `returned` add, `damaged` takes away; `set` goes with `count` and \
-        `correction`. Never below what is reserved.",
+    summary = "Changes the stock of an item",
+    description = "Send either `delta`, the units to add or remove, or `set`, the new stock after \
+        a count. `received` and `returned` need a positive delta, `damaged` a negative one; `set` \
+        needs `count` or `correction`. A delta cannot remove reserved units. A count can be lower: \
+        then the reserved units that are missing are `backordered`.",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
@@ -332,9 +377,9 @@ fn item_reply(reply: &Reply) -> Response {
     responses(
         (status = 200, description = "Changed", body = api::ItemDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
-        openapi::NoSuch,
-        openapi::Conflict,
-        openapi::Mismatch,
+        openapi::NotFoundErrors,
+        openapi::ConflictErrors,
+        openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -348,7 +393,7 @@ pub(super) async fn change_stock(
 ) -> Result<Response, ApiError> {
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
-    let command = before_the_log(|| {
+    let command = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
         let (change, reason) = check_change(&body)?;
@@ -364,15 +409,15 @@ pub(super) async fn change_stock(
     Ok(changed_reply(&reply))
 }
 
-/// The reply to a write of an item that was there before.
+/// The reply to a change of an existing item.
 fn changed_reply(reply: &Reply) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
             let mut response = json_reply(StatusCode::OK, &render::item(item));
             response.headers_mut().insert(ETAG, etag(item.version));
-            written(reply, response)
+            with_write_headers(reply, response)
         }
-        _ => respond::refused(reply),
+        _ => errors::refused_item(reply),
     }
 }
 
@@ -382,9 +427,11 @@ fn changed_reply(reply: &Reply) -> Response {
     path = "/v1/items/{id}",
     operation_id = "patch_item",
     tag = "items",
-    summary = "Changes some of what an item says of itself",
-    description = "A JSON merge patch (RFC 7396). Where nothing is another than before, the version \
-        stays too.",
+    summary = "Changes some attributes of an item",
+    description = "A JSON merge patch (RFC 7396). If no attribute gets a new value, the version \
+        stays the same. The body may have the fields of an item as it was read: those that the \
+        store computes are ignored, and with `version` the item is changed only if it still has \
+        this version.",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
@@ -395,11 +442,11 @@ fn changed_reply(reply: &Reply) -> Response {
         (api::PatchItemBody = "application/json"),
     )),
     responses(
-        (status = 200, description = "The item as it is now", body = api::ItemDetails,
+        (status = 200, description = "The item after the change", body = api::ItemDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
-        openapi::NoSuch,
-        openapi::ItemConflict,
-        openapi::Mismatch,
+        openapi::NotFoundErrors,
+        openapi::ItemConflictErrors,
+        openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -413,13 +460,37 @@ pub(super) async fn patch(
 ) -> Result<Response, ApiError> {
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
-    let command = before_the_log(|| {
+    let command = parse_write(|| {
         params.finish()?;
-        let MergePatch(api::PatchItemBody { title, topic, price_cents, sku }) = body?;
+        let MergePatch(body) = body?;
+        let api::PatchItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
         let new_sku = sku.as_ref().and_then(Option::as_deref);
-        check_item(title.as_deref(), topic.as_deref(), price_cents, None, new_sku)?;
-        let precondition = precondition?;
-        Ok(Command::PatchItem(PatchItem { id, title, topic, price_cents, precondition, sku }))
+        let mut validator =
+            validate_item(title.as_deref(), topic.as_deref(), price_cents, stock, new_sku);
+        if let Some(Some(patch)) = &metadata {
+            validator.check_metadata_patch(patch, "/metadata");
+        }
+        let backorder_limit = body.backorder_limit.map(Option::unwrap_or_default);
+        check_backorder_limit(backorder_limit, &mut validator);
+        check_id(body.id, id, &mut validator);
+        let precondition = precondition.map(|condition| or_version(condition, body.version));
+        // It would undo the sales since the item was read.
+        let is_blind = matches!(precondition, Ok(Precondition::None | Precondition::Exists));
+        let detail = "needs `version` or an If-Match with a version; to add or remove units, send \
+                      a delta to /v1/items/{id}/stock";
+        validator.check(stock.is_none() || !is_blind, "/stock", detail);
+        validator.finish()?;
+        Ok(Command::PatchItem(PatchItem {
+            id,
+            title,
+            topic,
+            price_cents,
+            precondition: precondition?,
+            sku,
+            metadata: metadata.map(|patch| patch.map(Into::into)),
+            backorder_limit,
+            stock,
+        }))
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(changed_reply(&reply))
@@ -431,18 +502,19 @@ pub(super) async fn patch(
     path = "/v1/items/{id}",
     operation_id = "delete_item",
     tag = "items",
-    summary = "Takes an item out of the catalog",
-    description = "Refused while reservations hold pieces of it. Orders keep their copy.",
+    summary = "Deletes an item from the catalog",
+    description = "Refused while units of it are reserved, or sold as back-orders and not received \
+        yet. Existing orders keep their copy of its title and price.",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
         openapi::Write,
     ),
     responses(
-        (status = 204, description = "It is gone"),
-        openapi::NoSuch,
-        openapi::Conflict,
-        openapi::Mismatch,
+        (status = 204, description = "Deleted"),
+        openapi::NotFoundErrors,
+        openapi::ConflictErrors,
+        openapi::PreconditionErrors,
         openapi::WriteErrors,
     ),
 )]
@@ -454,68 +526,84 @@ pub(super) async fn delete(
 ) -> Result<Response, ApiError> {
     let version = |view: &View| view.item(id).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
-    let command = before_the_log(|| {
+    let command = parse_write(|| {
         params.finish()?;
         let precondition = precondition?;
         Ok(Command::DeleteItem(DeleteItem { id, precondition }))
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(match &reply.applied.outcome {
-        Outcome::Deleted { .. } => written(&reply, StatusCode::NO_CONTENT.into_response()),
-        _ => respond::refused(&reply),
+        Outcome::Deleted { .. } => {
+            with_write_headers(&reply, StatusCode::NO_CONTENT.into_response())
+        }
+        _ => errors::refused_item(&reply),
     })
 }
 
-/// Checks what is said of an item.
-fn check_item(
-    title: Option<&str>,
-    topic: Option<&str>,
-    price_cents: Option<u64>,
-    stock: Option<u64>,
-    sku: Option<&str>,
-) -> Result<(), ApiError> {
-    ranges_of_item(title, topic, price_cents, stock, sku).finish()
+/// Checks the number of units that may be sold beyond the stock.
+pub(super) fn check_backorder_limit(units: Option<u64>, validator: &mut Validator) {
+    let detail = format_args!("must be at most {AMOUNT_MAX}");
+    validator.check(units.unwrap_or(0) <= AMOUNT_MAX, "/backorder_limit", detail);
 }
 
-/// What is out of range of what is said of an item, alone or in an import.
-pub(super) fn ranges_of_item(
+/// Checks the number of an item that is sent back as it was read.
+fn check_id(in_body: Option<u64>, in_path: u64, validator: &mut Validator) {
+    let detail = format_args!("must be {in_path} as in the path, or left out");
+    validator.check(in_body.is_none_or(|id| id == in_path), "/id", detail);
+}
+
+/// The condition of the headers, or else that of the version in the body. It also means that the
+/// item exists, as `If-Match: *` does.
+fn or_version(condition: Precondition, version: Option<u64>) -> Precondition {
+    match (condition, version) {
+        (Precondition::None | Precondition::Exists, Some(version)) => {
+            Precondition::Version(version)
+        }
+        (condition, _) => condition,
+    }
+}
+
+/// The errors in the attributes of an item, from a request of its own or from an import.
+pub(super) fn validate_item(
     title: Option<&str>,
     topic: Option<&str>,
     price_cents: Option<u64>,
     stock: Option<u64>,
     sku: Option<&str>,
-) -> Ranges {
-    let mut ranges = Ranges::default();
+) -> Validator {
+    let mut validator = Validator::default();
     if let Some(title) = title {
-        ranges.text(title, 1, TITLE_BYTES_MAX, "/title");
+        validator.check_text(title, 1, TITLE_BYTES_MAX, "/title");
     }
     if let Some(topic) = topic {
-        ranges.text(topic, 1, TOPIC_BYTES_MAX, "/topic");
+        validator.check_text(topic, 1, TOPIC_BYTES_MAX, "/topic");
     }
     if let Some(sku) = sku {
-        ranges.text(sku, 1, SKU_BYTES_MAX, "/sku");
+        validator.check_text(sku, 1, SKU_BYTES_MAX, "/sku");
     }
-    let fits = price_cents.unwrap_or(0) <= AMOUNT_MAX;
-    ranges.expect(fits, "/price_cents", "is larger than any price");
-    ranges.expect(stock.unwrap_or(0) <= AMOUNT_MAX, "/stock", "is larger than any stock");
-    ranges
+    let detail = format_args!("must be at most {AMOUNT_MAX}");
+    validator.check(price_cents.unwrap_or(0) <= AMOUNT_MAX, "/price_cents", detail);
+    validator.check(stock.unwrap_or(0) <= AMOUNT_MAX, "/stock", detail);
+    validator
 }
 
+/// Checks a change of stock: its reason, and whether the reason allows this kind of change.
 fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason), ApiError> {
-    let mut ranges = Ranges::default();
+    let mut validator = Validator::default();
     let reason = StockReason::parse(&change.reason);
-    ranges.expect(
+    validator.check(
         reason.is_some(),
         "/reason",
         "must be one of received, count, damaged, returned, correction",
     );
     if let Some(reference) = &change.reference {
-        ranges.text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
+        validator.check_text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
     }
-    let how = match (change.delta, change.set) {
+    let kind = match (change.delta, change.set) {
         (Some(delta), None) => {
-            ranges.expect(delta != 0, "/delta", "must not be 0");
-            ranges.expect(delta.unsigned_abs() <= AMOUNT_MAX, "/delta", "is larger than any stock");
+            validator.check(delta != 0, "/delta", "must not be 0");
+            let detail = format_args!("must be from -{AMOUNT_MAX} to {AMOUNT_MAX}");
+            validator.check(delta.unsigned_abs() <= AMOUNT_MAX, "/delta", detail);
             let sign_fits = match reason {
                 Some(StockReason::Received | StockReason::Returned) => delta > 0,
                 Some(StockReason::Damaged) => delta < 0,
@@ -528,22 +616,27 @@ fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason),
                 )
                 | None => true,
             };
-            ranges.expect(sign_fits, "/delta", "has the wrong sign for its reason");
+            validator.check(sign_fits, "/delta", "has the wrong sign for this reason");
             StockChange::Delta(delta)
         }
         (None, Some(set)) => {
-            ranges.expect(set <= AMOUNT_MAX, "/set", "is larger than any stock");
-            let counted =
+            let detail = format_args!("must be at most {AMOUNT_MAX}");
+            validator.check(set <= AMOUNT_MAX, "/set", detail);
+            let allows_set =
                 matches!(reason, Some(StockReason::Count | StockReason::Correction) | None);
-            ranges.expect(counted, "/reason", "must be count or correction with set");
+            validator.check(
+                allows_set,
+                "/reason",
+                "must be count or correction for a change with set",
+            );
             StockChange::Set(set)
         }
         (Some(_), Some(_)) | (None, None) => {
-            ranges.expect(false, "", "needs either delta or set");
+            validator.check(false, "", "must have either delta or set");
             StockChange::Delta(0)
         }
     };
-    ranges.finish()?;
-    // A reason that does not parse was refused above.
-    Ok((how, reason.unwrap_or(StockReason::Correction)))
+    validator.finish()?;
+    // An unknown reason was refused above.
+    Ok((kind, reason.unwrap_or(StockReason::Correction)))
 }

@@ -1,30 +1,42 @@
-//! The node's REST interface: thin handlers over [`pygmy_raft`]'s node.
+//! The REST interface of a node: thin handlers over the node of [`pygmy_raft`].
 //!
-//! A handler reads the request, asks the node, and renders the answer. It never touches the log or
-//! the engine, and every error leaves through [`crate::http::problem`].
+//! A handler parses the request, reads from or writes to the node, and renders the reply. It never
+//! accesses the log or the storage engine, and every error is rendered by [`crate::http::problem`].
 
+mod amendments;
 mod backup;
 mod batch;
+mod blocking;
 mod changes;
+mod charges;
 mod cluster;
 mod conditions;
+mod customers;
+mod document;
+mod errors;
 mod export;
 mod extract;
 mod feed;
 mod health;
 mod import;
 mod items;
+mod legacy;
 mod listing;
+mod members;
+mod metrics;
+mod metrics_history;
+mod node_api;
 mod openapi;
 mod orders;
 mod policy;
-mod ranges;
 mod render;
+mod request_headers;
 mod reservations;
-mod respond;
-mod seed;
+mod routing;
 #[cfg(test)]
 mod tests;
+mod ui;
+mod validation;
 
 use std::{sync::Arc, time::Duration};
 
@@ -32,122 +44,109 @@ use axum::{
     Router,
     extract::Request,
     handler::Handler,
-    response::{IntoResponse, Response},
-    routing::{MethodRouter, delete, get, post},
+    response::Response,
+    routing::{get, post},
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, Method, header::ACCEPT};
-use pygmy_raft::{
-    network::http::HttpTransport,
-    types::{ClusterId, Tokio},
-};
-use tokio::sync::{Semaphore, watch};
+use pygmy_raft::{environment::Tokio, member::ClusterId, network::http::HttpTransport};
+use tokio::sync::watch;
 use tower::Service;
 
-use self::feed::Feeds;
 #[cfg(test)]
-pub(crate) use self::openapi::operations;
-pub(crate) use self::{extract::timeout, openapi::methods_of, render::time};
+pub(crate) use self::document::operations;
+pub(in crate::http) use self::routing::refuse;
+pub(crate) use self::{
+    document::methods_of, extract::parse_json_in_file, import::parse_file, render::time,
+    request_headers::timeout,
+};
+/// The parser of imports and the writer of exports, public for the fuzzer only.
+#[doc(hidden)]
+pub use self::{
+    export::write_items,
+    import::{ParsedItems, parse_items},
+};
+use self::{
+    node_api::Api,
+    routing::{Routes, method_not_allowed, not_found},
+};
 use crate::{
-    api::{WriteOutcome, header},
+    api::header,
     http::{
-        BUY, HEALTH,
+        HEALTH,
         app::{Answer, App},
-        event_stream, is_write,
+        event_stream,
+        metrics::RequestMetrics,
         origin::Origins,
         problem::{ApiError, Code},
         rate_limit::RateLimit,
-        seed_gone,
     },
 };
 
-/// The node that the handlers talk to.
+/// The node type that the handlers use.
 pub type Node = pygmy_raft::node::Node<Tokio, HttpTransport>;
 
-/// What the interface is told.
+/// Settings of the interface.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// How long a request may wait for its answer.
+    /// The timeout of a request.
     pub request_timeout: Duration,
-    /// Bytes of a body.
+    /// The maximum size of a request body.
     pub body_limit_bytes: usize,
-    /// Requests at once; one more is refused.
+    /// The maximum number of concurrent requests. Further ones are refused.
     pub max_in_flight: usize,
-    /// Orders in one batch.
+    /// The maximum number of orders in one batch.
     pub max_batch_orders: usize,
-    /// Whether `GET /buy/{n}/` sells, as the original's did.
+    /// Whether the legacy endpoint `GET /buy/{n}/` sells.
     pub legacy_get_buy: bool,
-    /// How many requests each client may send. The listener must tell where they come from
+    /// The rate limit for each client. It needs the client's address from the listener
     /// ([`tell_peer`](crate::http::serve::Limits::tell_peer)).
     pub rate_limit: Option<RateLimit>,
-    /// Which web pages may use the interface.
+    /// The origins of web pages that may use the interface.
     pub origins: Origins,
-    /// Live feeds of changes at once; one more is refused. They do not count as requests.
+    /// The maximum number of concurrent live feeds. Further ones are refused. Feeds do not count
+    /// towards `max_in_flight`.
     pub max_feeds: usize,
-    /// How long a live feed may be silent before a comment goes out.
+    /// The longest silence of a live feed: after it a comment is sent.
     pub feed_comment_interval: Duration,
-    /// Bytes of an import's body.
+    /// The maximum size of an import's body.
     pub import_limit_bytes: u64,
-    /// Imports at once; one more is refused.
+    /// The maximum number of concurrent imports. Further ones are refused.
     pub max_imports: usize,
 }
-
-/// What the handlers share. Cloned for every request, so that it is one counter.
-#[derive(Clone)]
-struct Api(Arc<Shared>);
-
-struct Shared {
-    node: Arc<Node>,
-    settings: Settings,
-    in_flight: Semaphore,
-    /// A full check reads everything: one at a time.
-    verifying: Arc<Semaphore>,
-    feeds: Arc<Feeds>,
-    imports: Arc<Semaphore>,
-    exports: Arc<Semaphore>,
-    backups: Arc<Semaphore>,
-    name: HeaderValue,
-}
-
-impl std::ops::Deref for Api {
-    type Target = Shared;
-
-    fn deref(&self) -> &Shared {
-        &self.0
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            request_timeout: Duration::from_secs(5),
+            body_limit_bytes: 256 * 1024,
+            max_in_flight: 4096,
+            max_batch_orders: crate::api::BATCH_ORDERS_MAX,
+            legacy_get_buy: true,
+            rate_limit: None,
+            origins: Origins::default(),
+            max_feeds: 2000,
+            feed_comment_interval: Duration::from_secs(15),
+            import_limit_bytes: 1 << 30,
+            max_imports: 2,
+        }
     }
 }
 
-/// The interface of a node. When `draining` says so, live feeds end, so that those who follow go on
-/// elsewhere; everything else goes on. To be called within a tokio runtime.
+/// Creates the interface of a node. Must be called within a tokio runtime.
+///
+/// When `draining` becomes true, live feeds end, so that their subscribers connect to another node.
+/// Other requests are still answered.
 pub fn app(node: Arc<Node>, settings: Settings, draining: watch::Receiver<bool>) -> App {
-    // Names come from the configuration, which takes none that is no header value.
-    let name =
-        HeaderValue::from_str(node.name()).unwrap_or_else(|_| HeaderValue::from_static("unnamed"));
-    let api = Api(Arc::new(Shared {
-        name,
-        feeds: Feeds::new(
-            Arc::clone(&node),
-            settings.max_feeds,
-            settings.feed_comment_interval,
-            draining,
-        ),
-        in_flight: Semaphore::new(settings.max_in_flight),
-        verifying: Arc::new(Semaphore::new(1)),
-        imports: Arc::new(Semaphore::new(settings.max_imports)),
-        exports: Arc::new(Semaphore::new(export::EXPORTS_MAX)),
-        backups: Arc::new(Semaphore::new(backup::BACKUPS_MAX)),
-        settings,
-        node,
-    }));
-    let router = routes()
-        .router
+    let Routes { router, paths } = routes();
+    let api = Api::new(node, settings, RequestMetrics::new(paths), draining);
+    let router = router
         .fallback(not_found)
         .method_not_allowed_fallback(method_not_allowed)
         .with_state(api.clone());
     App::new(Interface { api, router })
 }
 
-/// The routes, and what is around them.
+/// The routes, with the checks that precede every handler.
 struct Interface {
     api: Api,
     router: Router,
@@ -159,31 +158,17 @@ impl Answer for Interface {
     }
 }
 
-/// Routes, and their paths, which a `Router` does not tell: a test holds them against the document.
-#[derive(Default)]
-struct Routes {
-    router: Router<Api>,
-    paths: Vec<String>,
-}
-
-impl Routes {
-    fn route(mut self, path: &str, methods: MethodRouter<Api>) -> Self {
-        self.paths.push(path.to_owned());
-        self.router = self.router.route(path, methods);
-        self
-    }
-}
-
-/// Every route. How a new endpoint comes to be:
+/// The route table. To add an endpoint:
 ///
-/// 1. its route here;
-/// 2. `#[utoipa::path(...)]` on its handler, with the sets of parameters and errors of [`openapi`]
-///    that fit: `openapi::Read` and `openapi::ReadErrors` for what asks the state, `openapi::Write`
-///    and `openapi::WriteErrors` for what changes it, `openapi::BodyErrors` where there is a body,
-///    `openapi::NoSuch`, `openapi::Conflict` and `openapi::Mismatch` where they can happen;
-/// 3. the handler's name under `paths` in `openapi/mod.rs`;
-/// 4. `ToSchema` on its shapes in `crate::api`, with the limits that the handler checks, and a line
-///    for each limit in `tests/openapi.rs`.
+/// 1. Add its route here.
+/// 2. Put `#[utoipa::path(...)]` on its handler, with the fitting sets of parameters and errors
+///    from [`openapi`]: `openapi::Read` and `openapi::ReadErrors` for reads, `openapi::Write` and
+///    `openapi::WriteErrors` for writes, `openapi::BodyErrors` for requests with a body, and
+///    `openapi::NotFoundErrors`, `openapi::ConflictErrors` and `openapi::PreconditionErrors` where
+///    these can occur.
+/// 3. Add the handler to `paths` in `document.rs`.
+/// 4. Derive `ToSchema` for its types in `crate::api`, with the limits that the handler checks, and
+///    add a line for each limit to `tests/openapi.rs`.
 fn routes() -> Routes {
     let version_1 = Routes::default()
         .route("/v1/items", get(items::list).post(items::create))
@@ -197,104 +182,91 @@ fn routes() -> Routes {
         .route("/v1/topics", get(items::topics))
         .route("/v1/orders", get(orders::list).post(orders::create))
         .route("/v1/orders/batch", post(batch::create))
-        .route("/v1/orders/{id}", get(orders::get))
+        .route("/v1/orders/{id}", get(orders::get).patch(amendments::patch))
         .route("/v1/orders/{id}/cancel", post(orders::cancel))
+        .route("/v1/orders/{id}/return", post(amendments::return_units))
+        .route("/v1/customers/erase", post(customers::erase))
         .route("/v1/reservations", get(reservations::list).post(reservations::create))
         .route("/v1/reservations/{id}", get(reservations::get).delete(reservations::release))
         .route("/v1/reservations/{id}/confirm", post(reservations::confirm))
+        .route("/v1/reservations/{id}/extend", post(reservations::extend))
         .route("/v1/changes", get(changes::changes))
         .route("/v1/import", post(import::import))
         .route("/v1/export", get(export::export))
         .route("/v1/backup", get(backup::backup))
         .route("/v1/cluster", get(cluster::members))
+        .route("/v1/cluster/members", post(members::change))
+        .route("/v1/metrics/requests", get(metrics_history::requests))
+        .route("/v1/metrics/orders", get(metrics_history::orders))
         .route("/v1/verify", get(cluster::verify))
         .route("/v1/policy", get(policy::get).put(policy::put))
+        .route("/v1/policy/currency", get(policy::get_currency).put(policy::put_currency))
         .route("/v1/cluster/maintenance", post(policy::set_maintenance))
         .route("/v1/cluster/level", post(cluster::raise_level));
-    seed_routes(version_1)
+    legacy::routes(version_1)
         .route("/livez", get(health::livez))
         .route("/readyz", get(health::readyz))
         .route("/clusterz", get(health::clusterz))
-        .route("/openapi.json", get(openapi::document))
-        .route("/docs", get(openapi::docs))
-        .route("/docs/{file}", get(openapi::docs_file))
+        .route("/metrics", get(metrics::metrics))
+        .route("/openapi.json", get(document::document))
+        .route("/docs", get(document::docs))
+        .route("/docs/{file}", get(document::docs_file))
+        .route("/ui", get(ui::page))
+        .route("/ui/", get(ui::page))
+        .route("/ui/{file}", get(ui::file))
 }
 
-/// The original's endpoints, each with and without the trailing slash.
-fn seed_routes(routes: Routes) -> Routes {
-    let mut routes = routes.route("/", get(seed::welcome));
-    for slash in ["", "/"] {
-        routes = routes
-            .route(&format!("/search/{{topic}}{slash}"), get(seed::search))
-            .route(&format!("/lookup/{{n}}{slash}"), get(seed::lookup))
-            // `get` alone would sell on HEAD too.
-            .route(&format!("/buy/{{n}}{slash}"), get(seed::buy).head(method_not_allowed))
-            .route(&format!("/invalidate/{{n}}{slash}"), delete(seed::invalidate))
-            .route(&format!("/restock{slash}"), post(seed::restock))
-            .route(&format!("/heartbeat{slash}"), get(cluster::heartbeat));
-    }
-    routes
+/// The paths of all routes, with placeholders for their parameters.
+pub(crate) fn paths() -> Vec<String> {
+    routes().paths
 }
 
-/// An error for a request that reached no handler.
-pub(crate) fn refused(error: ApiError, request: &Request) -> Response {
-    let path = request.uri().path();
-    match is_write(request.method(), path) {
-        true => {
-            let error = error.outcome(WriteOutcome::NotApplied);
-            if path.starts_with(BUY) {
-                seed_gone::buy_unavailable(error)
-            } else {
-                error.into_response()
-            }
-        }
-        false => error.into_response(),
-    }
-}
-
-/// What is around every handler: [`crate::http::around`], the node's name, the client's rate limit,
-/// the media types that it accepts, and the bound on requests in flight.
+/// Answers a request: [`crate::http::around`], the node's name in the reply, the client's rate
+/// limit, and [`admit`].
 async fn around(api: Api, router: Router, request: Request) -> Response {
-    let (name, origins) = (api.name.clone(), api.settings.origins.clone());
+    let api = &api;
     let answer = async move |request: Request| {
         let Some(limit) = &api.settings.rate_limit else {
-            return admit(&api, router, request).await;
+            return admit(api, router, request).await;
         };
         let counted = limit.count(request.uri().path(), request.headers(), request.extensions());
-        let Some(counted) = counted else { return admit(&api, router, request).await };
+        let Some(counted) = counted else { return admit(api, router, request).await };
         let mut response = match counted.refusal() {
-            Some(error) => refused(error, &request),
-            None => admit(&api, router, request).await,
+            Some(error) => refuse(error, &request),
+            None => admit(api, router, request).await,
         };
         counted.tell(&mut response);
         response
     };
-    let mut response = crate::http::around(&origins, request, answer).await;
-    response.headers_mut().insert(header::NODE, name);
+    let mut response =
+        crate::http::around(&api.settings.origins, &api.metrics, request, answer).await;
+    response.headers_mut().insert(header::NODE, api.name.clone());
     response
 }
 
-/// Lets a request through to its handler, if its client takes what is made here and there is room for it.
+/// Passes a request to its handler if the client accepts JSON, the request is for this cluster, and
+/// fewer than `max_in_flight` requests are in flight.
 async fn admit(api: &Api, router: Router, request: Request) -> Response {
     if let Some(refused) = not_acceptable(&request) {
         return refused;
     }
     if let Some(error) = other_cluster(api, &request) {
-        return refused(error, &request);
+        return refuse(error, &request);
     }
-    // What says how the node is must answer also when it is full.
+    // Health checks must succeed on a fully loaded node, and feeds have their own limit.
     if HEALTH.contains(&request.uri().path()) || is_feed(&request) {
         return route(api, router, request).await;
     }
     let Ok(_permit) = api.in_flight.try_acquire() else {
-        let detail = "This node has as many requests in work as it may; try again, or another one.";
-        return refused(ApiError::new(Code::Overloaded, detail), &request);
+        let detail = "This node is at its limit of concurrent requests. Retry later, or send the \
+                      request to another node.";
+        return refuse(ApiError::new(Code::Overloaded, detail), &request);
     };
     route(api, router, request).await
 }
 
-/// Has a request answered. What nearly all are for goes straight to its handler: the router would come to the same,
-/// after a dozen allocations for each. Whatever is not plainly one of these it decides.
+/// Calls the handler of a request. The three most frequent requests bypass the router, which would
+/// choose the same handler after a dozen allocations. The router decides all other cases.
 fn route(api: &Api, mut router: Router, request: Request) -> BoxFuture<'static, Response> {
     let path = request.uri().path();
     let is_item = path.strip_prefix("/v1/items/").and_then(extract::number).is_some();
@@ -302,7 +274,7 @@ fn route(api: &Api, mut router: Router, request: Request) -> BoxFuture<'static, 
         Method::GET if is_item => items::get.call(request, api.clone()),
         Method::PUT if is_item => items::put.call(request, api.clone()),
         Method::POST if path == "/v1/orders" => orders::create.call(request, api.clone()),
-        // A router is always ready.
+        // A `Router` is always ready, so `poll_ready` is not needed.
         _ => {
             let routed = router.call(request);
             routed.map(|routed| routed.unwrap_or_else(|never| match never {})).boxed()
@@ -310,14 +282,15 @@ fn route(api: &Api, mut router: Router, request: Request) -> BoxFuture<'static, 
     }
 }
 
-/// Whether this is for a live feed, which has a bound of its own.
+/// Whether the request is for a live feed.
 fn is_feed(request: &Request) -> bool {
     request.uri().path() == "/v1/changes" && event_stream::is_wanted(request.headers())
 }
 
-/// Everything here is JSON, but for the welcome, exports, backups and live feeds: who takes none of it is told so.
+/// The reply for a client that does not accept JSON. The legacy API, exports, backups and live
+/// feeds are exempt.
 fn not_acceptable(request: &Request) -> Option<Response> {
-    let takes_json = |value: &HeaderValue| {
+    let accepts_json = |value: &HeaderValue| {
         value.to_str().is_ok_and(|text| {
             text.split(',').any(|range| {
                 let range = range.split(';').next().unwrap_or_default().trim();
@@ -333,21 +306,22 @@ fn not_acceptable(request: &Request) -> Option<Response> {
     let path = request.uri().path();
     if !path.starts_with("/v1/")
         || ["/v1/export", "/v1/backup"].contains(&path)
-        || ranges.any(takes_json)
+        || ranges.any(accepts_json)
         || is_feed(request)
     {
         return None;
     }
-    let detail = "This interface answers application/json only; send Accept: application/json.";
-    Some(refused(ApiError::new(Code::NotAcceptable, detail), request))
+    let detail = "This endpoint returns application/json only. Send Accept: application/json.";
+    Some(refuse(ApiError::new(Code::NotAcceptable, detail), request))
 }
 
-/// The error for a request that names another cluster than this node's: a facade whose seeds belong
-/// to two clusters must not sell from both. As without a leader, another node may answer.
+/// The error for a request that names another cluster than this node's. It prevents a facade whose
+/// seeds belong to two clusters from selling from both. The code is that of a missing leader,
+/// because another node may be able to answer.
 fn other_cluster(api: &Api, request: &Request) -> Option<ApiError> {
-    let asked = request.headers().get(header::CLUSTER_ID)?;
+    let requested = request.headers().get(header::CLUSTER_ID)?;
     let own = api.node.cluster();
-    if own.is_some() && asked.to_str().ok().and_then(ClusterId::parse) == own {
+    if own.is_some() && requested.to_str().ok().and_then(ClusterId::parse) == own {
         return None;
     }
     let own = own.map_or_else(|| "no cluster yet".to_owned(), |id| format!("cluster {id}"));
@@ -356,25 +330,4 @@ fn other_cluster(api: &Api, request: &Request) -> Option<ApiError> {
          cluster that Pygmy-Cluster-Id names."
     );
     Some(ApiError::new(Code::NoLeader, detail))
-}
-
-async fn not_found(request: Request) -> Response {
-    if let Some(gone) = seed_gone::replaced(request.method(), request.uri().path()) {
-        return gone.into_response();
-    }
-    let detail = format!("There is nothing at {}.", request.uri().path());
-    refused(ApiError::new(Code::NotFound, detail), &request)
-}
-
-async fn method_not_allowed(request: Request) -> Response {
-    if let Some(gone) = seed_gone::replaced(request.method(), request.uri().path()) {
-        return gone.into_response();
-    }
-    let detail = format!("{} does not take {}.", request.uri().path(), request.method());
-    let error = ApiError::new(Code::MethodNotAllowed, detail);
-    match request.uri().path().starts_with(BUY) {
-        true => refused(error.allow("GET"), &request),
-        // axum knows what the path takes, and says it.
-        false => refused(error, &request),
-    }
 }

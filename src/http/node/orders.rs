@@ -1,28 +1,32 @@
 //! `/v1/orders`.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Instant};
 
 use axum::{extract::State, response::Response};
-use http::{HeaderMap, HeaderValue, StatusCode, header::LOCATION};
-use pygmy_raft::{node::Freshness, types::Reply};
+use http::{HeaderMap, StatusCode};
+use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     command::{CancelOrder, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine},
-    orders::{Order, OrderId, OrderStatus},
-    query::{Found, OrderFilter},
+    ids::OrderId,
+    orders::{Order, OrderStatus},
+    query::{OrderFilter, OrderLocation},
 };
 
 use super::{
-    Api,
-    extract::{self, Id, Json, JsonOrNothing, Params, before_the_log},
+    blocking::read_blocking,
+    charges,
+    errors::{self, not_applied},
+    extract::{self, Id, Json, OptionalJson, Params, parse_write},
+    node_api::{Api, ReadReply, remaining},
     openapi,
-    ranges::Ranges,
-    render,
-    respond::{self, Answer, json, written},
+    render::{self, json_reply, with_location, with_write_headers},
+    request_headers::idempotency_key,
+    validation::Validator,
 };
 use crate::{
     api::{
         self, AMOUNT_MAX, CANCEL_REASON_BYTES_MAX, Consistency, ORDER_LINES_MAX, QUANTITY_MAX,
-        REFERENCE_BYTES_MAX, WriteOutcome,
+        REFERENCE_BYTES_MAX, SKU_BYTES_MAX,
     },
     http::problem::{ApiError, Code},
 };
@@ -34,14 +38,18 @@ use crate::{
     operation_id = "place_order",
     tag = "orders",
     summary = "Places an order: all lines or none",
-    description = "The reply shows the order as it was placed, also when it is given again.",
+    description = "The reply shows the order as it was placed, also when it is replayed for the \
+        same idempotency key. A shop can give the amounts that it charges. They must add up: the \
+        total of a line is `quantity` × `unit_price_cents` − `discount_cents`, and the total of \
+        the order is the sum of its lines − `discount_cents` + `shipping_cents` + `tax_cents`, \
+        unless `tax_included` is true.",
     params(openapi::Write),
-    request_body = api::NewOrder,
+    request_body = api::NewOrderBody,
     responses(
-        (status = 201, description = "Placed", body = api::Order,
-            headers(("Location" = String, description = "Its path"))),
-        openapi::NoSuch,
-        openapi::Conflict,
+        (status = 201, description = "Placed", body = api::OrderDetails,
+            headers(("Location" = String, description = "The path of the order"))),
+        openapi::NotFoundErrors,
+        openapi::OrderConflictErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -50,37 +58,30 @@ pub(super) async fn create(
     State(api): State<Api>,
     headers: HeaderMap,
     params: Params,
-    body: Result<Json<api::NewOrder>, ApiError>,
+    body: Result<Json<api::NewOrderBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let command = before_the_log(|| {
+    let command = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
-        let mut ranges = Ranges::default();
-        check(&body, "", &mut ranges);
-        ranges.finish()?;
-        Ok(Command::PlaceOrder(plain_order(body)))
+        let mut validator = Validator::default();
+        check_order(&body, "", &mut validator);
+        validator.finish()?;
+        Ok(Command::PlaceOrder(to_command(body)))
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(ordered(&reply))
+    Ok(order_reply(&reply))
 }
 
-/// The reply to a write that makes one order. It shows the order as it was made, when it is repeated
-/// too: what became of it since, the order itself tells.
-pub(super) fn ordered(reply: &Reply) -> Response {
+/// The reply to a write that places one order. It shows the order as it was placed, also when it is
+/// replayed: later changes are in `GET /v1/orders/{id}` only.
+pub(super) fn order_reply(reply: &Reply) -> Response {
     match (&reply.applied.outcome, reply.orders.first()) {
         (Outcome::Ordered(id), Some(order)) => {
-            let response = json(StatusCode::CREATED, &render::order(order, None));
-            written(reply, at(response, &format!("/v1/orders/{id}")))
+            let response = json_reply(StatusCode::CREATED, &render::order(order, None, None));
+            with_write_headers(reply, with_location(response, &format!("/v1/orders/{id}")))
         }
-        _ => respond::refused(reply),
+        _ => errors::refused(reply),
     }
-}
-
-/// Adds the path of what was made.
-pub(super) fn at(mut response: Response, path: &str) -> Response {
-    let path = HeaderValue::from_str(path).expect("an ASCII path");
-    response.headers_mut().insert(LOCATION, path);
-    response
 }
 
 /// `POST /v1/orders/{id}/cancel`
@@ -89,14 +90,15 @@ pub(super) fn at(mut response: Response, path: &str) -> Response {
     path = "/v1/orders/{id}/cancel",
     operation_id = "cancel_order",
     tag = "orders",
-    summary = "Takes an order back: its pieces return",
-    description = "No pieces return to an item that was deleted since. The body may be left out.",
+    summary = "Cancels an order and returns its units to the stock",
+    description = "Units that the customer has returned before stay as they are, and those of an \
+        item that has been deleted are not returned. The body is optional.",
     params(("id" = u64, Path, description = "The order number"), openapi::Write),
     request_body = Option<api::CancelOrder>,
     responses(
-        (status = 200, description = "The order, cancelled", body = api::Order),
-        openapi::NoSuch,
-        openapi::WrongState,
+        (status = 200, description = "The order, cancelled", body = api::OrderDetails),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -106,90 +108,113 @@ pub(super) async fn cancel(
     Id(id): Id,
     headers: HeaderMap,
     params: Params,
-    body: Result<JsonOrNothing<api::CancelOrder>, ApiError>,
+    body: Result<OptionalJson<api::CancelOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let not_applied = |error: ApiError| error.outcome(WriteOutcome::NotApplied);
-    let read = (|| {
+    let (reason, key, timeout) = parse_write(|| {
         params.finish()?;
-        let JsonOrNothing(api::CancelOrder { reason }) = body?;
-        let mut ranges = Ranges::default();
+        let OptionalJson(api::CancelOrder { reason }) = body?;
+        let mut validator = Validator::default();
         if let Some(reason) = &reason {
-            ranges.text(reason, 1, CANCEL_REASON_BYTES_MAX, "/reason");
+            validator.check_text(reason, 1, CANCEL_REASON_BYTES_MAX, "/reason");
         }
-        ranges.finish()?;
-        Ok((reason, extract::idempotency_key(&headers)?, api.deadline(&headers)?))
-    })();
-    let (reason, key, deadline) = read.map_err(not_applied)?;
-    // An order never changes, so it does not matter how old this is once it is there.
-    let answer = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
-    let Some(order) = find(&api, &answer, id).await.map_err(not_applied)? else {
-        return Ok(answer.error(not_applied(no_order(id))));
+        validator.finish()?;
+        Ok((reason, idempotency_key(&headers)?, api.timeout(&headers)?))
+    })?;
+    let deadline = Instant::now() + timeout;
+    // The lines of an order never change, so the command can be built from any view that has it.
+    let found = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
+    let Some(order) = find(&found, id).await.map_err(not_applied)? else {
+        return Ok(found.error(not_applied(no_such_order(id))));
     };
     let command = Command::CancelOrder(CancelOrder::of(&order, reason));
     let claim = key.map(|key| KeyClaim::new(&key, &command));
-    let reply = api.write_until(claim, command, deadline).await?;
+    let reply = api.write_within(claim, command, remaining(deadline)).await?;
     Ok(match &reply.applied.outcome {
         Outcome::Cancelled(cancellation) => {
-            written(&reply, json(StatusCode::OK, &render::order(&order, Some(cancellation))))
+            let amendment = found.view.state.amendment(id).map(|amendment| &**amendment);
+            let order = render::order(&order, Some(cancellation), amendment);
+            with_write_headers(&reply, json_reply(StatusCode::OK, &order))
         }
-        _ => respond::refused(&reply),
+        _ => errors::refused(&reply),
     })
 }
 
-/// An order as the log has it.
-pub(super) fn plain_order(order: api::NewOrder) -> PlaceOrder {
-    let lines = plain_lines(order.lines);
-    PlaceOrder { lines, customer: order.customer, reference: order.reference }
+/// An order of the interface as a command.
+pub(super) fn to_command(order: api::NewOrderBody) -> PlaceOrder {
+    let entries = order.metadata.iter().flat_map(|metadata| metadata.iter());
+    PlaceOrder {
+        charges: charges::of_order(&order),
+        expected_total_cents: order.expected_total_cents,
+        metadata: entries.map(|(key, value)| (key.as_str(), value.as_str())).collect(),
+        lines: to_command_lines(order.lines),
+        customer: order.customer,
+        reference: order.reference,
+    }
 }
 
-/// Lines as the log has them.
-pub(super) fn plain_lines(lines: Vec<api::NewOrderLine>) -> Vec<PlaceOrderLine> {
+/// Order lines of the interface as those of a command.
+pub(super) fn to_command_lines(lines: Vec<api::NewOrderLineBody>) -> Vec<PlaceOrderLine> {
     let lines = lines.into_iter().map(|line| PlaceOrderLine {
-        item: line.item,
+        item: line.item.unwrap_or_default(),
         quantity: line.quantity,
         expected_price_cents: line.expected_price_cents,
+        sku: line.sku,
     });
     lines.collect()
 }
 
-/// Checks an order that stands at `place` in the body.
-pub(super) fn check(order: &api::NewOrder, place: &str, ranges: &mut Ranges) {
-    check_lines(&order.lines, place, ranges);
-    check_texts(order.customer.as_deref(), order.reference.as_deref(), place, ranges);
+/// Checks an order. `place` is its JSON pointer in the body.
+pub(super) fn check_order(order: &api::NewOrderBody, place: &str, validator: &mut Validator) {
+    check_lines(&order.lines, place, validator);
+    let (customer, reference) = (order.customer.as_deref(), order.reference.as_deref());
+    check_customer_and_reference(customer, reference, place, validator);
+    charges::check_order(order, place, validator);
+    if let Some(metadata) = &order.metadata {
+        validator.check_metadata(metadata, format_args!("{place}/metadata"));
+    }
 }
 
-/// Checks the lines of what stands at `place` in the body.
-pub(super) fn check_lines(lines: &[api::NewOrderLine], place: &str, ranges: &mut Ranges) {
+/// Checks the lines of the order or reservation at `place`.
+pub(super) fn check_lines(lines: &[api::NewOrderLineBody], place: &str, validator: &mut Validator) {
     let count = lines.len();
-    ranges.expect(
+    validator.check(
         (1..=ORDER_LINES_MAX).contains(&count),
         format_args!("{place}/lines"),
-        format_args!("must be 1 to {ORDER_LINES_MAX} lines, and are {count}"),
+        format_args!("must have 1 to {ORDER_LINES_MAX} lines, not {count}"),
     );
     for (n, line) in lines.iter().enumerate().take(ORDER_LINES_MAX) {
-        ranges.expect(
+        validator.check(
+            line.item.is_some() != line.sku.is_some(),
+            format_args!("{place}/lines/{n}"),
+            "needs either `item` or `sku`",
+        );
+        if let Some(sku) = &line.sku {
+            validator.check_text(sku, 1, SKU_BYTES_MAX, format_args!("{place}/lines/{n}/sku"));
+        }
+        validator.check(
             (1..=QUANTITY_MAX).contains(&line.quantity),
             format_args!("{place}/lines/{n}/quantity"),
             format_args!("must be from 1 to {QUANTITY_MAX}"),
         );
-        ranges.expect(
+        validator.check(
             line.expected_price_cents.unwrap_or(0) <= AMOUNT_MAX,
             format_args!("{place}/lines/{n}/expected_price_cents"),
-            "is larger than any price",
+            format_args!("must be at most {AMOUNT_MAX}"),
         );
     }
 }
 
-/// Checks for whom it is, and the caller's reference.
-pub(super) fn check_texts(
+/// Checks the customer and the client's reference of the order or reservation at `place`.
+pub(super) fn check_customer_and_reference(
     customer: Option<&str>,
     reference: Option<&str>,
     place: &str,
-    ranges: &mut Ranges,
+    validator: &mut Validator,
 ) {
     for (text, name) in [(customer, "customer"), (reference, "reference")] {
         if let Some(text) = text {
-            ranges.text(text, 1, REFERENCE_BYTES_MAX, format_args!("{place}/{name}"));
+            let pointer = format_args!("{place}/{name}");
+            validator.check_text(text, 1, REFERENCE_BYTES_MAX, pointer);
         }
     }
 }
@@ -200,11 +225,11 @@ pub(super) fn check_texts(
     path = "/v1/orders/{id}",
     operation_id = "get_order",
     tag = "orders",
-    summary = "An order",
+    summary = "Returns an order",
     params(("id" = u64, Path, description = "The order number"), openapi::Read),
     responses(
-        (status = 200, description = "The order", body = api::Order),
-        openapi::NoSuch,
+        (status = 200, description = "The order", body = api::OrderDetails),
+        openapi::NotFoundErrors,
         openapi::ReadErrors,
     ),
 )]
@@ -216,32 +241,40 @@ pub(super) async fn get(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
-    let answer = api.read(freshness).await?;
-    let Some(order) = find(&api, &answer, id).await? else {
-        return Ok(answer.error(no_order(id)));
+    let reply = api.read(freshness).await?;
+    let Some(order) = find(&reply, id).await? else {
+        return Ok(reply.error(no_such_order(id)));
     };
-    let cancellation = match answer.view.state.status_of(&order) {
-        OrderStatus::Placed => None,
-        OrderStatus::Cancelled => {
-            let view = answer.view.clone();
-            api.read_history(move || view.cancellation(id)).await?
-        }
-    };
-    Ok(answer.json(&render::order(&order, cancellation.as_deref())))
+    Ok(reply.json(&shown(&reply, &order).await?))
 }
 
-async fn find(api: &Api, answer: &Answer, id: OrderId) -> Result<Option<Arc<Order>>, ApiError> {
-    Ok(match answer.view.state.find_order(id) {
-        Found::None => None,
-        Found::Recent(order) => Some(order),
-        packed @ Found::Packed(_) => {
-            let history = answer.view.history.clone();
-            api.read_history(move || packed.or_history(&history)).await?
+/// An order of a view with its later changes.
+pub(super) async fn shown(reply: &ReadReply, order: &Order) -> Result<api::OrderDetails, ApiError> {
+    let id = order.id;
+    let cancellation = match reply.view.state.status_of(order) {
+        OrderStatus::Placed => None,
+        OrderStatus::Cancelled => {
+            let view = reply.view.clone();
+            read_blocking(move || view.cancellation(id)).await?
+        }
+    };
+    let amendment = reply.view.state.amendment(id).map(|amendment| &**amendment);
+    Ok(render::order(order, cancellation.as_deref(), amendment))
+}
+
+/// Finds an order in the view of a read. Older orders are packed and may be on disk.
+pub(super) async fn find(reply: &ReadReply, id: OrderId) -> Result<Option<Arc<Order>>, ApiError> {
+    Ok(match reply.view.state.find_order(id) {
+        OrderLocation::Missing => None,
+        OrderLocation::InMemory(order) => Some(order),
+        packed @ OrderLocation::InHistory { .. } => {
+            let history = reply.view.history.clone();
+            read_blocking(move || packed.load(&history)).await?
         }
     })
 }
 
-fn no_order(id: OrderId) -> ApiError {
+pub(super) fn no_such_order(id: OrderId) -> ApiError {
     ApiError::new(Code::NotFound, format!("There is no order {id}."))
 }
 
@@ -251,9 +284,12 @@ fn no_order(id: OrderId) -> ApiError {
     path = "/v1/orders",
     operation_id = "list_orders",
     tag = "orders",
-    summary = "Orders, by number",
+    summary = "Lists orders by number",
     params(openapi::Orders, openapi::Page, openapi::Read),
-    responses((status = 200, description = "A page", body = api::OrderPage), openapi::ReadErrors),
+    responses(
+        (status = 200, description = "A page", body = api::OrderDetailsPage),
+        openapi::ReadErrors,
+    ),
 )]
 pub(super) async fn list(
     State(api): State<Api>,
@@ -261,40 +297,53 @@ pub(super) async fn list(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let (limit, after) = (params.limit(), params.cursor('o'));
+    let newest_first = params.form_choice("sort", &["id", "-id"]) == "-id";
+    let kind = if newest_first { 'n' } else { 'o' };
+    let (limit, after) = (params.limit(), params.cursor(kind));
     let filter = order_filter(&mut params);
     params.finish()?;
-    let answer = api.read(freshness).await?;
-    let view = answer.view.clone();
-    // Rendered there as well: a page of long orders would hold up everything else on this thread.
+    let reply = api.read(freshness).await?;
+    let view = reply.view.clone();
+    // Rendering is part of the blocking read: a page of long orders would delay the other requests
+    // on this thread.
     let read = move || {
-        let mut page = view.orders(&filter, after, limit)?;
-        let fitting = render::rows_of_page(page.rows.iter().map(|order| &order.lines[..]));
+        let mut page = match newest_first {
+            true => view.newest_orders(&filter, after, limit)?,
+            false => view.orders(&filter, after, limit)?,
+        };
+        let amendment = |order: &Order| view.state.amendment(order.id).map(|found| &**found);
+        let sizes = page.rows.iter().map(|order| render::order_bytes(order, amendment(order)));
+        let fitting = render::rows_of_page(sizes);
         if fitting < page.rows.len() {
             page.rows.truncate(fitting);
             page.next_after = page.rows.last().map(|order| order.id);
         }
         let cancellations = view.cancellations_of(&page.rows)?;
         let rows = page.rows.iter().zip(&cancellations);
-        let orders = rows.map(|(order, cancelled)| render::order(order, cancelled.as_deref()));
-        let (orders, next_cursor) = (orders.collect(), extract::cursor('o', page.next_after));
-        Ok(json(StatusCode::OK, &api::OrderPage { orders, next_cursor }))
+        let orders = rows
+            .map(|(order, cancelled)| render::order(order, cancelled.as_deref(), amendment(order)));
+        let next_cursor = extract::cursor(kind, page.next_after);
+        let page = api::OrderDetailsPage::new(orders.collect(), next_cursor);
+        Ok(json_reply(StatusCode::OK, &page))
     };
-    Ok(answer.with_headers(api.read_history(read).await?))
+    Ok(reply.with_headers(read_blocking(read).await?))
 }
 
 fn order_filter(params: &mut Params) -> OrderFilter {
-    let status = params.text("status").and_then(|name| {
+    let status = params.form_field("status").and_then(|name| {
         let status = OrderStatus::parse(&name);
         if status.is_none() {
-            params.refuse("status", format!("{name:?} is no status of an order"));
+            let names = OrderStatus::NAMES.join(", ");
+            params.refuse("status", format!("{name:?} is not one of {names}"));
         }
         status
     });
     OrderFilter {
         item: params.number("item", 0..=u64::MAX),
         customer: params.text("customer"),
+        reference: params.text("reference"),
         status,
+        label: params.text("label"),
         from_ms: params.time("from"),
         to_ms: params.time("to"),
     }

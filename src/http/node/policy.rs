@@ -1,4 +1,4 @@
-//! `/v1/policy`, `/v1/cluster/maintenance`: what an operator sets for the whole cluster.
+//! `/v1/policy`, `/v1/cluster/maintenance`: settings of the operator for the whole cluster.
 
 use axum::{
     extract::State,
@@ -7,16 +7,17 @@ use axum::{
 use http::{HeaderMap, StatusCode, header::ETAG};
 use pygmy_storage::{
     command::{self, Command, Outcome, Precondition},
+    currency::Currency,
     query::View,
 };
 
 use super::{
-    Api, conditions,
-    extract::{Json, Params, before_the_log},
-    items::etag,
+    conditions, errors,
+    extract::{Json, Params, parse_write},
+    node_api::Api,
     openapi,
-    ranges::Ranges,
-    respond::{self, json as json_reply, written},
+    render::{etag, json_reply, with_write_headers},
+    validation::Validator,
 };
 use crate::{
     api::{self, Consistency, policy_range as range},
@@ -32,16 +33,15 @@ const MS_IN_SECOND: u64 = 1000;
     path = "/v1/policy",
     operation_id = "get_policy",
     tag = "cluster",
-    summary = "The replicated settings",
-    description = "They are the same on every member. The configuration files only say what they \
-        are when a cluster is formed.",
+    summary = "Returns the policy: the settings that all replicas share",
+    description = "The configuration files only set the initial policy of a new cluster.",
     params(openapi::IfMatchRead, openapi::IfNoneMatch, openapi::Read),
     responses(
-        (status = 200, description = "The policy in force", body = api::Policy,
+        (status = 200, description = "The current policy", body = api::Policy,
             headers(("ETag" = String, description = "Its version, in quotes"))),
-        (status = 304, description = "It still has the version that the client has",
+        (status = 304, description = "The policy still has the version that the client has",
             headers(("ETag" = String, description = "Its version, in quotes"))),
-        openapi::Mismatch,
+        openapi::PreconditionErrors,
         openapi::ReadErrors,
     ),
 )]
@@ -52,15 +52,15 @@ pub(super) async fn get(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
-    let answer = api.read(freshness).await?;
-    let state = &answer.view.state;
+    let reply = api.read(freshness).await?;
+    let state = &reply.view.state;
     let version = state.policy_index().unwrap_or(0);
     if let Err(error) = conditions::check_match(&headers, version) {
-        return Ok(answer.error(error));
+        return Ok(reply.error(error));
     }
     let mut response = match conditions::none_match(&headers, version) {
-        true => answer.with_headers(StatusCode::NOT_MODIFIED.into_response()),
-        false => answer.json(&shown(state.policy())),
+        true => reply.with_headers(StatusCode::NOT_MODIFIED.into_response()),
+        false => reply.json(&from_policy(state.policy())),
     };
     response.headers_mut().insert(ETAG, etag(version));
     Ok(response)
@@ -72,14 +72,14 @@ pub(super) async fn get(
     path = "/v1/policy",
     operation_id = "put_policy",
     tag = "cluster",
-    summary = "Replaces the replicated settings",
-    description = "In maintenance too.",
+    summary = "Replaces the policy",
+    description = "Also possible during maintenance.",
     params(openapi::IfMatch, openapi::Write),
     request_body = api::Policy,
     responses(
-        (status = 200, description = "The policy in force", body = api::Policy,
+        (status = 200, description = "The current policy", body = api::Policy,
             headers(("ETag" = String, description = "Its version, in quotes"))),
-        openapi::Mismatch,
+        openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -92,16 +92,16 @@ pub(super) async fn put(
 ) -> Result<Response, ApiError> {
     let version = |view: &View| view.state.policy_index();
     let precondition = api.precondition(&headers, false, version).await;
-    let (settings, precondition) = before_the_log(|| {
+    let (settings, precondition) = parse_write(|| {
         params.finish()?;
         let Json(settings) = body?;
         check(&settings)?;
         Ok((settings, precondition?))
     })?;
-    let policy = policy(&settings);
+    let policy = to_policy(&settings);
     let command = match precondition {
         Precondition::Version(version) => Command::SetPolicyIf { version, policy },
-        // There always is a policy.
+        // A policy always exists.
         Precondition::None | Precondition::Exists | Precondition::Absent => {
             Command::SetPolicy(policy)
         }
@@ -112,10 +112,83 @@ pub(super) async fn put(
             let version = reply.applied.index;
             let mut response = json_reply(StatusCode::OK, &settings);
             response.headers_mut().insert(ETAG, etag(version));
-            written(&reply, response)
+            with_write_headers(&reply, response)
         }
-        _ => respond::refused(&reply),
+        _ => errors::refused(&reply),
     })
+}
+
+/// `GET /v1/policy/currency`
+#[utoipa::path(
+    get,
+    path = "/v1/policy/currency",
+    operation_id = "get_currency",
+    tag = "cluster",
+    summary = "Returns the currency of all amounts in the store",
+    params(openapi::Read),
+    responses(
+        (status = 200, description = "The current currency", body = api::StoreCurrency),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn get_currency(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    Ok(reply.json(&to_store_currency(reply.view.state.policy().currency)))
+}
+
+/// `PUT /v1/policy/currency`
+#[utoipa::path(
+    put,
+    path = "/v1/policy/currency",
+    operation_id = "put_currency",
+    tag = "cluster",
+    summary = "Sets or removes the currency of all amounts in the store",
+    description = "A label: nothing is converted. Each order and each reservation keeps the \
+        currency of its time. Also possible during maintenance.",
+    params(openapi::Write),
+    request_body = api::StoreCurrency,
+    responses(
+        (status = 200, description = "The current currency", body = api::StoreCurrency),
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn put_currency(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::StoreCurrency>, ApiError>,
+) -> Result<Response, ApiError> {
+    let currency = parse_write(|| {
+        params.finish()?;
+        let Json(wanted) = body?;
+        let code = wanted.currency.as_deref();
+        let currency = code.and_then(Currency::parse);
+        let mut validator = Validator::default();
+        let detail = "must be an ISO 4217 code of three capital letters, such as EUR, or null";
+        validator.check(currency.is_some() == code.is_some(), "/currency", detail);
+        validator.finish()?;
+        Ok(currency)
+    })?;
+    let reply = api.write(&headers, Command::SetCurrency(currency)).await?;
+    Ok(match &reply.applied.outcome {
+        Outcome::PolicySet => {
+            let response = json_reply(StatusCode::OK, &to_store_currency(currency));
+            with_write_headers(&reply, response)
+        }
+        _ => errors::refused(&reply),
+    })
+}
+
+fn to_store_currency(currency: Option<Currency>) -> api::StoreCurrency {
+    api::StoreCurrency::new(currency.map(|currency| currency.as_str().to_owned()))
 }
 
 /// `POST /v1/cluster/maintenance`
@@ -125,11 +198,12 @@ pub(super) async fn put(
     operation_id = "set_maintenance",
     tag = "cluster",
     summary = "Switches maintenance on or off for the whole cluster",
-    description = "While it is on, writes answer 503 `maintenance` and reads go on.",
+    description = "During maintenance writes are refused with 503 `maintenance`. Reads are \
+        answered.",
     params(openapi::Write),
     request_body = api::Maintenance,
     responses(
-        (status = 200, description = "Switched, or as it was", body = api::Maintenance),
+        (status = 200, description = "The state after the request", body = api::Maintenance),
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -140,7 +214,7 @@ pub(super) async fn set_maintenance(
     params: Params,
     body: Result<Json<api::Maintenance>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let command = before_the_log(|| {
+    let command = parse_write(|| {
         params.finish()?;
         let Json(api::Maintenance { on }) = body?;
         Ok(Command::SetMaintenance(on))
@@ -148,13 +222,13 @@ pub(super) async fn set_maintenance(
     let reply = api.write(&headers, command).await?;
     Ok(match &reply.applied.outcome {
         Outcome::MaintenanceSet(on) => {
-            written(&reply, json_reply(StatusCode::OK, &api::Maintenance { on: *on }))
+            with_write_headers(&reply, json_reply(StatusCode::OK, &api::Maintenance { on: *on }))
         }
-        _ => respond::refused(&reply),
+        _ => errors::refused(&reply),
     })
 }
 
-fn shown(policy: &command::Policy) -> api::Policy {
+fn from_policy(policy: &command::Policy) -> api::Policy {
     api::Policy {
         key_retention_hours: policy.key_retention_ms / MS_IN_HOUR,
         key_limit: policy.key_limit,
@@ -168,8 +242,8 @@ fn shown(policy: &command::Policy) -> api::Policy {
     }
 }
 
-/// The policy of settings that are within their ranges.
-fn policy(settings: &api::Policy) -> command::Policy {
+/// Converts settings that [`check`] has accepted.
+fn to_policy(settings: &api::Policy) -> command::Policy {
     command::Policy {
         key_retention_ms: settings.key_retention_hours * MS_IN_HOUR,
         key_limit: settings.key_limit,
@@ -180,11 +254,13 @@ fn policy(settings: &api::Policy) -> command::Policy {
         reservation_limit: settings.reservation_limit,
         reservation_history: settings.reservation_history,
         reservation_ttl_max_ms: settings.reservation_ttl_max_s * MS_IN_SECOND,
+        // Keeps the current one.
+        currency: None,
     }
 }
 
 fn check(settings: &api::Policy) -> Result<(), ApiError> {
-    let mut ranges = Ranges::default();
+    let mut validator = Validator::default();
     for (name, value, range) in [
         ("key_retention_hours", Some(settings.key_retention_hours), range::KEY_RETENTION_HOURS),
         ("key_limit", Some(settings.key_limit), range::KEY_LIMIT),
@@ -200,9 +276,9 @@ fn check(settings: &api::Policy) -> Result<(), ApiError> {
             range::RESERVATION_TTL_MAX_S,
         ),
     ] {
-        let fits = value.is_none_or(|value| range.contains(&value));
+        let is_valid = value.is_none_or(|value| range.contains(&value));
         let detail = format_args!("must be from {} to {}", range.start(), range.end());
-        ranges.expect(fits, format_args!("/{name}"), detail);
+        validator.check(is_valid, format_args!("/{name}"), detail);
     }
-    ranges.finish()
+    validator.finish()
 }

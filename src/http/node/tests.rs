@@ -1,15 +1,20 @@
-//! Tests of the node's interface, without a socket, on a node that is alone in its cluster.
+//! Tests of the REST interface without a listener, on a single-node cluster.
 
+mod amendments;
 mod backup;
 mod batch;
 mod cancel;
 mod catalog;
+mod charges;
 mod cluster;
+mod customers;
 mod disk;
+mod encodings;
 mod feeds;
 mod files;
 mod idempotency;
 mod items;
+mod legacy;
 mod limits;
 mod openapi;
 mod orders;
@@ -21,6 +26,6 @@ mod reads;
 mod refusals;
 mod reservations;
 mod search;
-mod seed;
+mod spreadsheets;
 mod store;
 mod unavailable;

@@ -1,23 +1,24 @@
-//! Bodies that keep to a limit, and bodies that tell when they end.
+//! Bodies with a time limit, and bodies that note their progress.
 
-use std::pin::Pin;
-use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::{
+    pin::Pin,
+    task::{Context, Poll, ready},
+    time::Duration,
+};
 
-use axum::BoxError;
-use axum::body::Body as AxumBody;
+use axum::{BoxError, body::Body as AxumBody};
 use bytes::Bytes;
 use hyper::body::{Body, Frame, Incoming, SizeHint};
 use tokio::time::{Instant, Sleep, sleep};
 
-use super::activity::ActiveRequest;
+use super::watchdog::ActiveRequest;
 
-/// A body that fails when its sender pauses for too long in the middle of it, or is too slow on the
-/// whole. Time in which nobody reads the body does not count.
+/// A body that fails if its sender pauses for too long or is too slow on average. Only the time in
+/// which the receiver waits for data counts.
 pub(crate) struct TimedBody {
     inner: Incoming,
     pause_max: Duration,
-    /// Bytes a second that the sender must reach, with one `pause_max` to spare.
+    /// The least average rate in bytes per second, after one `pause_max`.
     rate_min: Option<u32>,
     bytes: u64,
     waited: Duration,
@@ -34,7 +35,7 @@ impl TimedBody {
         Self { rate_min: Some(bytes_per_second.max(1)), ..self }
     }
 
-    /// How long the next pause may take.
+    /// The longest time that the next pause may take.
     fn pause_limit(&self) -> Duration {
         let Some(rate_min) = self.rate_min else { return self.pause_max };
         let earned = Duration::from_millis(self.bytes.saturating_mul(1000) / u64::from(rate_min));
@@ -63,7 +64,7 @@ impl Body for TimedBody {
         let limit = this.pause_limit();
         let (_, pause) = this.pause.get_or_insert_with(|| (Instant::now(), Box::pin(sleep(limit))));
         match pause.as_mut().poll(cx) {
-            Poll::Ready(()) => Poll::Ready(Some(Err("the body came too slowly".into()))),
+            Poll::Ready(()) => Poll::Ready(Some(Err("the body arrived too slowly".into()))),
             Poll::Pending => Poll::Pending,
         }
     }
@@ -77,22 +78,22 @@ impl Body for TimedBody {
     }
 }
 
-/// On HTTP/2 a reply goes out in pieces of this length. Each one must be taken in time, and no more
-/// than one waits in the buffer of the stream.
-const PIECE_BYTES: usize = 64 << 10;
+/// The length of the chunks in which HTTP/2 replies are sent. The client must read each of them in
+/// time, and at most one is in the buffer of the stream.
+const CHUNK_BYTES: usize = 64 << 10;
 
-/// A reply body that keeps its request active until the last byte is handed over, and notes how long
-/// the client takes for each piece.
+/// The body of a reply. It keeps its request active until the last byte is sent, and notes when the
+/// client reads each chunk.
 pub(super) struct ActiveBody {
     inner: AxumBody,
-    /// What is left of a frame that was too long.
+    /// The rest of a frame that was longer than a chunk.
     rest: Bytes,
     request: ActiveRequest,
 }
 
 impl ActiveBody {
     pub(super) fn new(inner: AxumBody, request: ActiveRequest) -> Self {
-        request.reply_waits();
+        request.chunk_ready();
         Self { inner, rest: Bytes::new(), request }
     }
 }
@@ -109,7 +110,7 @@ impl Body for ActiveBody {
         if !this.request.is_stream() {
             return Pin::new(&mut this.inner).poll_frame(cx);
         }
-        this.request.reply_is_taken();
+        this.request.chunk_taken();
         if this.rest.is_empty() {
             match ready!(Pin::new(&mut this.inner).poll_frame(cx)) {
                 Some(Ok(frame)) => match frame.into_data() {
@@ -119,9 +120,9 @@ impl Body for ActiveBody {
                 ended => return Poll::Ready(ended),
             }
         }
-        this.request.reply_waits();
-        let piece = this.rest.split_to(this.rest.len().min(PIECE_BYTES));
-        Poll::Ready(Some(Ok(Frame::data(piece))))
+        this.request.chunk_ready();
+        let chunk = this.rest.split_to(this.rest.len().min(CHUNK_BYTES));
+        Poll::Ready(Some(Ok(Frame::data(chunk))))
     }
 
     fn is_end_stream(&self) -> bool {

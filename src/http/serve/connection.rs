@@ -1,71 +1,81 @@
-//! One connection: its protocol, its watchdog, its end.
+//! Serves one connection: its protocol, its watchdog and its end.
 
-use std::convert::Infallible;
-use std::io::Write;
-use std::net::SocketAddr;
-use std::pin::pin;
-use std::sync::Arc;
-use std::time::Duration;
+use std::{convert::Infallible, io::Write, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
 
-use axum::body::Body;
-use axum::extract::ConnectInfo;
-use axum::response::{IntoResponse, Response};
-use futures_util::StreamExt;
-use futures_util::stream::FuturesUnordered;
-use http::header::CONTENT_LENGTH;
-use http::{Request, Version};
-use hyper::body::{Body as _, Incoming};
-use hyper::server::conn::http1;
-use hyper::service::service_fn;
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
-use hyper_util::server::conn::auto::Builder;
-use tokio::net::TcpStream;
-use tokio::sync::{OwnedSemaphorePermit, watch};
-use tokio::time::{Instant, Interval, MissedTickBehavior};
+use axum::{
+    body::Body,
+    extract::ConnectInfo,
+    response::{IntoResponse, Response},
+};
+use futures_util::{StreamExt, stream::FuturesUnordered};
+use http::{Request, Version, header::CONTENT_LENGTH};
+use hyper::{
+    body::{Body as _, Incoming},
+    server::conn::http1,
+    service::service_fn,
+};
+use hyper_util::{
+    rt::{TokioExecutor, TokioIo, TokioTimer},
+    server::conn::auto::Builder,
+};
+use tokio::{
+    net::TcpStream,
+    sync::{OwnedSemaphorePermit, watch},
+    time::{Instant, Interval, MissedTickBehavior},
+};
 
-use super::Limits;
-use super::activity::{ActiveRequest, Activity, Verdict};
-use super::body::{ActiveBody, TimedBody};
-use super::io::{Socket, raw_reply};
-use super::turns::{Turn, Turns};
-use crate::api::{WriteOutcome, header};
-use crate::http::app::App;
-use crate::http::problem::{ApiError, Code};
-use crate::http::request_id::RequestId;
-use crate::http::{HEALTH, host, is_write};
+use super::{
+    Limits,
+    admission::{Admission, RequestAdmission},
+    body::{ActiveBody, TimedBody},
+    io::{Socket, raw_reply},
+    watchdog::{ActiveRequest, Activity, Verdict},
+};
+use crate::{
+    api::{WriteOutcome, header},
+    http::{
+        HEALTH,
+        app::App,
+        host, is_write,
+        problem::{ApiError, Code},
+        request_id::RequestId,
+    },
+};
 
-/// hyper cannot do with a smaller read buffer.
+/// The smallest read buffer that hyper supports.
 const READ_BUFFER_MIN: usize = 8192;
 
-/// How long a refused connection may take to send its header section.
+/// The timeout for the header section on a refused connection.
 const REFUSAL_HEAD_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long a refused connection may take in all. A health check may wait for the cluster.
+/// The timeout of a refused connection. A health check may wait for the cluster.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a connection that was asked to close may take before it is cut.
+/// The timeout of a graceful close.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What all connections of a listener share.
+/// The state that all connections of a listener share.
 pub(super) struct Server {
     app: App,
     limits: Limits,
     protocol: Builder<TokioExecutor>,
     stopped: watch::Receiver<bool>,
-    turns: Arc<Turns>,
+    admission: Arc<Admission>,
 }
 
 impl Server {
     pub(super) fn new(app: App, limits: Limits, stopped: watch::Receiver<bool>) -> Self {
         let mut protocol = Builder::new(TokioExecutor::new());
-        // Headers up to twice the limit are read and answered by us, more by hyper.
+        // A header section above the limit is refused by this module, one above twice the limit by
+        // hyper.
         let read_max = (2 * limits.header_bytes_max).max(READ_BUFFER_MIN);
         protocol
             .http1()
-            // The watchdog keeps the time: it counts from the first byte and lets idle ones live. hyper's own
-            // clock would be set anew for every request.
+            // The watchdog has this timeout: it starts at the first byte and does not affect idle
+            // connections. hyper would set a timer for each request.
             .header_read_timeout(None)
-            // Replies are short: to copy one behind its head costs less than to have the kernel gather it.
+            // Replies are short: copying one behind its header section costs less than a vectored
+            // write.
             .writev(false)
             .max_buf_size(read_max);
         protocol
@@ -75,25 +85,26 @@ impl Server {
             .max_concurrent_streams(limits.http2_streams_max)
             .keep_alive_interval(Some(limits.idle_timeout.min(Duration::from_secs(20))))
             .keep_alive_timeout(Duration::from_secs(10));
-        Self { app, limits, protocol, stopped, turns: Turns::new() }
+        Self { app, limits, protocol, stopped, admission: Admission::new() }
     }
 
-    pub(super) fn turns(&self) -> &Turns {
-        &self.turns
+    pub(super) fn admission(&self) -> &Admission {
+        &self.admission
     }
 
     pub(super) fn limits(&self) -> &Limits {
         &self.limits
     }
 
-    /// Serves one connection to its end. `place` is kept until the socket closes, also after an upgrade.
+    /// Serves one connection to its end. `permit` is held until the socket closes, also after an
+    /// upgrade.
     pub(super) async fn run(
         self: Arc<Self>,
         stream: TcpStream,
         peer: SocketAddr,
-        place: OwnedSemaphorePermit,
+        permit: OwnedSemaphorePermit,
     ) {
-        // Replies are small and whole: waiting to fill a packet only adds delay.
+        // Replies are written as a whole, so Nagle's algorithm would only delay them.
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%peer, %error, "cannot set TCP_NODELAY");
         }
@@ -101,16 +112,18 @@ impl Server {
         let service = {
             let (server, activity) = (Arc::clone(&self), Arc::clone(&activity));
             service_fn(move |request: Request<Incoming>| {
-                let active = activity.begin(request.version() == Version::HTTP_2);
+                let active = activity.start_request(request.version() == Version::HTTP_2);
                 Arc::clone(&server).answer(request, peer, active)
             })
         };
-        let turn = Turn::new(Arc::clone(&self.turns));
-        let socket = TokioIo::new(Socket::new(stream, Arc::clone(&activity), turn, place));
+        let admission = RequestAdmission::new(Arc::clone(&self.admission));
+        let socket = Socket::new(stream, Arc::clone(&activity), admission, permit);
+        let socket = TokioIo::new(socket);
         let mut connection = pin!(self.protocol.serve_connection_with_upgrades(socket, service));
-        let watch = Watch::new(self.stopped.clone(), self.watch_interval());
-        // A set of one: it is looked at only when it was woken, and not with every step of a request.
-        let mut watches = FuturesUnordered::from_iter([watch.next()]);
+        let events = Events::new(self.stopped.clone(), self.tick_interval());
+        // A set of one future: it is polled only after its own wake-up, and not at each step of a
+        // request.
+        let mut pending = FuturesUnordered::from_iter([events.next()]);
         let mut close_by = None;
         loop {
             tokio::select! {
@@ -121,8 +134,8 @@ impl Server {
                     }
                     return;
                 }
-                Some((event, watch)) = watches.next() => {
-                    watches.push(watch.next());
+                Some((event, events)) = pending.next() => {
+                    pending.push(events.next());
                     let now = match event {
                         Event::Stop => {
                             connection.as_mut().graceful_shutdown();
@@ -141,8 +154,8 @@ impl Server {
                                 return;
                             }
                         }
-                        Verdict::Cut(reason) => {
-                            tracing::debug!(%peer, reason, "connection cut");
+                        Verdict::Abort(reason) => {
+                            tracing::debug!(%peer, reason, "connection aborted");
                             return;
                         }
                     }
@@ -151,19 +164,19 @@ impl Server {
         }
     }
 
-    /// Answers one request on a connection beyond the limit: a health check as always, anything else
-    /// with a 503.
+    /// Answers one request on a connection beyond the limit: a health check as usual, and any other
+    /// request with a 503.
     pub(super) async fn refuse(
         self: Arc<Self>,
         stream: TcpStream,
         peer: SocketAddr,
-        place: OwnedSemaphorePermit,
+        permit: OwnedSemaphorePermit,
     ) {
         let activity = Activity::new();
-        let turn = Turn::new(Arc::clone(&self.turns));
-        let socket = Socket::new(stream, Arc::clone(&activity), turn, place);
+        let admission = RequestAdmission::new(Arc::clone(&self.admission));
+        let socket = Socket::new(stream, Arc::clone(&activity), admission, permit);
         let service = service_fn(move |request: Request<Incoming>| {
-            let (server, active) = (Arc::clone(&self), activity.begin(false));
+            let (server, active) = (Arc::clone(&self), activity.start_request(false));
             async move {
                 if HEALTH.contains(&request.uri().path()) {
                     return server.answer(request, peer, active).await;
@@ -179,12 +192,13 @@ impl Server {
         protocol.keep_alive(false).timer(TokioTimer::new());
         protocol.header_read_timeout(REFUSAL_HEAD_TIMEOUT);
         let answered = protocol.serve_connection(TokioIo::new(socket), service);
-        // The client may have gone, or be too slow: it has been refused either way.
+        // An error means that the client disconnected or was too slow: it is refused either way.
         let _ = tokio::time::timeout(REFUSAL_TIMEOUT, answered).await;
     }
 
-    /// Fine enough that each time limit is kept to a quarter, coarse enough to cost nothing.
-    fn watch_interval(&self) -> Duration {
+    /// The interval of the watchdog: a quarter of the shortest time limit, within bounds that keep
+    /// its cost negligible.
+    fn tick_interval(&self) -> Duration {
         let limits = &self.limits;
         let shortest = [
             limits.first_byte_timeout,
@@ -258,22 +272,22 @@ impl Server {
     }
 }
 
-/// What happens to a connection beside its requests.
+/// An event of a connection that does not come from its client.
 enum Event {
-    /// The server stops.
+    /// The server shuts down.
     Stop,
-    /// It is time to look at how the connection does.
+    /// The watchdog is due.
     Tick(Instant),
 }
 
-/// Waits for the next [`Event`].
-struct Watch {
-    /// `None` once the stop was told.
+/// The source of [`Event`]s.
+struct Events {
+    /// `None` after [`Event::Stop`].
     stopped: Option<watch::Receiver<bool>>,
     ticks: Interval,
 }
 
-impl Watch {
+impl Events {
     fn new(stopped: watch::Receiver<bool>, interval: Duration) -> Self {
         let mut ticks = tokio::time::interval(interval);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -285,7 +299,7 @@ impl Watch {
             return (Event::Tick(self.ticks.tick().await), self);
         };
         let event = tokio::select! {
-            // A sender that is gone means that the server is gone: the same as a stop.
+            // The channel also closes if the server is dropped, which is a stop, too.
             _ = stopped.wait_for(|stopped| *stopped) => Event::Stop,
             now = self.ticks.tick() => Event::Tick(now),
         };
@@ -302,15 +316,15 @@ fn request_id_of(request: &Request<Incoming>) -> RequestId {
 }
 
 fn too_many() -> ApiError {
-    let detail = "This server has as many connections as it may. Nothing was changed; try again.";
+    let detail = "This server has reached its connection limit. Nothing was changed. Try again.";
     ApiError::new(Code::Overloaded, detail).outcome(WriteOutcome::NotApplied)
 }
 
-/// Closes a connection with a 503, without reading what was sent: for more clients than can be
-/// refused at a time. Some lose the reply to the reset that follows.
+/// Closes a connection with a 503 without reading the request, when [`Server::refuse`] has reached
+/// its own limit. A reset may follow, which costs some clients the reply.
 pub(super) fn refuse_unread(stream: TcpStream) {
     if let Ok(mut stream) = stream.into_std() {
-        // An empty send buffer takes all of it; anything else is no worse than no reply.
+        // The empty send buffer has room for all of it. A failure is no worse than no reply.
         let _ = stream.write(&raw_reply(&too_many(), &RequestId::random()));
     }
 }

@@ -1,46 +1,53 @@
-//! The socket of a connection, as hyper sees it.
+//! The socket of a connection, between tokio and hyper.
 //!
-//! Notes reads and blocked writes for the watchdog. And it puts a problem document in place of the
-//! empty reply that hyper gives by itself when a header section cannot be read: the interface
-//! promises one for every error, and hyper has no other place to say so.
+//! It notes reads and blocked writes for the watchdog. It also replaces hyper's empty reply to an
+//! unreadable header section with a problem document, which clients get for all errors: hyper has
+//! no other hook for it.
 
-use std::io::{IoSlice, Result};
-use std::pin::Pin;
-use std::sync::Arc;
-use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::{
+    io::{IoSlice, Result},
+    pin::Pin,
+    sync::Arc,
+    task::{Context, Poll, ready},
+    time::Duration,
+};
 
 use http::StatusCode;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::TcpStream;
-use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::{Sleep, sleep};
+use tokio::{
+    io::{AsyncRead, AsyncWrite, ReadBuf},
+    net::TcpStream,
+    sync::OwnedSemaphorePermit,
+    time::{Sleep, sleep},
+};
 
-use super::activity::Activity;
-use super::turns::Turn;
-use crate::api::WriteOutcome;
-use crate::http::problem::{ApiError, CONTENT_TYPE_PROBLEM, Code};
-use crate::http::request_id::RequestId;
+use super::{admission::RequestAdmission, watchdog::Activity};
+use crate::{
+    api::WriteOutcome,
+    http::{
+        problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
+        request_id::RequestId,
+    },
+};
 
-/// How much of what a refused client still sends is read before the socket is closed. Closing with
+/// The most bytes that are read from a refused client before the socket is closed. Closing with
 /// unread bytes resets the connection, and the client would lose the reply.
 const LINGER_BYTES_MAX: usize = 1024 * 1024;
-/// And for how long. Clients that have read the reply close earlier.
+/// The longest time that this may take. Clients that have read the reply close earlier.
 const LINGER_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) struct Socket {
     stream: TcpStream,
     activity: Arc<Activity>,
-    turn: Turn,
+    admission: RequestAdmission,
     refusal: Option<Refusal>,
-    /// Bytes that are still read and dropped before the socket closes.
+    /// The bytes that may still be read and discarded before the socket closes.
     linger_left: usize,
     linger_timeout: Option<Pin<Box<Sleep>>>,
-    /// One of the listener's connections, as long as the socket is open.
-    _place: OwnedSemaphorePermit,
+    /// One of the listener's connections, while the socket is open.
+    _permit: OwnedSemaphorePermit,
 }
 
-/// A reply of our own that goes out in place of hyper's.
+/// The reply that replaces hyper's.
 struct Refusal {
     bytes: Vec<u8>,
     written: usize,
@@ -50,29 +57,29 @@ impl Socket {
     pub(super) fn new(
         stream: TcpStream,
         activity: Arc<Activity>,
-        turn: Turn,
-        place: OwnedSemaphorePermit,
+        admission: RequestAdmission,
+        permit: OwnedSemaphorePermit,
     ) -> Self {
         Self {
             stream,
             activity,
-            turn,
+            admission,
             refusal: None,
             linger_left: LINGER_BYTES_MAX,
             linger_timeout: None,
-            _place: place,
+            _permit: permit,
         }
     }
 
     fn note_write<T>(&self, polled: Poll<T>) -> Poll<T> {
         match &polled {
-            Poll::Ready(_) => self.activity.write_went_on(),
+            Poll::Ready(_) => self.activity.write_resumed(),
             Poll::Pending => self.activity.write_blocked(),
         }
         polled
     }
 
-    /// Writes the refusal; reports all `replaced` bytes as written once it is out.
+    /// Writes the refusal. Reports all `replaced` bytes as written after its last byte.
     fn poll_refusal(&mut self, cx: &mut Context<'_>, replaced: usize) -> Poll<Result<usize>> {
         if let Some(refusal) = &mut self.refusal {
             while refusal.written < refusal.bytes.len() {
@@ -86,7 +93,7 @@ impl Socket {
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        // A reset tells the client that the end of the connection is not that of the reply.
+        // A reset tells the client that the reply is truncated.
         if self.activity.is_unfinished()
             && let Err(error) = self.stream.set_zero_linger()
         {
@@ -103,7 +110,7 @@ impl AsyncRead for Socket {
     ) -> Poll<Result<()>> {
         if self.activity.is_between_requests() {
             ready!(self.stream.poll_read_ready(cx))?;
-            ready!(self.turn.poll(cx));
+            ready!(self.admission.poll(cx));
         }
         let before = buf.filled().len();
         let polled = Pin::new(&mut self.stream).poll_read(cx, buf);
@@ -140,7 +147,7 @@ impl AsyncWrite for Socket {
         cx: &mut Context<'_>,
         bufs: &[IoSlice<'_>],
     ) -> Poll<Result<usize>> {
-        // hyper's own replies are one slice, and without a request in hand nothing else is written.
+        // hyper's own replies are one slice, and nothing else is written before a request is read.
         if self.refusal.is_some() || self.activity.in_head() {
             let first = bufs.iter().find(|buf| !buf.is_empty()).map_or(&[][..], |buf| &buf[..]);
             return self.poll_write(cx, first);
@@ -181,7 +188,7 @@ impl AsyncWrite for Socket {
     }
 }
 
-/// The code for one of hyper's own empty replies, if this is one.
+/// The code for one of hyper's own empty replies; `None` for any other reply.
 fn empty_refusal(reply: &[u8]) -> Option<Code> {
     let head = std::str::from_utf8(reply).ok()?;
     let status = head.strip_prefix("HTTP/1.1 ").or_else(|| head.strip_prefix("HTTP/1.0 "))?;
@@ -197,14 +204,16 @@ fn empty_refusal(reply: &[u8]) -> Option<Code> {
 
 fn unreadable(code: Code) -> ApiError {
     let detail = match code {
-        Code::HeadersTooLarge => "The request's header section is too large: send fewer headers.",
-        _ => "This is not an HTTP request that can be read.",
+        Code::HeadersTooLarge => {
+            "The header section of the request is too large. Send fewer headers."
+        }
+        _ => "The request is not valid HTTP.",
     };
-    // It may have been meant as a write, and reached no handler.
+    // The request may have been a write. It has not reached a handler.
     ApiError::new(code, detail).outcome(WriteOutcome::NotApplied)
 }
 
-/// An error as the bytes of an HTTP/1.1 reply, for where there is no request to reply to.
+/// Renders an error as an HTTP/1.1 reply, for connections without a readable request.
 pub(super) fn raw_reply(error: &ApiError, id: &RequestId) -> Vec<u8> {
     let mut problem = error.to_problem();
     problem.instance = Some(id.as_str().to_owned());
@@ -228,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_replies_without_a_body_are_replaced() {
+    fn only_empty_replies_are_replaced() {
         let code = |reply: &str| empty_refusal(reply.as_bytes());
         let empty =
             |status| format!("HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n");

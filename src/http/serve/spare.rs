@@ -1,15 +1,15 @@
-//! Open files kept in reserve, so that a connection can be accepted when there is no descriptor left.
+//! A reserve of file descriptors, so that a connection can be accepted when none is left.
 
-use std::fs::File;
-use std::io::Error;
+use std::{fs::File, io::Error};
 
 use rustix::io::Errno;
 
-/// Descriptors in reserve: as many health checks are answered at the same time without any other.
+/// The size of the reserve: the health checks that can be served concurrently without any other
+/// descriptor.
 const SPARE_FILES: usize = 8;
 
-/// Whether the process or the system is short of descriptors or memory. It passes, and says nothing
-/// about the listener.
+/// Whether the process or the system is short of file descriptors or memory. That is temporary and
+/// no fault of the listener.
 pub(super) fn is_shortage(error: &Error) -> bool {
     let shortages = [Errno::MFILE, Errno::NFILE, Errno::NOBUFS, Errno::NOMEM];
     Errno::from_io_error(error).is_some_and(|errno| shortages.contains(&errno))
@@ -20,7 +20,7 @@ pub(super) fn is_shortage(error: &Error) -> bool {
 pub(super) struct SpareFiles(Vec<File>);
 
 impl SpareFiles {
-    /// Fills the reserve. Returns whether it is full: the shortage is over.
+    /// Fills the reserve. Returns whether it is full, which means that there is no shortage.
     pub(super) fn fill(&mut self) -> bool {
         while self.0.len() < SPARE_FILES {
             match File::open("/dev/null") {
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shortages_are_told_from_a_broken_listener() {
+    fn shortage_differs_from_broken_listener() {
         for errno in [Errno::MFILE, Errno::NFILE, Errno::NOBUFS, Errno::NOMEM] {
             assert!(is_shortage(&errno.into()), "{errno}");
         }

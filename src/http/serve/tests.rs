@@ -1,26 +1,32 @@
-//! The server against clients that behave badly, on real sockets.
+//! The server with slow, silent, excess and malformed clients, on real sockets.
 
-use std::net::SocketAddr;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::{
+    net::SocketAddr,
+    sync::atomic::{AtomicUsize, Ordering},
+};
 
-use axum::Router;
-use axum::body::{Body, Bytes};
-use axum::extract::Request;
-use axum::routing::{get, post};
+use axum::{
+    Router,
+    body::{Body, Bytes},
+    extract::Request,
+    routing::{get, post},
+};
 use hyper::client::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use tokio::io::{AsyncReadExt, AsyncWriteExt, Interest};
-use tokio::net::TcpStream;
-use tokio::sync::{Notify, oneshot};
-use tokio::task::JoinHandle;
-use tokio::time::timeout;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt, Interest},
+    net::TcpStream,
+    sync::{Notify, oneshot},
+    task::JoinHandle,
+    time::timeout,
+};
 
 use super::*;
 
-/// Far longer than any limit below: reaching it means that the server did nothing.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// Far longer than any limit below: if a test reaches it, the server did nothing.
+const TIMEOUT: Duration = Duration::from_secs(20);
 const SHORT: Duration = Duration::from_millis(100);
-/// For the limits that a test is not about.
+/// For limits that do not matter in a test.
 const LONG: Duration = Duration::from_secs(600);
 
 struct Running {
@@ -82,22 +88,22 @@ impl Running {
     }
 
     async fn ended(self) {
-        timeout(PATIENCE, self.served).await.expect("the server ends").unwrap().unwrap();
+        timeout(TIMEOUT, self.served).await.expect("the server ends").unwrap().unwrap();
     }
 }
 
-/// A body of unknown length, which fails in the middle if it is not to be whole.
-fn stream(is_whole: bool) -> axum::body::Body {
-    let last = if is_whole { Ok("whole") } else { Err(Error::other("as planned")) };
+/// A body of unknown length. It fails halfway unless `is_complete`.
+fn stream(is_complete: bool) -> axum::body::Body {
+    let last = if is_complete { Ok("complete") } else { Err(Error::other("injected")) };
     axum::body::Body::from_stream(futures_util::stream::iter([Ok("it is "), last]))
 }
 
 fn endless() -> axum::body::Body {
-    let piece = || Ok::<_, Error>(vec![b'x'; 64 << 10]);
-    axum::body::Body::from_stream(futures_util::stream::repeat_with(piece))
+    let chunk = || Ok::<_, Error>(vec![b'x'; 64 << 10]);
+    axum::body::Body::from_stream(futures_util::stream::repeat_with(chunk))
 }
 
-fn patient() -> Limits {
+fn long_limits() -> Limits {
     Limits {
         first_byte_timeout: LONG,
         header_timeout: LONG,
@@ -108,20 +114,20 @@ fn patient() -> Limits {
     }
 }
 
-/// Everything until the server closes, however it does that.
+/// Everything until the server closes or resets the connection.
 async fn read_all(mut stream: TcpStream) -> String {
     let mut bytes = Vec::new();
-    let read = timeout(PATIENCE, stream.read_to_end(&mut bytes)).await;
+    let read = timeout(TIMEOUT, stream.read_to_end(&mut bytes)).await;
     let _reset_is_an_end_too = read.expect("the server closes the connection");
     String::from_utf8(bytes).unwrap()
 }
 
-/// One reply on a connection that stays open; `end` is how its body ends.
+/// One reply on a connection that stays open. `end` is the end of its body.
 async fn read_until(stream: &mut TcpStream, end: &str) -> String {
     let mut text = String::new();
     while !text.ends_with(end) {
         let mut buf = [0; 4096];
-        let read = timeout(PATIENCE, stream.read(&mut buf)).await.expect("a reply").unwrap();
+        let read = timeout(TIMEOUT, stream.read(&mut buf)).await.expect("a reply").unwrap();
         assert!(read > 0, "the server closed after {text:?}");
         text.push_str(std::str::from_utf8(&buf[..read]).unwrap());
     }
@@ -140,35 +146,35 @@ fn problem_code(reply: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_silent_connection_is_closed() {
-    let server = Running::start(Limits { first_byte_timeout: SHORT, ..patient() }, LONG).await;
+async fn silent_connection_is_closed() {
+    let server = Running::start(Limits { first_byte_timeout: SHORT, ..long_limits() }, LONG).await;
     assert_eq!(read_all(server.connect().await).await, "");
 }
 
 #[tokio::test]
-async fn a_header_section_that_never_ends_is_cut() {
-    let server = Running::start(Limits { header_timeout: SHORT, ..patient() }, LONG).await;
-    // The second looks like the beginning of HTTP/2, which hyper waits for without a limit.
+async fn incomplete_header_section_is_aborted() {
+    let server = Running::start(Limits { header_timeout: SHORT, ..long_limits() }, LONG).await;
+    // The second looks like the start of HTTP/2, for which hyper waits without a timeout.
     for start in [&b"GET / HTTP/1.1\r\nhost: x\r\n"[..], b"PRI * HT", b"G"] {
         assert_eq!(read_all(server.send(start).await).await, "", "{start:?}");
     }
 }
 
 #[tokio::test]
-async fn a_header_section_that_drips_is_cut() {
-    let server = Running::start(Limits { header_timeout: SHORT, ..patient() }, LONG).await;
+async fn slow_header_section_is_aborted() {
+    let server = Running::start(Limits { header_timeout: SHORT, ..long_limits() }, LONG).await;
     let mut stream = server.send(b"GET / HTTP/1.1\r\n").await;
-    let cut = async {
+    let aborted = async {
         while stream.write_all(b"a: b\r\n").await.is_ok() {
             tokio::time::sleep(SHORT / 10).await;
         }
     };
-    timeout(PATIENCE, cut).await.expect("dripping does not keep a connection open");
+    timeout(TIMEOUT, aborted).await.expect("slow headers do not keep a connection open");
 }
 
 #[tokio::test]
-async fn a_second_slow_header_section_on_a_connection_is_cut_too() {
-    let server = Running::start(Limits { header_timeout: SHORT, ..patient() }, LONG).await;
+async fn second_slow_header_section_is_aborted() {
+    let server = Running::start(Limits { header_timeout: SHORT, ..long_limits() }, LONG).await;
     let mut stream = server.send(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await;
     read_until(&mut stream, "hello").await;
     stream.write_all(b"GET / HTT").await.unwrap();
@@ -176,8 +182,8 @@ async fn a_second_slow_header_section_on_a_connection_is_cut_too() {
 }
 
 #[tokio::test]
-async fn an_idle_connection_outlives_the_header_timeout_and_then_ends() {
-    let limits = Limits { header_timeout: SHORT, idle_timeout: 20 * SHORT, ..patient() };
+async fn idle_connection_ends_after_idle_timeout() {
+    let limits = Limits { header_timeout: SHORT, idle_timeout: 20 * SHORT, ..long_limits() };
     let server = Running::start(limits, LONG).await;
     let mut stream = server.send(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await;
     read_until(&mut stream, "hello").await;
@@ -188,8 +194,8 @@ async fn an_idle_connection_outlives_the_header_timeout_and_then_ends() {
 }
 
 #[tokio::test]
-async fn a_body_that_pauses_fails_its_request() {
-    let server = Running::start(Limits { body_timeout: SHORT, ..patient() }, LONG).await;
+async fn body_with_long_pause_fails_request() {
+    let server = Running::start(Limits { body_timeout: SHORT, ..long_limits() }, LONG).await;
     let start =
         b"POST /length HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 9\r\n\r\nab";
     let reply = read_all(server.send(start).await).await;
@@ -197,30 +203,30 @@ async fn a_body_that_pauses_fails_its_request() {
 }
 
 #[tokio::test]
-async fn dripping_body_fails_its_request() {
-    let limits = Limits { body_timeout: 5 * SHORT, body_rate_min: 1000, ..patient() };
+async fn slow_body_fails_request() {
+    let limits = Limits { body_timeout: 5 * SHORT, body_rate_min: 1000, ..long_limits() };
     let server = Running::start(limits, LONG).await;
     let head = b"POST /length HTTP/1.1\r\nhost: x\r\ncontent-length: 1000000\r\n\r\n";
     let (mut input, mut output) = server.send(head).await.into_split();
-    // Far below the lowest rate, and never a pause that is too long.
-    let drip = async {
+    // Far below the lowest rate, and without a long pause.
+    let slow_body = async {
         while output.write_all(b"x").await.is_ok() {
             tokio::time::sleep(SHORT / 5).await;
         }
     };
     let mut status = [0; 10];
     tokio::select! {
-        read = timeout(PATIENCE, input.read_exact(&mut status)) => {
+        read = timeout(TIMEOUT, input.read_exact(&mut status)) => {
             read.expect("the request fails").expect("a reply");
         }
-        () = drip => panic!("closed without a reply"),
+        () = slow_body => panic!("closed without a reply"),
     }
     assert_eq!(&status, b"HTTP/1.1 4");
 }
 
 #[tokio::test]
 async fn unread_http2_stream_closes_connection() {
-    let server = Running::start(Limits { write_timeout: SHORT, ..patient() }, LONG).await;
+    let server = Running::start(Limits { write_timeout: SHORT, ..long_limits() }, LONG).await;
     let stream = TokioIo::new(server.connect().await);
     let handshake = http2::handshake(TokioExecutor::new(), stream);
     let (mut sender, connection) = handshake.await.unwrap();
@@ -231,33 +237,33 @@ async fn unread_http2_stream_closes_connection() {
     };
     let unread = sender.send_request(request("/flood")).await.unwrap();
     assert_eq!(unread.status(), 200);
-    timeout(PATIENCE, connection).await.expect("the connection ends").unwrap().ok();
-    // One that reads gets all of it, however many pieces that are.
+    timeout(TIMEOUT, connection).await.expect("the connection ends").unwrap().ok();
+    // A client that reads gets all chunks.
     let client = reqwest::Client::builder().http2_prior_knowledge().no_proxy().build().unwrap();
     let reply = client.get(format!("http://{}/flood", server.address)).send().await.unwrap();
     assert_eq!(reply.bytes().await.unwrap().len(), 64 << 20);
 }
 
 #[tokio::test]
-async fn a_reply_that_nobody_reads_is_cut() {
-    let server = Running::start(Limits { write_timeout: SHORT, ..patient() }, LONG).await;
+async fn unread_reply_aborts_connection() {
+    let server = Running::start(Limits { write_timeout: SHORT, ..long_limits() }, LONG).await;
     let mut stream = server.send(b"GET /flood HTTP/1.1\r\nhost: x\r\n\r\n").await;
-    // Nothing is read until the server has given up, which shows in a write that fails.
-    let cut = async {
+    // The client reads nothing. A write fails after the server has aborted the connection.
+    let aborted = async {
         while stream.write_all(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await.is_ok() {
             tokio::time::sleep(SHORT / 10).await;
         }
     };
-    timeout(PATIENCE, cut).await.expect("a reader that does not read is cut off");
+    timeout(TIMEOUT, aborted).await.expect("the server aborts the connection");
 }
 
 #[tokio::test]
-async fn too_large_header_sections_get_a_problem() {
-    let limits = Limits { header_bytes_max: 8192, header_count_max: 20, ..patient() };
+async fn large_header_section_gets_problem() {
+    let limits = Limits { header_bytes_max: 8192, header_count_max: 20, ..long_limits() };
     let server = Running::start(limits, LONG).await;
     let long = |bytes| format!("a: {}\r\n", "x".repeat(bytes));
     let many = |count| (0..count).map(|n| format!("h{n}: x\r\n")).collect::<String>();
-    // Twice what is allowed and more is refused by hyper, less by us.
+    // hyper refuses sections of more than twice the limit, and the server shorter ones.
     for headers in [long(9_000), long(100_000), many(30), many(200)] {
         let request = format!("GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n{headers}\r\n");
         let reply = read_all(server.send(request.as_bytes()).await).await;
@@ -268,15 +274,15 @@ async fn too_large_header_sections_get_a_problem() {
 }
 
 #[tokio::test]
-async fn bytes_that_are_no_request_get_a_problem() {
-    let server = Running::start(patient(), LONG).await;
+async fn malformed_request_gets_problem() {
+    let server = Running::start(long_limits(), LONG).await;
     let reply = read_all(server.send(b"\x16\x03\x01 nonsense\r\n\r\n").await).await;
     assert_eq!(problem_code(&reply), "malformed");
 }
 
 #[tokio::test]
-async fn a_connection_over_the_bound_is_refused_and_one_that_ends_makes_room() {
-    let server = Running::start(Limits { max_connections: 1, ..patient() }, LONG).await;
+async fn excess_connection_is_refused_until_one_ends() {
+    let server = Running::start(Limits { max_connections: 1, ..long_limits() }, LONG).await;
     let mut first = server.send(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await;
     read_until(&mut first, "hello").await;
     let reply = read_all(server.send(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await).await;
@@ -291,12 +297,12 @@ async fn a_connection_over_the_bound_is_refused_and_one_that_ends_makes_room() {
             }
         }
     };
-    timeout(PATIENCE, served).await.expect("the place is free again");
+    timeout(TIMEOUT, served).await.expect("the permit is returned");
 }
 
 #[tokio::test]
-async fn a_stop_lets_requests_finish_and_closes_idle_connections() {
-    let mut server = Running::start(patient(), LONG).await;
+async fn stop_completes_requests_and_closes_idle_connections() {
+    let mut server = Running::start(long_limits(), LONG).await;
     let mut idle = server.send(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await;
     read_until(&mut idle, "hello").await;
     let busy = server.send(b"GET /held HTTP/1.1\r\nhost: x\r\n\r\n").await;
@@ -310,8 +316,8 @@ async fn a_stop_lets_requests_finish_and_closes_idle_connections() {
 }
 
 #[tokio::test]
-async fn a_stop_cuts_what_does_not_finish_in_time() {
-    let mut server = Running::start(patient(), SHORT).await;
+async fn stop_closes_requests_after_drain_timeout() {
+    let mut server = Running::start(long_limits(), SHORT).await;
     let busy = server.send(b"GET /held HTTP/1.1\r\nhost: x\r\n\r\n").await;
     server.wait_entered(1).await;
     server.stop();
@@ -321,7 +327,7 @@ async fn a_stop_cuts_what_does_not_finish_in_time() {
 
 #[tokio::test]
 async fn http2_is_served_on_the_same_port() {
-    let server = Running::start(patient(), LONG).await;
+    let server = Running::start(long_limits(), LONG).await;
     let client = reqwest::Client::builder().http2_prior_knowledge().no_proxy().build().unwrap();
     let reply = client.get(format!("http://{}/", server.address)).send().await.unwrap();
     assert_eq!(reply.version(), http::Version::HTTP_2);
@@ -331,26 +337,26 @@ async fn http2_is_served_on_the_same_port() {
 /// Over HTTP/1.0 a reply of unknown length ends with the connection.
 #[tokio::test]
 async fn truncated_reply_ends_with_a_reset() {
-    let server = Running::start(Limits { write_timeout: SHORT, ..patient() }, LONG).await;
+    let server = Running::start(Limits { write_timeout: SHORT, ..long_limits() }, LONG).await;
     let read = async |path: &str| {
         let mut stream = server.send(format!("GET {path} HTTP/1.0\r\n\r\n").as_bytes()).await;
         let mut bytes = Vec::new();
-        let read = timeout(PATIENCE, stream.read_to_end(&mut bytes)).await;
+        let read = timeout(TIMEOUT, stream.read_to_end(&mut bytes)).await;
         read.expect("the connection ends").map(|_| String::from_utf8(bytes).unwrap())
     };
-    assert!(read("/stream").await.unwrap().ends_with("it is whole"));
+    assert!(read("/stream").await.unwrap().ends_with("it is complete"));
     assert!(read("/").await.unwrap().ends_with("hello"));
-    let reset = read("/broken").await.expect_err("a part is not the whole");
+    let reset = read("/broken").await.expect_err("the reply is truncated");
     assert_eq!(reset.kind(), ErrorKind::ConnectionReset);
-    // Nothing is read until the server has given up.
+    // The client reads nothing until the server has aborted the connection.
     let paused = server.send(b"GET /endless HTTP/1.0\r\n\r\n").await;
-    let reset = timeout(PATIENCE, paused.ready(Interest::ERROR)).await;
+    let reset = timeout(TIMEOUT, paused.ready(Interest::ERROR)).await;
     assert!(reset.expect("the connection is reset").unwrap().is_error());
 }
 
 #[tokio::test]
 async fn request_needs_one_host() {
-    let server = Running::start(patient(), LONG).await;
+    let server = Running::start(long_limits(), LONG).await;
     for hosts in ["", "host: x\r\nhost: x\r\n", "host: a b\r\n"] {
         let request = format!("GET / HTTP/1.1\r\nconnection: close\r\n{hosts}\r\n");
         assert_eq!(

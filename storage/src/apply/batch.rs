@@ -1,137 +1,143 @@
-//! A batch of orders in one entry: all that are new are placed, or none of them.
+//! An atomic batch of orders in one log entry: all new orders are placed, or none.
 //!
-//! First every order is planned, with what the orders before it want counted as gone; only when none
-//! was refused does anything happen. Orders with keys of their own are judged key by key: one that an
-//! earlier entry placed is replayed and wants nothing more, one that an earlier entry refused stays
-//! refused, and the rest must all be placed. A refusal is remembered under the order's key, so that
-//! a batch that was refused and arrives once more, late, is refused again. An order that was only
-//! not placed because of others leaves its key free.
+//! First every order is planned, with the units that the orders before it take already subtracted.
+//! Only if none is refused are the orders placed. An order with its own idempotency key is decided
+//! by its record: one that was placed before is replayed and takes no units, one that was refused
+//! before stays refused. All others must be placed.
+//!
+//! A refusal is recorded under the order's key, so that a late duplicate of the batch is refused
+//! again. An order that was not placed only because another was refused has no record: its key
+//! stays free.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
 
-use super::{Effects, Plan, book, plan, record_of, remember, remembered, sell};
+use super::{
+    Effects,
+    idempotency::{find_record, new_record, store_record},
+    orders::{Plan, add_order, plan_order, sell},
+};
 use crate::{
-    catalog::ItemId,
-    command::{
-        BatchOrder, BatchOutcome, BatchRefusal, KeyHash, LogIndex, Outcome, PlaceOrders, Rejection,
-    },
-    orders::OrderId,
-    working::Working,
+    apply_state::ApplyState,
+    command::{BatchOrder, BatchOutcome, BatchRefusal, KeyHash, Outcome, PlaceOrders, Rejection},
+    ids::{ItemId, LogIndex, OrderId},
 };
 
-/// The most refused orders of a batch that are told. After so many the others are not judged any
-/// more: what is remembered of a batch stays small.
-pub const REFUSALS_TOLD_MAX: usize = 16;
+/// Refused orders that an outcome lists. Orders after them are not planned, so that the record of a
+/// batch stays small.
+pub const BATCH_REFUSALS_MAX: usize = 16;
 
-/// What is known of an order before anything happens.
-enum Judged {
+/// The decision about an order before anything changes.
+enum Decision {
     New(Plan),
     Replayed(OrderId),
-    /// Refused here and now.
+    /// Refused by its plan.
     Refused(Rejection),
-    /// Refused by what its key says.
+    /// Refused by the record of its key.
     RefusedByKey {
-        why: Rejection,
+        reason: Rejection,
         replayed: bool,
     },
 }
 
 pub(super) fn place_orders(
-    working: &mut Working,
+    target: &mut ApplyState,
     index: LogIndex,
     batch: &PlaceOrders,
     effects: &mut Effects,
 ) -> Outcome {
-    let first = working.state.order_count() + 1;
+    let first = target.state.order_count() + 1;
     let mut count = 0;
     let (mut replayed, mut refused) = (Vec::new(), Vec::new());
     let mut plans = Vec::with_capacity(batch.orders.len());
     let mut taken: BTreeMap<ItemId, u64> = BTreeMap::new();
     let mut seen: BTreeSet<KeyHash> = BTreeSet::new();
-    // Nearly always none is known, which is soon found out of all together.
-    let any_known = working.may_know(batch.orders.iter().filter_map(|one| Some(one.key?.key)));
+    // Almost always no key has a record, and one pass over the index is the fastest way to know.
+    let any_known =
+        target.may_have_any_key(batch.orders.iter().filter_map(|one| Some(one.key?.key)));
     for (position, one) in (0u32..).zip(&batch.orders) {
         count = position + 1;
-        let judged = match by_key(working, one, any_known, &mut seen) {
-            Some(judged) => judged,
-            None if refused.len() == REFUSALS_TOLD_MAX => continue,
+        let decision = match decide_by_key(target, one, any_known, &mut seen) {
+            Some(decision) => decision,
+            None if refused.len() == BATCH_REFUSALS_MAX => continue,
             None => {
                 let taken = |item| taken.get(&item).copied().unwrap_or(0);
-                plan(&working.state, &one.order.lines, taken)
-                    .map_or_else(Judged::Refused, Judged::New)
+                plan_order(&target.state, &one.order, taken)
+                    .map_or_else(Decision::Refused, Decision::New)
             }
         };
-        match judged {
-            Judged::New(plan) => {
+        match decision {
+            Decision::New(plan) => {
                 for line in &plan.lines {
                     // Never more than is available, so it cannot overflow.
                     *taken.entry(line.item).or_default() += line.quantity;
                 }
                 plans.push((one, plan));
             }
-            Judged::Replayed(id) => replayed.push((position, id)),
-            Judged::Refused(why) => {
+            Decision::Replayed(id) => replayed.push((position, id)),
+            Decision::Refused(reason) => {
                 if let Some(claim) = one.key {
-                    remember(working, index, claim, Outcome::Rejected(why.clone()));
+                    store_record(target, index, claim, Outcome::Rejected(reason.clone()));
                 }
-                refused.push(BatchRefusal { position, why, replayed: false });
+                refused.push(BatchRefusal { position, reason, replayed: false });
             }
-            Judged::RefusedByKey { why, replayed } if refused.len() < REFUSALS_TOLD_MAX => {
-                refused.push(BatchRefusal { position, why, replayed });
+            Decision::RefusedByKey { reason, replayed } if refused.len() < BATCH_REFUSALS_MAX => {
+                refused.push(BatchRefusal { position, reason, replayed });
             }
-            Judged::RefusedByKey { .. } => {}
+            Decision::RefusedByKey { .. } => {}
         }
     }
     if refused.is_empty() {
-        // From here on nothing is refused: all of it happens.
-        for (item, pieces) in taken {
-            sell(&mut working.state, index, item, pieces, effects);
+        // Nothing is refused from here on.
+        for (item, units) in taken {
+            sell(&mut target.state, index, item, units, effects);
         }
         let mut records = Vec::with_capacity(plans.len());
         for (one, plan) in plans {
-            let id = book(&mut working.state, index, &one.order, plan);
+            let id = add_order(&mut target.state, index, &one.order, plan);
             if let Some(claim) = one.key {
-                records.push(record_of(working, index, claim, Outcome::Ordered(id)));
+                records.push(new_record(target, index, claim, Outcome::Ordered(id)));
             }
         }
-        working.push_keys(records);
+        target.push_keys(records);
     }
     Outcome::Batch(Arc::new(BatchOutcome { count, first, replayed, refused }))
 }
 
-/// Whether the keys of a batch's orders say what becomes of each, so that none is new.
-pub(super) fn is_known(working: &Working, batch: &PlaceOrders) -> bool {
-    let known = |one: &BatchOrder| one.key.is_some_and(|key| remembered(working, &key).is_some());
+/// Whether every order has a key with a record, so that none is new.
+pub(super) fn is_replay(target: &ApplyState, batch: &PlaceOrders) -> bool {
+    let known = |one: &BatchOrder| one.key.is_some_and(|key| find_record(target, &key).is_some());
     batch.orders.iter().all(known)
 }
 
-/// What an order's key says of it, if anything.
-fn by_key(
-    working: &Working,
+/// The decision by the record of an order's key, if there is one.
+fn decide_by_key(
+    target: &ApplyState,
     one: &BatchOrder,
     any_known: bool,
     seen: &mut BTreeSet<KeyHash>,
-) -> Option<Judged> {
+) -> Option<Decision> {
     let claim = one.key?;
-    let reused = Judged::RefusedByKey { why: Rejection::KeyReused, replayed: false };
-    // The interface refuses two orders with one key; they must not become two orders here either.
+    let reused = Decision::RefusedByKey { reason: Rejection::KeyReused, replayed: false };
+    // The API refuses two orders with the same key. Here the second one is refused as well.
     if !seen.insert(claim.key) {
         return Some(reused);
     }
     if !any_known {
         return None;
     }
-    let record = remembered(working, &claim)?;
+    let record = find_record(target, &claim)?;
     if record.fingerprint != claim.fingerprint {
         return Some(reused);
     }
     Some(match &record.outcome {
-        Outcome::Ordered(id) => Judged::Replayed(*id),
-        Outcome::Rejected(why) => Judged::RefusedByKey { why: why.clone(), replayed: true },
-        // The fingerprint says that it was an order, and these are none.
+        Outcome::Ordered(id) => Decision::Replayed(*id),
+        Outcome::Rejected(reason) => {
+            Decision::RefusedByKey { reason: reason.clone(), replayed: true }
+        }
+        // The fingerprint is that of an order, which never has these outcomes.
         Outcome::Item(_)
         | Outcome::Restocked(_)
         | Outcome::PolicySet
@@ -143,6 +149,8 @@ fn by_key(
         | Outcome::Reservation(_)
         | Outcome::MaintenanceSet(_)
         | Outcome::Ticked
-        | Outcome::Level(_) => reused,
+        | Outcome::Level(_)
+        | Outcome::Amended(_)
+        | Outcome::Erased { .. } => reused,
     })
 }

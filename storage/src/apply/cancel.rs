@@ -1,12 +1,14 @@
-//! Taking an order back: its pieces return, and its record stays as it was.
+//! Cancellation of an order: the units that were not returned before go back to the stock. The
+//! order's record stays as it is.
 
 use std::sync::Arc;
 
-use super::{Effects, items::touch};
+use super::{Effects, items::update_item};
 use crate::{
     catalog::{Item, LedgerRow, StockReason},
-    changes::{ChangeKind, ChangeWhat},
-    command::{CancelOrder, LogIndex, Outcome, Rejection, WrongState},
+    changes::{ChangeAction, ChangeKind},
+    command::{CancelOrder, Outcome, Rejection, WrongState},
+    ids::{ItemId, LogIndex, OrderId},
     orders::{Cancellation, OrderStatus},
     state::State,
 };
@@ -18,13 +20,9 @@ pub(super) fn cancel_order(
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let order = cancel.order;
-    match state.order_status(order) {
-        None => return Err(Rejection::UnknownOrder { order }),
-        Some(OrderStatus::Cancelled) => return Err(WrongState::OrderCancelled { order }.into()),
-        Some(OrderStatus::Placed) => {}
-    }
+    check_placed(state, order)?;
     let returned = returned(state, cancel)?;
-    // From here on nothing is refused: all of it happens.
+    // Nothing is refused from here on.
     for (item, delta) in returned {
         state.push_ledger(LedgerRow {
             item: item.id,
@@ -35,7 +33,7 @@ pub(super) fn cancel_order(
             at_ms: state.log_time_ms,
             order: Some(order),
         });
-        touch(state, index, item, effects);
+        update_item(state, index, item, effects);
     }
     let cancellation = Arc::new(Cancellation {
         order,
@@ -44,23 +42,40 @@ pub(super) fn cancel_order(
         at_ms: state.log_time_ms,
     });
     state.push_cancellation(cancellation.clone());
-    state.push_change(index, ChangeKind::Order, order, ChangeWhat::Cancelled);
+    state.push_change(index, ChangeKind::Order, order, ChangeAction::Cancelled);
     Ok(Outcome::Cancelled(cancellation))
 }
 
-/// The items to which pieces return, with these, and how many. None return to an item that is gone,
-/// or that has the number of one that was sold in an earlier life.
+/// Refuses orders that do not exist or are cancelled.
+pub(super) fn check_placed(state: &State, order: OrderId) -> Result<(), Rejection> {
+    match state.order_status(order) {
+        None => Err(Rejection::UnknownOrder { order }),
+        Some(OrderStatus::Cancelled) => Err(WrongState::OrderCancelled { order }.into()),
+        Some(OrderStatus::Placed) => Ok(()),
+    }
+}
+
+/// The items with the returned units, and the number of units for each.
 fn returned(state: &State, cancel: &CancelOrder) -> Result<Vec<(Item, i64)>, Rejection> {
+    let amendment = state.amendments.get(&cancel.order);
     let mut returned: Vec<(Item, i64)> = Vec::with_capacity(cancel.lines.len());
     for &(id, quantity) in &cancel.lines {
-        let Some(item) = state.items.get(&id) else { continue };
-        if item.created_index > cancel.placed_index {
+        let earlier = amendment.map_or(0, |amendment| amendment.returned(id));
+        let units = quantity.saturating_sub(earlier);
+        if units == 0 {
             continue;
         }
-        // An order has one line for an item.
-        let mut item = Item::clone(item);
-        item.take_back(quantity).ok_or(Rejection::Overflow)?;
-        returned.push((item, i64::try_from(quantity).map_err(|_| Rejection::Overflow)?));
+        // An order has one line for each item.
+        let Some(mut item) = sold_item(state, id, cancel.placed_index) else { continue };
+        item.take_back(units).ok_or(Rejection::Overflow)?;
+        returned.push((item, i64::try_from(units).map_err(|_| Rejection::Overflow)?));
     }
     Ok(returned)
+}
+
+/// An item that was sold at this log index. `None` if it was deleted since, even if a new item has
+/// its number.
+pub(super) fn sold_item(state: &State, id: ItemId, placed_index: LogIndex) -> Option<Item> {
+    let item = state.items.get(&id).filter(|item| item.created_index <= placed_index);
+    item.map(|item| Item::clone(item))
 }

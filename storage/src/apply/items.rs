@@ -1,21 +1,28 @@
-//! Commands on items: what they say of themselves, whether they are there, how many pieces there are.
+//! Commands that create, change and delete items, and change their stock.
 
 use std::sync::Arc;
 
 use super::Effects;
 use crate::{
-    catalog::{Item, ItemId, LedgerRow, StockReason},
-    changes::{ChangeKind, ChangeWhat},
+    catalog::{Item, LedgerRow, StockReason},
+    changes::{ChangeAction, ChangeKind},
     command::{
-        ChangeStock, CreateItem, DeleteItem, ImportOutcome, ImportRefusal, ImportStock, LogIndex,
-        Outcome, PatchItem, Precondition, PutItem, PutItems, PutItemsRow, Rejection, StockChange,
+        ChangeStock, CreateItem, DeleteItem, ImportOutcome, ImportRefusal, ImportStock, Outcome,
+        PatchItem, Precondition, PutItem, PutItems, PutItemsRow, Rejection, StockChange,
         WrongState,
     },
+    ids::{ItemId, LogIndex},
+    level::Level,
+    metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch},
     state::State,
 };
 
-/// The most refused rows of an import that are told: what is remembered of it stays small.
-pub const IMPORT_REFUSALS_TOLD_MAX: usize = 100;
+/// Refused rows that the outcome of an import lists. Keeps its record small.
+pub const IMPORT_REFUSALS_MAX: usize = 100;
+
+/// The feature level from which a count can find fewer units than are reserved. Members of earlier
+/// versions refuse it, and all members must reach the same outcome.
+const SHORT_COUNT_LEVEL: Level = Level::new(4);
 
 pub(super) fn put(
     state: &mut State,
@@ -25,72 +32,81 @@ pub(super) fn put(
 ) -> Result<Outcome, Rejection> {
     let before = state.items.get(&put.id).cloned();
     check(put.precondition, before.as_deref())?;
-    let text = Text::of(&put.title, &put.topic, put.price_cents, &put.sku);
-    let text = text.or_sku_of(before.as_deref());
-    let item = replace(state, index, (put.id, before), text, put.stock, effects)?;
-    Ok(Outcome::Item(item))
+    let attributes = NewAttributes {
+        title: Some(&put.title),
+        topic: Some(&put.topic),
+        price_cents: Some(put.price_cents),
+        sku: put.sku.as_deref().map(Some),
+        metadata: put.metadata.clone(),
+        backorder_limit: put.backorder_limit,
+    };
+    let item = attributes.item(state, index, put.id, before.as_deref());
+    Ok(Outcome::Item(replace(state, index, item, before.as_deref(), put.stock, effects)?))
 }
 
-/// What an item says of itself.
-struct Text {
-    title: Arc<str>,
-    topic: Arc<str>,
-    price_cents: u64,
-    sku: Option<Arc<str>>,
+/// The attributes that a command sets. The item keeps the others: programs of earlier versions
+/// replace items without naming all of them.
+struct NewAttributes<'a> {
+    title: Option<&'a str>,
+    topic: Option<&'a str>,
+    price_cents: Option<u64>,
+    sku: Option<Option<&'a str>>,
+    metadata: Option<Metadata>,
+    backorder_limit: Option<u64>,
 }
 
-impl Text {
-    fn of(title: &str, topic: &str, price_cents: u64, sku: &Option<String>) -> Self {
-        let sku = sku.as_deref().map(Arc::from);
-        Self { title: title.into(), topic: topic.into(), price_cents, sku }
-    }
-
-    /// Without a SKU of its own, with that of the item as it was. Programs of the first release
-    /// replace items without a word of it.
-    fn or_sku_of(self, before: Option<&Item>) -> Self {
-        Self { sku: self.sku.or_else(|| before?.sku.clone()), ..self }
-    }
-
-    fn is_that_of(&self, item: &Item) -> bool {
-        (&self.title, &self.topic, self.price_cents, &self.sku)
-            == (&item.title, &item.topic, item.price_cents, &item.sku)
+impl NewAttributes<'_> {
+    /// The item with these attributes, or a new one. Not stored yet.
+    fn item(self, state: &State, index: LogIndex, id: ItemId, before: Option<&Item>) -> Item {
+        let created_ms = state.log_time_ms;
+        let mut item = match before {
+            Some(before) => before.clone(),
+            None => Item { id, created_index: index, created_ms, ..Item::default() },
+        };
+        for (text, new) in [(&mut item.title, self.title), (&mut item.topic, self.topic)] {
+            if let Some(new) = new.filter(|new| **new != **text) {
+                *text = new.into();
+            }
+        }
+        item.price_cents = self.price_cents.unwrap_or(item.price_cents);
+        if let Some(sku) = self.sku {
+            item.sku = sku.map(Arc::from);
+        }
+        item.metadata = self.metadata.unwrap_or(item.metadata);
+        if let Some(limit) = self.backorder_limit {
+            item.limit_backorders(limit);
+        }
+        item
     }
 }
 
-/// Creates an item or replaces what it says of itself, and sets its stock if that is given.
+/// Stores an item with new attributes, and sets its stock if one is given.
 fn replace(
     state: &mut State,
     index: LogIndex,
-    (id, before): (ItemId, Option<Arc<Item>>),
-    text: Text,
+    mut item: Item,
+    before: Option<&Item>,
     stock: Option<u64>,
     effects: &mut Effects,
 ) -> Result<Arc<Item>, Rejection> {
-    let Text { title, topic, price_cents, sku } = text;
-    if let Some(sku) = &sku
-        && let Some(&item) = state.skus.get(sku)
-        && item != id
+    if let Some(sku) = &item.sku
+        && let Some(&owner) = state.skus.get(sku)
+        && owner != item.id
     {
-        return Err(Rejection::SkuTaken { item, sku: sku.clone() });
+        return Err(Rejection::SkuTaken { item: owner, sku: sku.clone() });
     }
-    let created_ms = state.log_time_ms;
-    let base = match &before {
-        Some(before) => Item::clone(before),
-        None => Item { id, created_index: index, created_ms, ..Item::default() },
-    };
-    let mut item = Item { title, topic, price_cents, sku, ..base };
-    let (reason, what) = match before {
-        Some(_) => (StockReason::Count, ChangeWhat::Changed),
-        None => (StockReason::Received, ChangeWhat::Created),
+    let (reason, action) = match before {
+        Some(_) => (StockReason::Count, ChangeAction::Changed),
+        None => (StockReason::Received, ChangeAction::Created),
     };
     if let Some(stock) = stock {
         move_stock(state, index, &mut item, StockChange::Set(stock), reason, None)?;
     }
-    // From here on nothing is refused: all of it happens.
-    if let Some(before) = before.filter(|before| before.price_cents != price_cents) {
-        state.push_price(&before, index, price_cents);
+    // Nothing is refused from here on.
+    if let Some(before) = before.filter(|before| before.price_cents != item.price_cents) {
+        state.push_price(before, index, item.price_cents);
     }
-    Ok(place(state, index, item, what, effects))
+    Ok(store_item(state, index, item, action, effects))
 }
 
 pub(super) fn create(
@@ -100,17 +116,26 @@ pub(super) fn create(
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let (id, next) = free_id(state)?;
-    let text = Text::of(&create.title, &create.topic, create.price_cents, &create.sku);
-    let item = replace(state, index, (id, None), text, Some(create.stock), effects)?;
+    let attributes = NewAttributes {
+        title: Some(&create.title),
+        topic: Some(&create.topic),
+        price_cents: Some(create.price_cents),
+        sku: create.sku.as_deref().map(Some),
+        metadata: Some(create.metadata.clone()),
+        backorder_limit: Some(create.backorder_limit),
+    };
+    let item = attributes.item(state, index, id, None);
+    let item = replace(state, index, item, None, Some(create.stock), effects)?;
     state.next_item_id = next;
     Ok(Outcome::Item(item))
 }
 
-/// The number of the next item that the store numbers, and the lowest one for the item after it.
+/// The next number that the store assigns to an item, and the lowest candidate for the one after
+/// it.
 fn free_id(state: &State) -> Result<(ItemId, ItemId), Rejection> {
     let mut id = state.next_item_id.max(1);
-    for (taken, _) in state.items.range(id..) {
-        if *taken != id {
+    for (used, _) in state.items.range(id..) {
+        if *used != id {
             break;
         }
         id = id.checked_add(1).ok_or(Rejection::Overflow)?;
@@ -126,22 +151,38 @@ pub(super) fn patch(
 ) -> Result<Outcome, Rejection> {
     let before = existing(state, patch.id)?;
     check(patch.precondition, Some(&before))?;
-    let new =
-        |text: &Option<String>, old: &Arc<str>| text.as_deref().map_or(old.clone(), Arc::from);
-    let text = Text {
-        title: new(&patch.title, &before.title),
-        topic: new(&patch.topic, &before.topic),
-        price_cents: patch.price_cents.unwrap_or(before.price_cents),
-        sku: match &patch.sku {
-            Some(sku) => sku.as_deref().map(Arc::from),
-            None => before.sku.clone(),
-        },
+    let attributes = NewAttributes {
+        title: patch.title.as_deref(),
+        topic: patch.topic.as_deref(),
+        price_cents: patch.price_cents,
+        sku: patch.sku.as_ref().map(Option::as_deref),
+        metadata: patched_metadata(&before.metadata, patch.metadata.as_ref())?,
+        backorder_limit: patch.backorder_limit,
     };
-    match text.is_that_of(&before) {
+    let item = attributes.item(state, index, patch.id, Some(&before));
+    let is_same_stock = patch.stock.is_none_or(|stock| stock == before.stock);
+    match item == *before && is_same_stock {
         true => Ok(Outcome::Item(before)),
         false => {
-            replace(state, index, (patch.id, Some(before)), text, None, effects).map(Outcome::Item)
+            replace(state, index, item, Some(&before), patch.stock, effects).map(Outcome::Item)
         }
+    }
+}
+
+/// The metadata after a patch; `None` without one. `Some(None)` removes all entries.
+pub(super) fn patched_metadata(
+    before: &Metadata,
+    patch: Option<&Option<MetadataPatch>>,
+) -> Result<Option<Metadata>, Rejection> {
+    let metadata = match patch {
+        None => return Ok(None),
+        Some(None) => Metadata::default(),
+        Some(Some(patch)) => before.patched(patch),
+    };
+    let (entries, bytes) = (metadata.len(), metadata.bytes());
+    match entries <= METADATA_ENTRIES_MAX && bytes <= METADATA_BYTES_MAX {
+        true => Ok(Some(metadata)),
+        false => Err(Rejection::MetadataTooLarge { entries: entries as u64, bytes: bytes as u64 }),
     }
 }
 
@@ -157,11 +198,15 @@ pub(super) fn delete(
         let (item, reserved) = (before.id, before.reserved);
         return Err(WrongState::ItemReserved { item, reserved }.into());
     }
+    if before.owed > 0 {
+        return Err(WrongState::ItemOwed { item: before.id, owed: before.owed }.into());
+    }
     let mut last = Item::clone(&before);
-    // What remains leaves as a row of its own: the books are even for every life of an id.
+    // The remaining stock gets a ledger row, so that the ledger adds up for each item that has this
+    // number over time.
     move_stock(state, index, &mut last, StockChange::Set(0), StockReason::Deleted, None)?;
     state.remove_item(before.id);
-    state.push_change(index, ChangeKind::Item, before.id, ChangeWhat::Deleted);
+    state.push_change(index, ChangeKind::Item, before.id, ChangeAction::Deleted);
     effects.items.push((index, before.id));
     Ok(Outcome::Deleted { item: before.id, version: before.version })
 }
@@ -175,13 +220,13 @@ pub(super) fn put_many(
     let mut outcome = ImportOutcome::default();
     for (position, row) in (0u32..).zip(&import.rows) {
         match put_row(state, index, row, import.stock, effects) {
-            Ok(Some(ChangeWhat::Created)) => outcome.created += 1,
+            Ok(Some(ChangeAction::Created)) => outcome.created += 1,
             Ok(Some(_)) => outcome.replaced += 1,
             Ok(None) => outcome.unchanged += 1,
-            Err(why) => {
+            Err(reason) => {
                 outcome.refused += 1;
-                if outcome.refusals.len() < IMPORT_REFUSALS_TOLD_MAX {
-                    outcome.refusals.push(ImportRefusal { position, why });
+                if outcome.refusals.len() < IMPORT_REFUSALS_MAX {
+                    outcome.refusals.push(ImportRefusal { position, reason });
                 }
             }
         }
@@ -189,14 +234,14 @@ pub(super) fn put_many(
     Outcome::Imported(Arc::new(outcome))
 }
 
-/// Puts the item of a row in place. `None` when it is the same already.
+/// Applies a row of an import. `None` if the item already has these values.
 fn put_row(
     state: &mut State,
     index: LogIndex,
     row: &PutItemsRow,
     stock: ImportStock,
     effects: &mut Effects,
-) -> Result<Option<ChangeWhat>, Rejection> {
+) -> Result<Option<ChangeAction>, Rejection> {
     let of_sku = row.sku.as_deref().and_then(|sku| state.skus.get(sku)).copied();
     let (id, next_item_id) = match (row.by_sku, of_sku) {
         (false, _) => (row.id, state.next_item_id),
@@ -204,27 +249,38 @@ fn put_row(
         (true, None) => free_id(state)?,
     };
     let before = state.items.get(&id).cloned();
-    let text = Text::of(&row.title, &row.topic, row.price_cents, &row.sku);
-    let text = text.or_sku_of(before.as_deref());
+    if before.is_none() && row.absent.any() {
+        return Err(match &row.sku {
+            Some(sku) if row.by_sku => Rejection::UnknownSku { line: 0, sku: sku.as_str().into() },
+            Some(_) | None => Rejection::UnknownItem { line: 0, item: id },
+        });
+    }
+    let attributes = NewAttributes {
+        title: Some(&*row.title).filter(|_| !row.absent.title),
+        topic: Some(&*row.topic).filter(|_| !row.absent.topic),
+        price_cents: Some(row.price_cents).filter(|_| !row.absent.price),
+        sku: row.sku.as_deref().map(Some),
+        metadata: row.metadata.clone(),
+        backorder_limit: row.backorder_limit,
+    };
+    let item = attributes.item(state, index, id, before.as_deref());
     let stock = match (stock, &before) {
         (ImportStock::OnlyNew, Some(_)) => None,
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,
     };
-    let what = match &before {
-        Some(before)
-            if text.is_that_of(before) && stock.is_none_or(|stock| stock == before.stock) =>
-        {
+    let action = match &before {
+        Some(before) if item == **before && stock.is_none_or(|stock| stock == before.stock) => {
             return Ok(None);
         }
-        Some(_) => ChangeWhat::Changed,
-        None => ChangeWhat::Created,
+        Some(_) => ChangeAction::Changed,
+        None => ChangeAction::Created,
     };
-    replace(state, index, (id, before), text, stock, effects)?;
+    replace(state, index, item, before.as_deref(), stock, effects)?;
     state.next_item_id = next_item_id;
-    Ok(Some(what))
+    Ok(Some(action))
 }
 
-/// The item with a number.
+/// The item with this number, or a rejection.
 fn existing(state: &State, id: ItemId) -> Result<Arc<Item>, Rejection> {
     let item = state.items.get(&id).cloned();
     item.ok_or(Rejection::UnknownItem { line: 0, item: id })
@@ -239,9 +295,18 @@ pub(super) fn change_stock(
     let before = existing(state, change.item)?;
     check(change.precondition, Some(&before))?;
     let mut item = Item::clone(&before);
+    // A count is true whatever is reserved. A difference may be a mistake, so it leaves reserved
+    // units alone.
+    let reserved = match change.change {
+        StockChange::Set(_) if state.level >= SHORT_COUNT_LEVEL => {
+            std::mem::take(&mut item.reserved)
+        }
+        StockChange::Set(_) | StockChange::Delta(_) => 0,
+    };
     let reference = change.reference.as_deref().map(Arc::from);
     move_stock(state, index, &mut item, change.change, change.reason, reference)?;
-    Ok(Outcome::Item(touch(state, index, item, effects)))
+    item.reserve_counted(reserved);
+    Ok(Outcome::Item(update_item(state, index, item, effects)))
 }
 
 pub(super) fn restock(state: &mut State, index: LogIndex, effects: &mut Effects) -> Outcome {
@@ -252,16 +317,16 @@ pub(super) fn restock(state: &mut State, index: LogIndex, effects: &mut Effects)
         let Some(before) = state.items.get(&id).cloned() else { continue };
         let mut item = Item::clone(&before);
         let change = StockChange::Set(quantity);
-        // Only an item that has counted to the end of its range is passed over.
+        // Skips only an item whose counters would overflow.
         if move_stock(state, index, &mut item, change, StockReason::Restock, None).is_ok() {
-            touch(state, index, item, effects);
+            update_item(state, index, item, effects);
             restocked += 1;
         }
     }
     Outcome::Restocked(restocked)
 }
 
-/// Changes the stock of an item (not in place yet) and leaves a ledger row. Either both or neither.
+/// Changes the stock of an item that is not stored yet, and adds a ledger row: both or neither.
 fn move_stock(
     state: &mut State,
     index: LogIndex,
@@ -272,20 +337,23 @@ fn move_stock(
 ) -> Result<(), Rejection> {
     let delta = match change {
         StockChange::Delta(delta) => delta,
+        // Units that are owed stay owed.
+        StockChange::Set(stock) if stock == item.stock => 0,
+        // The stock has no sold units, so those that are owed count as received.
         StockChange::Set(stock) => {
-            let wide = i128::from(stock) - i128::from(item.stock);
+            let wide = i128::from(stock) + i128::from(item.owed) - i128::from(item.stock);
             i64::try_from(wide).map_err(|_| Rejection::Overflow)?
         }
     };
-    let pieces = delta.unsigned_abs();
+    let units = delta.unsigned_abs();
     if delta >= 0 {
-        item.receive(pieces).ok_or(Rejection::Overflow)?;
+        item.receive(units).ok_or(Rejection::Overflow)?;
     } else {
-        item.write_off(pieces).ok_or(Rejection::StockTooLow {
+        item.write_off(units).ok_or(Rejection::StockTooLow {
             item: item.id,
             stock: item.stock,
             reserved: item.reserved,
-            requested: pieces,
+            requested: units,
         })?;
     }
     if delta != 0 {
@@ -304,19 +372,19 @@ fn move_stock(
     Ok(())
 }
 
-/// Puts an item that was there before in place, with its new version.
-pub(super) fn touch(
+/// Stores a new version of an existing item.
+pub(super) fn update_item(
     state: &mut State,
     index: LogIndex,
     item: Item,
     effects: &mut Effects,
 ) -> Arc<Item> {
-    place(state, index, item, ChangeWhat::Changed, effects)
+    store_item(state, index, item, ChangeAction::Changed, effects)
 }
 
-/// Changes how many pieces there are of an item that is there. That of one that is sold is the commonest
-/// change of all, so the item stays where it is unless somebody still sees it as it was.
-pub(super) fn recount(
+/// Changes the unit counters of an existing item. This is the most frequent change, because every
+/// sale makes it, so the item is changed in place unless a reader still holds it.
+pub(super) fn update_counts(
     state: &mut State,
     index: LogIndex,
     id: ItemId,
@@ -324,9 +392,9 @@ pub(super) fn recount(
     change: impl FnOnce(&mut Item),
 ) {
     effects.items.push((index, id));
-    state.push_change(index, ChangeKind::Item, id, ChangeWhat::Changed);
+    state.push_change(index, ChangeKind::Item, id, ChangeAction::Changed);
     let now_ms = state.log_time_ms;
-    state.recount_item(id, |item| {
+    state.update_item_counts(id, |item| {
         change(item);
         debug_assert!(item.is_consistent(), "{item:?}");
         item.version = index;
@@ -334,18 +402,18 @@ pub(super) fn recount(
     });
 }
 
-fn place(
+fn store_item(
     state: &mut State,
     index: LogIndex,
     mut item: Item,
-    what: ChangeWhat,
+    action: ChangeAction,
     effects: &mut Effects,
 ) -> Arc<Item> {
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = index;
     item.updated_ms = state.log_time_ms;
     effects.items.push((index, item.id));
-    state.push_change(index, ChangeKind::Item, item.id, what);
+    state.push_change(index, ChangeKind::Item, item.id, action);
     let item = Arc::new(item);
     state.put_item(item.clone());
     item

@@ -1,107 +1,121 @@
-//! What comes of a proposal. Kept in the records of the keys, so it is format as the commands are.
+//! The outcomes of commands. Idempotency records store them, so they are part of the format.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::LogIndex;
 use crate::{
-    catalog::{Item, ItemId},
+    amendments::RETURNS_MAX,
+    catalog::Item,
+    ids::{ItemId, LogIndex, OrderId, ReservationId},
     level::{Added, Level},
-    orders::{Cancellation, OrderId},
-    reservations::{Reservation, ReservationId, ReservationStatus},
+    metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX},
+    orders::Cancellation,
+    reservations::{Reservation, ReservationStatus},
 };
 
-/// What came of a proposal: the same on every replica.
+/// The result of a proposal, equal on every replica.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Applied {
-    /// The log index at which the effect happened; for a replay, that of the first time.
+    /// The log index of the effect. For a replay, that of the original entry.
     pub index: LogIndex,
-    /// Whether this repeats the outcome of an earlier entry with the same key.
+    /// Whether this is the outcome of an earlier entry with the same key.
     pub replayed: bool,
-    /// What happened.
+    /// The outcome.
     pub outcome: Outcome,
 }
 
-/// What happened.
+/// The outcome of a command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// The order exists, under this number.
+    /// The order was placed and has this number.
     Ordered(OrderId),
-    /// The item is this now.
+    /// The item was created or changed, and is now this.
     Item(Arc<Item>),
-    /// So many items were restocked.
+    /// This number of items was restocked.
     Restocked(u64),
-    /// The policy is in force.
+    /// The policy was set.
     PolicySet,
-    /// The node id that was handed out.
+    /// This node id was reserved.
     NodeId(u64),
-    /// Nothing changed, for this reason. A business answer, not an error.
+    /// Nothing changed, for this reason. An answer to the client, not an error of the node.
     Rejected(Rejection),
-    /// What came of a batch.
+    /// The outcome of an atomic batch.
     Batch(Arc<BatchOutcome>),
-    /// The item is gone.
+    /// The item was deleted.
     Deleted {
-        /// Which item.
+        /// The item's number.
         item: ItemId,
-        /// The version that it had last.
+        /// Its last version.
         version: LogIndex,
     },
-    /// What came of a part of an import.
+    /// The outcome of a part of an import.
     Imported(Arc<ImportOutcome>),
-    /// The order is taken back.
+    /// The order was cancelled.
     Cancelled(Arc<Cancellation>),
-    /// The reservation is this now.
+    /// The reservation was created or ended, and is now this.
     Reservation(Arc<Reservation>),
-    /// Maintenance is on, or off.
+    /// Maintenance was switched on or off.
     MaintenanceSet(bool),
-    /// Log time has moved.
+    /// Log time advanced.
     Ticked,
-    /// The feature level of the cluster is this now.
+    /// The feature level of the cluster is now this one.
     Level(Level),
+    /// The order with this number has changed after its sale.
+    Amended(#[serde(with = "Added::<4>")] OrderId),
+    /// Personal data was erased.
+    Erased {
+        /// Number of changed orders.
+        #[serde(with = "Added::<4>")]
+        orders: u64,
+        /// Number of changed reservations.
+        reservations: u64,
+    },
 }
 
-/// What came of a [`PlaceOrders`](super::PlaceOrders). As small for a thousand orders as for two, because it is kept as
-/// long as the batch's key.
+/// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of
+/// new orders, because it is retained as long as the key of the batch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchOutcome {
-    /// Orders in the batch.
+    /// Number of orders in the batch.
     pub count: u32,
-    /// The number of the first new order. The others have the numbers after it, without gap.
+    /// The number of the first new order. The others follow without gaps.
     pub first: OrderId,
-    /// Orders that an earlier entry had placed under their keys: position and number, by position.
+    /// Orders that earlier entries placed under their keys: position and order number, sorted by
+    /// position.
     pub replayed: Vec<(u32, OrderId)>,
-    /// Orders that were refused, by position: at most so many as
-    /// [`REFUSALS_TOLD_MAX`](crate::apply::REFUSALS_TOLD_MAX). Where there is one, no order is new.
+    /// Refused orders, sorted by position: at most
+    /// [`BATCH_REFUSALS_MAX`](crate::apply::BATCH_REFUSALS_MAX). If there is one, no new order was
+    /// placed.
     pub refused: Vec<BatchRefusal>,
 }
 
-/// An order of a batch that was refused.
+/// A refused order of a batch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchRefusal {
     /// Its position in the batch, from 0.
     pub position: u32,
-    /// Why.
-    pub why: Rejection,
-    /// Whether an earlier entry with its key had refused it already.
+    /// The reason.
+    pub reason: Rejection,
+    /// Whether an earlier entry with the same key refused it.
     pub replayed: bool,
 }
 
-/// What came of one order of a batch.
+/// The outcome of one order of a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BatchResult<'a> {
-    /// It exists now, under this number.
+    /// It was placed and has this number.
     Ordered(OrderId),
-    /// It has existed since an earlier entry with its key, under this number.
+    /// An earlier entry with its key placed it. It has this number.
     Replayed(OrderId),
-    /// It was refused, and with it the new orders of the batch.
+    /// It was refused, so no new order of the batch was placed.
     Refused(&'a BatchRefusal),
-    /// It does not exist, because others were refused.
+    /// It was not placed, because other orders were refused.
     NotApplied,
 }
 
 impl BatchOutcome {
-    /// What came of each order, by position.
+    /// The outcome of each order, by position.
     pub fn results(&self) -> impl Iterator<Item = BatchResult<'_>> {
         let mut replayed = self.replayed.iter().peekable();
         let mut refused = self.refused.iter().peekable();
@@ -120,7 +134,7 @@ impl BatchOutcome {
         })
     }
 
-    /// The numbers of the orders that exist, by position.
+    /// The numbers of all existing orders of the batch, by position.
     pub fn orders(&self) -> impl Iterator<Item = OrderId> + '_ {
         self.results().filter_map(|result| match result {
             BatchResult::Ordered(id) | BatchResult::Replayed(id) => Some(id),
@@ -129,161 +143,331 @@ impl BatchOutcome {
     }
 }
 
-/// What came of a [`PutItems`](super::PutItems).
+/// The outcome of a [`PutItems`](super::PutItems).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportOutcome {
-    /// Items that are new.
+    /// Number of created items.
     pub created: u32,
-    /// Items that are another than before.
+    /// Number of changed items.
     pub replaced: u32,
-    /// Rows that said what was there.
+    /// Number of rows that changed nothing.
     pub unchanged: u32,
-    /// Rows that were refused.
+    /// Number of refused rows.
     pub refused: u32,
-    /// Those that were refused, by position: at most so many as
-    /// [`IMPORT_REFUSALS_TOLD_MAX`](crate::apply::IMPORT_REFUSALS_TOLD_MAX).
+    /// The first refused rows, sorted by position: at most
+    /// [`IMPORT_REFUSALS_MAX`](crate::apply::IMPORT_REFUSALS_MAX).
     pub refusals: Vec<ImportRefusal>,
 }
 
-/// A row of an import that was refused.
+/// A refused row of an import.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportRefusal {
     /// Its position in the command, from 0.
     pub position: u32,
-    /// Why.
-    pub why: Rejection,
+    /// The reason.
+    pub reason: Rejection,
 }
 
-/// Why nothing changed.
+/// The reason why a command changed nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Rejection {
-    /// There is no such item.
+    /// The item does not exist.
     #[error("there is no item {item}")]
     UnknownItem {
-        /// The order line, from 0; 0 where there are no lines.
+        /// Position of the order line, from 0; 0 for commands without lines.
         line: u32,
-        /// The number that is not an item's.
+        /// The requested number.
         item: ItemId,
     },
-    /// Fewer pieces than wanted.
-    #[error("item {item}: {requested} wanted, {available} there")]
+    /// Fewer units are available than requested.
+    #[error("item {item}: {requested} requested, {available} available")]
     OutOfStock {
-        /// The order line, from 0.
+        /// Position of the order line, from 0.
         line: u32,
-        /// The item that is short.
+        /// The item's number.
         item: ItemId,
-        /// Pieces wanted, all lines of the item together.
+        /// Requested units, for all lines of the item together.
         requested: u64,
-        /// Pieces there.
+        /// Available units.
         available: u64,
     },
-    /// The price is another than expected.
+    /// The price is not the expected one.
     #[error("item {item} costs {current_cents} cents now, not {expected_cents}")]
     PriceChanged {
-        /// The order line, from 0.
+        /// Position of the order line, from 0.
         line: u32,
-        /// The item.
+        /// The item's number.
         item: ItemId,
-        /// What the client expected.
+        /// The price that the client expected.
         expected_cents: u64,
-        /// What it costs.
+        /// The current price.
         current_cents: u64,
     },
     /// A precondition does not hold.
-    #[error("the precondition does not hold: {}", in_words(*.current))]
+    #[error("the precondition does not hold: {}", describe_version(*.current))]
     VersionMismatch {
-        /// The version of the item or of the policy, `None` when it does not exist.
+        /// The current version of the item or of the policy; `None` if it does not exist.
         current: Option<LogIndex>,
     },
-    /// The stock would fall below what is reserved, or below zero.
-    #[error("item {item} has {stock} pieces, {reserved} of them reserved: {requested} cannot go")]
+    /// The stock would fall below the reserved units, or below zero.
+    #[error(
+        "item {item} has {stock} units, {reserved} of them reserved: cannot remove {requested}"
+    )]
     StockTooLow {
-        /// The item.
+        /// The item's number.
         item: ItemId,
-        /// Pieces there.
+        /// Units in stock.
         stock: u64,
-        /// Pieces held by reservations.
+        /// Reserved units.
         reserved: u64,
-        /// Pieces that were to go.
+        /// Units that the command would remove.
         requested: u64,
     },
-    /// A number would leave its range.
-    #[error("the result would be larger than the store can count")]
+    /// A number would overflow.
+    #[error("the result exceeds the largest number that the store can hold")]
     Overflow,
     /// The key was used for another request.
     #[error("this idempotency key was used for another request")]
     KeyReused,
-    /// What is there does not allow it.
+    /// The state of an item, order or reservation does not allow the command.
     #[error(transparent)]
     WrongState(#[from] WrongState),
-    /// There is no such order.
+    /// The order does not exist.
     #[error("there is no order {order}")]
     UnknownOrder {
-        /// The number that is not an order's.
+        /// The requested number.
         order: OrderId,
     },
-    /// There is no such reservation, or it ended so long ago that it is forgotten.
+    /// The reservation does not exist, or was pruned after its end.
     #[error("there is no reservation {reservation}")]
     UnknownReservation {
-        /// The number that is not a reservation's.
+        /// The requested number.
         reservation: ReservationId,
     },
-    /// A reservation would hold for longer than the policy allows.
-    #[error("a reservation holds for {max_ms} ms at most, not for {ttl_ms}")]
+    /// The requested duration of a reservation exceeds the limit of the policy.
+    #[error("a reservation may last {max_ms} ms at most, not {ttl_ms} ms")]
     TtlTooLong {
-        /// What was asked for.
+        /// The requested duration.
         ttl_ms: u64,
-        /// What the policy allows.
+        /// The limit.
         max_ms: u64,
     },
-    /// As many reservations are held as the policy allows.
-    #[error("there are {limit} reservations already, the most that may be held")]
+    /// The number of held reservations has reached the limit of the policy.
+    #[error("the limit of {limit} held reservations is reached")]
     TooManyReservations {
-        /// What the policy allows.
+        /// The limit.
         limit: u64,
     },
-    /// Maintenance is on. Never remembered under a key.
+    /// Maintenance is on. Never stored in an idempotency record.
     #[error("the store is in maintenance")]
     Maintenance,
     /// Another item has the SKU.
     #[error("item {item} has the SKU {sku:?}")]
     SkuTaken {
-        /// The item that has it.
+        /// The item's number.
         #[serde(with = "Added::<2>")]
         item: ItemId,
         /// The SKU.
         sku: Arc<str>,
     },
+    /// Several lines of an order or a reservation are refused. For a single one there are the
+    /// rejections above.
+    #[error("{}", describe_lines(.lines))]
+    Lines {
+        /// The refused lines. The first one is the reason that earlier versions return.
+        #[serde(with = "Added::<4>")]
+        lines: Vec<RefusedLine>,
+    },
+    /// No item has the SKU.
+    #[error("no item has the SKU {sku:?}")]
+    UnknownSku {
+        /// Position of the order line, from 0.
+        #[serde(with = "Added::<4>")]
+        line: u32,
+        /// The requested SKU.
+        sku: Arc<str>,
+    },
+    /// A discount exceeds the amount that it is subtracted from.
+    #[error("{}", describe_discount(*.item, *.discount_cents, *.amount_cents))]
+    DiscountTooHigh {
+        /// The item of the order line; `None` for the discount on the order.
+        #[serde(with = "Added::<4>")]
+        item: Option<ItemId>,
+        /// The discount.
+        discount_cents: u64,
+        /// The amount without the discount.
+        amount_cents: u64,
+    },
+    /// The total is not the expected one.
+    #[error("the total is {total_cents} cents, not {expected_cents}")]
+    TotalMismatch {
+        /// The total that the client expected.
+        #[serde(with = "Added::<4>")]
+        expected_cents: u64,
+        /// The total of the given amounts.
+        total_cents: u64,
+    },
+    /// The confirmation of a reservation names an item that the reservation does not hold.
+    #[error("reservation {reservation} does not hold item {item}")]
+    NotReserved {
+        /// The item's number.
+        #[serde(with = "Added::<4>")]
+        item: ItemId,
+        /// The reservation's number.
+        reservation: ReservationId,
+    },
+    /// The metadata would exceed its limits after a patch.
+    #[error(
+        "the metadata would have {entries} entries and {bytes} bytes; at most \
+         {METADATA_ENTRIES_MAX} and {METADATA_BYTES_MAX} are allowed"
+    )]
+    MetadataTooLarge {
+        /// Entries after the patch.
+        #[serde(with = "Added::<4>")]
+        entries: u64,
+        /// Bytes after the patch, all keys and values together.
+        bytes: u64,
+    },
+    /// More units are returned than the customer still has.
+    #[error("order {order} has {left} units of item {item} left to return, not {requested}")]
+    NotReturnable {
+        /// The order's number.
+        #[serde(with = "Added::<4>")]
+        order: OrderId,
+        /// The item's number.
+        item: ItemId,
+        /// Returned units.
+        requested: u64,
+        /// Units that can be returned.
+        left: u64,
+    },
+    /// The refund exceeds what is left of the payment.
+    #[error("the refund is {refund_cents} cents, and {left_cents} cents of the payment are left")]
+    RefundTooHigh {
+        /// The refund.
+        #[serde(with = "Added::<4>")]
+        refund_cents: u64,
+        /// The payment without earlier refunds.
+        left_cents: u64,
+    },
+    /// The order has the most returns that an order can have.
+    #[error("order {order} already has {RETURNS_MAX} returns, which is the limit")]
+    TooManyReturns {
+        /// The order's number.
+        #[serde(with = "Added::<4>")]
+        order: OrderId,
+    },
 }
 
-fn in_words(current: Option<LogIndex>) -> String {
+/// A refused line of an order or a reservation. The fields are those of the [`Rejection`] with the
+/// same name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RefusedLine {
+    /// The item does not exist.
+    UnknownItem {
+        /// Position of the line, from 0.
+        line: u32,
+        /// The requested number.
+        item: ItemId,
+    },
+    /// Fewer units are available than requested.
+    OutOfStock {
+        /// Position of the first line of the item, from 0.
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+        /// Requested units.
+        requested: u64,
+        /// Available units.
+        available: u64,
+    },
+    /// The price is not the expected one.
+    PriceChanged {
+        /// Position of the line, from 0.
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+        /// The price that the client expected.
+        expected_cents: u64,
+        /// The current price.
+        current_cents: u64,
+    },
+}
+
+impl From<RefusedLine> for Rejection {
+    fn from(refused: RefusedLine) -> Self {
+        match refused {
+            RefusedLine::UnknownItem { line, item } => Self::UnknownItem { line, item },
+            RefusedLine::OutOfStock { line, item, requested, available } => {
+                Self::OutOfStock { line, item, requested, available }
+            }
+            RefusedLine::PriceChanged { line, item, expected_cents, current_cents } => {
+                Self::PriceChanged { line, item, expected_cents, current_cents }
+            }
+        }
+    }
+}
+
+/// The refused lines that a text names.
+const DESCRIBED_LINES_MAX: usize = 10;
+
+fn describe_lines(lines: &[RefusedLine]) -> String {
+    let described = lines.iter().take(DESCRIBED_LINES_MAX);
+    let described: Vec<_> = described.map(|line| Rejection::from(*line).to_string()).collect();
+    let text = described.join("; ");
+    match lines.len().saturating_sub(DESCRIBED_LINES_MAX) {
+        0 => text,
+        more => format!("{text}; and {more} more"),
+    }
+}
+
+fn describe_version(current: Option<LogIndex>) -> String {
     current
         .map_or_else(|| "it does not exist".to_owned(), |index| format!("the version is {index}"))
 }
 
-/// What does not allow it.
+fn describe_discount(item: Option<ItemId>, discount_cents: u64, amount_cents: u64) -> String {
+    let what = item.map_or_else(|| "the order".to_owned(), |item| format!("item {item}"));
+    format!("the discount on {what} is {discount_cents} cents, of only {amount_cents} cents")
+}
+
+fn describe_status(status: ReservationStatus) -> String {
+    let order = status.order().map(|order| format!(", with order {order}"));
+    format!("{}{}", status.as_str(), order.unwrap_or_default())
+}
+
+/// A state that does not allow a command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum WrongState {
-    /// Reservations hold pieces of the item.
-    #[error("reservations hold {reserved} pieces of item {item}")]
+    /// Units of the item are reserved.
+    #[error("reservations hold {reserved} units of item {item}")]
     ItemReserved {
-        /// The item.
+        /// The item's number.
         item: ItemId,
-        /// Pieces held.
+        /// Reserved units.
         reserved: u64,
     },
-    /// The order is cancelled already.
+    /// The order was cancelled before.
     #[error("order {order} is cancelled already")]
     OrderCancelled {
-        /// The order.
+        /// The order's number.
         order: OrderId,
     },
-    /// The reservation holds nothing any more.
-    #[error("reservation {reservation} is {}", .status.as_str())]
+    /// The reservation is no longer held.
+    #[error("reservation {reservation} is {}", describe_status(*.status))]
     ReservationEnded {
-        /// The reservation.
+        /// The reservation's number.
         reservation: ReservationId,
-        /// How it ended.
+        /// Its status.
         status: ReservationStatus,
+    },
+    /// Units of the item were sold, but not received yet.
+    #[error("{owed} units of item {item} were sold as back-orders and not received yet")]
+    ItemOwed {
+        /// The item's number.
+        #[serde(with = "Added::<4>")]
+        item: ItemId,
+        /// Sold units that were not received.
+        owed: u64,
     },
 }

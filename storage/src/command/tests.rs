@@ -1,18 +1,24 @@
 //! The log format, byte for byte.
 
 use super::*;
+use crate::charges::{LineCharge, OrderCharge};
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|b| format!("{b:02x}")).collect()
 }
 
-/// Changing one of these means that no existing log can be read any more.
+/// A change of these bytes makes every existing log unreadable.
 #[test]
-fn the_log_format_has_golden_bytes() {
+fn log_format_has_golden_bytes() {
     let order = Command::PlaceOrder(PlaceOrder {
-        lines: vec![PlaceOrderLine { item: 5, quantity: 2, expected_price_cents: Some(700) }],
+        lines: vec![PlaceOrderLine {
+            item: 5,
+            quantity: 2,
+            expected_price_cents: Some(700),
+            ..PlaceOrderLine::default()
+        }],
         customer: Some("ada".to_owned()),
-        reference: None,
+        ..PlaceOrder::default()
     });
     let key = KeyClaim { key: KeyHash([1; 16]), fingerprint: [2; 16] };
     let put = Command::PutItem(PutItem {
@@ -22,7 +28,7 @@ fn the_log_format_has_golden_bytes() {
         price_cents: 9,
         stock: Some(3),
         precondition: Precondition::Absent,
-        sku: None,
+        ..PutItem::default()
     });
     let change = Command::ChangeStock(ChangeStock {
         item: 7,
@@ -41,13 +47,14 @@ fn the_log_format_has_golden_bytes() {
         reservation_limit: 7,
         reservation_history: 8,
         reservation_ttl_max_ms: 9,
+        currency: None,
     };
     let policy = Command::SetPolicy(settings.clone());
     let policy_if = Command::SetPolicyIf { version: 4, policy: settings };
     let plain = PlaceOrder {
-        lines: vec![PlaceOrderLine { item: 5, quantity: 2, expected_price_cents: None }],
-        customer: None,
+        lines: vec![PlaceOrderLine { item: 5, quantity: 2, ..PlaceOrderLine::default() }],
         reference: Some("r".to_owned()),
+        ..PlaceOrder::default()
     };
     let batch = Command::PlaceOrders(PlaceOrders {
         orders: vec![
@@ -55,13 +62,13 @@ fn the_log_format_has_golden_bytes() {
             BatchOrder { key: None, order: plain.clone() },
         ],
     });
-    let of = Command::PlaceOrderOf(PlaceOrderOf { batch: key, order: plain });
+    let of = Command::PlaceOrderOfBatch(PlaceOrderOfBatch { batch: key, order: plain });
     let create = Command::CreateItem(CreateItem {
         title: "T".to_owned(),
         topic: "X".to_owned(),
         price_cents: 9,
         stock: 3,
-        sku: None,
+        ..CreateItem::default()
     });
     let patch = Command::PatchItem(PatchItem {
         id: 7,
@@ -69,7 +76,7 @@ fn the_log_format_has_golden_bytes() {
         topic: None,
         price_cents: Some(9),
         precondition: Precondition::Exists,
-        sku: None,
+        ..PatchItem::default()
     });
     let delete = Command::DeleteItem(DeleteItem { id: 7, precondition: Precondition::None });
     let row = PutItemsRow {
@@ -78,8 +85,7 @@ fn the_log_format_has_golden_bytes() {
         topic: "X".to_owned(),
         price_cents: 9,
         stock: Some(3),
-        sku: None,
-        by_sku: false,
+        ..PutItemsRow::default()
     };
     let only_new = PutItems { rows: vec![row], stock: ImportStock::OnlyNew };
     let set = PutItems { rows: Vec::new(), stock: ImportStock::Set };
@@ -90,16 +96,17 @@ fn the_log_format_has_golden_bytes() {
         reason: Some("r".to_owned()),
     });
     let reserve = Command::Reserve(Reserve {
-        lines: vec![PlaceOrderLine { item: 5, quantity: 2, expected_price_cents: None }],
+        lines: vec![PlaceOrderLine { item: 5, quantity: 2, ..PlaceOrderLine::default() }],
         ttl_ms: 9,
         customer: Some("ada".to_owned()),
-        reference: None,
+        ..Reserve::default()
     });
     let proposal = |key, command| Proposal { stamp_ms: 1000, key, command };
     let cases = [
         (
             proposal(Some(key), order),
-            "01fbe8030101010101010101010101010101010101020202020202020202020202020202020001050201fbbc02010361646100",
+            "01fbe8030101010101010101010101010101010101020202020202020202020202020202020001050201fb\
+             bc02010361646100",
         ),
         (proposal(None, put), "01fbe8030001070154015809010303"),
         (proposal(None, change), "01fbe803000207000302000104"),
@@ -108,11 +115,13 @@ fn the_log_format_has_golden_bytes() {
         (proposal(None, Command::ReserveNodeId { at_least: 4 }), "01fbe803000504"),
         (
             proposal(None, batch),
-            "01fbe8030006020101010101010101010101010101010101020202020202020202020202020202020105020000010172000105020000010172",
+            "01fbe803000602010101010101010101010101010101010102020202020202020202020202020202010502\
+             0000010172000105020000010172",
         ),
         (
             proposal(Some(key), of),
-            "01fbe8030101010101010101010101010101010101020202020202020202020202020202020701010101010101010101010101010101020202020202020202020202020202020105020000010172",
+            "01fbe803010101010101010101010101010101010102020202020202020202020202020202070101010101\
+             0101010101010101010101020202020202020202020202020202020105020000010172",
         ),
         (proposal(None, create), "01fbe8030008015401580903"),
         (proposal(None, patch), "01fbe80300090701015400010902"),
@@ -125,7 +134,7 @@ fn the_log_format_has_golden_bytes() {
         (proposal(None, Command::ReleaseReservation { id: 4 }), "01fbe803000f04"),
         (proposal(None, Command::SetMaintenance(true)), "01fbe803001001"),
         (proposal(None, Command::Tick), "01fbe8030011"),
-        // What names a level has the form of that level.
+        // A record that contains a level has the form of that level.
         (proposal(None, Command::RaiseLevel(Level::new(2))), "02fbe803001302"),
         (proposal(None, policy_if), "01fbe80300120401020301040506070809"),
     ];
@@ -136,7 +145,7 @@ fn the_log_format_has_golden_bytes() {
     }
 }
 
-/// Commands with a field that feature level 2 added. Without it they have the bytes above.
+/// Commands with a field that feature level 2 added. Without the field they have the bytes above.
 #[test]
 fn commands_with_sku_have_golden_bytes() {
     let sku = Some("S".to_owned());
@@ -161,8 +170,121 @@ fn commands_with_sku_have_golden_bytes() {
     }
 }
 
+/// Commands that need feature level 4. Without the new fields they have the bytes above.
 #[test]
-fn the_key_table_has_golden_hashes() {
+fn commands_with_amounts_need_level_4() {
+    let charges = Charges {
+        lines: vec![LineCharge { unit_price_cents: Some(5), discount_cents: 1 }],
+        order: OrderCharge { shipping_cents: 490, ..OrderCharge::default() },
+    };
+    let order = PlaceOrder { charges: Some(charges.clone()), ..PlaceOrder::default() };
+    let expecting = PlaceOrder { expected_total_cents: Some(5), ..PlaceOrder::default() };
+    let confirm = ConfirmCharged {
+        id: 3,
+        items: vec![7],
+        charges: Some(charges),
+        expected_total_cents: Some(494),
+    };
+    let currency = Currency::parse("EUR");
+    for command in [
+        Command::PlaceOrder(order),
+        Command::PlaceOrder(expecting),
+        Command::ConfirmCharged(confirm),
+        Command::SetCurrency(currency),
+        Command::SetCurrency(None),
+        Command::SetPolicy(Policy { currency, ..Policy::default() }),
+    ] {
+        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let bytes = proposal.encode();
+        assert_eq!(bytes[0], 4, "{proposal:?}");
+        assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
+    }
+}
+
+/// Commands with fields that feature level 4 added.
+#[test]
+fn commands_with_metadata_and_backorders_have_golden_bytes() {
+    let metadata: Metadata = [("k", "v")].into_iter().collect();
+    let put = PutItem { id: 7, metadata: Some(metadata.clone()), ..PutItem::default() };
+    let create = CreateItem { stock: 3, metadata, backorder_limit: 5, ..CreateItem::default() };
+    let removal = MetadataPatch::from([("k".to_owned(), None)]);
+    let (metadata, stock) = (Some(Some(removal)), Some(3));
+    let patch = PatchItem { id: 7, metadata, stock, ..PatchItem::default() };
+    let absent = AbsentFields { title: true, topic: true, price: false };
+    let row = PutItemsRow { id: 7, price_cents: 9, absent, ..PutItemsRow::default() };
+    let import = PutItems { rows: vec![row], stock: ImportStock::Set };
+    let cases = [
+        (Command::PutItem(put), "0400000107000000000000010101016b017600"),
+        (Command::CreateItem(create), "0400000800000003000101016b017605"),
+        (Command::PatchItem(patch), "04000009070000000000010101016b00000103"),
+        (Command::PutItems(import), "0400000b0107000009000000000001010001"),
+    ];
+    for (command, golden) in cases {
+        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let bytes = proposal.encode();
+        assert_eq!(hex(&bytes), golden, "{proposal:?}");
+        assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
+    }
+}
+
+/// Commands on orders and reservations that feature level 4 added.
+#[test]
+fn commands_after_sale_have_golden_bytes() {
+    let label = Some(Some("L".to_owned()));
+    let amend = AmendOrder { order: 3, label, ..AmendOrder::default() };
+    let lines = vec![(7, 2)];
+    let returned = ReturnUnits { order: 3, lines, restock: true, ..ReturnUnits::default() };
+    let erased = ErasedOrder { order: 3, before: PersonalFields::default(), hash_change: 5 };
+    let fields = PersonalFields { customer: true, ..PersonalFields::default() };
+    let erase = Erase { fields, orders: vec![erased], reservations: vec![1], keys: Vec::new() };
+    let cases = [
+        (Command::AmendOrder(amend), "04000016030101014c0000"),
+        (Command::ReturnUnits(returned), "040000170301070201000000000000"),
+        (Command::ExtendReservation { id: 3, ttl_ms: 9 }, "040000180309"),
+        (Command::Erase(erase), "04000019010000010300000005010100"),
+    ];
+    for (command, golden) in cases {
+        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        let bytes = proposal.encode();
+        assert_eq!(hex(&bytes), golden, "{proposal:?}");
+        assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
+    }
+}
+
+/// A retry may read the order from another view. Then the facts of the sale are still the same, but
+/// erased data is not.
+#[test]
+fn claims_ignore_facts_of_sale() {
+    let amend = |label: &str, sold: Metadata| {
+        let label = Some(Some(label.to_owned()));
+        Command::AmendOrder(AmendOrder { order: 3, label, sold, ..AmendOrder::default() })
+    };
+    let claim = |command| KeyClaim::new("k", &command);
+    let sold = || [("gift", "yes")].into_iter().collect();
+    assert_eq!(claim(amend("a", sold())), claim(amend("a", Metadata::default())));
+    assert_ne!(claim(amend("a", sold())), claim(amend("b", sold())));
+    let give_back = |units, paid_cents| {
+        let sold = Sold { paid_cents, ..Sold::default() };
+        let lines = vec![(7, units)];
+        Command::ReturnUnits(ReturnUnits { order: 3, lines, sold, ..ReturnUnits::default() })
+    };
+    assert_eq!(claim(give_back(1, 500)), claim(give_back(1, 0)));
+    assert_ne!(claim(give_back(1, 500)), claim(give_back(2, 500)));
+}
+
+#[test]
+fn order_line_with_sku_needs_level_4() {
+    let line = PlaceOrderLine { quantity: 2, sku: Some("S".to_owned()), ..Default::default() };
+    let order = PlaceOrder { lines: vec![line], ..PlaceOrder::default() };
+    let command = Command::PlaceOrder(order);
+    let proposal = Proposal { stamp_ms: 0, key: None, command };
+    let bytes = proposal.encode();
+    assert_eq!(bytes[0], 4);
+    assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
+}
+
+#[test]
+fn claim_identifies_key_and_request() {
     let claim = KeyClaim::new("order-1", &Command::Restock);
     assert_eq!(hex(&claim.key.0).len(), 32);
     assert_eq!(claim, KeyClaim::new("order-1", &Command::Restock));
@@ -173,7 +295,7 @@ fn the_key_table_has_golden_hashes() {
 }
 
 #[test]
-fn a_claim_of_a_cancellation_is_of_what_the_client_asked_for() {
+fn cancellation_claim_ignores_fields_of_proposer() {
     let cancel = |order, reason: &str, lines, placed_index| {
         let reason = Some(reason.to_owned());
         Command::CancelOrder(CancelOrder { order, lines, placed_index, reason })
@@ -186,25 +308,24 @@ fn a_claim_of_a_cancellation_is_of_what_the_client_asked_for() {
 }
 
 #[test]
-fn orders_of_a_batch_derive_their_keys_from_its_key_and_their_position() {
+fn batch_key_derives_key_for_each_position() {
     let order = |item| BatchOrder {
         key: None,
         order: PlaceOrder {
-            lines: vec![PlaceOrderLine { item, quantity: 1, expected_price_cents: None }],
-            customer: None,
-            reference: None,
+            lines: vec![PlaceOrderLine { item, quantity: 1, ..PlaceOrderLine::default() }],
+            ..PlaceOrder::default()
         },
     };
     let claims = |items: &[u64], key: &str| -> Vec<KeyClaim> {
         let batch = PlaceOrders { orders: items.iter().map(|item| order(*item)).collect() };
-        batch.separately(Some(key)).into_iter().filter_map(|(claim, _)| claim).collect()
+        batch.into_single_orders(Some(key)).into_iter().filter_map(|(claim, _)| claim).collect()
     };
     let first = claims(&[1, 1, 2], "k");
     assert_eq!(first, claims(&[1, 1, 2], "k"), "a retry has the same keys");
     assert_eq!(first[0].key, KeyClaim::new("k", &Command::Restock).key);
     assert_ne!(first[1].key, first[2].key);
     let golden = "28fee09d9b650c3f38ffe99540365663";
-    assert_eq!(hex(&first[1].key.0), golden, "a retry may come to another build");
+    assert_eq!(hex(&first[1].key.0), golden, "a retry may reach another build");
     let other = claims(&[1, 1, 3], "k");
     for (one, other) in first.iter().zip(&other) {
         assert_eq!(one.key, other.key);
@@ -214,7 +335,7 @@ fn orders_of_a_batch_derive_their_keys_from_its_key_and_their_position() {
 }
 
 #[test]
-fn a_proposal_of_a_newer_build_is_refused_by_name() {
+fn proposal_of_newer_build_is_refused() {
     let error = Proposal::decode(&[9, 1, 2]).unwrap_err();
     assert!(error.to_string().contains("newer build"), "{error}");
     assert!(Proposal::decode(&[]).is_err());

@@ -1,10 +1,11 @@
-//! An engine in memory, with the faults of a disk: it can lose what was not synced, and fail.
+//! An engine in memory that simulates the faults of a disk: lost and failed writes, failed and
+//! hanging syncs, missing space.
 
 use std::{
     collections::BTreeMap,
     io,
     ops::RangeInclusive,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Condvar, Mutex, MutexGuard, PoisonError},
 };
 
 use super::{Batch, Engine, Scan, VALUE_BYTES_MAX};
@@ -15,25 +16,30 @@ use crate::{
 
 type Map = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// An [`Engine`] in memory. What was written and not synced is lost by a
-/// [`power_cut`](MemoryEngine::power_cut), as a disk would lose it.
+/// An [`Engine`] in memory. A [`power_cut`](MemoryEngine::power_cut) loses the writes that were not
+/// synced.
 #[derive(Debug, Default)]
 pub struct MemoryEngine {
     inner: Mutex<Inner>,
+    /// Notified when syncs no longer hang.
+    syncs_resumed: Condvar,
 }
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// What readers see.
+    /// The content that readers see.
     current: Map,
-    /// What survives a power cut.
+    /// The content that survives a power cut.
     durable: Map,
     /// Batches since the last sync, in order.
     unsynced: Vec<Batch>,
     syncs: u64,
     failing_syncs: u64,
-    /// Bytes of the largest batch that there is room for.
-    room: Option<u64>,
+    syncs_hang: bool,
+    /// The largest batch that fits on the disk, in bytes.
+    free_bytes: Option<u64>,
+    /// The error of all writes.
+    write_error: Option<io::ErrorKind>,
     failed: Option<String>,
 }
 
@@ -43,13 +49,19 @@ impl MemoryEngine {
         Self::default()
     }
 
+    /// An empty engine whose writes fail with this error, if any.
+    pub(crate) fn with_write_error(write_error: Option<io::ErrorKind>) -> Self {
+        let inner = Inner { write_error, ..Inner::default() };
+        Self { inner: Mutex::new(inner), ..Self::default() }
+    }
+
     fn lock(&self) -> MutexGuard<'_, Inner> {
         // No code panics while holding the lock; a poisoned one still holds whole batches.
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Forgets all that was not synced, but for the first `kept` of the unsynced batches: a disk
-    /// may have written some of them by itself, in order. Heals a failed engine, as a restart does.
+    /// Loses all unsynced batches except the first `kept`, which the disk wrote by itself. Also
+    /// clears a failure, as a restart does.
     pub fn power_cut(&self, kept: usize) {
         let mut inner = self.lock();
         let unsynced = std::mem::take(&mut inner.unsynced);
@@ -61,34 +73,40 @@ impl MemoryEngine {
         inner.failing_syncs = 0;
     }
 
-    /// Batches that a power cut now would put at risk.
+    /// The number of unsynced batches.
     pub fn unsynced(&self) -> usize {
         self.lock().unsynced.len()
     }
 
-    /// How often it was synced.
+    /// The number of successful syncs.
     pub fn syncs(&self) -> u64 {
         self.lock().syncs
     }
 
-    /// Lets the next syncs fail, as a dying disk does.
+    /// Makes the next syncs fail.
     pub fn fail_next_syncs(&self, count: u64) {
         self.lock().failing_syncs = count;
     }
 
-    /// Lets a disk fill up until only batches of so many bytes fit; `None` for any.
-    pub fn set_room(&self, bytes: Option<u64>) {
-        self.lock().room = bytes;
+    /// Makes syncs block their thread until this is called with `false`. Reads and writes continue.
+    pub fn hang_syncs(&self, hang: bool) {
+        self.lock().syncs_hang = hang;
+        self.syncs_resumed.notify_all();
     }
 
-    /// An engine that holds what is durable here now.
+    /// Limits the disk space: only batches of up to this size fit. `None` for no limit.
+    pub fn set_free_bytes(&self, bytes: Option<u64>) {
+        self.lock().free_bytes = bytes;
+    }
+
+    /// A new engine with the durable content of this one.
     pub fn durable_copy(&self) -> Self {
         let durable = self.lock().durable.clone();
         let inner = Inner { current: durable.clone(), durable, ..Inner::default() };
-        Self { inner: Mutex::new(inner) }
+        Self { inner: Mutex::new(inner), ..Self::default() }
     }
 
-    /// Overwrites a stored value behind everybody's back: a flipped bit, a stale sector.
+    /// Replaces a stored value without a write, like a flipped bit or a stale sector.
     pub fn corrupt(&self, key: &[u8], value: Vec<u8>) {
         let mut inner = self.lock();
         inner.current.insert(key.to_vec(), value.clone());
@@ -127,8 +145,8 @@ impl Engine for MemoryEngine {
     fn allocate(&self, bytes: u64) -> Result<()> {
         let inner = self.lock();
         check(&inner)?;
-        match inner.room {
-            Some(room) if bytes > room => {
+        match inner.free_bytes {
+            Some(free_bytes) if bytes > free_bytes => {
                 Err(Error::io("reserving disk space", io::ErrorKind::StorageFull.into()))
             }
             Some(_) | None => Ok(()),
@@ -141,6 +159,9 @@ impl Engine for MemoryEngine {
         }
         let mut inner = self.lock();
         check(&inner)?;
+        if let Some(error) = inner.write_error {
+            return Err(Error::io("writing to an engine", error.into()));
+        }
         apply(&mut inner.current, batch.clone());
         inner.unsynced.push(batch);
         Ok(())
@@ -148,6 +169,9 @@ impl Engine for MemoryEngine {
 
     fn sync(&self) -> Result<()> {
         let mut inner = self.lock();
+        while inner.syncs_hang {
+            inner = self.syncs_resumed.wait(inner).unwrap_or_else(PoisonError::into_inner);
+        }
         check(&inner)?;
         if inner.failing_syncs > 0 {
             inner.failing_syncs -= 1;

@@ -1,8 +1,8 @@
-//! An ordered map of bytes on disk: what the log and the state database are kept in.
+//! Storage engines: ordered maps of bytes on disk, for the log and the state database.
 //!
-//! Implementations: [`SledEngine`] for the state, [`JournalEngine`] for the log, [`MemoryEngine`] for
-//! tests and simulation, which can lose everything that was not synced. One test suite, in this file,
-//! runs against all of them.
+//! The state uses [`SledEngine`], the log [`JournalEngine`]. [`MemoryEngine`] is for tests and
+//! simulation, and can lose all data that was not synced. The test suite in this file runs against
+//! all of them.
 
 mod journal;
 mod memory;
@@ -16,21 +16,18 @@ use crate::{
     key::KEY_BYTES,
 };
 
-/// The largest value that an engine takes, in bytes.
+/// The largest value that an engine accepts, in bytes.
 ///
-/// sled writes a whole leaf of its tree, up to about twenty values, as one message, and a message
-/// over a quarter of a segment goes to a side file that is never synced: found by experiment, 20 of
-/// 20 such values were lost in a power cut. Twenty times this is below that quarter with the
-/// segment size chosen in `sled.rs`, and a test watches that no side file ever appears.
+/// It keeps sled from writing values to files that it never syncs; see `sled.rs`.
 pub const VALUE_BYTES_MAX: usize = 32 << 10;
 
-/// Bytes of an operation in the journal without its key and its value.
+/// Bytes of an operation in the journal, besides its key and its value.
 const OPERATION_BYTES: usize = 5;
 
 /// Writes that take effect together or not at all.
 #[derive(Debug, Default, Clone)]
 pub struct Batch {
-    /// In order; a later write to the same key wins. `None` deletes.
+    /// In order: a later write to the same key wins. `None` deletes.
     pub(crate) writes: Vec<(Vec<u8>, Option<Vec<u8>>)>,
 }
 
@@ -40,7 +37,7 @@ impl Batch {
         self.writes.push((key.into(), Some(value)));
     }
 
-    /// Removes a key, present or not.
+    /// Removes a key, whether it exists or not.
     pub fn delete(&mut self, key: impl Into<Vec<u8>>) {
         self.writes.push((key.into(), None));
     }
@@ -50,7 +47,7 @@ impl Batch {
         self.writes.is_empty()
     }
 
-    /// Bytes of keys and values, and of what the journal writes with each.
+    /// Bytes of keys and values, including the journal's headers for them.
     pub fn bytes(&self) -> usize {
         let bytes = |(key, value): &(Vec<u8>, Option<Vec<u8>>)| {
             OPERATION_BYTES + key.len() + value.as_ref().map_or(0, Vec::len)
@@ -67,22 +64,24 @@ pub type Scan<'a> = Box<dyn DoubleEndedIterator<Item = Result<Pair>> + 'a>;
 /// An ordered map of bytes with atomic batches and explicit durability.
 ///
 /// Contract:
-/// - [`write`](Engine::write) is atomic and visible to readers when it returns, but not durable.
+///
+/// - [`write`](Engine::write) is atomic. When it returns, readers see the batch, but it is not
+///   durable.
 /// - After [`sync`](Engine::sync) has returned `Ok`, everything written before the call survives a
 ///   power cut.
-/// - After a failed `write` or `sync` the engine accepts nothing more: a sync that failed once must
-///   not be retried, because the kernel may have dropped the dirty pages it could not write.
+/// - After a failed `write` or `sync` the engine accepts no more writes. A failed sync must not be
+///   retried, because the kernel may have dropped the dirty pages that it could not write.
 pub trait Engine: Debug + Send + Sync {
     /// The value of a key.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>>;
 
-    /// All pairs whose keys lie in the range, in order.
+    /// All pairs in a range of keys, in key order.
     fn scan(&self, range: &RangeInclusive<[u8; KEY_BYTES]>) -> Scan<'_>;
 
-    /// Reserves disk space, so that a batch of so many [bytes](Batch::bytes) can be written even if
-    /// the disk fills up meanwhile.
+    /// Reserves disk space, so that a batch with this number of [bytes](Batch::bytes) can be
+    /// written even if the disk becomes full.
     ///
-    /// Errors: one that [is full](Error::is_full) changed nothing, and the engine goes on.
+    /// Errors: one that [is full](Error::is_full) changed nothing, and the engine stays usable.
     fn allocate(&self, _bytes: u64) -> Result<()> {
         Ok(())
     }
@@ -93,11 +92,12 @@ pub trait Engine: Debug + Send + Sync {
     /// Makes everything written so far durable.
     fn sync(&self) -> Result<()>;
 
-    /// Bytes on disk, roughly.
+    /// Approximate size on disk, in bytes.
     fn disk_bytes(&self) -> u64;
 }
 
-/// The first failure of an engine, after which it accepts nothing more. See the contract of [`Engine`].
+/// The first failure of an engine. After it the engine accepts no more writes; see the contract of
+/// [`Engine`].
 #[derive(Debug, Default)]
 struct Failure(OnceLock<String>);
 
@@ -110,13 +110,13 @@ impl Failure {
     }
 
     fn note(&self, error: Error) -> Error {
-        // The first failure is the one that tells the cause; a second one changes nothing.
+        // The first failure shows the cause, so later ones are not stored.
         let _ = self.0.set(error.to_string());
         error
     }
 }
 
-/// Refuses a value that the engine must not hold.
+/// Refuses a value over the engine's limit.
 fn check_size(value: Option<&[u8]>, limit: usize) -> Result<()> {
     match value {
         Some(value) if value.len() > limit => Err(Error::TooLarge {
@@ -151,7 +151,7 @@ mod tests {
         scan.map(|pair| pair.unwrap().1[0]).collect()
     }
 
-    /// What every engine must do. `reopen` closes and opens the same store.
+    /// The contract of every engine. `reopen` closes and opens the same store.
     fn suite(engine: Arc<dyn Engine>, reopen: impl Fn(Arc<dyn Engine>) -> Arc<dyn Engine>) {
         assert_eq!(engine.get(&key(1)).unwrap(), None);
 
@@ -190,17 +190,17 @@ mod tests {
     }
 
     #[test]
-    fn the_memory_engine_keeps_the_contract() {
+    fn memory_engine_keeps_contract() {
         suite(Arc::new(MemoryEngine::new()), |engine| engine);
     }
 
     #[test]
-    fn the_sled_engine_keeps_the_contract() {
+    fn sled_engine_keeps_contract() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("db");
         let reopen = |engine: Arc<dyn Engine>| -> Arc<dyn Engine> {
             drop(engine);
-            // sled's own threads may hold the files for a moment after the engine is dropped.
+            // sled's threads may keep the files open for a short time after the engine is dropped.
             loop {
                 match SledEngine::open(&path, 8 << 20) {
                     Err(crate::Error::Locked { .. }) => std::thread::yield_now(),
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn the_journal_keeps_the_contract() {
+    fn journal_keeps_contract() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("log");
         let reopen = |engine: Arc<dyn Engine>| -> Arc<dyn Engine> {
@@ -223,11 +223,11 @@ mod tests {
     }
 
     #[test]
-    fn sled_keeps_no_value_in_its_unsynced_side_files() {
+    fn sled_writes_no_unsynced_blob_files() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("db");
         let engine = SledEngine::open(&path, 8 << 20).unwrap();
-        // Every shape of churn at the largest size: ascending, overwritten, deleted, random.
+        // Ascending, overwritten, deleted and random keys with values of the largest size.
         let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(1);
         for n in 0..600u64 {
             let mut batch = Batch::default();
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_that_is_open_elsewhere_is_refused() {
+    fn directory_in_use_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         let _first = SledEngine::open(dir.path(), 8 << 20).unwrap();
         let error = SledEngine::open(dir.path(), 8 << 20).unwrap_err();
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_database_is_damage_and_not_a_panic() {
+    fn damaged_database_is_reported_without_panic() {
         let dir = tempfile::tempdir().unwrap();
         {
             let engine = SledEngine::open(dir.path(), 8 << 20).unwrap();
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn a_power_cut_loses_what_was_not_synced_and_nothing_else() {
+    fn power_cut_loses_only_unsynced_batches() {
         let engine = MemoryEngine::new();
         let mut batch = Batch::default();
         batch.put(key(1), vec![1]);
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_failed_sync_nothing_is_accepted() {
+    fn failed_sync_is_final() {
         let engine = MemoryEngine::new();
         engine.fail_next_syncs(1);
         assert!(engine.sync().is_err());

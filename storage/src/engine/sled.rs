@@ -1,10 +1,28 @@
-//! sled as an engine, made durable. The only file that names sled.
+//! sled as a durable engine. The only file that names sled.
 //!
-//! What it takes (each found by experiment, see ARCHITECTURE.md): sled's background flush is off;
-//! `flush` ends in `sync_file_range`, which a power cut does not respect, so every sync calls
-//! `fdatasync` on sled's file by a handle of our own; values stay far below the segment size; the
-//! directories are synced after creation; opening runs under `catch_unwind`, because a damaged
-//! database can panic.
+//! sled does not survive a power cut by itself. These rules were found by experiment:
+//!
+//! - **`flush` is not durable.** It ends in `sync_file_range`, which does not protect against a
+//!   power cut. So every sync calls `flush` and then `fdatasync` on sled's file, through a file
+//!   handle of its own. sled's background flush is off.
+//! - **Large values are never synced.** sled writes a whole leaf of its tree, up to about twenty
+//!   values, as one message. A message over a quarter of a segment goes to a file in `blobs/`,
+//!   which no sync covers: 20 of 20 such values were lost in a power cut. Small single values are
+//!   not enough: with the default segment size, values of 64 KiB created such files. So a segment
+//!   has 4 MiB, a value has at most [`VALUE_BYTES_MAX`], and a test writes values of that size and
+//!   checks that `blobs/` stays empty.
+//! - **A batch is atomic in one tree only.** So each database uses one tree.
+//! - **A failed sync is final.** The kernel may have dropped the pages that it could not write, and
+//!   a second sync would succeed without them. So the engine accepts no more writes, and the
+//!   process stops.
+//! - **Dropping a database after a failed sync panics**, because sled syncs its file again. So it
+//!   is never dropped.
+//! - **A write without disk space breaks the database** until it is opened again: it can neither be
+//!   read nor written. So disk space is reserved before each batch.
+//! - **Opening a damaged database can panic.** So it runs under `catch_unwind`, and a panic is
+//!   reported as damage.
+//!
+//! New directories are synced after their creation, together with their parents.
 
 use std::{
     fs::File,
@@ -16,36 +34,36 @@ use std::{
 
 use super::{Batch, Engine, Failure, Scan, VALUE_BYTES_MAX, check_size, sync_dir};
 use crate::{
+    disk_space,
     error::{Error, Result},
     key::KEY_BYTES,
-    volume::space,
 };
 
-/// Bytes of a sled segment; see [`VALUE_BYTES_MAX`] for what depends on it.
+/// Bytes of a sled segment. [`VALUE_BYTES_MAX`] depends on it.
 const SEGMENT_BYTES: usize = 4 << 20;
 
-/// Disk space that is reserved behind the end of sled's file, besides that for a batch: sled fills
-/// whole segments, and copies old ones when it cleans up.
+/// Disk space reserved after the end of sled's file, besides that for the batch. sled fills whole
+/// segments, and copies old ones when it reclaims space.
 const RESERVE_BYTES: u64 = 2 * SEGMENT_BYTES as u64;
-/// So many times its own size a batch may take: sled writes a leaf of its tree again when it has
-/// changed a few times.
+/// The most disk space that a batch needs, as a multiple of its size: sled writes a leaf of its
+/// tree again after a few changes.
 const AMPLIFICATION: u64 = 4;
 
 /// An [`Engine`] on a sled database.
 #[derive(Debug)]
 pub struct SledEngine {
     db: sled::Db,
-    /// sled's own file, for the `fdatasync` that sled does not do.
+    /// sled's file, for the `fdatasync` that sled does not call.
     file: File,
     path: PathBuf,
     failed: Failure,
 }
 
 impl SledEngine {
-    /// Opens or creates the database in a directory. `cache_bytes` bounds sled's page cache.
+    /// Opens or creates the database in a directory. `cache_bytes` limits sled's page cache.
     ///
-    /// Errors: [`Error::Locked`] when another process has it; [`Error::Corrupt`] when it cannot be
-    /// read, also where sled panics on it; [`Error::Io`] otherwise.
+    /// Errors: [`Error::Locked`] if another process uses it; [`Error::Corrupt`] if it is damaged,
+    /// including when sled panics; [`Error::Io`] otherwise.
     pub fn open(path: &Path, cache_bytes: u64) -> Result<Self> {
         let name = path.display().to_string();
         let config = sled::Config::new()
@@ -64,7 +82,10 @@ impl SledEngine {
                     .map(String::as_str)
                     .or_else(|| panic.downcast_ref::<&str>().copied())
                     .unwrap_or("unknown panic");
-                return Err(Error::corrupt(name, format!("sled panicked on opening it: {text}")));
+                return Err(Error::corrupt(
+                    name,
+                    format!("sled panicked while opening it: {text}"),
+                ));
             }
         };
         let file_path = path.join("db");
@@ -97,14 +118,13 @@ impl Engine for SledEngine {
         }))
     }
 
-    /// A write of sled's that finds no room leaves a database that can neither be read nor written
-    /// until it is opened again. So the blocks are reserved first.
+    /// Reserves the blocks, because a write without disk space breaks the database.
     fn allocate(&self, bytes: u64) -> Result<()> {
         self.failed.check()?;
         let context = || format!("reserving disk space for {}", self.path.display());
         let end = self.file.metadata().map_err(|e| Error::io(context(), e))?.len();
         let bytes = RESERVE_BYTES + bytes.saturating_mul(AMPLIFICATION);
-        space::reserve(&self.file, end, bytes).map_err(|e| Error::io(context(), e))
+        disk_space::reserve(&self.file, end, bytes).map_err(|e| Error::io(context(), e))
     }
 
     fn write(&self, batch: Batch) -> Result<()> {
@@ -124,19 +144,21 @@ impl Engine for SledEngine {
         self.failed.check()?;
         self.db.flush().map_err(|e| self.failed.note(read_error(&self.path, e)))?;
         self.file.sync_data().map_err(|e| {
+            // The database exists as long as this handle. The process stops anyway.
+            std::mem::forget(self.db.clone());
             self.failed.note(Error::io(format!("fdatasync of {}/db", self.path.display()), e))
         })
     }
 
     fn disk_bytes(&self) -> u64 {
-        // The figure is for status only; a file that cannot be asked counts as nothing.
+        // Only for status reports, so an error counts as an empty file.
         self.file.metadata().map_or(0, |m| m.len())
     }
 }
 
 fn open_error(name: &str, error: sled::Error) -> Error {
     match error {
-        // sled reports a lock held elsewhere as an I/O error with this text in it.
+        // sled reports a lock of another process as an I/O error with this text.
         sled::Error::Io(e)
             if e.kind() == ErrorKind::WouldBlock
                 || e.to_string().contains("could not acquire lock") =>
@@ -170,5 +192,23 @@ fn read_error(path: &Path, error: sled::Error) -> Error {
         sled::Error::CollectionNotFound(tree) => {
             Error::corrupt(name, format!("tree {tree:?} is missing"))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failed_sync_keeps_database_open() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("db");
+        let mut engine = SledEngine::open(&path, 8 << 20).unwrap();
+        // A device cannot be synced.
+        engine.file = File::open("/dev/null").unwrap();
+        engine.sync().unwrap_err();
+        drop(engine);
+        let error = SledEngine::open(&path, 8 << 20).unwrap_err();
+        assert!(matches!(error, Error::Locked { .. }), "{error}");
     }
 }

@@ -1,8 +1,8 @@
-//! Different words, sorted and numbered, and rows of their numbers.
+//! Compact storage of sorted, numbered words and of lists of their numbers.
 
 use std::{collections::BTreeMap, ops::Range};
 
-/// Numbers for words in the order in which they are met.
+/// Numbers words in the order in which they are added.
 #[derive(Default)]
 pub(super) struct Numbering(BTreeMap<Box<str>, u32>);
 
@@ -11,22 +11,22 @@ impl Numbering {
         if let Some(number) = self.0.get(word) {
             return *number;
         }
-        let number = narrow(self.0.len());
+        let number = to_u32(self.0.len());
         self.0.insert(word.into(), number);
         number
     }
 
-    /// The words in their own order, and the number that each has there.
+    /// The words in alphabetical order, and the new number of each old one.
     pub(super) fn sorted(self) -> (Dictionary, Vec<u32>) {
         let (mut words, mut sorted) = (Dictionary::default(), vec![0; self.0.len()]);
         for (word, number) in self.0 {
-            sorted[wide(number)] = words.push(&word);
+            sorted[to_usize(number)] = words.push(&word);
         }
         (words, sorted)
     }
 }
 
-/// Sorted words, in one piece of text.
+/// Sorted words in one string.
 #[derive(Debug, Default)]
 pub(super) struct Dictionary {
     text: String,
@@ -39,27 +39,28 @@ impl Dictionary {
     }
 
     pub(super) fn word(&self, number: usize) -> &str {
-        let begin = number.checked_sub(1).map_or(0, |before| wide(self.ends[before]));
-        &self.text[begin..wide(self.ends[number])]
+        let begin = number.checked_sub(1).map_or(0, |before| to_usize(self.ends[before]));
+        &self.text[begin..to_usize(self.ends[number])]
     }
 
     fn push(&mut self, word: &str) -> u32 {
         self.text.push_str(word);
-        self.ends.push(narrow(self.text.len()));
-        narrow(self.ends.len() - 1)
+        self.ends.push(to_u32(self.text.len()));
+        to_u32(self.ends.len() - 1)
     }
 
-    /// The first word for which something, which holds for all after it, holds.
+    /// The number of the first word for which `holds` is true. It must be true for all words after
+    /// that one.
     fn first(&self, holds: impl Fn(&str) -> bool) -> u32 {
         let (mut low, mut high) = (0, self.len());
         while low < high {
             let middle = low.midpoint(high);
             if holds(self.word(middle)) { high = middle } else { low = middle + 1 }
         }
-        narrow(low)
+        to_u32(low)
     }
 
-    /// The words that begin with this one.
+    /// The words with this prefix.
     pub(super) fn prefix(&self, prefix: &str) -> Range<u32> {
         let begin = self.first(|word| word >= prefix);
         begin..self.first(|word| word >= prefix && !word.starts_with(prefix))
@@ -68,10 +69,10 @@ impl Dictionary {
     /// The number of this word.
     pub(super) fn find(&self, word: &str) -> Option<u32> {
         let number = self.first(|other| other >= word);
-        (wide(number) < self.len() && self.word(wide(number)) == word).then_some(number)
+        (to_usize(number) < self.len() && self.word(to_usize(number)) == word).then_some(number)
     }
 
-    /// The words of both that are used, and where those of each went.
+    /// The used words of two dictionaries, and for each of the two the new number of every old one.
     pub(super) fn merge(both: [&Self; 2], used: &[Vec<bool>; 2]) -> (Self, [Vec<u32>; 2]) {
         let mut merged = Self::default();
         let mut maps = [vec![0; both[0].len()], vec![0; both[1].len()]];
@@ -99,7 +100,7 @@ impl Dictionary {
     }
 }
 
-/// Rows of numbers, in one piece.
+/// Lists of numbers in one vector.
 #[derive(Debug, Default)]
 pub(super) struct Rows {
     pub(super) values: Vec<u32>,
@@ -108,27 +109,27 @@ pub(super) struct Rows {
 
 impl Rows {
     pub(super) fn end_row(&mut self) {
-        self.ends.push(narrow(self.values.len()));
+        self.ends.push(to_u32(self.values.len()));
     }
 
     fn begin(&self, row: usize) -> usize {
-        row.checked_sub(1).map_or(0, |before| wide(self.ends[before]))
+        row.checked_sub(1).map_or(0, |before| to_usize(self.ends[before]))
     }
 
     pub(super) fn row(&self, row: usize) -> &[u32] {
-        &self.values[self.begin(row)..wide(self.ends[row])]
+        &self.values[self.begin(row)..to_usize(self.ends[row])]
     }
 
     pub(super) fn rows(&self, rows: &Range<u32>) -> &[u32] {
-        &self.values[self.begin(wide(rows.start))..self.begin(wide(rows.end))]
+        &self.values[self.begin(to_usize(rows.start))..self.begin(to_usize(rows.end))]
     }
 
-    /// The same rows with other names for the values, sorted and without repetitions.
+    /// The same lists with mapped values, sorted and without duplicates.
     pub(super) fn mapped(&self, map: &[u32]) -> Self {
         let (mut mapped, mut row) = (Self::default(), Vec::new());
         for number in 0..self.ends.len() {
             row.clear();
-            row.extend(self.row(number).iter().map(|value| map[wide(*value)]));
+            row.extend(self.row(number).iter().map(|value| map[to_usize(*value)]));
             row.sort_unstable();
             row.dedup();
             mapped.values.extend_from_slice(&row);
@@ -137,22 +138,22 @@ impl Rows {
         mapped
     }
 
-    /// For each of so many values the rows that it is in, ascending.
+    /// For each value below `values` the rows that contain it, ascending.
     pub(super) fn inverted(&self, values: usize) -> Self {
         let mut ends = vec![0_u32; values];
         for value in &self.values {
-            ends[wide(*value)] += 1;
+            ends[to_usize(*value)] += 1;
         }
         let mut total = 0;
         for end in &mut ends {
-            // First where each row begins; filling it moves that to where it ends.
+            // Each entry is first the start of a row. Filling the row moves it to the end.
             total += std::mem::replace(end, total);
         }
         let mut inverted = Self { values: vec![0; self.values.len()], ends };
         for row in 0..self.ends.len() {
             for value in self.row(row) {
-                let place = &mut inverted.ends[wide(*value)];
-                inverted.values[wide(*place)] = narrow(row);
+                let place = &mut inverted.ends[to_usize(*value)];
+                inverted.values[to_usize(*place)] = to_u32(row);
                 *place += 1;
             }
         }
@@ -170,10 +171,10 @@ impl Rows {
     }
 }
 
-pub(super) fn narrow(number: usize) -> u32 {
-    u32::try_from(number).expect("the items and words of a catalog in memory are fewer than 2^32")
+pub(super) fn to_u32(number: usize) -> u32 {
+    u32::try_from(number).expect("a catalog in memory has fewer than 2^32 items and words")
 }
 
-pub(super) fn wide(number: u32) -> usize {
+pub(super) fn to_usize(number: u32) -> usize {
     usize::try_from(number).expect("an address has at least 32 bits")
 }

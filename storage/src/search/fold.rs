@@ -1,4 +1,4 @@
-//! Texts as searches compare them: case, accents and ways of writing the same letter folded.
+//! Normalization of text for search and sorting: case folding, and removal of accents.
 
 use std::cmp::Ordering;
 
@@ -9,14 +9,18 @@ use icu_properties::{
     props::{GeneralCategory, Script},
 };
 
-/// Characters by which words are compared. Bounds what one title can put into an index.
+/// Characters of a word that are compared. Limits the size of one title in an index.
 const WORD_CHARS_MAX: usize = 32;
-/// Bytes by which titles are ordered. Bounds a cursor.
+/// Characters that join the parts of a word, as in `O'Reilly`, `Wi-Fi` and `U.S.`, and in an ISBN.
+const JOINERS: [char; 7] = ['\'', '`', '\u{2018}', '\u{2019}', '-', '\u{2010}', '.'];
+/// An accent that is often typed as an apostrophe. Its normal form is a space.
+const ACUTE_ACCENT: char = '\u{b4}';
+/// Bytes of a title that are compared for sorting. Limits the size of a cursor.
 const TITLE_KEY_BYTES_MAX: usize = 256;
 
-/// Folds a text: compatibility forms decomposed (NFKD), case folded, marks and invisible characters
-/// left out, and the Latin letters that Unicode does not decompose written as ASCII: `Straße` becomes
-/// `strasse`, `Łódź` becomes `lodz`.
+/// Normalizes a text: decomposes compatibility forms (NFKD), folds case, removes marks and
+/// invisible characters, and replaces the Latin letters that Unicode does not decompose by ASCII.
+/// `Straße` becomes `strasse`, `Łódź` becomes `lodz`.
 pub fn fold(text: &str) -> String {
     match text.is_ascii() {
         true => text.to_ascii_lowercase(),
@@ -27,10 +31,11 @@ pub fn fold(text: &str) -> String {
 fn fold_any(text: &str) -> String {
     let (nfkd, categories) =
         (DecomposingNormalizerBorrowed::new_nfkd(), CodePointMapData::<GeneralCategory>::new());
-    let decomposed = nfkd.normalize(text);
+    let text = text.replace(ACUTE_ACCENT, "'");
+    let decomposed = nfkd.normalize(&text);
     let cased = CaseMapper::new().fold_string(&decomposed);
     let mut folded = String::with_capacity(cased.len());
-    // Case folding gives composed letters back for a few.
+    // For a few characters, case folding returns composed letters again.
     for letter in nfkd.normalize(&cased).chars() {
         match (plain_letters(letter), categories.get(letter)) {
             (Some(letters), _) => folded.push_str(letters),
@@ -46,7 +51,8 @@ fn fold_any(text: &str) -> String {
     folded
 }
 
-/// What people type for Latin letters that are no letter with a mark to Unicode.
+/// The usual ASCII spelling of Latin letters that Unicode does not decompose, and of apostrophes
+/// that count as letters, as in `Hawaiʻi`.
 fn plain_letters(letter: char) -> Option<&'static str> {
     Some(match letter {
         'æ' => "ae",
@@ -60,37 +66,108 @@ fn plain_letters(letter: char) -> Option<&'static str> {
         'œ' => "oe",
         'ŧ' => "t",
         'þ' => "th",
+        '\u{2bb}' | '\u{2bc}' => "'",
         _ => return None,
     })
 }
 
-/// The words of a search: runs of letters and digits, folded.
-pub(super) fn query_words(text: &str) -> Vec<String> {
-    runs(&fold(text)).map(|run| beginning(run).to_owned()).collect()
+/// A word of a query: a normalized sequence of letters and digits. A text has it if one of the
+/// text's words begins with `prefix` or with `joined`.
+///
+/// `wi-fi` has the words `wi` and `fi`, both with `joined: wifi`. So it finds `Wi-Fi`, `wi fi` and
+/// `WiFi`.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct QueryWord {
+    pub(super) prefix: String,
+    /// The whole compound, if the word is a part of one.
+    pub(super) joined: Option<String>,
 }
 
-/// Gives each word under which a text is found. Where words are not set apart by spaces, as in
-/// Chinese or Thai, one begins at each letter, so that a word is found inside a run of letters.
+impl QueryWord {
+    /// The beginnings of words that are searched for.
+    pub(super) fn beginnings(&self) -> impl Iterator<Item = &str> {
+        std::iter::once(&*self.prefix).chain(self.joined.as_deref())
+    }
+
+    /// Whether a word of a text is this one.
+    pub(super) fn begins(&self, word: &str) -> bool {
+        self.beginnings().any(|beginning| word.starts_with(beginning))
+    }
+}
+
+/// The words of a query.
+pub(super) fn query_words(text: &str) -> Vec<QueryWord> {
+    let folded = fold(text);
+    let words = compounds(&folded).flat_map(|compound| {
+        let joined = joined(compound).map(|joined| beginning(&joined).to_owned());
+        let word =
+            move |run| QueryWord { prefix: beginning(run).to_owned(), joined: joined.clone() };
+        runs(compound).map(word)
+    });
+    words.collect()
+}
+
+/// Calls `take` for each word under which a text can be found. `O'Reilly` is found under its parts,
+/// and as `oreilly`. In `DistributedSystems`, a word also starts at the second capital.
+///
+/// In scripts without spaces between words, such as Chinese or Thai, a word starts at each letter,
+/// so that words inside a sequence of letters are found.
 pub(super) fn each_word(text: &str, mut take: impl FnMut(&str)) {
     let folded = fold(text);
-    for run in runs(&folded) {
-        take(beginning(run));
-        if run.is_ascii() {
-            continue;
-        }
-        let mut after_unspaced = false;
-        for (at, letter) in run.char_indices() {
-            let unspaced = is_unspaced(letter);
-            if at > 0 && (unspaced || after_unspaced) {
-                take(beginning(&run[at..]));
+    for compound in compounds(&folded) {
+        let mut parts = 0;
+        for run in runs(compound) {
+            parts += 1;
+            take(beginning(run));
+            if run.is_ascii() {
+                continue;
             }
-            after_unspaced = unspaced;
+            let mut after_unspaced = false;
+            for (at, letter) in run.char_indices() {
+                let unspaced = is_unspaced(letter);
+                if at > 0 && (unspaced || after_unspaced) {
+                    take(beginning(&run[at..]));
+                }
+                after_unspaced = unspaced;
+            }
+        }
+        if parts > 1
+            && let Some(joined) = joined(compound)
+        {
+            take(beginning(&joined));
+        }
+    }
+    for run in runs(text) {
+        let mut after_lowercase = false;
+        for (at, letter) in run.char_indices() {
+            if after_lowercase
+                && letter.is_uppercase()
+                && let Some(word) = runs(&fold(beginning(&run[at..]))).next()
+            {
+                take(beginning(word));
+            }
+            after_lowercase = letter.is_lowercase();
         }
     }
 }
 
-fn runs(folded: &str) -> impl Iterator<Item = &str> {
-    folded.split(|c: char| !c.is_alphanumeric()).filter(|run| !run.is_empty())
+/// Sequences of letters, digits and the characters that join them.
+fn compounds(folded: &str) -> impl Iterator<Item = &str> {
+    let separates = |c: char| !c.is_alphanumeric() && !JOINERS.contains(&c);
+    folded.split(separates).filter(|compound| !compound.is_empty())
+}
+
+fn runs(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric()).filter(|run| !run.is_empty())
+}
+
+/// A compound without its joiners, as many people type it. `None` if it has one part only, and for
+/// numbers like 3.5.
+fn joined(compound: &str) -> Option<String> {
+    let has_decimals =
+        compound.split('.').skip(1).any(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));
+    let is_joined = runs(compound).nth(1).is_some() && !has_decimals;
+    is_joined.then(|| runs(compound).collect())
 }
 
 fn beginning(word: &str) -> &str {
@@ -100,7 +177,7 @@ fn beginning(word: &str) -> &str {
     }
 }
 
-/// Whether words are written without spaces in this letter's script.
+/// Whether the letter's script has no spaces between words.
 fn is_unspaced(letter: char) -> bool {
     !letter.is_ascii()
         && [
@@ -115,7 +192,7 @@ fn is_unspaced(letter: char) -> bool {
         .contains(&CodePointMapData::<Script>::new().get(letter))
 }
 
-/// What a title is ordered by.
+/// The sort key of a title.
 pub(super) fn title_key(title: &str) -> String {
     let mut key = fold(title);
     let end = (0..=TITLE_KEY_BYTES_MAX.min(key.len())).rev().find(|end| key.is_char_boundary(*end));
@@ -123,8 +200,8 @@ pub(super) fn title_key(title: &str) -> String {
     key
 }
 
-/// Compares a title's key with another key, mostly without making it: the first letters decide, and
-/// a page of a million titles compares each of them.
+/// Compares the sort key of a title with another key. The first letters usually decide, so the key
+/// is rarely computed: a page of a million titles compares each of them.
 pub(super) fn compare_title(title: &str, key: &str) -> Ordering {
     for (letter, other) in title.bytes().zip(key.bytes()) {
         if !letter.is_ascii() {
@@ -146,7 +223,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn case_accents_and_forms_fold_into_one() {
+    fn case_accents_and_forms_are_normalized() {
         for (text, folded) in [
             ("Straße nach Oberhausen", "strasse nach oberhausen"),
             ("STRASSE", "strasse"),
@@ -169,6 +246,7 @@ mod tests {
             ("Tiếng Việt", "tieng viet"),
             ("Buch\u{ad}handel", "buchhandel"),
             ("ガラス", "カラス"),
+            ("O´Neill, Hawaiʻi, OʼBrien", "o'neill, hawai'i, o'brien"),
             ("", ""),
         ] {
             assert_eq!(fold(text), folded, "{text:?}");
@@ -176,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_runs_of_letters_and_digits() {
+    fn words_are_sequences_of_letters_and_digits() {
         let words = |text| {
             let mut words = Vec::new();
             each_word(text, |word| words.push(word.to_owned()));
@@ -184,18 +262,57 @@ mod tests {
         };
         assert_eq!(
             words("O'Reilly: C++ & TCP/IP, 2nd ed."),
-            ["o", "reilly", "c", "tcp", "ip", "2nd", "ed"]
+            ["o", "reilly", "oreilly", "c", "tcp", "ip", "2nd", "ed"]
         );
+        assert_eq!(words("U.S. 3.5 mm"), ["u", "s", "us", "3", "5", "mm"]);
+        assert_eq!(words("rock-’n’-roll"), ["rock", "n", "roll", "rocknroll"]);
         assert_eq!(words("東京大学"), ["東京大学", "京大学", "大学", "学"]);
         assert_eq!(words("第3章x"), ["第3章x", "3章x", "章x", "x"]);
         assert_eq!(words("日本 Kyōto"), ["日本", "本", "kyoto"]);
+        assert_eq!(
+            words("HowToÜben: TCP"),
+            ["howtouben", "tcp", "touben", "uben"],
+            "capitals start words"
+        );
         assert_eq!(words(" -- "), [""; 0]);
         assert_eq!(words(&"a".repeat(100)), ["a".repeat(32)]);
-        assert_eq!(query_words("Ober 大学 ober"), ["ober", "大学", "ober"]);
     }
 
     #[test]
-    fn folding_twice_changes_nothing_and_ascii_has_no_other_rules() {
+    fn query_word_matches_parts_or_compound() {
+        let matches = |query, text| {
+            let mut missing = query_words(query);
+            each_word(text, |word| missing.retain(|wanted| !wanted.begins(word)));
+            missing.is_empty()
+        };
+        for (query, text) in [
+            ("oreilly", "O'Reilly"),
+            ("o'reilly", "OReilly"),
+            ("O’Reilly", "O Reilly"),
+            ("wifi", "Wi-Fi"),
+            ("wi-fi", "WiFi"),
+            ("Distributed-Systems", "Systems, distributed"),
+            ("email", "E-Mail"),
+            ("drivers", "Driver's licence"),
+            ("oneill", "O´Neill"),
+            ("o'neill", "O`Neill"),
+            ("hawaii", "Hawaiʻi"),
+            ("distributed sys", "DistributedSystems"),
+            ("distributedsystems", "DistributedSystems"),
+            ("us", "U.S. history"),
+            ("9783161484100", "ISBN 978-3-16-148410-0"),
+            ("978-3-16-148410-0", "ISBN 9783161484100"),
+            ("978-3-16", "ISBN 9783161484100"),
+        ] {
+            assert!(matches(query, text), "{query:?} does not find {text:?}");
+        }
+        assert!(!matches("wi-fi", "Wi"));
+        assert!(!matches("35", "3.5 mm"));
+        assert!(!matches("stems", "DistributedSystems"));
+    }
+
+    #[test]
+    fn fold_is_idempotent_and_equal_for_ascii() {
         let mut random = ChaCha8Rng::seed_from_u64(7);
         for _ in 0..20_000 {
             let text: String =
@@ -208,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn titles_compare_as_their_keys_do() {
+    fn titles_compare_like_their_keys() {
         let mut random = ChaCha8Rng::seed_from_u64(8);
         for _ in 0..20_000 {
             let mut title = |most: usize| -> String {

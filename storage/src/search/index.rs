@@ -1,23 +1,22 @@
-//! The index: segments, newest last, each of which hides what older ones say of its items.
+//! The search index: a list of segments. The items of a newer segment replace those in older ones.
 
 use std::sync::Arc;
 
-use super::{
-    bits::Bits, listing::Words, lookup::Search, order::Orders, relisted::Mark, segment::Segment,
-};
-use crate::state::State;
+use super::{bits::Bits, listing::Words, lookup::Search, segment::Segment, sorted::SortedItems};
+use crate::{changed_items::Mark, state::State};
 
-/// Items of a segment that is made in one go: what a build needs besides the index stays small.
+/// Items of a segment that is built in one step. Limits the memory that a build needs besides the
+/// index.
 const SEGMENT_ITEMS: usize = 1 << 16;
-/// A segment is merged with the one before unless that is so many times as large. An item is then
-/// written a logarithmic number of times, and there is a logarithmic number of segments.
+/// A new segment is merged with the one before it unless that one is at least this many times
+/// larger. So the number of segments, and the number of times that an item is written, are
+/// logarithmic.
 const GROWTH: usize = 2;
 
-/// Which items have which words, and the items in order, as of some state. A value: a later one
-/// shares what did not change.
+/// The words and the sorted items of a state. A value: a newer index shares the unchanged segments.
 #[derive(Debug, Clone)]
 pub struct Index {
-    /// How much of what the state notes is in it.
+    /// The position in the state's changed items up to which the index is complete.
     covers: Mark,
     layers: Vec<Layer>,
 }
@@ -25,32 +24,33 @@ pub struct Index {
 #[derive(Debug, Clone)]
 pub(super) struct Layer {
     pub(super) segment: Arc<Segment>,
-    /// Those of which a newer segment tells.
+    /// The items that a newer segment contains as well.
     pub(super) hidden: Bits,
-    /// `None` only while an index is made: what is merged away in it is never sorted.
-    orders: Option<Arc<Orders>>,
+    /// `None` only during a build, because segments that are merged again are not sorted.
+    sorted: Option<Arc<SortedItems>>,
 }
 
 impl Layer {
     fn new(segment: Segment) -> Self {
-        let hidden = Bits::none(segment.len());
-        Self { segment: Arc::new(segment), hidden, orders: None }
+        let hidden = Bits::empty(segment.len());
+        Self { segment: Arc::new(segment), hidden, sorted: None }
     }
 
-    pub(super) fn orders(&self) -> &Orders {
-        self.orders.as_deref().expect("an index is not given out before it is sorted")
+    pub(super) fn sorted(&self) -> &SortedItems {
+        self.sorted.as_deref().expect("a finished index is sorted")
     }
 }
 
 impl Index {
-    /// An index of a state: the one before with what changed since, or a new one. `None` when the
-    /// one before has it all.
+    /// Updates an index to a state, or builds one. `None` if the existing index is up to date.
     ///
-    /// The first takes some seconds for a million items, a later one what the changes cost.
+    /// A build takes some seconds for a million items. The cost of an update depends on the number
+    /// of changes.
     pub fn advance(before: Option<&Self>, state: &State) -> Option<Self> {
-        let behind = before.and_then(|index| Some((index, state.relisted.since(&index.covers)?)));
-        let covers = state.relisted.mark();
-        let Some((before, relisted)) = behind else {
+        let behind =
+            before.and_then(|index| Some((index, state.changed_items.since(&index.covers)?)));
+        let covers = state.changed_items.mark();
+        let Some((before, changed_items)) = behind else {
             let mut index = Self { covers, layers: Vec::new() };
             let mut items = state.items.iter().map(|(id, item)| (*id, Some(&**item))).peekable();
             while items.peek().is_some() {
@@ -60,11 +60,11 @@ impl Index {
             index.sort(state);
             return Some(index);
         };
-        if relisted.is_empty() {
+        if changed_items.is_empty() {
             return None;
         }
         let mut index = Self { covers, layers: before.layers.clone() };
-        for ids in relisted.chunks(SEGMENT_ITEMS) {
+        for ids in changed_items.chunks(SEGMENT_ITEMS) {
             let items = ids.iter().map(|id| (*id, state.items.get(id).map(|item| &**item)));
             index.add(Segment::of(items));
         }
@@ -84,9 +84,9 @@ impl Index {
         self.merge_while(|older, newer| older < newer * GROWTH);
     }
 
-    fn merge_while(&mut self, wanted: impl Fn(usize, usize) -> bool) {
+    fn merge_while(&mut self, should_merge: impl Fn(usize, usize) -> bool) {
         while let [.., older, newer] = &self.layers[..]
-            && wanted(older.segment.len(), newer.segment.len())
+            && should_merge(older.segment.len(), newer.segment.len())
         {
             let all = self.layers.len() == 2;
             let merged = Segment::merge(&older.segment, &newer.segment, all);
@@ -95,18 +95,18 @@ impl Index {
         }
     }
 
-    /// Sorts the segments that are new. Once all that was relisted is in them: what is not hidden is
-    /// then as the state has it.
+    /// Sorts the new segments. All changed items must have been added: only then does the state
+    /// have the values of every visible item.
     fn sort(&mut self, state: &State) {
-        for layer in self.layers.iter_mut().filter(|layer| layer.orders.is_none()) {
-            layer.orders = Some(Arc::new(Orders::of(&layer.segment, &layer.hidden, state)));
+        for layer in self.layers.iter_mut().filter(|layer| layer.sorted.is_none()) {
+            layer.sorted = Some(Arc::new(SortedItems::of(&layer.segment, &layer.hidden, state)));
         }
     }
 
     /// Bytes in memory.
     pub fn bytes(&self) -> usize {
         let layer =
-            |layer: &Layer| layer.segment.bytes() + layer.hidden.bytes() + layer.orders().bytes();
+            |layer: &Layer| layer.segment.bytes() + layer.hidden.bytes() + layer.sorted().bytes();
         self.layers.iter().map(layer).sum()
     }
 
@@ -115,14 +115,14 @@ impl Index {
         self.layers.len()
     }
 
-    /// What a search, or a page in order, looks at in a state. `None` when the index says nothing of
-    /// this one.
+    /// A search in a state, or a scan in sorted order. `None` if the index does not belong to this
+    /// state.
     pub(super) fn search<'a>(
         &'a self,
         state: &'a State,
         words: Option<&'a Words>,
     ) -> Option<Search<'a>> {
-        let uncovered = state.relisted.since(&self.covers)?;
+        let uncovered = state.changed_items.since(&self.covers)?;
         Some(Search::new(state, words, &self.layers, uncovered))
     }
 }

@@ -1,26 +1,22 @@
-//! Which items are asked for, and in which order.
+//! The filters and the sort order of a listing.
 
 use std::{cmp::Ordering, sync::Arc};
 
-use super::fold::{compare_title, each_word, query_words, title_key};
-use crate::{
-    catalog::{Item, ItemId},
-    codec,
-};
+use super::fold::{QueryWord, compare_title, each_word, query_words, title_key};
+use crate::{catalog::Item, codec, ids::ItemId};
 
-/// The longest text of a search, in bytes of UTF-8.
+/// The longest text of a query, in bytes of UTF-8.
 pub const QUERY_BYTES_MAX: usize = 200;
-/// The most words of a search.
+/// The most words of a query.
 const QUERY_WORDS_MAX: usize = 10;
-/// Tag of the hash that tells one listing from another.
+/// The beginning of no word, because words consist of letters and digits.
+const IN_NO_WORD: &str = " ";
+/// The tag for the hashes that identify listings.
 const LISTING_TAG: u8 = 100;
 
-/// What is wrong with the text of a search.
+/// An error in the text of a query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum QueryError {
-    /// There is no letter and no digit in it.
-    #[error("has no word")]
-    NoWord,
     /// It is too long.
     #[error("is longer than {QUERY_BYTES_MAX} bytes")]
     TooLong,
@@ -29,27 +25,27 @@ pub enum QueryError {
     TooManyWords,
 }
 
-/// The words of a search, folded. An item matches when each of them begins a word of its title or
-/// its topic.
+/// The normalized words of a query. An item matches if its title or topic has, for each of them, a
+/// word that begins with it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Words(Vec<String>);
+pub struct Words(Vec<QueryWord>);
 
 impl Words {
-    /// Reads the text of a search.
+    /// Parses the text of a query. One without letters and digits matches no item.
     pub fn parse(text: &str) -> Result<Self, QueryError> {
         if text.len() > QUERY_BYTES_MAX {
             return Err(QueryError::TooLong);
         }
         let mut words = query_words(text);
         match words.len() {
-            0 => return Err(QueryError::NoWord),
+            0 => words.push(QueryWord { prefix: IN_NO_WORD.to_owned(), joined: None }),
             1..=QUERY_WORDS_MAX => {}
             _ => return Err(QueryError::TooManyWords),
         }
         words.sort_unstable();
-        // What begins with the next word begins with this one as well, where that does.
+        // A word is redundant if another one has it as a prefix.
         words.dedup_by(|next, word| {
-            let implied = next.starts_with(word.as_str());
+            let implied = next.beginnings().all(|beginning| word.begins(beginning));
             if implied {
                 std::mem::swap(next, word);
             }
@@ -58,47 +54,47 @@ impl Words {
         Ok(Self(words))
     }
 
-    pub(super) fn prefixes(&self) -> &[String] {
+    pub(super) fn as_slice(&self) -> &[QueryWord] {
         &self.0
     }
 
     pub(super) fn are_in(&self, item: &Item) -> bool {
-        let mut missing: Vec<&String> = self.0.iter().collect();
+        let mut missing: Vec<&QueryWord> = self.0.iter().collect();
         for text in [&item.title, &item.topic] {
-            each_word(text, |word| missing.retain(|prefix| !word.starts_with(prefix.as_str())));
+            each_word(text, |word| missing.retain(|wanted| !wanted.begins(word)));
         }
         missing.is_empty()
     }
 }
 
-/// What items are ordered by. Items that are equal in it are in the order of their numbers.
+/// The sort criterion. Items with equal values are sorted by number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum SortBy {
-    /// Their numbers.
+    /// The number.
     #[default]
     Id,
-    /// Their titles, folded as for a search.
+    /// The title, normalized as for a search.
     Title,
-    /// Their prices.
+    /// The price.
     Price,
-    /// The log time of their last change.
+    /// The log time of the last change.
     Updated,
 }
 
-/// An order of items.
+/// A sort order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Sort {
-    /// By what.
+    /// The criterion.
     pub by: SortBy,
-    /// From the greatest on, those that are equal too.
+    /// Reverses the order, also of items with equal values.
     pub descending: bool,
 }
 
 impl Sort {
-    /// The names of all orders in the interface; each with `-` before it is the reverse.
+    /// The names of all criteria in the API. The prefix `-` reverses the order.
     pub const NAMES: [&'static str; 4] = ["id", "title", "price", "updated"];
 
-    /// The order of this name.
+    /// The sort order with this name.
     pub fn parse(name: &str) -> Option<Self> {
         let (name, descending) = match name.strip_prefix('-') {
             Some(name) => (name, true),
@@ -123,7 +119,7 @@ impl Sort {
         }
     }
 
-    /// Compares an item with a place in this order.
+    /// Compares an item with a position in this order.
     pub(super) fn compare(self, item: &Item, position: &Position) -> Ordering {
         let by_key = match (&position.key, self.by) {
             (SortKey::Text(key), SortBy::Title) => compare_title(&item.title, key),
@@ -137,63 +133,71 @@ impl Sort {
     }
 }
 
-/// What an item is ordered by.
+/// The value that an item is sorted by.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SortKey {
     /// A number, price or time.
     Number(u64),
-    /// A folded title.
+    /// A normalized title.
     Text(String),
 }
 
-/// A place in a listing: that of an item as it was when it was listed.
+/// A position in a listing: that of an item with the values that it had when it was listed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
-    /// What the item was ordered by.
+    /// The value that the item was sorted by.
     pub key: SortKey,
-    /// The item.
+    /// The item's number.
     pub id: ItemId,
 }
 
-/// Which items, in which order.
+/// The filters and the sort order of a listing.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Listing {
-    /// Those of exactly this topic.
+    /// Items with this topic.
     pub topic: Option<String>,
-    /// Those with all of these words.
+    /// Items with all these words.
     pub words: Option<Words>,
-    /// Those that can be bought now, or those that cannot.
+    /// Items that are available, or that are not.
     pub in_stock: Option<bool>,
-    /// The one with this SKU.
+    /// Items with fewer available units.
+    pub available_below: Option<u64>,
+    /// The item with this SKU.
     pub sku: Option<String>,
-    /// The order.
+    /// The sort order.
     pub sort: Sort,
 }
 
-/// A page of items, and where the next one begins.
+/// A page of items.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListingPage {
     /// The items.
     pub rows: Vec<Arc<Item>>,
-    /// The place after which the next page begins; `None` on the last one.
+    /// The next page starts after this position; `None` on the last one.
     pub next: Option<Position>,
 }
 
 impl Listing {
-    /// Tells this listing from others: the same for two that list the same items in the same order.
+    /// Identifies the listing: equal for listings with the same items in the same order.
     pub fn fingerprint(&self) -> u128 {
-        let words = self.words.as_ref().map(Words::prefixes);
+        // Without `joined`, which earlier versions do not have, so that their cursors stay valid.
+        let prefixes = |words: &Words| words.0.iter().map(|word| word.prefix.clone()).collect();
+        let words: Option<Vec<String>> = self.words.as_ref().map(prefixes);
         let sort = (self.sort.by as u8, self.sort.descending);
         let mut bytes = codec::encode(&(&self.topic, words, self.in_stock, sort));
-        // Without one, the cursors that earlier versions gave stay valid.
+        // A listing without these filters keeps its fingerprint, so that cursors from earlier
+        // versions stay valid.
         if let Some(sku) = &self.sku {
             bytes.extend(codec::encode(sku));
+        }
+        if let Some(units) = self.available_below {
+            bytes.extend(codec::encode(&("available_below", units)));
         }
         codec::hash128(LISTING_TAG, &bytes)
     }
 
-    /// Whether a place can be one of this listing.
-    pub fn takes(&self, position: &Position) -> bool {
+    /// Whether a position can belong to this listing.
+    pub fn accepts(&self, position: &Position) -> bool {
         match (&position.key, self.sort.by) {
             (SortKey::Number(number), SortBy::Id) => *number == position.id,
             (SortKey::Number(_), SortBy::Price | SortBy::Updated) => true,
@@ -202,27 +206,32 @@ impl Listing {
         }
     }
 
-    /// Whether the page can take long: some milliseconds, or where there is no index yet, and by the
-    /// last change always, a look at each item. At a million that is some tenths of a second, so it
-    /// is no work for a thread that serves others.
-    pub fn is_long(&self) -> bool {
-        self.sort.by != SortBy::Id || self.words.is_some() || self.in_stock.is_some()
+    /// Whether the page may take long: some milliseconds usually, and some tenths of a second for a
+    /// million items if every item must be checked. That is the case without an index, and always
+    /// when sorting by the last change. Such pages must not block a thread that serves other
+    /// requests.
+    pub fn may_be_slow(&self) -> bool {
+        self.sort.by != SortBy::Id
+            || self.words.is_some()
+            || self.in_stock.is_some()
+            || self.available_below.is_some()
     }
 
-    /// Whether an item has what is asked for besides the words.
-    pub(super) fn wants(&self, item: &Item) -> bool {
+    /// Whether an item matches all filters except the words.
+    pub(super) fn matches_filters(&self, item: &Item) -> bool {
         self.topic.as_deref().is_none_or(|topic| *item.topic == *topic)
             && self.sku.as_deref().is_none_or(|sku| item.sku.as_deref() == Some(sku))
-            && self.wants_stock(item)
+            && self.matches_stock(item)
     }
 
-    /// Whether an item is in stock, or is not, as is asked for.
-    pub(super) fn wants_stock(&self, item: &Item) -> bool {
+    /// Whether an item matches the filters for availability.
+    pub(super) fn matches_stock(&self, item: &Item) -> bool {
         self.in_stock.is_none_or(|wanted| (item.available() > 0) == wanted)
+            && self.available_below.is_none_or(|units| item.available() < units)
     }
 }
 
-/// An item with its place in the page.
+/// An item with its position in the listing.
 pub(super) struct Ranked {
     sort: Sort,
     pub(super) position: Position,

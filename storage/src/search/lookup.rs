@@ -1,33 +1,33 @@
-//! What an index says of a state: which items have some words.
+//! The lookup of words in an index.
 
-use std::{
-    ops::{Range, RangeInclusive},
-    sync::Arc,
+use std::{ops::RangeInclusive, sync::Arc};
+
+use super::{
+    index::Layer,
+    listing::Words,
+    segment::{Ordinals, WordRanges},
 };
+use crate::{catalog::Item, ids::ItemId, state::State};
 
-use super::{dictionary::wide, index::Layer, listing::Words};
-use crate::{
-    catalog::{Item, ItemId},
-    state::State,
-};
-
-/// From this share of a segment's items on, all are looked at one by one: a page is full soon.
+/// If more than this share of a segment's items have a word, all items are checked in order: the
+/// first ones fill a page.
 const COMMON: usize = 32;
 
-/// The items with some words, or all, by an index and what it does not cover yet.
+/// The items of a state that match the words of a query (or all items), from an index and from the
+/// items that it does not cover.
 pub(super) struct Search<'a> {
     pub(super) state: &'a State,
     words: Option<&'a Words>,
     pub(super) parts: Vec<Part<'a>>,
-    /// Sorted.
+    /// Items that the index does not cover, sorted.
     uncovered: Vec<ItemId>,
 }
 
-/// The items of one segment.
+/// The matches in one segment.
 pub(super) struct Part<'a> {
     pub(super) layer: &'a Layer,
-    /// The words that begin with each word of the search. `None` where nothing can match.
-    pub(super) ranges: Option<Vec<Range<u32>>>,
+    /// For each word of the query, the words that begin with it. `None` if no item can match.
+    pub(super) ranges: Option<Vec<WordRanges>>,
 }
 
 impl<'a> Search<'a> {
@@ -37,18 +37,18 @@ impl<'a> Search<'a> {
         layers: &'a [Layer],
         uncovered: Vec<ItemId>,
     ) -> Self {
-        let prefixes = words.map_or(&[][..], Words::prefixes);
+        let query = words.map_or(&[][..], Words::as_slice);
         let parts = layers.iter();
-        let parts = parts.map(|layer| Part { layer, ranges: layer.segment.prefixes(prefixes) });
+        let parts = parts.map(|layer| Part { layer, ranges: layer.segment.find_words(query) });
         Self { state, words, parts: parts.collect(), uncovered }
     }
 
-    /// How many items of the segments have to be looked at, at most, for those with all the words.
+    /// The most items of the segments that can match.
     pub(super) fn candidates(&self) -> usize {
         self.parts.iter().map(Part::candidates).sum()
     }
 
-    /// Whether an item of the state has all the words.
+    /// Whether an item of the state matches.
     pub(super) fn matches(&self, item: &Item) -> bool {
         if !self.covers(item.id) {
             return self.words.is_none_or(|words| words.are_in(item));
@@ -60,18 +60,18 @@ impl<'a> Search<'a> {
         found.unwrap_or(false)
     }
 
-    /// Whether what the segments say of an item is still so.
+    /// Whether the segments have the current values of an item.
     pub(super) fn covers(&self, id: ItemId) -> bool {
         self.uncovered.binary_search(&id).is_err()
     }
 
-    /// The items that the segments say nothing right of, whichever words they have.
+    /// The items whose current values are not in the segments, matching or not.
     pub(super) fn uncovered(&self) -> impl Iterator<Item = &'a Arc<Item>> {
         self.uncovered.iter().filter_map(|id| self.state.items.get(id))
     }
 
-    /// The items in a range of numbers that have all the words, of which there is one, in order or in
-    /// reverse.
+    /// The numbers of the matching items in a range, in ascending or descending order. The query
+    /// must have at least one word.
     pub(super) fn ids<'s>(
         &'s self,
         range: &RangeInclusive<ItemId>,
@@ -95,8 +95,9 @@ impl<'a> Search<'a> {
         merged(runs, descending)
     }
 }
+
 impl<'a> Part<'a> {
-    /// How many items have to be looked at, at most, for those with all the words.
+    /// The most items of the segment that can match.
     pub(super) fn candidates(&self) -> usize {
         let len = self.layer.segment.len();
         match &self.ranges {
@@ -105,23 +106,23 @@ impl<'a> Part<'a> {
         }
     }
 
-    /// For each word of the search the ordinals of the items with it: unsorted, and with repetitions.
-    pub(super) fn lists(&self) -> Vec<&'a [u32]> {
+    /// For each word of the query, the items with it.
+    pub(super) fn lists(&self) -> Vec<Ordinals<'a>> {
         let with_any = |range| self.layer.segment.with_any(range);
         self.ranges.iter().flatten().map(with_any).collect()
     }
 
-    /// How long these lists are together.
+    /// The total length of these lists.
     pub(super) fn entries(&self) -> usize {
         self.lists().iter().map(|list| list.len()).sum()
     }
 
-    /// The one of the word that fewest have, if there is a word.
-    fn rarest(&self) -> Option<&'a [u32]> {
+    /// The shortest of these lists, if the query has words.
+    fn rarest(&self) -> Option<Ordinals<'a>> {
         self.lists().into_iter().min_by_key(|list| list.len())
     }
 
-    /// Whether an item has all the words.
+    /// Whether an item has all words of the query.
     pub(super) fn has_all(&self, ordinal: usize) -> bool {
         self.ranges.as_ref().is_some_and(|ranges| self.layer.segment.has_all(ordinal, ranges))
     }
@@ -136,9 +137,8 @@ impl<'a> Part<'a> {
         if rarest.len() > self.layer.segment.len() / COMMON {
             return Box::new(within.filter(wanted));
         }
-        let ordinals = rarest.iter().map(|ordinal| wide(*ordinal));
         let mut ordinals: Vec<usize> =
-            ordinals.filter(|ordinal| within.contains(ordinal)).collect();
+            rarest.iter().filter(|ordinal| within.contains(ordinal)).collect();
         ordinals.sort_unstable();
         ordinals.dedup();
         Box::new(ordinals.into_iter().filter(wanted))
@@ -151,8 +151,8 @@ fn directed<'a>(ids: impl DoubleEndedIterator<Item = ItemId> + 'a, descending: b
     if descending { Box::new(ids.rev()) } else { Box::new(ids) }
 }
 
-/// One row of several that are sorted and have nothing in common. They are few: the next number is
-/// looked for in all of them.
+/// Merges sorted lists without common numbers. There are only a few lists, so each step checks all
+/// of them.
 fn merged(mut runs: Vec<Run<'_>>, descending: bool) -> impl Iterator<Item = ItemId> {
     let mut heads: Vec<Option<ItemId>> = runs.iter_mut().map(Iterator::next).collect();
     std::iter::from_fn(move || {

@@ -1,10 +1,10 @@
-//! Finding items by words, and listing them in any order.
+//! Search and sorted listings of items.
 //!
-//! The [`Index`] is derived from the state, and lies beside it: it is built behind the applies, in
-//! immutable segments that are merged as they grow, and how far it has come is nobody's outcome. The
-//! state only notes which items changed what they are found or sorted by (`Relisted`). A [`Listing`]
-//! takes what the index covers from there and looks at the rest itself, so that an answer is exactly
-//! right for its view, with an old index and with none.
+//! The [`Index`] is derived from the state, but not part of it. It consists of immutable segments,
+//! and is updated in the background after entries are applied. The state only records which items
+//! changed in a way that matters to the index (`ChangedItems`). A [`Listing`] uses the index for
+//! the items that it covers and checks the others itself. So a result is always exact for its view,
+//! with a stale index or without any.
 
 mod bits;
 mod dictionary;
@@ -12,17 +12,15 @@ mod fold;
 mod index;
 mod listing;
 mod lookup;
-mod order;
 mod page;
-mod relisted;
 mod segment;
+mod segment_scan;
+mod sorted;
 #[cfg(test)]
 mod tests;
-mod walk;
 
 pub use fold::fold;
 pub use index::Index;
 pub use listing::{
     Listing, ListingPage, Position, QUERY_BYTES_MAX, QueryError, Sort, SortBy, SortKey, Words,
 };
-pub(crate) use relisted::Relisted;

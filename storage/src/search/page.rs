@@ -1,4 +1,4 @@
-//! Pages of items that are filtered, searched and sorted: which items are looked at for one.
+//! Pages of listings. Selects the cheapest way to find the items of a page.
 
 use std::{collections::BinaryHeap, ops::RangeInclusive, sync::Arc};
 
@@ -6,27 +6,23 @@ use super::{
     index::Index,
     listing::{Listing, ListingPage, Position, Ranked, SortBy, SortKey},
     lookup::Search,
-    order::Kept,
-    walk::Walk,
+    segment_scan::SegmentScan,
+    sorted::SortedBy,
 };
-use crate::{
-    catalog::{Item, ItemId},
-    query::View,
-    state::State,
-};
+use crate::{catalog::Item, ids::ItemId, query::View, state::State};
 
-/// Up to this many, and up to this share of all items, those that may match are sorted for a page. Of
-/// more, a page is met sooner in the order that the index keeps.
-const FEW: usize = 16;
-const FEW_SHARE: usize = 1024;
+/// The most candidates that are sorted for a page, as a number and as a share of all items. With
+/// more of them, a scan of the sorted index fills the page sooner.
+const SORT_MAX: usize = 16;
+const SORT_SHARE: usize = 1024;
 
 impl View {
-    /// A page of a listing, of the items after a place in it.
+    /// A page of a listing, after a position.
     ///
-    /// The index must have been taken before the view, and makes no difference to the answer: without
-    /// one, or with one that says nothing of this view, every item is looked at. With an index the
-    /// work ends with the page in the order of numbers, titles and prices; by the last change all
-    /// that matches is looked at first.
+    /// `index` must be from before the view. It does not affect the result: without an index, or
+    /// with one that does not belong to this state, every item is checked. With an index, the scan
+    /// stops at the end of the page if the listing is sorted by number, title or price. When sorted
+    /// by the last change, all matching items are read.
     pub fn listing(
         &self,
         index: Option<&Index>,
@@ -34,35 +30,37 @@ impl View {
         after: Option<&Position>,
         limit: usize,
     ) -> ListingPage {
-        let (state, kept) = (&self.state, Kept::of(listing.sort.by));
-        let index = index.filter(|_| kept.is_some() || listing.words.is_some());
+        let (state, sorted_by) = (&self.state, SortedBy::of(listing.sort.by));
+        let index = index.filter(|_| sorted_by.is_some() || listing.words.is_some());
         let search = index.and_then(|index| index.search(state, listing.words.as_ref()));
-        let pages = Pages { state, listing, after, limit, search: search.as_ref() };
-        let (source, count) = pages.fewest();
-        match (&search, kept) {
-            (Some(search), Some(kept)) if count > pages.few() => pages.in_order(search, kept),
-            _ if listing.sort.by == SortBy::Id => pages.by_number(source),
-            _ => pages.sorted(source),
+        let query = PageQuery { state, listing, after, limit, search: search.as_ref() };
+        let (source, count) = query.smallest_source();
+        match (&search, sorted_by) {
+            (Some(search), Some(sorted_by)) if count > query.sort_max() => {
+                query.in_order(search, sorted_by)
+            }
+            _ if listing.sort.by == SortBy::Id => query.by_number(source),
+            _ => query.sorted(source),
         }
     }
 }
 
-/// Where the items come from that are looked at.
+/// The source of the checked items.
 #[derive(Debug, Clone, Copy)]
 enum Source {
     All,
-    /// Those of the topic.
+    /// The items of the topic.
     Topic,
-    /// The one with the SKU.
+    /// The item with the SKU.
     Sku,
-    /// Those with the words, by the index.
+    /// The items with the words, from the index.
     Words,
-    /// Those that are sold out or held.
+    /// The items that are sold out or reserved.
     Unavailable,
 }
 
-/// What a page is made from.
-struct Pages<'a> {
+/// The parameters of a page.
+struct PageQuery<'a> {
     state: &'a State,
     listing: &'a Listing,
     after: Option<&'a Position>,
@@ -72,19 +70,20 @@ struct Pages<'a> {
 
 type Items<'s> = Box<dyn Iterator<Item = &'s Arc<Item>> + 's>;
 
-impl<'a> Pages<'a> {
-    fn few(&self) -> usize {
-        FEW.max(self.state.items.len() / FEW_SHARE)
+impl<'a> PageQuery<'a> {
+    fn sort_max(&self) -> usize {
+        SORT_MAX.max(self.state.items.len() / SORT_SHARE)
     }
 
-    /// The source with the fewest items, and how many they are at most.
-    fn fewest(&self) -> (Source, usize) {
+    /// The source with the fewest items, and their maximum number.
+    fn smallest_source(&self) -> (Source, usize) {
         let (state, listing) = (self.state, self.listing);
         let of_topic = |topic: &String| state.topics.get(&**topic).map_or(0, |ids| ids.len());
         let of_words = self.search.filter(|_| listing.words.is_some()).map(Search::candidates);
-        // They are gathered and sorted before the first is known, as no others are.
+        // Unlike the others, this source must be collected and sorted before it yields the first
+        // item.
         let unavailable = Some(state.sold_out.len() + state.expiries.len())
-            .filter(|n| listing.in_stock == Some(false) && *n <= self.few());
+            .filter(|n| listing.in_stock == Some(false) && *n <= self.sort_max());
         let sources = [
             (Source::Sku, listing.sku.as_ref().map(|_| 1)),
             (Source::Topic, listing.topic.as_ref().map(of_topic)),
@@ -95,7 +94,7 @@ impl<'a> Pages<'a> {
         counted.min_by_key(|(_, count)| *count).unwrap_or((Source::All, usize::MAX))
     }
 
-    /// The items of a source with numbers in a range, in the order of the numbers or in reverse.
+    /// The items of a source in a range of numbers, in ascending or descending order.
     fn items(&self, source: Source, range: &RangeInclusive<ItemId>) -> Items<'_> {
         let (state, descending) = (self.state, self.listing.sort.descending);
         let topic = self.listing.topic.as_deref().and_then(|topic| state.topics.get(topic));
@@ -127,8 +126,8 @@ impl<'a> Pages<'a> {
     }
 
     /// Whether an item of a source belongs to the listing.
-    fn wants(&self, source: Source, item: &Item) -> bool {
-        self.listing.wants(item)
+    fn matches(&self, source: Source, item: &Item) -> bool {
+        self.listing.matches_filters(item)
             && match (source, &self.listing.words, self.search) {
                 (Source::Words, _, _) | (_, None, _) => true,
                 (_, Some(_), Some(search)) => search.matches(item),
@@ -136,7 +135,7 @@ impl<'a> Pages<'a> {
             }
     }
 
-    /// The page in the order of the numbers.
+    /// A page sorted by number.
     fn by_number(&self, source: Source) -> ListingPage {
         let range = match self.after.map(|position| position.id) {
             None => Some(0..=ItemId::MAX),
@@ -144,7 +143,7 @@ impl<'a> Pages<'a> {
             Some(id) => id.checked_add(1).map(|first| first..=ItemId::MAX),
         };
         let Some(range) = range else { return ListingPage { rows: Vec::new(), next: None } };
-        let wanted = self.items(source, &range).filter(|item| self.wants(source, item));
+        let wanted = self.items(source, &range).filter(|item| self.matches(source, item));
         let mut rows: Vec<Arc<Item>> = wanted.take(self.limit + 1).cloned().collect();
         let more = rows.len() > self.limit;
         rows.truncate(self.limit);
@@ -153,21 +152,23 @@ impl<'a> Pages<'a> {
         ListingPage { rows, next }
     }
 
-    /// The page in any order, by looking at all items of a source.
+    /// A page in any order. Checks all items of a source.
     fn sorted(&self, source: Source) -> ListingPage {
         let items = self.items(source, &(0..=ItemId::MAX));
-        self.page(self.least(items, |item| self.wants(source, item)))
+        self.page(self.first_ranked(items, |item| self.matches(source, item)))
     }
 
-    /// The page in an order that the segments of an index keep, by going through them side by side.
-    fn in_order(&self, search: &Search<'_>, kept: Kept) -> ListingPage {
+    /// A page in an order for which the segments of the index are sorted. Merges the scans of all
+    /// segments.
+    fn in_order(&self, search: &Search<'_>, sorted_by: SortedBy) -> ListingPage {
         let (listing, sort) = (self.listing, self.listing.sort);
         let mut runs: Vec<Box<dyn Iterator<Item = Ranked> + '_>> = Vec::new();
         for part in &search.parts {
-            let walk = Walk::new(search, part, listing, kept, self.after, self.limit);
-            runs.push(Box::new(walk.map(move |item| Ranked::new(sort, item))));
+            let scan = SegmentScan::new(search, part, listing, sorted_by, self.after, self.limit);
+            runs.push(Box::new(scan.map(move |item| Ranked::new(sort, item))));
         }
-        let uncovered = self.least(search.uncovered(), |item| self.wants(Source::All, item));
+        let uncovered =
+            self.first_ranked(search.uncovered(), |item| self.matches(Source::All, item));
         runs.push(Box::new(uncovered.into_iter()));
         let mut heads: Vec<Option<Ranked>> = runs.iter_mut().map(Iterator::next).collect();
         let mut ranked = Vec::new();
@@ -180,30 +181,30 @@ impl<'a> Pages<'a> {
         self.page(ranked)
     }
 
-    /// The wanted items that come first of what comes in any order, one more than the page has.
-    fn least<'s>(
+    /// The first matching items after the position, one more than the page has.
+    fn first_ranked<'s>(
         &self,
         items: impl Iterator<Item = &'s Arc<Item>>,
         wanted: impl Fn(&Item) -> bool,
     ) -> Vec<Ranked> {
         let (sort, limit) = (self.listing.sort, self.limit);
-        let mut kept: BinaryHeap<Ranked> = BinaryHeap::with_capacity(limit.min(1024) + 1);
+        let mut first_items: BinaryHeap<Ranked> = BinaryHeap::with_capacity(limit.min(1024) + 1);
         for item in items {
             let is_after = |position: &Position| sort.compare(item, position).is_gt();
-            let last = kept.peek().filter(|_| kept.len() > limit);
+            let last = first_items.peek().filter(|_| first_items.len() > limit);
             let is_before = |last: &Ranked| sort.compare(item, &last.position).is_lt();
-            // To fold a title costs more than to compare it.
+            // Comparing titles is cheaper than normalizing them.
             if self.after.is_none_or(is_after) && last.is_none_or(is_before) && wanted(item) {
-                if kept.len() > limit {
-                    kept.pop();
+                if first_items.len() > limit {
+                    first_items.pop();
                 }
-                kept.push(Ranked::new(sort, item));
+                first_items.push(Ranked::new(sort, item));
             }
         }
-        kept.into_sorted_vec()
+        first_items.into_sorted_vec()
     }
 
-    /// The page of the items that come next, where one more than it has says that it is not the last.
+    /// The page with these items. An additional item shows that there is a next page.
     fn page(&self, mut ranked: Vec<Ranked>) -> ListingPage {
         let more = ranked.len() > self.limit;
         ranked.truncate(self.limit);

@@ -1,39 +1,57 @@
-//! A part of the index: some items with their words and topics, both ways, never changed once made.
+//! An immutable part of the search index: some items with their words and topics.
 
 use std::ops::{Range, RangeInclusive};
 
 use super::{
     bits::Bits,
-    dictionary::{Dictionary, Numbering, Rows, narrow, wide},
-    fold::each_word,
+    dictionary::{Dictionary, Numbering, Rows, to_u32, to_usize},
+    fold::{QueryWord, each_word},
 };
-use crate::catalog::{Item, ItemId};
+use crate::{catalog::Item, ids::ItemId};
 
-/// In place of its topic, that an item is gone.
-const GONE: u32 = u32::MAX;
-/// Items that are gone through one by one before a search halves what is left.
-const NEAR: usize = 32;
+/// The topic of a deleted item.
+const DELETED: u32 = u32::MAX;
+/// Items that are checked one by one before a binary search.
+const LINEAR_SEARCH_MAX: usize = 32;
 
-/// What some items' words and topics are, as of when it was made.
+/// The words of a segment that begin with a word of a query, and those that begin with the compound
+/// to which it belongs. Either kind will do.
+pub(super) type WordRanges = [Range<u32>; 2];
+
+/// The ordinals of items with certain words: unsorted and with duplicates.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Ordinals<'a>([&'a [u32]; 2]);
+
+impl<'a> Ordinals<'a> {
+    pub(super) fn len(self) -> usize {
+        self.0.iter().map(|list| list.len()).sum()
+    }
+
+    pub(super) fn iter(self) -> impl Iterator<Item = usize> {
+        self.0.into_iter().flatten().map(|ordinal| to_usize(*ordinal))
+    }
+}
+
+/// The words and topics of some items at the time of the build.
 ///
-/// Everything is in a few flat vectors: an item costs 16 bytes, each of its words 8, and each
-/// different word its letters and 8 bytes.
+/// Stored in a few flat vectors: 16 bytes for each item, 8 for each of its words, and 8 plus its
+/// letters for each distinct word.
 #[derive(Debug, Default)]
 pub(super) struct Segment {
-    /// Sorted. An item's place here is its ordinal.
+    /// Sorted. The position of an item is its ordinal.
     ids: Vec<ItemId>,
     words: Dictionary,
-    /// The words of each item, sorted.
+    /// The numbers of each item's words, sorted.
     by_item: Rows,
     /// The ordinals of the items with each word, sorted.
     by_word: Rows,
     topics: Dictionary,
-    /// The topic of each item, or [`GONE`].
+    /// The topic of each item, or [`DELETED`].
     topic_of: Vec<u32>,
 }
 
 impl Segment {
-    /// The words and topics of items, given with ascending numbers; `None` for one that is gone.
+    /// The segment of these items, sorted by number; `None` for a deleted one.
     pub(super) fn of<'a>(items: impl Iterator<Item = (ItemId, Option<&'a Item>)>) -> Self {
         let (mut words, mut topics) = (Numbering::default(), Numbering::default());
         let (mut ids, mut by_item, mut topic_of) = (Vec::new(), Rows::default(), Vec::new());
@@ -43,17 +61,17 @@ impl Segment {
                 each_word(text, |word| by_item.values.push(words.number(word)));
             }
             by_item.end_row();
-            topic_of.push(item.map_or(GONE, |item| topics.number(&item.topic)));
+            topic_of.push(item.map_or(DELETED, |item| topics.number(&item.topic)));
         }
-        // From the order in which they were met to their own order.
+        // Renumbers words and topics in alphabetical order.
         let ((words, word_map), (topics, topic_map)) = (words.sorted(), topics.sorted());
         let by_item = by_item.mapped(&word_map);
-        let topic_of = topic_of.into_iter().map(|topic| moved(topic, &topic_map)).collect();
+        let topic_of = topic_of.into_iter().map(|topic| map_topic(topic, &topic_map)).collect();
         Self { by_word: by_item.inverted(words.len()), ids, words, by_item, topics, topic_of }
     }
 
-    /// One segment in the place of two: where both know an item, the newer one is right. `all` says
-    /// that there is no older one, whose items those that are gone would have to hide.
+    /// Merges two segments. The newer one has priority for items that are in both. `all` means that
+    /// there is no older segment, so deleted items need not be kept to hide older versions.
     pub(super) fn merge(older: &Self, newer: &Self, all: bool) -> Self {
         let mut items: Vec<(ItemId, usize, u32)> = Vec::with_capacity(older.len() + newer.len());
         let both = [older, newer];
@@ -69,19 +87,19 @@ impl Segment {
                     (1, n)
                 }
             };
-            if !all || !both[which].is_gone(at) {
-                items.push((both[which].ids[at], which, narrow(at)));
+            if !all || !both[which].is_deleted(at) {
+                items.push((both[which].ids[at], which, to_u32(at)));
             }
             if which == 0 { o += 1 } else { n += 1 }
         }
         let mut used_words = both.map(|segment| vec![false; segment.words.len()]);
         let mut used_topics = both.map(|segment| vec![false; segment.topics.len()]);
         for (_, which, at) in &items {
-            for word in both[*which].by_item.row(wide(*at)) {
-                used_words[*which][wide(*word)] = true;
+            for word in both[*which].by_item.row(to_usize(*at)) {
+                used_words[*which][to_usize(*word)] = true;
             }
-            if !both[*which].is_gone(wide(*at)) {
-                used_topics[*which][wide(both[*which].topic_of[wide(*at)])] = true;
+            if !both[*which].is_deleted(to_usize(*at)) {
+                used_topics[*which][to_usize(both[*which].topic_of[to_usize(*at)])] = true;
             }
         }
         let (words, word_maps) = Dictionary::merge(both.map(|segment| &segment.words), &used_words);
@@ -89,81 +107,89 @@ impl Segment {
             Dictionary::merge(both.map(|segment| &segment.topics), &used_topics);
         let (mut by_item, mut topic_of) = (Rows::default(), Vec::with_capacity(items.len()));
         for (_, which, at) in &items {
-            let row = both[*which].by_item.row(wide(*at));
-            by_item.values.extend(row.iter().map(|word| word_maps[*which][wide(*word)]));
+            let row = both[*which].by_item.row(to_usize(*at));
+            by_item.values.extend(row.iter().map(|word| word_maps[*which][to_usize(*word)]));
             by_item.end_row();
-            topic_of.push(moved(both[*which].topic_of[wide(*at)], &topic_maps[*which]));
+            topic_of.push(map_topic(both[*which].topic_of[to_usize(*at)], &topic_maps[*which]));
         }
         by_item.shrink_to_fit();
-        // By reference: collected by value, the numbers would keep the larger rows' memory.
+        // Collected by reference: by value, the vector would reuse the larger allocation.
         let ids = items.iter().map(|(id, _, _)| *id).collect();
         Self { by_word: by_item.inverted(words.len()), ids, words, by_item, topics, topic_of }
     }
 
-    /// How many items it tells of.
+    /// The number of items, including deleted ones.
     pub(super) fn len(&self) -> usize {
         self.ids.len()
     }
 
-    /// The item at an ordinal.
+    /// The number of the item with this ordinal.
     pub(super) fn id(&self, ordinal: usize) -> ItemId {
         self.ids[ordinal]
     }
 
-    /// Where an item is.
+    /// The ordinal of an item.
     pub(super) fn ordinal(&self, id: ItemId) -> Option<usize> {
         self.ids.binary_search(&id).ok()
     }
 
-    /// The first ordinal, from one on, of an item with this number or a greater one. Fast where that
-    /// is near.
+    /// The first ordinal, starting at `from`, of an item with this number or a higher one. Fast if
+    /// it is near.
     pub(super) fn seek(&self, from: usize, id: ItemId) -> usize {
         let rest = &self.ids[from..];
-        let near = rest.iter().take(NEAR).position(|other| *other >= id);
+        let near = rest.iter().take(LINEAR_SEARCH_MAX).position(|other| *other >= id);
         from + near.unwrap_or_else(|| rest.partition_point(|other| *other < id))
     }
 
-    /// The ordinals of the items with numbers in a range.
+    /// The ordinals of the items in a range of numbers.
     pub(super) fn ordinals(&self, range: &RangeInclusive<ItemId>) -> Range<usize> {
         let begin = self.ids.partition_point(|id| id < range.start());
         begin..begin.max(self.ids.partition_point(|id| id <= range.end()))
     }
 
-    /// Whether an item is gone: there is no other word of it.
-    pub(super) fn is_gone(&self, ordinal: usize) -> bool {
-        self.topic_of[ordinal] == GONE
+    /// Whether an item was deleted.
+    pub(super) fn is_deleted(&self, ordinal: usize) -> bool {
+        self.topic_of[ordinal] == DELETED
     }
 
-    /// The number of a topic, if an item has it.
+    /// The number of a topic, if the segment has it.
     pub(super) fn topic(&self, name: &str) -> Option<u32> {
         self.topics.find(name)
     }
 
-    /// Whether an item has the topic of this number.
+    /// Whether an item has this topic.
     pub(super) fn has_topic(&self, ordinal: usize, topic: u32) -> bool {
         self.topic_of[ordinal] == topic
     }
 
-    /// Takes out the items that have not the topic of this number.
+    /// Keeps only items with this topic.
     pub(super) fn keep_topic(&self, ordinals: &mut Bits, topic: u32) {
-        ordinals.keep_where(&self.topic_of, |other| *other == topic);
+        ordinals.retain_where(&self.topic_of, |other| *other == topic);
     }
 
-    /// The words that begin with each of these. `None` where one has no word: nothing matches.
-    pub(super) fn prefixes(&self, prefixes: &[String]) -> Option<Vec<Range<u32>>> {
-        let ranges = prefixes.iter().map(|prefix| self.words.prefix(prefix));
-        ranges.map(|range| (!range.is_empty()).then_some(range)).collect()
+    /// For each word of a query, the words that begin with it. `None` if one of them has none, so
+    /// that no item can match.
+    pub(super) fn find_words(&self, query: &[QueryWord]) -> Option<Vec<WordRanges>> {
+        let ranges = query.iter().map(|word| {
+            let joined = word.joined.as_ref().map_or(0..0, |joined| self.words.prefix(joined));
+            [self.words.prefix(&word.prefix), joined]
+        });
+        ranges
+            .map(|either| either.iter().any(|range| !range.is_empty()).then_some(either))
+            .collect()
     }
 
-    /// Whether an item has a word of each of these ranges.
-    pub(super) fn has_all(&self, ordinal: usize, ranges: &[Range<u32>]) -> bool {
+    /// Whether an item has a word from each of these ranges.
+    pub(super) fn has_all(&self, ordinal: usize, ranges: &[WordRanges]) -> bool {
         let words = self.by_item.row(ordinal);
-        ranges.iter().all(|range| words.iter().any(|word| range.contains(word)))
+        let is_in =
+            |word: &u32, either: &WordRanges| either.iter().any(|range| range.contains(word));
+        ranges.iter().all(|either| words.iter().any(|word| is_in(word, either)))
     }
 
-    /// The ordinals of the items with a word of a range: unsorted, and with repetitions.
-    pub(super) fn with_any(&self, words: &Range<u32>) -> &[u32] {
-        self.by_word.rows(words)
+    /// The items with a word from these ranges.
+    pub(super) fn with_any(&self, words: &WordRanges) -> Ordinals<'_> {
+        Ordinals(words.each_ref().map(|range| self.by_word.rows(range)))
     }
 
     /// Bytes in memory.
@@ -177,7 +203,7 @@ impl Segment {
     }
 }
 
-/// The number that a topic has after a merge.
-fn moved(topic: u32, map: &[u32]) -> u32 {
-    if topic == GONE { GONE } else { map[wide(topic)] }
+/// The number of a topic after a merge.
+fn map_topic(topic: u32, map: &[u32]) -> u32 {
+    if topic == DELETED { DELETED } else { map[to_usize(topic)] }
 }

@@ -1,5 +1,5 @@
-//! Listings against a plain reading of what they promise, on random catalogs, with indexes that are
-//! as far as chance would have it.
+//! Compares listings of random catalogs with a simple implementation that reads every item. Some
+//! indexes are stale.
 
 mod catalog;
 
@@ -9,10 +9,10 @@ use rand::Rng;
 
 use self::catalog::{Store, expected, places};
 use super::{Index, Listing, Position, QueryError, Sort, SortKey, Words};
-use crate::catalog::{Item, ItemId};
+use crate::{catalog::Item, changed_items::ChangedItems, ids::ItemId};
 
-/// Goes through all pages, and does something between two.
-fn walk(
+/// Reads all pages, and calls `between` after each one.
+fn read_pages(
     store: &mut Store,
     listing: &Listing,
     limit: usize,
@@ -26,12 +26,12 @@ fn walk(
             between(store);
         }
         let page = store.view().listing(index.as_ref(), listing, after.as_ref(), limit);
-        assert!(page.rows.len() == limit || page.next.is_none(), "a page is full or the last");
+        assert!(page.rows.len() == limit || page.next.is_none(), "only the last page may be short");
         seen.extend(page.rows.iter().map(|item| item.id));
         match page.next {
             None => return seen,
             Some(next) => {
-                assert!(listing.takes(&next));
+                assert!(listing.accepts(&next));
                 after = Some(next);
             }
         }
@@ -40,7 +40,7 @@ fn walk(
 }
 
 #[test]
-fn a_listing_is_what_reading_every_item_gives() {
+fn listing_equals_simple_implementation() {
     for seed in 0..30 {
         let mut store = Store::new(seed);
         let many = store.pick(&[0, 10, 150]);
@@ -56,12 +56,12 @@ fn a_listing_is_what_reading_every_item_gives() {
                 store.advance();
             }
             if store.random.random_bool(0.02) {
-                // As after an install: another state, of which the index says nothing.
-                store.state.relisted = super::Relisted::default();
+                // Like the installation of a snapshot: a state that the index does not belong to.
+                store.state.changed_items = ChangedItems::default();
             }
             let (listing, query) = store.listing();
             let limit = store.pick(&[1, 7, 50, 1000]);
-            let seen = walk(&mut store, &listing, limit, |_| {});
+            let seen = read_pages(&mut store, &listing, limit, |_| {});
             let expected = expected(&store.state, &listing, query);
             assert_eq!(seen, expected, "seed {seed}, {query:?}, {listing:?}, limit {limit}");
         }
@@ -69,7 +69,7 @@ fn a_listing_is_what_reading_every_item_gives() {
 }
 
 #[test]
-fn what_does_not_change_is_listed_once_while_other_items_change() {
+fn unchanged_items_are_listed_once_despite_changes() {
     for seed in 0..30 {
         let mut store = Store::new(1000 + seed);
         for id in 0..200 {
@@ -80,7 +80,7 @@ fn what_does_not_change_is_listed_once_while_other_items_change() {
         let mut before = expected(&store.state, &listing, query);
         before.retain(steady);
         let limit = store.pick(&[2, 5, 20]);
-        let mut seen = walk(&mut store, &listing, limit, |store| {
+        let mut seen = read_pages(&mut store, &listing, limit, |store| {
             for _ in 0..store.pick(&[0, 3, 30]) {
                 let id = store.random.random_range(0..120) * 2 + 1;
                 store.change(id);
@@ -95,24 +95,25 @@ fn what_does_not_change_is_listed_once_while_other_items_change() {
 }
 
 #[test]
-fn a_page_after_any_place_is_what_comes_next() {
+fn page_after_any_position_continues_there() {
     for seed in 0..10 {
         let mut store = Store::new(2000 + seed);
-        // So many that a walk meets all ways in which it tests an item.
+        // Enough items for each method of a scan.
         let many = store.pick(&[300, 1500]);
         (0..many).for_each(|id| store.put(id));
         store.advance();
-        // Places of items as they were: since then some changed, went, or came again.
-        let mut places_before: Vec<(Listing, Option<&'static str>, Position)> = Vec::new();
+        // Positions of items at an earlier time. Since then some items were changed, deleted or
+        // created again.
+        let mut earlier_positions: Vec<(Listing, Option<&'static str>, Position)> = Vec::new();
         for round in 0..40 {
             let (listing, query) = match round % 4 {
                 0 => store.listing(),
-                _ => store.listing_in_kept_order(),
+                _ => store.listing_in_indexed_order(),
             };
             let found = places(&store.state, &listing, query);
             if !found.is_empty() {
                 let place = found[store.random.random_range(0..found.len())].clone();
-                places_before.push((listing, query, place));
+                earlier_positions.push((listing, query, place));
             }
             for _ in 0..store.pick(&[0, 1, 30]) {
                 let id = store.random.random_range(0..many + 10);
@@ -122,8 +123,10 @@ fn a_page_after_any_place_is_what_comes_next() {
                 store.advance();
             }
             let index = store.index.clone().filter(|_| store.random.random_bool(0.9));
-            let at = store.random.random_range(0..places_before.len().max(1));
-            let Some((listing, query, after)) = places_before.get(at).cloned() else { continue };
+            let at = store.random.random_range(0..earlier_positions.len().max(1));
+            let Some((listing, query, after)) = earlier_positions.get(at).cloned() else {
+                continue;
+            };
             let limit = store.pick(&[1, 20]);
             let page = store.view().listing(index.as_ref(), &listing, Some(&after), limit);
             let mut expected = places(&store.state, &listing, query);
@@ -142,7 +145,7 @@ fn a_page_after_any_place_is_what_comes_next() {
 }
 
 #[test]
-fn an_index_need_not_follow_sales() {
+fn sale_keeps_index_fresh() {
     let mut store = Store::new(3);
     (0..50).for_each(|id| store.put(id));
     store.advance();
@@ -157,7 +160,7 @@ fn an_index_need_not_follow_sales() {
 }
 
 #[test]
-fn an_index_keeps_few_segments_and_forgets_what_is_gone() {
+fn index_merges_segments_and_drops_deleted_items() {
     let mut store = Store::new(1);
     for id in 0..1000 {
         store.put(id);
@@ -165,7 +168,7 @@ fn an_index_keeps_few_segments_and_forgets_what_is_gone() {
     store.advance();
     let whole = store.index.clone().unwrap();
     assert_eq!(whole.segments(), 1);
-    assert!(Index::advance(Some(&whole), &store.state).is_none(), "it has it all");
+    assert!(Index::advance(Some(&whole), &store.state).is_none(), "the index is up to date");
     let mut most = 0;
     for round in 0..600 {
         store.change(round % 1000);
@@ -181,11 +184,11 @@ fn an_index_keeps_few_segments_and_forgets_what_is_gone() {
     store.advance();
     let index = store.index.as_ref().unwrap();
     assert_eq!(index.segments(), 1);
-    assert!(index.bytes() < 100, "{} bytes for nothing", index.bytes());
+    assert!(index.bytes() < 100, "{} bytes for an empty catalog", index.bytes());
 }
 
 #[test]
-fn nothing_comes_after_the_last_number() {
+fn page_after_last_number_is_empty() {
     let mut store = Store::new(2);
     for id in [0, 7, ItemId::MAX] {
         store.put(id);
@@ -202,9 +205,7 @@ fn nothing_comes_after_the_last_number() {
 }
 
 #[test]
-fn a_search_has_bounds() {
-    assert_eq!(Words::parse(""), Err(QueryError::NoWord));
-    assert_eq!(Words::parse(" -+/ \u{301}"), Err(QueryError::NoWord));
+fn query_limits_are_enforced() {
     assert!(Words::parse(&"a ".repeat(10)).is_ok());
     assert_eq!(Words::parse(&"a ".repeat(11)), Err(QueryError::TooManyWords));
     assert!(Words::parse(&"a".repeat(200)).is_ok());
@@ -212,11 +213,25 @@ fn a_search_has_bounds() {
     let same =
         ["ober stra", "Stra  OBER", "o straße ober stra"].map(|text| Words::parse(text).unwrap());
     assert_eq!(same[0], same[1], "neither case nor order matters");
-    assert_eq!(same[2], Words::parse("ober strasse").unwrap(), "what others imply is left out");
+    assert_eq!(same[2], Words::parse("ober strasse").unwrap(), "redundant words are removed");
 }
 
 #[test]
-fn listings_are_told_apart() {
+fn query_without_word_matches_nothing() {
+    let mut store = Store::new(4);
+    (0..50).for_each(|id| store.put(id));
+    store.advance();
+    for query in ["", "%", " -+/ \u{301}", "📚"] {
+        let listing = Listing { words: Some(Words::parse(query).unwrap()), ..Listing::default() };
+        for index in [None, store.index.as_ref()] {
+            let page = store.view().listing(index, &listing, None, 9);
+            assert!(page.rows.is_empty() && page.next.is_none(), "{query:?}");
+        }
+    }
+}
+
+#[test]
+fn fingerprints_distinguish_listings() {
     let words = |text| Some(Words::parse(text).unwrap());
     let by = |name: &str| Sort::parse(name).unwrap();
     let listings = [
@@ -228,6 +243,8 @@ fn listings_are_told_apart() {
         Listing { words: words("b"), ..Listing::default() },
         Listing { in_stock: Some(true), ..Listing::default() },
         Listing { in_stock: Some(false), ..Listing::default() },
+        Listing { available_below: Some(5), ..Listing::default() },
+        Listing { sku: Some("A-1".to_owned()), ..Listing::default() },
     ];
     let different: BTreeSet<u128> = listings.iter().map(Listing::fingerprint).collect();
     assert_eq!(different.len(), listings.len());

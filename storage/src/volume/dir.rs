@@ -4,12 +4,13 @@ use std::{
     fs::{self, File, TryLockError},
     io::{self, Read, Write},
     os::unix::fs::MetadataExt,
-    path::{Path, PathBuf},
+    path::{self, Path, PathBuf},
     sync::Arc,
 };
 
-use super::{NewFile, Scratch, Space, Volume, space};
+use super::{NewFile, Scratch, Space, Volume};
 use crate::{
+    disk_space,
     engine::{Engine, JournalEngine, SledEngine, sync_dir},
     error::{Error, Result},
 };
@@ -18,32 +19,41 @@ const LOCK: &str = "LOCK";
 const ENGINES: &str = "db";
 const FILES: &str = "files";
 const TEMPORARY: &str = ".tmp";
-/// A file that only takes space. It is removed before the state database is opened, which sled
-/// cannot do on a full disk. Its name is that of a temporary file, so that every version removes it
-/// at its start.
+/// A file that only reserves disk space. It is removed before the state database is opened, because
+/// sled cannot open one on a full disk. It is named like a temporary file, so that every version
+/// removes it at its start.
 const RESERVE: &str = "reserve.tmp";
-/// sled writes the places of all pages when it opens a database, and fills its last segment with
-/// zeros.
+/// When sled opens a database, it writes the locations of all pages, and fills its last segment
+/// with zeros.
 const RESERVE_BYTES: u64 = 8 << 20;
-/// What a full disk leaves of the reserve is taken in steps of this size.
+/// If the disk has too little space for the whole reserve, smaller sizes are tried in steps of this
+/// size.
 const RESERVE_STEP_BYTES: u64 = 128 << 10;
 
-/// A [`Volume`] in a directory: `db/<engine>/`, `files/<file>`, and `LOCK`, held while it is open.
+/// A [`Volume`] in a directory: `db/<engine>/`, `files/<file>`, and `LOCK`, which is locked while
+/// the volume is open.
 #[derive(Debug)]
 pub struct DirVolume {
     root: PathBuf,
     cache_bytes: u64,
-    /// Holds the lock of the directory; released by the kernel when the process ends.
+    /// Has the lock of the directory. The kernel releases it when the process ends.
     lock: File,
+    /// The root and its parents, as far as they did not exist before.
+    created: Vec<PathBuf>,
 }
 
 impl DirVolume {
-    /// Opens or creates the directory. `cache_bytes` bounds the page cache of each engine.
+    /// Opens or creates the directory. `cache_bytes` limits the page cache of each engine. Messages
+    /// show the whole path, because a relative one depends on the working directory.
     ///
-    /// Errors: [`Error::Locked`] when another process has it open.
+    /// Errors: [`Error::Locked`] if another process uses it.
     pub fn open(root: &Path, cache_bytes: u64) -> Result<Self> {
-        for dir in [root.to_owned(), root.join(ENGINES), root.join(FILES)] {
-            create_durably(&dir)?;
+        let absolute = path::absolute(root)
+            .map_err(|e| Error::io(format!("resolving {}", root.display()), e))?;
+        let root = absolute.as_path();
+        let created = create_durably(root)?;
+        for dir in [ENGINES, FILES] {
+            create_durably(&root.join(dir))?;
         }
         let lock_path = root.join(LOCK);
         let lock = File::create(&lock_path)
@@ -57,8 +67,8 @@ impl DirVolume {
                 return Err(Error::io(format!("locking {}", lock_path.display()), e));
             }
         }
-        let volume = Self { root: root.to_owned(), cache_bytes, lock };
-        // What an earlier process began and never committed.
+        let volume = Self { root: root.to_owned(), cache_bytes, lock, created };
+        // Files that an earlier process did not commit.
         for name in names(&volume.root.join(FILES))? {
             if name.ends_with(TEMPORARY) {
                 volume.remove_file(&name)?;
@@ -68,14 +78,36 @@ impl DirVolume {
         Ok(volume)
     }
 
-    /// Takes as much of the reserve as the disk has room for.
+    /// Whether a directory is a volume.
+    pub fn exists(root: &Path) -> bool {
+        root.join(FILES).is_dir()
+    }
+
+    /// Removes a volume that was opened and not used, together with the directories that were
+    /// created for it. Does nothing if the volume has content.
+    pub fn remove_if_unused(&self) {
+        let (engines, files) = (self.root.join(ENGINES), self.root.join(FILES));
+        let is_empty = |dir: &Path| names(dir).is_ok_and(|names| names.is_empty());
+        if !is_empty(&engines) || !is_empty(&files) {
+            return;
+        }
+        // After an error, an empty volume remains, or a directory with files of other programs.
+        let _ = fs::remove_dir(engines)
+            .and_then(|()| fs::remove_dir(files))
+            .and_then(|()| fs::remove_file(self.root.join(LOCK)))
+            .and_then(|()| self.created.iter().try_for_each(fs::remove_dir));
+    }
+
+    /// Creates or extends the reserve, as far as the disk allows.
     fn take_reserve(&self) -> Result<()> {
         let path = self.file_path(RESERVE);
         let failed = |e| Error::io(format!("creating {}", path.display()), e);
-        let file = File::create(&path).map_err(failed)?;
+        // Truncating it would free its space for other programs.
+        let file = File::options().write(true).create(true).truncate(false).open(&path);
+        let file = file.map_err(failed)?;
         let mut bytes = RESERVE_BYTES;
         while bytes > 0 {
-            match space::reserve(&file, 0, bytes) {
+            match disk_space::reserve(&file, 0, bytes) {
                 Ok(()) => return Ok(()),
                 Err(e) if e.kind() == io::ErrorKind::StorageFull => bytes -= RESERVE_STEP_BYTES,
                 Err(e) => return Err(failed(e)),
@@ -84,9 +116,9 @@ impl DirVolume {
         Ok(())
     }
 
-    /// Something in a directory that no volume puts there, if there is any. The `lost+found` of a file system
-    /// does not count; a directory that does not exist has nothing in it.
-    pub fn stranger_in(root: &Path) -> Result<Option<String>> {
+    /// The name of an entry in a directory that is not from a volume, if there is one. The
+    /// `lost+found` of a file system is ignored. A directory that does not exist has no entries.
+    pub fn foreign_entry(root: &Path) -> Result<Option<String>> {
         let context = || format!("listing {}", root.display());
         let entries = match fs::read_dir(root) {
             Ok(entries) => entries,
@@ -111,17 +143,18 @@ impl DirVolume {
     }
 }
 
-/// Creates a directory and those above it that are missing, each durable under its name.
-fn create_durably(dir: &Path) -> Result<()> {
+/// Creates a directory and its missing parents, each one durably. Returns the created ones, the
+/// deepest first.
+fn create_durably(dir: &Path) -> Result<Vec<PathBuf>> {
     let failed = |e| Error::io(format!("creating {}", dir.display()), e);
     let missing: Vec<&Path> =
         dir.ancestors().take_while(|dir| !dir.as_os_str().is_empty() && !dir.exists()).collect();
     fs::create_dir_all(dir).map_err(failed)?;
-    for created in missing {
+    for created in &missing {
         let parent = created.parent().filter(|parent| !parent.as_os_str().is_empty());
         sync_dir(parent.unwrap_or(Path::new(".")))?;
     }
-    Ok(())
+    Ok(missing.into_iter().map(Path::to_owned).collect())
 }
 
 fn names(dir: &Path) -> Result<Vec<String>> {
@@ -129,7 +162,7 @@ fn names(dir: &Path) -> Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in fs::read_dir(dir).map_err(|e| Error::io(context(), e))? {
         let entry = entry.map_err(|e| Error::io(context(), e))?;
-        // Names of ours are ASCII; others are none of our business.
+        // Names of a volume are ASCII. Others are ignored.
         if let Ok(name) = entry.file_name().into_string() {
             names.push(name);
         }
@@ -157,7 +190,12 @@ impl Volume for DirVolume {
     fn remove_engine(&self, name: &str) -> Result<()> {
         let path = self.engine_path(name);
         match fs::remove_dir_all(&path) {
-            Ok(()) => sync_dir(&self.root.join(ENGINES)),
+            Ok(()) => {
+                sync_dir(&self.root.join(ENGINES))?;
+                // A new engine that did not fit on the disk has used it up, and the next start
+                // needs it.
+                self.take_reserve()
+            }
             Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(()),
             Err(e) => Err(Error::io(format!("removing {}", path.display()), e)),
         }
@@ -168,7 +206,7 @@ impl Volume for DirVolume {
         let file = File::create(&temporary)
             .map_err(|e| Error::io(format!("creating {}", temporary.display()), e))?;
         let target = self.file_path(name);
-        let file = Paced { file, unsynced: 0 };
+        let file = SyncingFile { file, unsynced: 0 };
         Ok(Box::new(DirFile { file, temporary, target, committed: false }))
     }
 
@@ -206,11 +244,11 @@ impl Volume for DirVolume {
         let named = tempfile::Builder::new().suffix(TEMPORARY).tempfile_in(self.root.join(FILES));
         let named = named.map_err(|e| Error::io(context(), e))?;
         let read = named.reopen().map_err(|e| Error::io(context(), e))?;
-        // Without a name it lives as long as it is open. What a crash leaves right here is removed at the
-        // next start, as every temporary file.
+        // A file without a name exists while it is open. If the process crashes before this line,
+        // the next start removes the file, like every temporary one.
         let (written, path) = named.into_parts();
         path.close().map_err(|e| Error::io(context(), e))?;
-        Ok((Box::new(Paced { file: written, unsynced: 0 }), Box::new(read)))
+        Ok((Box::new(SyncingFile { file: written, unsynced: 0 }), Box::new(read)))
     }
 
     fn space(&self) -> Result<Option<Space>> {
@@ -233,18 +271,18 @@ impl Volume for DirVolume {
     }
 }
 
-/// A file is synced piece by piece while it is written. A large one that is synced as a whole keeps the disk
-/// busy for so long that the log's syncs, and all writes with them, come to a halt.
+/// Bytes of a file that are written between two syncs. One sync of a large file would keep the disk
+/// busy, and delay the syncs of the log and with them all writes.
 const SYNC_EVERY_BYTES: usize = 1 << 20;
 
 #[derive(Debug)]
-struct Paced {
+struct SyncingFile {
     file: File,
     /// Bytes written since the last sync.
     unsynced: usize,
 }
 
-impl Write for Paced {
+impl Write for SyncingFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let written = self.file.write(bytes)?;
         self.unsynced += written;
@@ -265,7 +303,7 @@ impl Write for Paced {
 
 #[derive(Debug)]
 struct DirFile {
-    file: Paced,
+    file: SyncingFile,
     temporary: PathBuf,
     target: PathBuf,
     committed: bool,
@@ -297,7 +335,7 @@ impl NewFile for DirFile {
 impl Drop for DirFile {
     fn drop(&mut self) {
         if !self.committed {
-            // Best effort: what stays behind is removed at the next start.
+            // If this fails, the next start removes the file.
             let _ = fs::remove_file(&self.temporary);
         }
     }

@@ -1,4 +1,4 @@
-//! A volume in memory, with a power switch.
+//! A volume in memory that simulates power cuts, failed writes and missing space.
 
 use std::{
     collections::BTreeMap,
@@ -12,7 +12,7 @@ use crate::{
     error::{Error, Result},
 };
 
-/// A [`Volume`] in memory. Clones share the same contents, as two processes share a disk.
+/// A [`Volume`] in memory. Clones share their content, like two processes that share a disk.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryVolume {
     inner: Arc<Mutex<Inner>>,
@@ -23,6 +23,18 @@ struct Inner {
     engines: BTreeMap<String, Arc<MemoryEngine>>,
     files: BTreeMap<String, Arc<[u8]>>,
     space: Option<Space>,
+    /// The error of writes to new files and new engines.
+    new_data_error: Option<io::ErrorKind>,
+    /// The number of files and engines that got this error.
+    new_data_errors: u64,
+}
+
+impl Inner {
+    /// The error that a new file or engine gets, if any. Counts it.
+    fn next_error(&mut self) -> Option<io::ErrorKind> {
+        self.new_data_errors += u64::from(self.new_data_error.is_some());
+        self.new_data_error
+    }
 }
 
 impl MemoryVolume {
@@ -36,32 +48,44 @@ impl MemoryVolume {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Cuts the power: each engine loses what it did not sync, except for as many of its unsynced
-    /// batches as `kept` says. Committed files stay: they were synced.
+    /// Cuts the power. Each engine loses its unsynced batches, except for the number that `kept`
+    /// returns. Committed files are durable and stay.
     pub fn power_cut(&self, mut kept: impl FnMut(usize) -> usize) {
         for engine in self.lock().engines.values() {
             engine.power_cut(kept(engine.unsynced()));
         }
     }
 
-    /// An engine, to inject faults into it.
+    /// An engine, to inject faults.
     pub fn engine(&self, name: &str) -> Option<Arc<MemoryEngine>> {
         self.lock().engines.get(name).cloned()
     }
 
-    /// Says that there is so much disk space; `None` for no bound. What the engines can write is
-    /// set for [each](MemoryEngine::set_room).
+    /// Sets the disk space that the volume reports; `None` for no limit. The space of an engine is
+    /// set [on the engine](MemoryEngine::set_free_bytes).
     pub fn set_space(&self, space: Option<Space>) {
         self.lock().space = space;
     }
 
-    /// Replaces a committed file behind everybody's back.
+    /// Makes writes to new files fail, and all writes to engines that are created until this is
+    /// called with `None`. Other engines still work.
+    pub fn fail_new_data(&self, error: Option<io::ErrorKind>) {
+        self.lock().new_data_error = error;
+    }
+
+    /// The number of files and engines that failed because of
+    /// [`fail_new_data`](Self::fail_new_data).
+    pub fn new_data_errors(&self) -> u64 {
+        self.lock().new_data_errors
+    }
+
+    /// Replaces a committed file without a write, like damage on the disk.
     pub fn corrupt_file(&self, name: &str, bytes: Vec<u8>) {
         self.lock().files.insert(name.to_owned(), bytes.into());
     }
 
-    /// A copy of all that is durable now: a disk as it would be found after a power cut, to combine
-    /// with others of other moments.
+    /// A copy of the durable content, as a restart after a power cut would find it. It does not
+    /// change with this volume.
     pub fn fork(&self) -> Self {
         let source = self.lock();
         let engines = source
@@ -74,6 +98,7 @@ impl MemoryVolume {
                 engines,
                 files: source.files.clone(),
                 space: source.space,
+                ..Inner::default()
             })),
         }
     }
@@ -81,7 +106,13 @@ impl MemoryVolume {
 
 impl Volume for MemoryVolume {
     fn open_engine(&self, name: &str) -> Result<Arc<dyn Engine>> {
-        Ok(self.lock().engines.entry(name.to_owned()).or_default().clone())
+        let mut inner = self.lock();
+        if let Some(engine) = inner.engines.get(name) {
+            return Ok(engine.clone());
+        }
+        let engine = Arc::new(MemoryEngine::with_write_error(inner.next_error()));
+        inner.engines.insert(name.to_owned(), engine.clone());
+        Ok(engine)
     }
 
     fn engines(&self) -> Result<Vec<String>> {
@@ -145,6 +176,10 @@ struct MemoryFile {
 
 impl Write for MemoryFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let error = self.volume.lock().next_error();
+        if let Some(error) = error {
+            return Err(error.into());
+        }
         self.bytes.extend_from_slice(bytes);
         Ok(bytes.len())
     }
@@ -161,7 +196,7 @@ impl NewFile for MemoryFile {
     }
 }
 
-/// One side of a file without a name.
+/// The writer or the reader of a file without a name.
 struct MemoryScratch {
     bytes: Arc<Mutex<Vec<u8>>>,
     at: usize,

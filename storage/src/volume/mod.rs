@@ -1,11 +1,10 @@
-//! Everything one node keeps: its engines and its files, in one place that can be real or simulated.
+//! The storage of one node: its engines and files, on disk or simulated.
 //!
-//! [`DirVolume`] is a directory, held by one process at a time. [`MemoryVolume`] is for tests and
-//! simulation: its power cut loses what was not synced, in all engines and files at once.
+//! [`DirVolume`] is a directory that one process at a time can use. [`MemoryVolume`] is for tests
+//! and simulation. Its power cut loses the unsynced data of all engines and files at once.
 
 mod dir;
 mod memory;
-pub(crate) mod space;
 
 use std::{
     fmt::Debug,
@@ -13,67 +12,68 @@ use std::{
     sync::Arc,
 };
 
-pub use self::{dir::DirVolume, memory::MemoryVolume, space::Space};
+pub use self::{dir::DirVolume, memory::MemoryVolume};
+pub use crate::disk_space::Space;
 use crate::{engine::Engine, error::Result};
 
-/// A file being written, invisible until it is committed.
+/// A file being written. It is invisible until it is committed.
 pub trait NewFile: Write + Send {
     /// Makes the file durable and visible under its name, replacing an older one atomically.
     fn commit(self: Box<Self>) -> Result<()>;
 }
 
-/// A file without a name: what is written to it, and the same from its beginning. It is gone when both
-/// are, and after a crash.
+/// The writer and the reader of a file without a name. The file is deleted when both are dropped,
+/// and after a crash.
 pub type Scratch = (Box<dyn Write + Send>, Box<dyn Read + Send>);
 
-/// Where a node keeps its engines and files.
+/// A container of engines and files.
 ///
-/// Names are plain file names of ours (no separators). A file appears under its name only when it
-/// is whole and durable.
+/// Names are plain file names without separators. A file is visible under its name only when it is
+/// complete and durable.
 pub trait Volume: Debug + Send + Sync {
-    /// Opens an engine, creating it when it does not exist.
+    /// Opens an engine. Creates it if it does not exist.
     fn open_engine(&self, name: &str) -> Result<Arc<dyn Engine>>;
-    /// Opens an engine for a log, creating it when it does not exist: written at its end, purged at its
-    /// beginning, synced often.
+    /// Opens an engine for a log, which appends at the end, purges at the start and syncs often.
+    /// Creates it if it does not exist.
     fn open_journal(&self, name: &str) -> Result<Arc<dyn Engine>> {
         self.open_engine(name)
     }
-    /// Names of the engines that exist, sorted.
+    /// The names of the existing engines, sorted.
     fn engines(&self) -> Result<Vec<String>>;
-    /// Deletes an engine and what is in it. Handles that are open stay readable.
+    /// Deletes an engine with its content. Open handles stay readable.
     fn remove_engine(&self, name: &str) -> Result<()>;
 
-    /// Starts a file. Dropping it without commit leaves nothing.
+    /// Starts a new file. Dropping it without a commit discards it.
     fn create_file(&self, name: &str) -> Result<Box<dyn NewFile>>;
-    /// Opens a committed file from its beginning, with its length in bytes.
+    /// Opens a committed file from the start. Also returns its length in bytes.
     fn open_file(&self, name: &str) -> Result<(Box<dyn Read + Send>, u64)>;
-    /// Names of the committed files, sorted.
+    /// The names of the committed files, sorted.
     fn files(&self) -> Result<Vec<String>>;
-    /// Deletes a file, present or not.
+    /// Deletes a file. Does nothing if it does not exist.
     fn remove_file(&self, name: &str) -> Result<()>;
-    /// Gives a file another name, atomically, replacing what had it.
+    /// Renames a file atomically, replacing one that has the new name.
     fn rename_file(&self, from: &str, to: &str) -> Result<()>;
-    /// A file for what is passed on and not kept. Reads see what was written so far.
+    /// A temporary file. Its reader sees the bytes that were written so far.
     fn scratch(&self) -> Result<Scratch>;
 
-    /// The disk space of the volume; `None` where it has no bound.
+    /// The disk space of the volume; `None` for no limit.
     fn space(&self) -> Result<Option<Space>> {
         Ok(None)
     }
 
-    /// Checks that what was opened is still found under its name.
+    /// Checks that the volume still exists under its name.
     ///
-    /// Errors: [`Error::Replaced`](crate::Error::Replaced). Nothing that is written now would be
-    /// found by the next start.
+    /// Errors: [`Error::Replaced`](crate::Error::Replaced) if it does not. The next start would not
+    /// find new writes.
     fn check(&self) -> Result<()> {
         Ok(())
     }
 
-    /// Where it is, for messages.
+    /// The location of the volume, for messages.
     fn location(&self) -> String;
 }
 
-/// Reads a whole small file; `None` when there is none of that name.
+/// Reads a small file; `None` if it does not exist.
 pub fn read_file(volume: &dyn Volume, name: &str) -> Result<Option<Vec<u8>>> {
     if !volume.files()?.iter().any(|file| file == name) {
         return Ok(None);
@@ -85,7 +85,7 @@ pub fn read_file(volume: &dyn Volume, name: &str) -> Result<Option<Vec<u8>>> {
     Ok(Some(bytes))
 }
 
-/// Writes a whole small file, durably and atomically.
+/// Writes a small file, durably and atomically.
 pub fn write_file(volume: &dyn Volume, name: &str, bytes: &[u8]) -> Result<()> {
     let mut file = volume.create_file(name)?;
     file.write_all(bytes)
@@ -95,6 +95,8 @@ pub fn write_file(volume: &dyn Volume, name: &str, bytes: &[u8]) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::path::{Path, PathBuf};
+
     use super::*;
     use crate::engine::Batch;
 
@@ -139,33 +141,67 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_keeps_the_contract() {
+    fn directory_keeps_contract() {
         let dir = tempfile::tempdir().unwrap();
         suite(&DirVolume::open(dir.path().join("data").as_path(), 8 << 20).unwrap());
     }
 
     #[test]
-    fn a_directory_of_somebody_elses_is_known() {
+    fn foreign_directory_is_detected() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("data");
-        let stranger = || DirVolume::stranger_in(&root).unwrap();
-        assert_eq!(stranger(), None, "it does not exist");
+        let foreign = || DirVolume::foreign_entry(&root).unwrap();
+        assert_eq!(foreign(), None, "it does not exist");
         drop(DirVolume::open(&root, 8 << 20).unwrap());
         std::fs::create_dir(root.join("lost+found")).unwrap();
-        assert_eq!(stranger(), None);
+        assert_eq!(foreign(), None);
         std::fs::write(root.join("notes.txt"), "mine").unwrap();
-        assert_eq!(stranger().as_deref(), Some("notes.txt"));
+        assert_eq!(foreign().as_deref(), Some("notes.txt"));
     }
 
     #[test]
-    fn a_replaced_directory_is_noticed() {
+    fn location_is_absolute() {
+        let dir = tempfile::tempdir().unwrap();
+        // Leads from the working directory to `/`.
+        let above = Path::new(".").canonicalize().unwrap();
+        let above: PathBuf = above.components().skip(1).map(|_| "..").collect();
+        let relative = above.join(dir.path().strip_prefix("/").unwrap());
+        let location = DirVolume::open(&relative, 8 << 20).unwrap().location();
+        assert!(relative.is_relative() && location.starts_with('/'), "{location}");
+        assert_eq!(
+            Path::new(&location).canonicalize().unwrap(),
+            dir.path().canonicalize().unwrap()
+        );
+    }
+
+    #[test]
+    fn unused_directory_is_removed() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("new").join("data");
+        let entries = |path: &std::path::Path| std::fs::read_dir(path).unwrap().count();
+        DirVolume::open(&root, 8 << 20).unwrap().remove_if_unused();
+        assert_eq!(entries(dir.path()), 0);
+
+        std::fs::create_dir_all(&root).unwrap();
+        DirVolume::open(&root, 8 << 20).unwrap().remove_if_unused();
+        assert_eq!(entries(&root), 0, "the directory existed before");
+
+        let volume = DirVolume::open(&root, 8 << 20).unwrap();
+        write_file(&volume, "identity", b"one").unwrap();
+        volume.remove_if_unused();
+        assert_eq!(read_file(&volume, "identity").unwrap().unwrap(), b"one");
+        volume.check().unwrap();
+    }
+
+    #[test]
+    fn replaced_directory_is_detected() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("data");
         let volume = DirVolume::open(&root, 8 << 20).unwrap();
         volume.check().unwrap();
         let replaced = || matches!(volume.check(), Err(crate::Error::Replaced { .. }));
         std::fs::rename(&root, dir.path().join("moved")).unwrap();
-        assert!(replaced(), "it is gone");
+        assert!(replaced(), "it is missing");
         let other = DirVolume::open(&root, 8 << 20).unwrap();
         assert!(replaced(), "another one has its name");
         other.check().unwrap();
@@ -175,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn the_reserve_is_no_file_of_the_volume() {
+    fn reserve_is_not_listed_as_file() {
         let dir = tempfile::tempdir().unwrap();
         let volume = DirVolume::open(dir.path(), 8 << 20).unwrap();
         let reserve = dir.path().join("files").join("reserve.tmp");
@@ -187,22 +223,33 @@ mod tests {
     }
 
     #[test]
-    fn what_was_passed_on_is_gone_after_a_crash() {
+    fn removed_engine_restores_reserve() {
+        let dir = tempfile::tempdir().unwrap();
+        let volume = DirVolume::open(dir.path(), 8 << 20).unwrap();
+        volume.open_engine("state-1").unwrap();
+        let reserve = dir.path().join("files").join("reserve.tmp");
+        std::fs::remove_file(&reserve).unwrap();
+        volume.remove_engine("state-1").unwrap();
+        assert!(reserve.exists());
+    }
+
+    #[test]
+    fn scratch_file_has_no_name() {
         let dir = tempfile::tempdir().unwrap();
         let volume = DirVolume::open(dir.path(), 8 << 20).unwrap();
         let scratch = volume.scratch().unwrap();
-        // As it is found while it is in use, and so after a crash.
+        // The directory of a file in use is the same as after a crash.
         assert_eq!(std::fs::read_dir(dir.path().join("files")).unwrap().count(), 0);
         drop(scratch);
     }
 
     #[test]
-    fn memory_keeps_the_contract() {
+    fn memory_keeps_contract() {
         suite(&MemoryVolume::new());
     }
 
     #[test]
-    fn a_second_process_on_the_same_directory_is_refused() {
+    fn second_process_on_directory_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         let _first = DirVolume::open(dir.path(), 8 << 20).unwrap();
         let error = DirVolume::open(dir.path(), 8 << 20).unwrap_err();

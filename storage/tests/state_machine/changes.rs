@@ -1,21 +1,21 @@
-//! The change history: what is told, what left memory, what is gone.
+//! The change history: in memory, packed and pruned.
 
 use pygmy_storage::{
     Error,
-    changes::{Change, ChangeKind, ChangeWhat, Changes},
+    changes::{Change, ChangeAction, ChangeKind, Changes},
     command::{Command, DeleteItem, Policy, Precondition},
     store,
 };
 
 use super::{Machine, cancel, order, put, reserve};
 
-/// All changes after an index, page by page.
+/// All changes after an index, read page by page.
 fn follow(m: &Machine, mut after: u64, limit: usize) -> Vec<Change> {
     let mut all: Vec<Change> = Vec::new();
     loop {
         let Changes::Page(page) = m.view().changes(after, limit).unwrap() else { panic!("gone") };
-        let told: Vec<u64> = page.changes.iter().map(|change| change.index).collect();
-        assert!(told.iter().all(|index| (after + 1..=page.next_after).contains(index)));
+        let indexes: Vec<u64> = page.changes.iter().map(|change| change.index).collect();
+        assert!(indexes.iter().all(|index| (after + 1..=page.next_after).contains(index)));
         all.extend(page.changes);
         if page.next_after == m.view().index() {
             return all;
@@ -29,7 +29,7 @@ fn keep(changes: u64) -> Command {
 }
 
 #[test]
-fn everything_that_changes_is_told_at_its_index() {
+fn every_change_has_its_log_index() {
     let mut m = Machine::memory();
     m.run(keep(1000));
     m.run(put(1, 1, 10));
@@ -46,7 +46,7 @@ fn everything_that_changes_is_told_at_its_index() {
     m.run(Command::DeleteItem(DeleteItem { id: 2, precondition: Precondition::None }));
     m.run(keep(1000));
     m.run(order(&[(2, 1)]));
-    use {ChangeKind::*, ChangeWhat::*};
+    use {ChangeAction::*, ChangeKind::*};
     let expected = [
         (1, Item, 1, Created),
         (2, Item, 2, Created),
@@ -56,7 +56,7 @@ fn everything_that_changes_is_told_at_its_index() {
         (4, Item, 1, Changed),
         (5, Item, 1, Changed),
         (5, Item, 2, Changed),
-        (5, Order, 1, ChangeWhat::Cancelled),
+        (5, Order, 1, ChangeAction::Cancelled),
         (6, Item, 1, Changed),
         (6, Reservation, 1, Created),
         (7, Item, 1, Changed),
@@ -73,15 +73,15 @@ fn everything_that_changes_is_told_at_its_index() {
         (12, Item, 2, Deleted),
         (13, Policy, 0, Changed),
     ];
-    let expected = expected.map(|(index, kind, id, what)| Change { index, kind, id, what });
+    let expected = expected.map(|(index, kind, id, action)| Change { index, kind, id, action });
     for limit in [1, 2, 5, 100] {
         assert_eq!(follow(&m, 0, limit), expected, "limit {limit}");
     }
-    m.assert_sound();
+    m.assert_consistent();
 }
 
 #[test]
-fn changes_that_left_memory_join_those_that_did_not_and_survive_a_restart() {
+fn packed_changes_survive_restart_and_snapshot() {
     let mut m = Machine::memory();
     m.run(put(1, 1, 1_000_000));
     for _ in 0..6000 {
@@ -90,8 +90,8 @@ fn changes_that_left_memory_join_those_that_did_not_and_survive_a_restart() {
     let all = follow(&m, 0, 1000);
     assert_eq!(all.len(), 12_000);
     m.checkpoint();
-    assert!(!m.working.state().changes_are_recent(0));
-    assert!(m.working.state().changes_are_recent(m.view().index()));
+    assert!(!m.state().changes_are_in_memory(0));
+    assert!(m.state().changes_are_in_memory(m.view().index()));
     assert_eq!(follow(&m, 0, 777), all);
     assert_eq!(follow(&m, 4321, 1), all[2 * 4321..]);
     let volume = m.volume.clone();
@@ -100,12 +100,12 @@ fn changes_that_left_memory_join_those_that_did_not_and_survive_a_restart() {
     assert_eq!(follow(&m, 0, 1000), all);
     let (file, _) = store::build_snapshot(&*m.volume, &m.view(), &mut || {}).unwrap();
     m.install(&file);
-    assert_eq!(follow(&m, 0, 1000), all, "a snapshot brings them along");
-    m.assert_sound();
+    assert_eq!(follow(&m, 0, 1000), all, "a snapshot contains them");
+    m.assert_consistent();
 }
 
 #[test]
-fn what_is_forgotten_is_told_with_where_to_go_on() {
+fn pruned_changes_are_reported_with_oldest_index() {
     let mut m = Machine::memory();
     m.run(keep(8000));
     m.run(put(1, 1, 1_000_000));
@@ -114,31 +114,33 @@ fn what_is_forgotten_is_told_with_where_to_go_on() {
     m.checkpoint();
     let old = m.view();
     buy(&mut m, 4000);
-    let Changes::Gone { oldest } = m.view().changes(0, 10).unwrap() else { panic!("kept") };
+    let Changes::Gone { oldest } = m.view().changes(0, 10).unwrap() else { panic!("not pruned") };
     assert_eq!(m.view().changes(oldest - 1, 10).unwrap(), Changes::Gone { oldest });
-    let kept = follow(&m, oldest, 100).len();
-    assert!((8000..8000 + 1024).contains(&kept), "{kept}");
-    m.assert_sound();
+    let retained = follow(&m, oldest, 100).len();
+    assert!((8000..8000 + 1024).contains(&retained), "{retained}");
+    m.assert_consistent();
 
-    // A view from before has what it had until a checkpoint deletes it, or for as long as it is
-    // pinned.
-    let told = old.changes(1, 10).unwrap();
-    assert!(matches!(&told, Changes::Page(page) if page.changes.len() == 10), "{told:?}");
+    // An old view keeps its changes until a checkpoint deletes them. A pin prevents that.
+    let page_of_old_view = old.changes(1, 10).unwrap();
+    assert!(
+        matches!(&page_of_old_view, Changes::Page(page) if page.changes.len() == 10),
+        "{page_of_old_view:?}"
+    );
     let pin = old.pin().unwrap();
     m.checkpoint();
-    assert_eq!(old.changes(1, 10).unwrap(), told);
+    assert_eq!(old.changes(1, 10).unwrap(), page_of_old_view);
     let mut bytes = Vec::new();
     pygmy_storage::snapshot::export(&old, &mut bytes).unwrap();
     drop(pin);
     m.checkpoint();
-    let Changes::Gone { oldest } = old.changes(1, 10).unwrap() else { panic!("kept") };
+    let Changes::Gone { oldest } = old.changes(1, 10).unwrap() else { panic!("not pruned") };
     assert!(matches!(old.changes(oldest, 10).unwrap(), Changes::Page(_) | Changes::Gone { .. }));
     assert!(matches!(old.pin(), Err(Error::Gone { .. })));
     let export = pygmy_storage::snapshot::export(&old, &mut bytes);
     assert!(matches!(export, Err(Error::Gone { .. })), "{export:?}");
-    m.assert_sound();
+    m.assert_consistent();
 
-    // A bound that is lowered takes effect a chunk at a time.
+    // A lowered limit takes effect one chunk at a time.
     m.run(keep(0));
     let gone = |m: &Machine| match m.view().changes(0, 1).unwrap() {
         Changes::Gone { oldest } => oldest,
@@ -151,12 +153,12 @@ fn what_is_forgotten_is_told_with_where_to_go_on() {
     for _ in 0..8 {
         m.run(Command::Tick);
     }
-    let kept = follow(&m, gone(&m), 1000).len();
-    assert!(kept < 1024, "{kept}");
+    let retained = follow(&m, gone(&m), 1000).len();
+    assert!(retained < 1024, "{retained}");
     m.checkpoint();
     let volume = m.volume.clone();
     drop(m);
     let m = Machine::open(volume).0;
-    assert_eq!(follow(&m, gone(&m), 1000).len(), kept);
-    m.assert_sound();
+    assert_eq!(follow(&m, gone(&m), 1000).len(), retained);
+    m.assert_consistent();
 }

@@ -1,8 +1,9 @@
-//! A store whose log time lies in the future, corrected while its snapshot is copied.
+//! Correction of a store whose log time is in the future, during the copy of its snapshot.
 
 use std::sync::Arc;
 
 use pygmy_storage::{
+    apply_state::ApplyState,
     catalog::Item,
     command::{CancelOrder, Command, Outcome, Policy},
     orders::{Cancellation, Order},
@@ -10,7 +11,6 @@ use pygmy_storage::{
     reservations::{Reservation, ReservationStatus},
     snapshot, store,
     volume::MemoryVolume,
-    working::Working,
 };
 
 use super::{Machine, at, cancel, keyed, order, put, reserve};
@@ -18,13 +18,14 @@ use super::{Machine, at, cancel, keyed, order, put, reserve};
 const NOW: u64 = 1_800_000_000_000;
 const MINUTE: u64 = 60_000;
 const HOUR: u64 = 60 * MINUTE;
-/// More than idempotency keys are kept, and more than any date that a shop deals with.
+/// Longer than the retention of idempotency keys, and longer than any date in a shop.
 const JUMPS: [u64; 2] = [25 * HOUR, 20 * 365 * 24 * HOUR];
-/// Of so many orders some chunks are packed, and the jump after a quarter lies within one of them.
+/// With this number of orders some chunks are packed, and the jump after a quarter of them is
+/// inside a chunk.
 const PACKED: u64 = 6200;
 
 /// A store whose log time jumped ahead of [`NOW`] after a quarter of its orders. The newest rows of
-/// its history are in memory only.
+/// its history are only in memory.
 fn jumped(ahead_ms: u64, orders: u64) -> Machine {
     let mut m = Machine::memory();
     let opened = NOW - HOUR;
@@ -39,30 +40,30 @@ fn jumped(ahead_ms: u64, orders: u64) -> Machine {
     m.apply(&at(ahead, put(1, 400, 1_000_000)));
     m.apply(&at(ahead + 1, put(1, 450, 1_000_000)));
     m.apply(&at(ahead + 1, put(99, 100, 10)));
-    // Number 1 has expired in the jump. 2 is confirmed, 3 released, 4 expired, and 5 held.
+    // Reservation 1 has expired in the jump. 2 is confirmed, 3 released, 4 expired, and 5 held.
     for (key, ttl_ms) in [("two", HOUR), ("three", HOUR), ("four", 5), ("five", 10 * MINUTE)] {
         m.apply(&keyed(key, ahead + 2, reserve(&[(2, 3)], ttl_ms)));
     }
     m.apply(&at(ahead + 3, Command::ConfirmReservation { id: 2 }));
     m.apply(&at(ahead + 4, Command::ReleaseReservation { id: 3 }));
     m.apply(&keyed("order", ahead + 5, order(&[(1, 1)])));
-    let cancellation = cancel(&m.view(), m.working.state().order_count(), None);
+    let cancellation = cancel(&m.view(), m.state().order_count(), None);
     m.apply(&keyed("cancel", ahead + 6, cancellation));
     m.apply(&keyed("item", ahead + 7, put(99, 200, 10)));
     trade(&mut m, orders / 4..orders, ahead + 8);
     m.checkpoint();
     trade(&mut m, orders..orders + 30, ahead + 8 + orders);
-    m.assert_sound();
+    m.assert_consistent();
     m
 }
 
 /// Places orders, one in each millisecond, and cancels every other one.
 fn trade(m: &mut Machine, orders: std::ops::Range<u64>, from_ms: u64) {
     for (number, stamp_ms) in orders.zip(from_ms..) {
-        let (item, pieces) = (number % 40 + 1, 1);
-        let placed = m.apply(&at(stamp_ms, order(&[(item, pieces)])));
+        let (item, units) = (number % 40 + 1, 1);
+        let placed = m.apply(&at(stamp_ms, order(&[(item, units)])));
         if let (Outcome::Ordered(order), 0) = (placed.outcome, number % 2) {
-            let (lines, placed_index) = (vec![(item, pieces)], placed.index);
+            let (lines, placed_index) = (vec![(item, units)], placed.index);
             let cancellation = CancelOrder { order, lines, placed_index, reason: None };
             m.apply(&at(stamp_ms, Command::CancelOrder(cancellation)));
         }
@@ -75,17 +76,17 @@ fn backup(m: &Machine) -> Vec<u8> {
     backup
 }
 
-/// The store that is restored from another one's backup, with its times corrected.
+/// The store restored from a backup of another one, with corrected times.
 fn corrected(m: &Machine) -> Machine {
     let backup = backup(m);
     let (header, correction) = snapshot::verify_times(&mut &backup[..], NOW).unwrap();
-    assert_eq!(header.log_time_ms, m.working.state().log_time_ms());
+    assert_eq!(header.log_time_ms, m.state().log_time_ms());
     let (mut restored, _) = Machine::open(Arc::new(MemoryVolume::new()));
     let (volume, from) = (&*restored.volume, &mut &backup[..]);
     let copied =
         store::copy_corrected_snapshot(volume, from, b"raft", correction.as_ref(), &mut || ());
     let View { state, history } = restored.store.install(copied.unwrap(), &mut || ()).unwrap();
-    (restored.working, restored.history) = (Working::new(state), history);
+    (restored.apply_state, restored.history) = (ApplyState::new(state), history);
     restored
 }
 
@@ -112,7 +113,7 @@ fn correction_sets_later_times_to_now() {
             (jumped.view(), corrected)
         };
         assert!(jumped.history.index().orders().len() > 3 && jumped.state.hash_ring().count() > 0);
-        m.assert_sound();
+        m.assert_consistent();
         let view = m.view();
         assert_eq!(view.state.log_time_ms(), NOW);
         assert_eq!(view.state.hash_ring().count(), 0);
@@ -147,19 +148,19 @@ fn correction_sets_later_times_to_now() {
         assert!(orders(&view, Some(NOW), None) == later);
         assert_eq!(orders(&view, Some(NOW + 1), None), []);
 
-        // From here on log time follows the clock, also after a restart.
+        // Log time follows the clock again, also after a restart.
         m.apply(&at(NOW + 5, order(&[(1, 1)])));
         m.checkpoint();
-        m.assert_sound();
+        m.assert_consistent();
         let (m, _) = Machine::open(m.volume);
-        m.assert_sound();
-        let newest = m.view().order(m.working.state().order_count()).unwrap();
+        m.assert_consistent();
+        let newest = m.view().order(m.state().order_count()).unwrap();
         assert_eq!(orders(&m.view(), Some(NOW + 5), None), Vec::from_iter(newest));
     }
 }
 
 #[test]
-fn corrected_keys_are_remembered_for_the_whole_retention() {
+fn corrected_keys_have_full_retention() {
     let retention_ms = Policy::default().key_retention_ms;
     for ahead_ms in JUMPS {
         let jumped = jumped(ahead_ms, 0);
@@ -178,7 +179,7 @@ fn corrected_keys_are_remembered_for_the_whole_retention() {
         assert_eq!((again.replayed, reservation.created_ms), (true, NOW));
         let after = m.apply(&keyed("order", last_ms + 1, order(&[(1, 1)])));
         assert!(!after.replayed, "{after:?}");
-        m.assert_sound();
+        m.assert_consistent();
     }
 }
 
@@ -186,7 +187,7 @@ fn corrected_keys_are_remembered_for_the_whole_retention() {
 fn corrected_reservations_keep_the_time_left() {
     for ahead_ms in JUMPS {
         let jumped = jumped(ahead_ms, 0);
-        let log_time_ms = jumped.working.state().log_time_ms();
+        let log_time_ms = jumped.state().log_time_ms();
         let mut m = corrected(&jumped);
         let reservation = |m: &Machine, id| Reservation::clone(m.view().reservation(id).unwrap());
         for id in 1..=4 {
@@ -206,7 +207,7 @@ fn corrected_reservations_keep_the_time_left() {
         assert_eq!(reservation(&m, 5).status, ReservationStatus::Held);
         m.apply(&at(NOW + left_ms, Command::Tick));
         assert_eq!(reservation(&m, 5).status, ReservationStatus::Expired);
-        m.assert_sound();
+        m.assert_consistent();
     }
 }
 
@@ -219,7 +220,7 @@ fn snapshot_without_later_times_is_copied_unchanged() {
     let (_, correction) = snapshot::verify_times(&mut &backup[..], NOW).unwrap();
     assert_eq!(correction, None);
     let mut copy = Vec::new();
-    let raft = m.working.state().raft();
+    let raft = m.state().raft();
     snapshot::rewrite_corrected(&mut &backup[..], &mut copy, raft, None).unwrap();
     assert!(copy == backup);
     let (_, correction) = snapshot::verify_times(&mut &backup[..], NOW - 1).unwrap();

@@ -1,7 +1,7 @@
-//! The policy: set by whoever knows its version, and by nobody who has an older one.
+//! Cluster-wide settings: the policy with its versions, and node ids.
 
 use pygmy_storage::{
-    changes::{ChangeKind, ChangeWhat},
+    changes::{ChangeAction, ChangeKind},
     command::{Command, Outcome, Policy, Rejection},
 };
 
@@ -20,63 +20,63 @@ fn mismatch(current: Option<u64>) -> Outcome {
 }
 
 #[test]
-fn a_policy_is_replaced_under_its_own_version_only() {
+fn conditional_policy_requires_current_version() {
     let mut m = Machine::memory();
     m.run(put(1, 1, 1));
-    // Nobody has set one: what is in force has no version that anybody could name.
+    // The built-in policy has no version that a request could name.
     for version in [0, 1, u64::MAX] {
         assert_eq!(m.run(set_if(version, 7)), mismatch(None), "{version}");
     }
-    assert!(!m.working.state().policy_is_set());
-    assert_eq!(*m.working.state().policy(), Policy::default());
+    assert!(!m.state().policy_is_set());
+    assert_eq!(*m.state().policy(), Policy::default());
 
     assert_eq!(m.run(Command::SetPolicy(policy(10))), Outcome::PolicySet);
-    let first = m.working.state().policy_index().unwrap();
-    assert_eq!(Some(first), m.working.state().applied());
+    let first = m.state().policy_index().unwrap();
+    assert_eq!(Some(first), m.state().applied());
     for version in [0, first - 1, first + 1] {
         assert_eq!(m.run(set_if(version, 7)), mismatch(Some(first)), "{version}");
     }
-    assert_eq!(*m.working.state().policy(), policy(10));
+    assert_eq!(*m.state().policy(), policy(10));
 
     assert_eq!(m.run(set_if(first, 20)), Outcome::PolicySet);
-    let second = m.working.state().policy_index().unwrap();
-    assert!(second > first && Some(second) == m.working.state().applied());
-    assert_eq!(*m.working.state().policy(), policy(20));
-    // Two who read the same version: the second one is told what came before.
+    let second = m.state().policy_index().unwrap();
+    assert!(second > first && Some(second) == m.state().applied());
+    assert_eq!(*m.state().policy(), policy(20));
+    // Two requests with the same version: the second one fails and gets the current version.
     assert_eq!(m.run(set_if(first, 30)), mismatch(Some(second)));
-    assert_eq!(*m.working.state().policy(), policy(20));
+    assert_eq!(*m.state().policy(), policy(20));
 
-    let told: Vec<u64> = m
+    let indexes: Vec<u64> = m
         .changes(0)
         .into_iter()
         .filter(|change| change.kind == ChangeKind::Policy)
-        .inspect(|change| assert_eq!((change.id, change.what), (0, ChangeWhat::Changed)))
+        .inspect(|change| assert_eq!((change.id, change.action), (0, ChangeAction::Changed)))
         .map(|change| change.index)
         .collect();
-    assert_eq!(told, [first, second], "what was refused changed nothing");
-    m.assert_sound();
+    assert_eq!(indexes, [first, second], "refused changes have no entry");
+    m.assert_consistent();
 }
 
 #[test]
-fn a_conditional_policy_under_a_key_is_replayed_though_the_version_is_another_by_then() {
+fn conditional_policy_is_replayed_after_later_change() {
     let mut m = Machine::memory();
     m.run(Command::SetPolicy(policy(10)));
-    let version = m.working.state().policy_index().unwrap();
+    let version = m.state().policy_index().unwrap();
     let first = m.apply(&keyed("k", 1000, set_if(version, 20)));
     assert_eq!((first.outcome.clone(), first.replayed), (Outcome::PolicySet, false));
     m.run(Command::SetPolicy(policy(30)));
     let again = m.apply(&keyed("k", 1000, set_if(version, 20)));
     assert_eq!((again.outcome, again.replayed, again.index), (first.outcome, true, first.index));
-    assert_eq!(*m.working.state().policy(), policy(30), "it did not happen again");
+    assert_eq!(*m.state().policy(), policy(30), "a replay does not change the policy");
     let other = m.apply(&keyed("k", 1000, set_if(version, 21)));
     assert_eq!(other.outcome, Outcome::Rejected(Rejection::KeyReused));
 }
 
 #[test]
-fn the_version_is_kept_over_a_restart() {
+fn policy_version_survives_restart() {
     let mut m = Machine::memory();
     m.run(Command::SetPolicy(policy(10)));
-    let version = m.working.state().policy_index().unwrap();
+    let version = m.state().policy_index().unwrap();
     m.run(put(1, 1, 1));
     m.checkpoint();
     let volume = m.volume.clone();
@@ -84,5 +84,15 @@ fn the_version_is_kept_over_a_restart() {
     let (mut m, _) = Machine::open(volume);
     assert_eq!(m.run(set_if(version + 1, 20)), mismatch(Some(version)));
     assert_eq!(m.run(set_if(version, 20)), Outcome::PolicySet);
-    m.assert_sound();
+    m.assert_consistent();
+}
+
+#[test]
+fn node_ids_are_never_reserved_twice() {
+    let mut m = Machine::memory();
+    let reserve = |at_least| Command::ReserveNodeId { at_least };
+    assert_eq!(m.run(reserve(4)), Outcome::NodeId(4));
+    assert_eq!(m.run(reserve(4)), Outcome::NodeId(5));
+    assert_eq!(m.run(reserve(1)), Outcome::NodeId(6));
+    assert_eq!(m.run(reserve(9)), Outcome::NodeId(9));
 }

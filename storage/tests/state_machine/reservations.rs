@@ -1,11 +1,12 @@
-//! Reservations: held, sold, given back, ended by time.
+//! Reservations: held, confirmed, released and expired.
 
 use pygmy_storage::{
     command::{Command, Outcome, PlaceOrderLine, Policy, Proposal, Rejection, Reserve, WrongState},
+    metadata::Metadata,
     reservations::{Reservation, ReservationStatus},
 };
 
-use super::{Machine, keyed, order, put, reserve};
+use super::{Machine, at, keyed, order, put, reserve};
 
 fn reservation(outcome: Outcome) -> Reservation {
     match outcome {
@@ -24,7 +25,7 @@ fn counts(m: &Machine, id: u64) -> (u64, u64, u64) {
 }
 
 #[test]
-fn what_is_held_is_for_nobody_else_and_is_sold_at_the_price_of_then() {
+fn reserved_units_are_sold_at_reserved_price() {
     let mut m = Machine::memory();
     m.run(put(1, 500, 5));
     m.run(put(2, 700, 5));
@@ -38,7 +39,7 @@ fn what_is_held_is_for_nobody_else_and_is_sold_at_the_price_of_then() {
     let short = Rejection::OutOfStock { line: 0, item: 1, requested: 2, available: 1 };
     assert_eq!(m.run(order(&[(1, 2)])), Outcome::Rejected(short.clone()));
     assert_eq!(m.run(reserve(&[(1, 2)], 1)), Outcome::Rejected(short));
-    m.assert_sound();
+    m.assert_consistent();
 
     m.run(put(1, 999, 6));
     assert_eq!(m.run(Command::ConfirmReservation { id: 1 }), Outcome::Ordered(1));
@@ -55,27 +56,31 @@ fn what_is_held_is_for_nobody_else_and_is_sold_at_the_price_of_then() {
     assert_eq!(m.run(Command::ReleaseReservation { id: 1 }), twice);
     let unknown = Rejection::UnknownReservation { reservation: 2 };
     assert_eq!(m.run(Command::ReleaseReservation { id: 2 }), Outcome::Rejected(unknown));
-    m.assert_sound();
+    m.assert_consistent();
 }
 
 #[test]
-fn a_reservation_is_refused_for_what_an_order_would_be_refused_for() {
+fn reservation_has_checks_of_order() {
     let mut m = Machine::memory();
     m.run(put(1, 500, 5));
     let expecting = Command::Reserve(Reserve {
-        lines: vec![PlaceOrderLine { item: 1, quantity: 1, expected_price_cents: Some(499) }],
+        lines: vec![PlaceOrderLine {
+            item: 1,
+            quantity: 1,
+            expected_price_cents: Some(499),
+            ..PlaceOrderLine::default()
+        }],
         ttl_ms: 10,
-        customer: None,
-        reference: None,
+        ..Reserve::default()
     });
     assert!(matches!(m.run(expecting), Outcome::Rejected(Rejection::PriceChanged { .. })));
     let unknown = Rejection::UnknownItem { line: 0, item: 9 };
     assert_eq!(m.run(reserve(&[(9, 1)], 10)), Outcome::Rejected(unknown));
-    assert_eq!((m.working.state().reservation_count(), counts(&m, 1)), (0, (5, 0, 0)));
+    assert_eq!((m.state().reservation_count(), counts(&m, 1)), (0, (5, 0, 0)));
 }
 
 #[test]
-fn a_release_gives_back_and_a_replay_gives_the_first_reply() {
+fn release_returns_units_and_replay_changes_nothing() {
     let mut m = Machine::memory();
     m.run(put(1, 500, 5));
     let first = m.apply(&keyed("k", 1000, reserve(&[(1, 5)], 1000)));
@@ -84,20 +89,20 @@ fn a_release_gives_back_and_a_replay_gives_the_first_reply() {
     assert_eq!(counts(&m, 1), (5, 0, 0));
     let again = m.apply(&keyed("k", 1000, reserve(&[(1, 5)], 1000)));
     assert!(again.replayed && again.outcome == first.outcome, "{again:?}");
-    assert_eq!(counts(&m, 1), (5, 0, 0), "a replay holds nothing");
-    m.assert_sound();
+    assert_eq!(counts(&m, 1), (5, 0, 0), "a replay reserves nothing");
+    m.assert_consistent();
 }
 
 #[test]
-fn time_ends_a_reservation_exactly_and_before_the_command_that_brings_it() {
+fn reservation_expires_before_command_with_that_time() {
     let mut m = Machine::memory();
     m.run(put(1, 500, 5));
     m.run(reserve(&[(1, 3)], 500));
     m.run(reserve(&[(1, 2)], 300));
-    assert_eq!(m.working.state().next_expiry_ms(), Some(1300));
+    assert_eq!(m.state().next_expiry_ms(), Some(1300));
     m.apply(&tick(1299));
     assert_eq!(counts(&m, 1), (5, 5, 0));
-    // The stamp of the order itself makes room for it.
+    // The time stamp of the order itself expires the reservation that blocks it.
     let bought = m.apply(&keyed("k", 1300, order(&[(1, 2)])));
     assert_eq!(bought.outcome, Outcome::Ordered(1));
     assert_eq!(counts(&m, 1), (3, 3, 2));
@@ -106,27 +111,27 @@ fn time_ends_a_reservation_exactly_and_before_the_command_that_brings_it() {
         (ended.status, ended.ended),
         (ReservationStatus::Expired, Some((bought.index, 1300)))
     );
-    // One that comes too late to be confirmed has ended before it is judged.
+    // A reservation expires before a confirmation that comes too late.
     let late =
         Proposal { stamp_ms: 1500, key: None, command: Command::ConfirmReservation { id: 1 } };
     let status = ReservationStatus::Expired;
-    let why = WrongState::ReservationEnded { reservation: 1, status };
-    assert_eq!(m.apply(&late).outcome, Outcome::Rejected(Rejection::WrongState(why)));
-    assert_eq!((counts(&m, 1), m.working.state().next_expiry_ms()), ((3, 0, 2), None));
-    m.assert_sound();
+    let reason = WrongState::ReservationEnded { reservation: 1, status };
+    assert_eq!(m.apply(&late).outcome, Outcome::Rejected(Rejection::WrongState(reason)));
+    assert_eq!((counts(&m, 1), m.state().next_expiry_ms()), ((3, 0, 2), None));
+    m.assert_consistent();
 
-    // Many at one moment, and a clock that jumps back brings nothing back.
+    // Several expire at the same time, and a clock that jumps back restores none.
     for _ in 0..3 {
         m.run(reserve(&[(1, 1)], 1));
     }
     m.apply(&tick(10_000));
     m.apply(&tick(0));
-    assert_eq!((counts(&m, 1), m.working.state().held_count()), ((3, 0, 2), 0));
-    m.assert_sound();
+    assert_eq!((counts(&m, 1), m.state().held_count()), ((3, 0, 2), 0));
+    m.assert_consistent();
 }
 
 #[test]
-fn how_many_hold_and_for_how_long_and_how_many_are_remembered_is_policy() {
+fn policy_limits_reservations() {
     let mut m = Machine::memory();
     m.run(put(1, 500, 1000));
     m.run(Command::SetPolicy(Policy {
@@ -142,18 +147,17 @@ fn how_many_hold_and_for_how_long_and_how_many_are_remembered_is_policy() {
     }
     let many = Outcome::Rejected(Rejection::TooManyReservations { limit: 3 });
     assert_eq!(m.run(reserve(&[(1, 1)], 100)), many);
-    // The one that ended first goes first, whatever its number.
+    // The earliest ended reservation is pruned first, whatever its number.
     m.run(Command::ReleaseReservation { id: 3 });
     for id in 4..=7 {
         assert_eq!(reservation(m.run(reserve(&[(1, 1)], 100))).id, id, "numbers have no gaps");
         m.run(Command::ReleaseReservation { id });
     }
-    let kept = |m: &Machine| (1..=7).filter(|id| m.view().reservation(*id).is_some()).collect();
-    let there: Vec<u64> = kept(&m);
-    assert_eq!(there, [1, 2, 4, 5, 6, 7]);
-    m.assert_sound();
+    let retained: Vec<u64> = (1..=7).filter(|id| m.view().reservation(*id).is_some()).collect();
+    assert_eq!(retained, [1, 2, 4, 5, 6, 7]);
+    m.assert_consistent();
 
-    // A bound that is lowered takes effect a few at a time.
+    // A lowered limit takes effect eight records at a time.
     m.run(Command::SetPolicy(Policy { reservation_history: 1000, ..Policy::default() }));
     for _ in 0..100 {
         m.run(reserve(&[(1, 1)], 100));
@@ -161,7 +165,7 @@ fn how_many_hold_and_for_how_long_and_how_many_are_remembered_is_policy() {
     m.apply(&tick(50_000));
     m.run(Command::SetPolicy(Policy { reservation_history: 0, ..Policy::default() }));
     let ended = |m: &Machine| {
-        m.working.state().reservation_count()
+        m.state().reservation_count()
             - (1..=107).filter(|id| m.view().reservation(*id).is_none()).count() as u64
     };
     let mut before = ended(&m);
@@ -176,6 +180,58 @@ fn how_many_hold_and_for_how_long_and_how_many_are_remembered_is_policy() {
     let volume = m.volume.clone();
     drop(m);
     let m = Machine::open(volume).0;
-    assert_eq!((m.view().reservation(107), m.working.state().reservation_count()), (None, 107));
-    m.assert_sound();
+    assert_eq!((m.view().reservation(107), m.state().reservation_count()), (None, 107));
+    m.assert_consistent();
+}
+
+#[test]
+fn extended_reservation_expires_later() {
+    let mut m = Machine::memory();
+    m.run(put(1, 500, 5));
+    m.apply(&at(1000, reserve(&[(1, 2)], 100)));
+    let extend = |ttl_ms| Command::ExtendReservation { id: 1, ttl_ms };
+    let extended = reservation(m.apply(&at(1050, extend(500))).outcome);
+    assert_eq!((extended.expires_ms, extended.created_ms), (1550, 1000));
+    // It never expires earlier than before.
+    assert_eq!(reservation(m.apply(&at(1060, extend(10))).outcome).expires_ms, 1550);
+    m.apply(&at(1549, Command::Tick));
+    m.assert_consistent();
+    assert_eq!(m.state().held_count(), 1);
+    let max_ms = m.state().policy().reservation_ttl_max_ms;
+    let too_long = Rejection::TtlTooLong { ttl_ms: max_ms + 1, max_ms };
+    assert_eq!(m.run(extend(max_ms + 1)), Outcome::Rejected(too_long));
+    let late = m.apply(&at(1550, extend(500))).outcome;
+    let ended = WrongState::ReservationEnded { reservation: 1, status: ReservationStatus::Expired };
+    assert_eq!(late, Outcome::Rejected(ended.into()));
+    m.assert_consistent();
+}
+
+#[test]
+fn confirmed_order_has_metadata_of_reservation() {
+    let mut m = Machine::memory();
+    m.run(put(1, 500, 5));
+    let Command::Reserve(plain) = reserve(&[(1, 2)], 1000) else { unreachable!() };
+    let metadata: Metadata = [("cart", "17")].into_iter().collect();
+    m.run(Command::Reserve(Reserve { metadata: metadata.clone(), ..plain }));
+    assert_eq!(m.run(Command::ConfirmReservation { id: 1 }), Outcome::Ordered(1));
+    assert_eq!(m.view().order(1).unwrap().unwrap().metadata, metadata);
+    m.assert_consistent();
+}
+
+#[test]
+fn reservations_are_filtered_by_customer() {
+    let mut m = Machine::memory();
+    m.run(put(1, 500, 5));
+    for customer in ["ada", "bob", "ada"] {
+        let Command::Reserve(plain) = reserve(&[(1, 1)], 1000) else { unreachable!() };
+        m.run(Command::Reserve(Reserve { customer: Some(customer.to_owned()), ..plain }));
+    }
+    m.run(Command::ReleaseReservation { id: 1 });
+    let found = |status, customer| -> Vec<u64> {
+        let page = m.view().reservations(status, customer, None, 10);
+        page.rows.iter().map(|reservation| reservation.id).collect()
+    };
+    assert_eq!(found(None, Some("ada")), [1, 3]);
+    assert_eq!(found(Some("held"), Some("ada")), [3]);
+    assert_eq!(found(Some("held"), None), [2, 3]);
 }

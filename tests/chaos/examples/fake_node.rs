@@ -1,7 +1,7 @@
-//! Stands in for a node's process in the tests: listens where its configuration says, and passes every
-//! byte on to the store that the test keeps in memory (`FAKE_STORE`, one address per node).
+//! The process of a node in the tests. It listens on the address in its configuration and forwards
+//! all bytes to the store in the memory of the test, whose addresses are in `FAKE_STORE`.
 //!
-//! It can be killed, paused and restarted like a node, and has nothing of its own to lose.
+//! It can be killed, paused and restarted like a node, and has no data of its own.
 
 use std::{env, fs, net::SocketAddr};
 
@@ -19,11 +19,12 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     assert_eq!((serve.as_str(), flag.as_str()), ("serve", "--config"));
     let config: toml::Table = fs::read_to_string(config)?.parse()?;
-    let name = config["node"]["name"].as_str().ok_or("no name")?;
-    let place: usize = name.trim_start_matches("node").parse()?;
+    let name = config["node"]["name"].as_str().ok_or("node.name is missing")?;
+    let number: usize = name.trim_start_matches("node").parse()?;
     let stores = env::var("FAKE_STORE")?;
-    let store: SocketAddr = stores.split(',').nth(place - 1).ok_or("no store")?.parse()?;
-    let listen = config["api"]["listen"].as_str().ok_or("no address")?;
+    let store: SocketAddr =
+        stores.split(',').nth(number - 1).ok_or("FAKE_STORE has too few addresses")?.parse()?;
+    let listen = config["api"]["listen"].as_str().ok_or("api.listen is missing")?;
     println!("{name} listens on {listen}");
     let listener = TcpListener::bind(listen).await?;
     let mut stop = signal(SignalKind::terminate())?;

@@ -1,4 +1,4 @@
-//! A closed loop straight to the nodes: how many operations a second, and how long each takes.
+//! Measures throughput and latency in a closed loop, without a facade.
 
 use std::{cell::Cell, fmt, rc::Rc, time::Duration};
 
@@ -21,51 +21,51 @@ use crate::{
     load::buy_body,
 };
 
-/// Pieces of each item: never sold out.
+/// Units of each item: they never sell out.
 const STOCK: u64 = 1_000_000_000;
-/// Operations before the measuring begins.
+/// The time under load before the measurement.
 const WARM_UP: Duration = Duration::from_secs(2);
-/// A longer operation is an error.
+/// The timeout of an operation.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Tasks that load the items.
+/// The number of clients that create the items.
 const LOADERS: u32 = 64;
 
-/// What is measured.
+/// An operation to measure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Operation {
-    /// An order of one piece of a random item, with an idempotency key.
+    /// Order one unit of a random item, with an idempotency key.
     Buy,
-    /// A random item is put anew.
+    /// Replace a random item.
     Put,
-    /// A linearizable read of a random item.
+    /// Read a random item linearizably.
     GetLinearizable,
-    /// A stale read of a random item.
+    /// Read a random item with consistency `stale`.
     GetStale,
 }
 
-/// What to measure, and for how long.
+/// The settings of a measurement.
 #[derive(Debug, Clone, Copy)]
 pub struct BenchSpec {
-    /// What is done.
+    /// The operation.
     pub operation: Operation,
-    /// Tasks, each with one request at a time, spread over the nodes.
+    /// The number of clients, each with one request at a time. They are spread over the nodes.
     pub clients: u32,
-    /// How long it is measured.
+    /// The duration of the measurement.
     pub length: Duration,
-    /// Items in the store.
+    /// The number of items in the store.
     pub items: u32,
 }
 
-/// What was measured.
+/// The measured values.
 #[derive(Debug)]
 pub struct Figures {
-    /// Operations a second that succeeded.
+    /// Successful operations per second.
     pub rate: f64,
-    /// Operations that failed.
+    /// The number of failed operations.
     pub errors: u64,
-    /// Durations of those that succeeded, in microseconds.
+    /// The durations of successful operations in microseconds.
     pub micros: Histogram<u64>,
-    /// Memory of the largest node in bytes: empty and idle, and after the load.
+    /// The resident memory of the largest node in bytes: without data, and after the load.
     pub memory_bytes: (u64, u64),
 }
 
@@ -89,8 +89,8 @@ impl fmt::Display for Figures {
         let millis = |quantile| self.micros.value_at_quantile(quantile) as f64 / 1e3;
         write!(
             out,
-            "{:.0} operations/s, p50 {:.2} ms, p99 {:.2} ms, max {:.2} ms, {} errors; memory of the \
-             largest node {} MB idle, {} MB after",
+            "{:.0} operations/s, p50 {:.2} ms, p99 {:.2} ms, max {:.2} ms, {} errors; memory of \
+             the largest node {} MB idle, {} MB after",
             self.rate,
             millis(0.5),
             millis(0.99),
@@ -102,7 +102,7 @@ impl fmt::Display for Figures {
     }
 }
 
-/// Starts a cluster and measures.
+/// Starts a cluster and measures an operation.
 pub async fn bench(cluster: &ClusterSpec, spec: BenchSpec) -> Result<Figures> {
     let cluster = Cluster::start(cluster).await?;
     let figures = LocalSet::new().run_until(bench_on(&cluster, spec)).await;
@@ -140,7 +140,7 @@ async fn bench_on(cluster: &Cluster, spec: BenchSpec) -> Result<Figures> {
         errors += failed;
     }
     if micros.is_empty() {
-        bail!("not one operation succeeded, {errors} failed");
+        bail!("no operation succeeded, {errors} failed");
     }
     let rate = micros.len() as f64 / seconds;
     Ok(Figures { rate, errors, micros, memory_bytes: (idle, memory_bytes(cluster)) })
@@ -209,7 +209,7 @@ async fn work(
                 client.get(node, &format!("/v1/items/{item}?consistency=stale")).await
             }
         };
-        // What began before the end and ended after it does not count.
+        // Operations that are in flight at the start or the end do not count.
         if !measured || !measuring.get() {
             continue;
         }

@@ -1,5 +1,5 @@
-//! How long a dead leader is felt: the leader is killed again and again under writes, and the longest time
-//! between two confirmed writes, over all writers, is measured each time.
+//! Measures the fail-over: kills the leader repeatedly under load, and measures each time the
+//! longest time between two confirmed writes of any client.
 
 use std::{
     cell::{Cell, RefCell},
@@ -21,18 +21,18 @@ use crate::{
     load::buy_body,
 };
 
-/// Items that are sold; enough that writers are not in each other's way.
+/// Items that are sold: enough that clients seldom buy the same one.
 const ITEMS: u32 = 100;
-/// Pieces of each: never sold out.
+/// Units of each: they never sell out.
 const STOCK: u64 = 1_000_000_000;
-/// Quiet time before each kill, and after it before the measure is taken.
+/// The time without a fault before each kill, and between the kill and the measurement.
 const CALM: Duration = Duration::from_secs(2);
-/// For writes to be confirmed again, and for the killed node to be back.
+/// The timeout for writes to be confirmed again, and for the killed node to be ready.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
-/// A writer gives up a node that does not answer for this long.
+/// The timeout of a request. Then the client tries the next node.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What is shared with the writers.
+/// The state that the writers share.
 #[derive(Debug)]
 struct Writes {
     clock: Clock,
@@ -40,7 +40,7 @@ struct Writes {
     confirmed: RefCell<Vec<Moment>>,
 }
 
-/// Kills the leader so many times and gives the gaps, in milliseconds.
+/// Kills the leader `repeat` times and returns the gaps in milliseconds.
 pub async fn failover(spec: &ClusterSpec, writers: u32, repeat: u32) -> Result<Vec<f64>> {
     let cluster = Cluster::start(spec).await?;
     let gaps = LocalSet::new().run_until(failover_on(&cluster, writers, repeat)).await;
@@ -81,12 +81,12 @@ async fn kill_leader(cluster: &Cluster, writes: &Writes) -> Result<f64> {
     let (leader, _term) = found.context("no leader to kill")?;
     let from = writes.clock.now();
     cluster.node(leader).kill();
-    cluster.node(leader).gone().await?;
+    cluster.node(leader).exited().await?;
     let deadline = Instant::now() + RECOVERY_TIMEOUT;
     loop {
         sleep(CALM).await;
         let newest = writes.confirmed.borrow().last().copied().unwrap_or_default();
-        // The last confirmation must be fresh: one that came right after the kill was on its way before.
+        // A confirmation directly after the kill may be of a write before it.
         if writes.clock.now().millis_since(newest) < 500.0 {
             break;
         }
@@ -95,7 +95,7 @@ async fn kill_leader(cluster: &Cluster, writes: &Writes) -> Result<f64> {
         }
     }
     let gap = {
-        // Written by one thread as they arrive, hence sorted.
+        // All writers run in one thread, so the times are sorted.
         let mut confirmed = writes.confirmed.borrow_mut();
         let gap = gaps::longest_ms(&confirmed, from, writes.clock.now());
         confirmed.clear();
@@ -115,7 +115,7 @@ async fn write(id: u32, writes: Rc<Writes>, mut client: Client) {
         let item = (id * 31 + number) % ITEMS + 1;
         let lines = Lines::from_slice(&[Line { item, quantity: 1 }]).expect("one line fits");
         let body = buy_body(key, lines);
-        // The same key until it is confirmed, on the next node after each failure.
+        // Retries with the same key until the order is confirmed, each time at the next node.
         while !writes.stop.get() {
             let reply = client.post(node, "/v1/orders", &key.to_string(), body.clone()).await;
             if reply.is_ok_and(|reply| reply.status == 201) {

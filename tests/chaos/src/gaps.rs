@@ -1,11 +1,11 @@
-//! How long nothing was confirmed.
+//! Gaps: the times without a confirmed write.
 
 use crate::history::Moment;
 
-/// The longest time between two successive confirmed writes around a window, in milliseconds.
+/// The longest time between two successive confirmed writes in a window, in milliseconds.
 ///
-/// The write before the window and the one after it count: a gap that begins with the fault is measured
-/// whole, and one that outlasts the window too. `confirmed` is sorted.
+/// The last write before the window and the first one after it count, so that a gap across an end
+/// of the window is measured completely. `confirmed` must be sorted.
 pub fn longest_ms(confirmed: &[Moment], from: Moment, until: Moment) -> f64 {
     let first = confirmed.partition_point(|moment| *moment < from).saturating_sub(1);
     let last = confirmed.partition_point(|moment| *moment <= until);
@@ -14,11 +14,11 @@ pub fn longest_ms(confirmed: &[Moment], from: Moment, until: Moment) -> f64 {
     if last < confirmed.len() {
         return between;
     }
-    // Nothing came after the window: its end is the least that can be said.
+    // Without a write after the window, the gap lasts at least until its end.
     between.max(until.millis_since(around.last().copied().unwrap_or(from)))
 }
 
-/// The middle value; 0 if there are none.
+/// The median, or 0 without values.
 pub fn median(values: &[f64]) -> f64 {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
@@ -43,20 +43,20 @@ mod tests {
     }
 
     #[test]
-    fn gap_is_measured_from_the_last_write_before_to_the_first_after() {
+    fn gap_spans_ends_of_window() {
         assert_eq!(longest(&[0, 90, 100, 700, 710, 720], 105, 720), 600.0);
         assert_eq!(longest(&[0, 100, 900], 150, 500), 800.0);
         assert_eq!(longest(&[0, 50, 1000, 1010], 1005, 1010), 10.0);
     }
 
     #[test]
-    fn gap_without_an_end_lasts_at_least_until_the_end_of_the_window() {
+    fn gap_without_later_write_ends_with_window() {
         assert_eq!(longest(&[0, 100], 150, 500), 400.0);
         assert_eq!(longest(&[], 150, 500), 350.0);
     }
 
     #[test]
-    fn median_is_the_middle() {
+    fn median_averages_two_middle_values() {
         assert_eq!(median(&[]), 0.0);
         assert_eq!(median(&[3.0, 1.0, 2.0]), 2.0);
         assert_eq!(median(&[4.0, 1.0, 2.0, 3.0]), 2.5);

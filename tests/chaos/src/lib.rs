@@ -1,15 +1,15 @@
-//! Chaos for Pygmy: a cluster of its own, load on it, faults in it, and a checker of what it said.
+//! The chaos test: starts a cluster, loads it, injects faults, and checks the recorded history.
 //!
-//! - [`cluster`]: real processes of the real binary, started, killed, paused and healed.
-//! - [`client`]: keep-alive HTTP connections to the nodes; [`protocol`]: what a reply means.
-//! - [`load`]: buyers, those who reserve or cancel, the stock-giver and readers, which record all they saw
-//!   in [`history`].
-//! - [`faults`]: a plan made from a seed, and its execution.
-//! - [`check`]: the judge: a history goes in, violations come out. It starts nothing and asks nobody.
+//! - [`cluster`]: real processes of the real program, started, killed, paused and healed.
+//! - [`client`]: keep-alive HTTP connections to the nodes; [`protocol`]: interprets the replies.
+//! - [`load`]: clients that buy, reserve, cancel, change stock and read. They record all replies in
+//!   [`history`].
+//! - [`faults`]: planned from a seed, and injected.
+//! - [`check`]: finds violations in a history. It starts no process and sends no request.
 //! - [`run`], [`failover`], [`mod@bench`], [`upgrade`]: the subcommands; [`report`]: their output.
-//! - [`collect`] reads out what the replicas hold; [`gaps`] finds how long nothing was confirmed.
+//! - [`collect`]: reads the data of the replicas; [`gaps`]: the times without a confirmed write.
 //!
-//! The cluster is judged by its HTTP interface only: nothing here reads a node's files.
+//! The checks use the REST API alone: no check reads a node's files.
 
 pub mod bench;
 pub mod check;
@@ -21,6 +21,7 @@ pub mod faults;
 pub mod gaps;
 pub mod history;
 pub mod load;
+pub mod mount_namespace;
 pub mod protocol;
 pub mod report;
 pub mod run;

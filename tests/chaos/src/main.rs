@@ -1,7 +1,7 @@
-//! `pygmy-chaos`: parses the command line, runs, and turns the outcome into an exit code.
+//! The program `pygmy-chaos`: parses the command line, runs the test, and returns its exit code.
 //!
-//! 0: all is well. 1: a violation was found. 2: the run proves nothing. 3: it could not be run. With
-//! `--expect-violation` 0 means that a violation was found, and 1 that none was.
+//! 0: no violation. 1: a violation. 2: the run proves nothing. 3: an error prevented the run. With
+//! `--expect-violation`, 0 means a violation and 1 means none.
 
 use std::{path::PathBuf, process::ExitCode, time::Duration};
 
@@ -19,10 +19,12 @@ use pygmy_chaos::{
     run::{RunSpec, run},
     upgrade::{self, Build, UpgradeSpec},
 };
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Kills a Pygmy cluster under load and checks that nothing was lost, doubled or shown wrongly.
+/// Injects faults into a Pygmy cluster under load, and checks that no data was lost, duplicated or
+/// wrong.
 #[derive(Debug, Parser)]
 #[command(version, args_conflicts_with_subcommands = true)]
 struct Cli {
@@ -34,26 +36,27 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Kill the leader again and again: the longest time between confirmed writes
+    /// Measure the fail-over: kill the leader and report the longest time between confirmed writes
     Failover(FailoverArgs),
-    /// A closed loop straight to the nodes: operations a second and how long they take
+    /// Measure throughput and latency in a closed loop, without a facade
     Bench(BenchArgs),
     /// Upgrade a cluster of an older build member by member, under load through facades of both
+    /// builds
     Upgrade(UpgradeArgs),
 }
 
 #[derive(Debug, Args)]
 struct ClusterArgs {
-    /// The program to test
+    /// Program to test
     #[arg(long, value_name = "PATH", default_value = "target/release/pygmy")]
     bin: PathBuf,
-    /// Nodes of the cluster: 3 or 5, or 1 where nothing is to fail
+    /// Number of nodes: 3 or 5, or 1 without faults
     #[arg(long, default_value_t = 3, value_parser = nodes)]
     nodes: usize,
-    /// Make the cluster's directory in here, instead of where temporary files go
+    /// Create the cluster's directory in DIR instead of the system's temporary directory
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Write the result as JSON to this file
+    /// Write the results as JSON to FILE
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
 }
@@ -74,34 +77,34 @@ impl ClusterArgs {
 struct ChaosArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
-    /// How long the load lasts
+    /// Duration of the load
     #[arg(long, default_value_t = 60)]
     seconds: u64,
-    /// Repeats a run's plan; a random one if none is given
+    /// Repeat the plan of the run with this seed; by default the seed is random
     #[arg(long)]
     seed: Option<u64>,
     /// Faults to inject, each at least once
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = FaultKind::DEFAULT)]
     faults: Vec<FaultKind>,
-    /// Hot items
+    /// Number of items; all clients buy the same ones
     #[arg(long, default_value_t = 16, value_parser = clap::value_parser!(u32).range(1..=1000))]
     items: u32,
-    /// Pieces of each item at the start
+    /// Units of each item at the start
     #[arg(long, default_value_t = 200)]
     stock: u64,
-    /// Tasks that buy
+    /// Number of clients that buy
     #[arg(long, default_value_t = 32, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     buyers: u32,
-    /// Tasks that read linearizably; readers of other kinds come in proportion
+    /// Number of linearizable readers; the number of other readers follows from it
     #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     readers: u32,
-    /// End the load after so many operations: each is kept in memory, in about 100 bytes
+    /// End the load after this number of operations; each occupies about 100 bytes of memory
     #[arg(long, default_value_t = 20_000_000)]
     ops_max: u64,
-    /// Start the nodes with PYGMY_SABOTAGE=NAME, which only a build with `--features sabotage` heeds
+    /// Start the nodes with PYGMY_SABOTAGE=NAME; they must be built with `--features sabotage`
     #[arg(long, value_name = "NAME")]
     sabotage: Option<String>,
-    /// Exit with 0 if a violation was found and with 1 if none was
+    /// Exit with 0 after a violation, and with 1 without one
     #[arg(long)]
     expect_violation: bool,
 }
@@ -110,13 +113,13 @@ struct ChaosArgs {
 struct FailoverArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
-    /// How often the leader is killed
+    /// Number of times that the leader is killed
     #[arg(long, default_value_t = 10)]
     repeat: u32,
-    /// Tasks that write
+    /// Number of clients that write
     #[arg(long, default_value_t = 16)]
     writers: u32,
-    /// Fail if the median is longer
+    /// Exit with 1 if the median is longer
     #[arg(long, value_name = "MS")]
     median_max_ms: Option<f64>,
 }
@@ -125,44 +128,44 @@ struct FailoverArgs {
 struct BenchArgs {
     #[command(flatten)]
     cluster: ClusterArgs,
-    /// What is measured
+    /// Operation to measure
     #[arg(long, value_enum, default_value = "buy")]
     op: Operation,
-    /// Tasks, each with one request at a time
+    /// Number of clients, each with one request at a time
     #[arg(long, default_value_t = 64)]
     clients: u32,
-    /// How long it is measured
+    /// Duration of the measurement
     #[arg(long, default_value_t = 10)]
     seconds: u64,
-    /// Items in the store
+    /// Number of items in the store
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
     items: u32,
 }
 
 #[derive(Debug, Args)]
 struct UpgradeArgs {
-    /// The program to upgrade to
+    /// Program to upgrade to
     #[arg(long, value_name = "PATH", default_value = "target/release/pygmy")]
     bin: PathBuf,
-    /// The program to upgrade from
+    /// Program to upgrade from
     #[arg(long, value_name = "PATH")]
     old: PathBuf,
-    /// The name of the older build in messages, such as its commit
+    /// Name of the older build in messages, such as its commit
     #[arg(long, value_name = "NAME", default_value = "old")]
     old_name: String,
     /// Seconds of load without a change after each step
     #[arg(long, default_value_t = 3)]
     seconds: u64,
-    /// Tasks that buy
+    /// Number of clients that buy
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     buyers: u32,
-    /// Create the cluster's directory in here, instead of the system's place for temporary files
+    /// Create the cluster's directory in DIR instead of the system's temporary directory
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
     /// Start the new build with PYGMY_SABOTAGE=NAME; it must be built with `--features sabotage`
     #[arg(long, value_name = "NAME")]
     sabotage: Option<String>,
-    /// Exit with 0 if the upgrade failed and with 1 if it did not
+    /// Exit with 0 after a failed upgrade, and with 1 after a successful one
     #[arg(long)]
     expect_violation: bool,
 }
@@ -180,14 +183,14 @@ const VIOLATION: u8 = 1;
 const VOID: u8 = 2;
 const NOT_RUN: u8 = 3;
 
-// One thread: the load shares the machine with the cluster, and the nodes' processes are tied to the
-// thread that started them.
+// A single thread, because the load shares the CPUs with the cluster. The kernel kills the nodes
+// when the thread that started them ends.
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
     let cli = Cli::parse();
     let ended = tokio::select! {
         ended = dispatch(cli) => ended,
-        // Leaving drops the cluster, which kills its processes.
+        // This drops the cluster, which kills its processes.
         () = interrupted() => Err(anyhow::anyhow!("interrupted")),
     };
     match ended {
@@ -218,7 +221,14 @@ async fn dispatch(cli: Cli) -> Result<u8> {
     }
 }
 
-async fn chaos(args: ChaosArgs) -> Result<u8> {
+async fn chaos(mut args: ChaosArgs) -> Result<u8> {
+    let refused = FaultKind::refused(&args.faults);
+    for (kind, reason) in &refused {
+        println!("SKIPPED: {kind}: {reason}");
+    }
+    args.faults.retain(|kind| !refused.contains_key(kind));
+    anyhow::ensure!(!args.faults.is_empty(), "this machine allows none of the requested faults");
+    raise_files_limit();
     let seed = args.seed.unwrap_or_else(|| u64::from(rand::random::<u32>()));
     let mut cluster = args.cluster.spec(Storage::Small);
     if let Some(name) = &args.sabotage {
@@ -249,6 +259,13 @@ async fn chaos(args: ChaosArgs) -> Result<u8> {
     Ok(exit_code(args.expect_violation, violated, outcome.voids.is_empty()))
 }
 
+/// Raises the soft limit on open files to the hard one, for the connections of the load.
+fn raise_files_limit() {
+    let limit = getrlimit(Resource::Nofile);
+    // After an error, the limit may still be high enough.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
+}
+
 fn exit_code(expect_violation: bool, violated: bool, proves: bool) -> u8 {
     match (expect_violation, violated, proves) {
         (true, true, _) | (false, false, true) => 0,
@@ -257,7 +274,7 @@ fn exit_code(expect_violation: bool, violated: bool, proves: bool) -> u8 {
     }
 }
 
-/// The command line as it was, with the seed.
+/// The command line of this run, with its seed.
 fn repeat_command(seed: u64) -> String {
     let mut words: Vec<String> = std::env::args().collect();
     if !words.iter().any(|word| word == "--seed" || word.starts_with("--seed=")) {
@@ -268,11 +285,12 @@ fn repeat_command(seed: u64) -> String {
 
 async fn measure_failover(args: FailoverArgs) -> Result<u8> {
     let gaps = failover(&args.cluster.spec(Storage::Default), args.writers, args.repeat).await?;
-    let (middle, longest) = (median(&gaps), gaps.iter().copied().fold(0.0, f64::max));
-    println!("longest gap between confirmed writes: median {middle:.0} ms, max {longest:.0} ms");
-    let figures = json!({"gaps_ms": gaps, "median_ms": middle, "max_ms": longest});
+    let (median_ms, longest_ms) = (median(&gaps), gaps.iter().copied().fold(0.0, f64::max));
+    println!("longest time between confirmed writes:");
+    println!("median {median_ms:.0} ms, maximum {longest_ms:.0} ms");
+    let figures = json!({"gaps_ms": gaps, "median_ms": median_ms, "max_ms": longest_ms});
     write_json(args.cluster.json, &figures)?;
-    Ok(if args.median_max_ms.is_some_and(|most| middle > most) { VIOLATION } else { 0 })
+    Ok(if args.median_max_ms.is_some_and(|most| median_ms > most) { VIOLATION } else { 0 })
 }
 
 async fn measure(args: BenchArgs) -> Result<u8> {

@@ -1,4 +1,4 @@
-//! What a run did and found, as tables for people and as JSON for programs.
+//! The results of a run as tables and as JSON.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 
 use crate::{check::Check, faults::FaultKind, gaps::median, protocol::Kind, run::Outcome};
 
-/// Examples wider than this are cut.
+/// Longer examples are truncated.
 const EXAMPLE_CHARS_MAX: usize = 400;
 
-/// Pass, violation or void, in one word.
+/// The verdict in one word.
 pub fn verdict(outcome: &Outcome) -> &'static str {
     if outcome.violations() > 0 {
         "VIOLATION"
@@ -21,22 +21,22 @@ pub fn verdict(outcome: &Outcome) -> &'static str {
     }
 }
 
-/// The tables. `repeat` is the command that runs the same again.
+/// All tables. `repeat` is the command that repeats the run.
 pub fn tables(outcome: &Outcome, repeat: &str) -> String {
-    let mut text = format!("\nwhat was done\n{}\n", done(outcome));
-    text += &format!("\nwhat was found\n{}", checks(&outcome.checks));
+    let mut text = format!("\noperations and faults\n{}\n", operations_and_faults(outcome));
+    text += &format!("\nchecks\n{}", checks(&outcome.checks));
     for void in &outcome.voids {
         text += &format!("\nvoid: {void}\n");
     }
     if let Some(kept) = &outcome.kept {
         text += &format!("\nlogs and data: {}\n", kept.display());
     }
-    text + &format!("\n{}: seed {}; again: {repeat}\n", verdict(outcome), outcome.seed)
+    text + &format!("\n{}: seed {}; repeat with: {repeat}\n", verdict(outcome), outcome.seed)
 }
 
-/// The checks as a table, then examples of each violated one.
+/// The checks as a table, then examples of the violations.
 pub fn checks(checks: &[Check]) -> String {
-    let mut text = format!("{}\n", found(checks));
+    let mut text = format!("{}\n", check_table(checks));
     for check in checks.iter().filter(|check| check.violations > 0) {
         text += &format!("\n{}: {} violations\n", check.name, check.violations);
         for example in &check.examples {
@@ -47,12 +47,12 @@ pub fn checks(checks: &[Check]) -> String {
     text
 }
 
-/// How often each operation had each outcome.
+/// The number of operations by kind and outcome.
 pub fn operations(counts: &BTreeMap<(Kind, &'static str), u64>) -> Table {
     let mut table = table();
     table.set_header(["operation", "outcome", "count"]);
-    for ((kind, what), count) in counts {
-        table.add_row([kind.as_str(), what, &count.to_string()]);
+    for ((kind, name), count) in counts {
+        table.add_row([kind.as_str(), name, &count.to_string()]);
     }
     table
 }
@@ -63,19 +63,22 @@ fn table() -> Table {
     table
 }
 
-fn done(outcome: &Outcome) -> Table {
+fn operations_and_faults(outcome: &Outcome) -> Table {
     let mut table = operations(&outcome.counts);
     let rate = format!("{:.0}/s", outcome.rate_before);
     table.add_row(["confirmed writes", "before faults", &rate]);
     let whole = format!("{} in {:.0} s", outcome.writes_confirmed, outcome.seconds);
-    table.add_row(["confirmed writes", "altogether", &whole]);
+    table.add_row(["confirmed writes", "total", &whole]);
     let reads = outcome.reads_confirmed.to_string();
-    table.add_row(["linearizable reads", "altogether", &reads]);
-    for (kind, count) in fault_counts(outcome) {
-        table.add_row(["fault", &kind.to_string(), &count.to_string()]);
+    table.add_row(["linearizable reads", "total", &reads]);
+    for (kind, variants) in faults_by_kind(outcome) {
+        let count = variants.len().to_string();
+        let named: Vec<_> = variants.into_iter().filter(|variant| !variant.is_empty()).collect();
+        let text = if named.is_empty() { count } else { format!("{count}: {}", named.join(", ")) };
+        table.add_row(["fault", &kind.to_string(), &text]);
     }
     let elections = elections(outcome).to_string();
-    table.add_row(["elections", "seen", &elections]);
+    table.add_row(["elections", "observed", &elections]);
     for (kind, gaps) in gaps_by_kind(outcome) {
         let listed: Vec<String> = gaps.iter().map(|gap| format!("{gap:.0}")).collect();
         let figures = format!("median {:.0} ms of {}", median(&gaps), listed.join(", "));
@@ -84,7 +87,7 @@ fn done(outcome: &Outcome) -> Table {
     table
 }
 
-fn found(checks: &[Check]) -> Table {
+fn check_table(checks: &[Check]) -> Table {
     let mut table = table();
     table.set_header(["check", "examined", "violations"]);
     for check in checks {
@@ -94,13 +97,13 @@ fn found(checks: &[Check]) -> Table {
     table
 }
 
-/// The same as JSON.
+/// The results as JSON.
 pub fn json(outcome: &Outcome, repeat: &str) -> Value {
     let operations: Vec<Value> = outcome
         .counts
         .iter()
-        .map(|((kind, what), count)| {
-            json!({"operation": kind.as_str(), "outcome": what, "count": count})
+        .map(|((kind, name), count)| {
+            json!({"operation": kind.as_str(), "outcome": name, "count": count})
         })
         .collect();
     let checks: Vec<Value> = outcome
@@ -121,6 +124,7 @@ pub fn json(outcome: &Outcome, repeat: &str) -> Value {
         .map(|fault| {
             json!({
                 "kind": fault.kind.to_string(),
+                "variant": fault.variant.to_string(),
                 "nodes": fault.nodes.iter().map(|node| node + 1).collect::<Vec<_>>(),
                 "start_ms": fault.start.0 / 1_000_000,
                 "end_ms": fault.end.0 / 1_000_000,
@@ -150,17 +154,18 @@ pub fn json(outcome: &Outcome, repeat: &str) -> Value {
     })
 }
 
-/// Terms with a leader after the first one.
+/// The number of observed terms with a leader, without the first one.
 fn elections(outcome: &Outcome) -> usize {
     outcome.terms.len().saturating_sub(1)
 }
 
-fn fault_counts(outcome: &Outcome) -> BTreeMap<FaultKind, usize> {
-    let mut counts = BTreeMap::new();
+/// The variants of all faults.
+fn faults_by_kind(outcome: &Outcome) -> BTreeMap<FaultKind, Vec<String>> {
+    let mut faults: BTreeMap<FaultKind, Vec<String>> = BTreeMap::new();
     for fault in &outcome.faults {
-        *counts.entry(fault.kind).or_default() += 1;
+        faults.entry(fault.kind).or_default().push(fault.variant.to_string());
     }
-    counts
+    faults
 }
 
 fn gaps_by_kind(outcome: &Outcome) -> BTreeMap<FaultKind, Vec<f64>> {

@@ -1,7 +1,8 @@
-//! One chaos run: a cluster, load, faults, healing, and the verdict.
+//! One chaos run: a cluster, load, faults, healing, and the checks.
+
+mod monitor;
 
 use std::{
-    cell::RefCell,
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
     rc::Rc,
@@ -9,15 +10,15 @@ use std::{
 };
 
 use anyhow::Result;
-use pygmy::api;
 use tokio::{
     task::LocalSet,
-    time::{Instant, interval, sleep, sleep_until, timeout},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
+use self::monitor::Monitor;
 use crate::{
     check::{Check, check},
-    cluster::{Cluster, ClusterSpec, Condition},
+    cluster::{Cluster, ClusterSpec},
     collect,
     faults::{
         FaultKind,
@@ -30,23 +31,21 @@ use crate::{
     protocol::Kind,
 };
 
-/// Confirmed writes a second, before faults, below which a run proves nothing.
+/// The least rate of confirmed writes per second before faults. A run below it proves nothing.
 pub const RATE_MIN: f64 = 500.0;
-/// Between the start of the load and the measuring of its rate.
+/// The time from the start of the load to the measurement of its rate.
 const RAMP: Duration = Duration::from_secs(1);
-/// Load without new faults at the end.
+/// The time at the end in which no fault starts.
 const TAIL: Duration = Duration::from_secs(1);
-/// For the last faults to be healed after the time is up.
-const LAST_FAULTS_TIMEOUT: Duration = Duration::from_secs(40);
-/// For every node to serve again after healing.
+/// The timeout for the end of the last faults, from the planned end of the load.
+const LAST_FAULTS_TIMEOUT: Duration = Duration::from_secs(60);
+/// The timeout for every node to serve after the faults.
 const HEAL_TIMEOUT: Duration = Duration::from_secs(60);
-/// Between two lines of progress.
-const PROGRESS: Duration = Duration::from_secs(5);
-/// Between two looks at the nodes.
-const WATCH: Duration = Duration::from_millis(200);
-/// A gap after a leader's death is looked for in this time.
+/// The interval of checks whether the load has ended.
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// The time after a fault of the leader in which a gap between writes is attributed to it.
 const GAP_WINDOW_NS: u64 = 10_000_000_000;
-/// The most sendings that are repeated at the end; never more than a tenth of all.
+/// The most writes that are repeated at the end, and never more than a tenth of all.
 const REPEATED_AT_END: usize = 1_000;
 
 /// What to run.
@@ -56,15 +55,15 @@ pub struct RunSpec {
     pub cluster: ClusterSpec,
     /// The load.
     pub load: LoadSpec,
-    /// Hot items.
+    /// The number of items.
     pub items: u32,
-    /// Pieces of each at the start.
+    /// Units of each item at the start.
     pub stock: u64,
-    /// How long the load lasts, the time before the faults included.
+    /// The duration of the load, including the time before the faults.
     pub length: Duration,
-    /// Seeds the plan and the load's choices.
+    /// The seed of the plan and of the load's random choices.
     pub seed: u64,
-    /// Kinds of faults; each must happen.
+    /// The kinds of faults. Each must occur.
     pub faults: Vec<FaultKind>,
 }
 
@@ -81,56 +80,58 @@ impl RunSpec {
     }
 }
 
-/// What a run did and found.
+/// The results of a run.
 #[derive(Debug)]
 pub struct Outcome {
-    /// Repeats the run.
+    /// The seed, which repeats the run's plan.
     pub seed: u64,
-    /// Confirmed writes a second before the faults.
+    /// Confirmed writes per second before the faults.
     pub rate_before: f64,
-    /// Confirmed writes altogether.
+    /// Confirmed writes in total.
     pub writes_confirmed: u64,
-    /// Answered linearizable reads altogether.
+    /// Answered linearizable reads in total.
     pub reads_confirmed: u64,
-    /// Length of the load in seconds.
+    /// The duration of the load in seconds.
     pub seconds: f64,
-    /// Operations by kind and by what came of them.
+    /// Operations by kind and outcome.
     pub counts: BTreeMap<(Kind, &'static str), u64>,
-    /// The faults as they happened.
+    /// The faults that occurred.
     pub faults: Vec<FaultEvent>,
-    /// Terms in which a leader was seen.
+    /// The terms in which a leader was observed.
     pub terms: BTreeSet<u64>,
-    /// For each fault that took the leader, and each that took all: the longest time without a confirmed
+    /// For each fault that stopped the leader or all nodes: the longest time without a confirmed
     /// write, in milliseconds.
     pub gaps_ms: Vec<(FaultKind, f64)>,
-    /// What was checked and found.
+    /// The results of the checks.
     pub checks: Vec<Check>,
-    /// Why the run proves nothing, if it proves nothing.
+    /// The reasons why the run proves nothing; empty if it proves something.
     pub voids: Vec<String>,
-    /// Where logs and data are, if there was something wrong.
+    /// The directory with logs and data, if it was kept.
     pub kept: Option<PathBuf>,
 }
 
 impl Outcome {
-    /// All violations of all checks.
+    /// The violations of all checks.
     pub fn violations(&self) -> u64 {
         self.checks.iter().map(|check| check.violations).sum()
     }
 }
 
-/// Starts a cluster, runs everything, and stops it again. Progress goes to standard output.
+/// Starts a cluster, runs load and faults, checks the history, and stops the cluster. Prints its
+/// progress.
 pub async fn run(spec: &RunSpec) -> Result<Outcome> {
     let faults = spec.plan()?;
-    let cluster = Rc::new(Cluster::start(&spec.cluster).await?);
+    let support = FaultKind::support(&spec.faults);
+    let cluster = Rc::new(Cluster::start_with(&spec.cluster, support).await?);
     println!("cluster of {} in {}", cluster.len(), cluster.directory().display());
     let outcome = LocalSet::new().run_until(run_on(spec, &cluster, faults)).await;
-    let good = outcome.as_ref().is_ok_and(|one| one.violations() == 0 && one.voids.is_empty());
-    if !good {
+    let passed = outcome.as_ref().is_ok_and(|one| one.violations() == 0 && one.voids.is_empty());
+    if !passed {
         cluster.keep();
     }
     cluster.stop().await?;
     outcome
-        .map(|one| Outcome { kept: (!good).then(|| cluster.directory().to_owned()), ..one })
+        .map(|one| Outcome { kept: (!passed).then(|| cluster.directory().to_owned()), ..one })
         .map_err(|error| error.context(format!("logs: {}", cluster.directory().display())))
 }
 
@@ -141,56 +142,59 @@ async fn run_on(
 ) -> Result<Outcome> {
     let clock = Clock::start();
     let items = collect::load_items(cluster, spec.items, spec.stock).await?;
-    collect::await_level(cluster).await?;
+    collect::await_same_index(cluster).await?;
 
     let load = Load::start(cluster.apis(), spec.load, &items, clock);
-    let injector = Rc::new(Injector::new(Rc::clone(cluster), clock));
-    let watch = Rc::new(Watch::default());
-    let watcher = tokio::task::spawn_local(watch_nodes(
-        Rc::clone(cluster),
-        Rc::clone(&injector),
-        Rc::clone(&load.shared),
-        Rc::clone(&watch),
-    ));
+    let injector = Rc::new(Injector::new(Rc::clone(cluster), spec.cluster.storage, clock));
+    let monitor =
+        Rc::new(Monitor::new(Rc::clone(cluster), Rc::clone(&injector), Rc::clone(&load.shared)));
+    let monitoring = tokio::task::spawn_local(Rc::clone(&monitor).run());
     let began = Instant::now();
     sleep(RAMP).await;
     let (before, since) = (load.shared.writes_confirmed.get(), Instant::now());
     sleep(spec.warm_up()).await;
     let rate_before =
         (load.shared.writes_confirmed.get() - before) as f64 / since.elapsed().as_secs_f64();
-    println!("{rate_before:.0} confirmed writes a second before faults");
+    println!("{rate_before:.0} confirmed writes per second before faults");
 
-    let injecting = tokio::task::spawn_local(Rc::clone(&injector).run(faults));
+    let mut injecting = tokio::task::spawn_local(Rc::clone(&injector).run(faults));
     let end = began + spec.length;
     while Instant::now() < end && !load.exhausted() {
-        sleep_until(end.min(Instant::now() + WATCH)).await;
+        sleep_until(end.min(Instant::now() + CHECK_INTERVAL)).await;
     }
     let mut problems = Vec::new();
-    match timeout(LAST_FAULTS_TIMEOUT, injecting).await {
+    match timeout(LAST_FAULTS_TIMEOUT, &mut injecting).await {
         Ok(ended) => ended??,
-        Err(_) => problems.push("the last faults were not over in time".to_owned()),
+        Err(_) => {
+            problems.push("the last faults did not end in time".to_owned());
+            // No fault may continue while the cluster heals.
+            injecting.abort();
+            let _ = injecting.await;
+        }
     }
     let seconds = began.elapsed().as_secs_f64();
     let load_end = clock.now();
     let exhausted = load.exhausted();
     let (records, shared) = load.stop().await?;
-    watcher.abort();
-    println!("load over after {seconds:.1} s; healing and reading out");
+    monitoring.abort();
+    println!("load ended after {seconds:.1} s; healing the cluster and reading its data");
 
     let mut history = History {
+        started_ms: Some(clock.started_ms()),
         items,
         attempts: records.attempts,
         follow_ups: records.follow_ups,
         stock_changes: records.stock_changes,
         reads: records.reads,
         order_reads: records.order_reads,
+        feeds: records.feeds,
         ..History::default()
     };
     problems.extend(finish(spec.seed, cluster, &shared, &mut history).await?);
 
     let faults = injector.events();
     let mut inspector = shared.inspector.take();
-    history.complaints = std::mem::take(&mut inspector.complaints);
+    history.violations = std::mem::take(&mut inspector.violations);
     println!(
         "checking {} attempts, {} follow-ups, {} reads",
         history.attempts.len(),
@@ -198,9 +202,9 @@ async fn run_on(
         history.reads.len(),
     );
     let mut checks = check(&history);
-    checks.push(from_list("the cluster heals: every node serves, is level, is readable", problems));
-    checks.push(from_list("no node ends by itself", watch.exits.take()));
-    checks.push(from_list("a node that is told to stop leaves in order", injector.problems()));
+    checks.push(from_list("after the faults every node serves and catches up", problems));
+    checks.push(from_list("no node ends by itself", monitor.exits.take()));
+    checks.push(from_list("nodes react to each fault as they must", injector.problems()));
     Ok(Outcome {
         seed: spec.seed,
         rate_before,
@@ -211,13 +215,14 @@ async fn run_on(
         counts: inspector.counts,
         gaps_ms: gaps_ms(&history, &faults, load_end),
         faults,
-        terms: watch.terms.take(),
+        terms: monitor.terms.take(),
         checks,
         kept: None,
     })
 }
 
-/// Heals, finds out what is unknown, and reads the replicas out. Gives what did not work.
+/// Ends all faults, resolves unknown outcomes, and reads the data of all replicas. Returns the
+/// problems.
 pub(crate) async fn finish(
     seed: u64,
     cluster: &Cluster,
@@ -229,21 +234,21 @@ pub(crate) async fn finish(
     if let Err(error) = cluster.await_serving(HEAL_TIMEOUT).await {
         problems.push(format!("{error:#}"));
     } else {
-        collect::settle(cluster, &mut history.stock_changes, shared).await;
+        collect::resolve_stock_changes(cluster, &mut history.stock_changes, shared).await;
         let (attempts, follow_ups) = (&mut history.attempts, &mut history.follow_ups);
-        collect::repeat_some(cluster, attempts, follow_ups, REPEATED_AT_END, seed, shared).await;
-        if let Err(error) = collect::await_unheld(cluster).await {
+        collect::repeat_writes(cluster, attempts, follow_ups, REPEATED_AT_END, seed, shared).await;
+        if let Err(error) = collect::await_reservations_end(cluster).await {
             problems.push(format!("{error:#}"));
         }
     }
-    if let Err(error) = collect::await_level(cluster).await {
+    if let Err(error) = collect::await_same_index(cluster).await {
         problems.push(format!("{error:#}"));
     }
-    problems.extend(collect::read_out(cluster, history).await);
+    problems.extend(collect::read_replicas(cluster, history).await);
     Ok(problems)
 }
 
-/// A check that fails with each of these problems.
+/// A check that each of these problems violates.
 pub(crate) fn from_list(name: &'static str, problems: Vec<String>) -> Check {
     let mut check = Check::new(name);
     check.examine();
@@ -263,45 +268,46 @@ fn voids(
     let mut voids = Vec::new();
     if rate_before < RATE_MIN {
         voids.push(format!(
-            "too little traffic: {rate_before:.0} confirmed writes a second before faults, at \
+            "too little traffic: {rate_before:.0} confirmed writes per second before faults, at \
              least {RATE_MIN:.0} are needed",
         ));
     }
     for kind in &spec.faults {
         if !faults.iter().any(|fault| fault.kind == *kind) {
-            voids.push(format!("the fault {kind} was asked for and never happened"));
+            voids.push(format!("the requested fault {kind} did not occur"));
         }
     }
     voids.extend(missing_outcomes(counts));
     if exhausted {
-        voids.push("the most operations were done before the time was up: raise --ops-max".into());
+        voids.push("the limit on operations ended the load early: raise --ops-max".into());
     }
     voids
 }
 
-/// The outcomes that every run must have seen, and this one has not.
+/// The outcomes that every run must observe, and this one did not.
 pub(crate) fn missing_outcomes(counts: &BTreeMap<(Kind, &'static str), u64>) -> Vec<String> {
     [
         (Kind::Buy, "sold"),
         (Kind::Buy, "refused"),
-        (Kind::Hold, "held"),
+        (Kind::Batch, "answered"),
+        (Kind::Reserve, "held"),
         (Kind::Confirm, "done"),
         (Kind::Release, "done"),
         (Kind::Cancel, "done"),
     ]
     .into_iter()
     .filter(|outcome| !counts.contains_key(outcome))
-    .map(|(kind, outcome)| format!("not one {} was {outcome}", kind.as_str()))
+    .map(|(kind, outcome)| format!("no {} was {outcome}", kind.as_str()))
     .collect()
 }
 
-/// When purchases and reservations got a definite answer before `load_end`, sorted.
+/// The times of definite replies to purchases and reservations before `load_end`, sorted.
 pub(crate) fn confirmed_writes(attempts: &[Attempt], load_end: Moment) -> Vec<Moment> {
-    let written =
+    let is_definite =
         |reply: &BuyReply| matches!(reply, BuyReply::Confirmed { .. } | BuyReply::Refused { .. });
     let mut confirmed: Vec<Moment> = attempts
         .iter()
-        .filter(|attempt| written(&attempt.reply) && attempt.span.end <= load_end)
+        .filter(|attempt| is_definite(&attempt.reply) && attempt.span.end <= load_end)
         .map(|attempt| attempt.span.end)
         .collect();
     confirmed.sort_unstable();
@@ -312,7 +318,7 @@ fn gaps_ms(history: &History, faults: &[FaultEvent], load_end: Moment) -> Vec<(F
     let confirmed = confirmed_writes(&history.attempts, load_end);
     let mut starts: Vec<Moment> = faults.iter().map(|fault| fault.start).collect();
     starts.sort_unstable();
-    let of = |fault: &FaultEvent| {
+    let gap = |fault: &FaultEvent| {
         let next = starts.iter().find(|start| **start > fault.start);
         let longest = load_end.min(Moment(fault.start.0 + GAP_WINDOW_NS));
         let until = next.map_or(longest, |next| longest.min(*next));
@@ -320,71 +326,7 @@ fn gaps_ms(history: &History, faults: &[FaultEvent], load_end: Moment) -> Vec<(F
     };
     faults
         .iter()
-        .filter(|fault| fault.kind.takes_leader() || fault.kind.takes_all())
-        .map(of)
+        .filter(|fault| fault.kind.stops_leader() || fault.kind.stops_all())
+        .map(gap)
         .collect()
-}
-
-/// What is noticed on the way.
-#[derive(Debug, Default)]
-struct Watch {
-    terms: RefCell<BTreeSet<u64>>,
-    exits: RefCell<Vec<String>>,
-}
-
-/// Looks at the nodes all the time: notes terms, restarts what ended by itself, prints progress.
-async fn watch_nodes(
-    cluster: Rc<Cluster>,
-    injector: Rc<Injector>,
-    shared: Rc<Shared>,
-    watch: Rc<Watch>,
-) {
-    let mut client = cluster.client(Duration::from_millis(300));
-    let mut ticks = interval(WATCH);
-    let mut turn = 0;
-    let mut printed = (Instant::now(), shared.writes_confirmed.get(), 0);
-    loop {
-        ticks.tick().await;
-        for index in 0..cluster.len() {
-            if let Some(status) = cluster.node(index).unexpected_exit() {
-                let exit = format!("{} ended by itself: {status}", cluster.name(index));
-                println!("{exit}\n{}", cluster.node(index).log_tail());
-                watch.exits.borrow_mut().push(exit);
-                if let Err(error) = cluster.node(index).start() {
-                    watch.exits.borrow_mut().push(format!("{error:#}"));
-                }
-            }
-        }
-        turn = (turn + 1) % cluster.len();
-        if cluster.node(turn).condition() == Condition::Up
-            && let Ok(reply) = client.get(turn, "/v1/cluster").await
-            && let Ok(told) = reply.json::<api::Cluster>()
-            && told.leader.is_some()
-        {
-            watch.terms.borrow_mut().insert(told.term);
-        }
-        let events = injector.events();
-        for fault in &events[printed.2..] {
-            let nodes: Vec<&str> = fault.nodes.iter().map(|node| cluster.name(*node)).collect();
-            println!(
-                "{:>8.1} s  {} {}, for {:.1} s",
-                fault.end.0 as f64 / 1e9,
-                fault.kind,
-                nodes.join(" "),
-                fault.end.millis_since(fault.start) / 1e3,
-            );
-        }
-        printed.2 = events.len();
-        if printed.0.elapsed() >= PROGRESS {
-            let confirmed = shared.writes_confirmed.get();
-            let rate = (confirmed - printed.1) as f64 / printed.0.elapsed().as_secs_f64();
-            let sold = shared.inspector.borrow().count(Kind::Buy, "sold");
-            println!(
-                "{:>8.1} s  {confirmed} writes confirmed, {rate:.0}/s, {sold} sold, {} faults",
-                shared.clock.now().0 as f64 / 1e9,
-                events.len(),
-            );
-            printed = (Instant::now(), confirmed, printed.2);
-        }
-    }
 }

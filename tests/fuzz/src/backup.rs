@@ -1,7 +1,11 @@
-//! Backups, which are snapshots: checked, loaded into an empty volume, and written again.
+//! Backups, which are snapshots: verified, restored into an empty volume, and exported again.
 
-use std::sync::Arc;
+use std::{
+    io::{Cursor, Read},
+    sync::Arc,
+};
 
+use pygmy_raft::{environment::Tokio, member::Member, restore::restore};
 use pygmy_storage::{
     codec,
     level::Level,
@@ -12,12 +16,13 @@ use pygmy_storage::{
     volume::{MemoryVolume, Volume},
 };
 
-use crate::sample::{Sample, written};
+use crate::sample::{Sample, export};
 
-/// Bytes of the magic number, and before the body of a frame.
+/// The bytes of the magic number at the start of the file.
 const MAGIC_BYTES: usize = 8;
+/// The bytes of the length in front of a frame.
 const LENGTH_BYTES: usize = 4;
-/// What the last frame begins with.
+/// The first byte in the body of the last frame.
 const END: u8 = 0xff;
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
@@ -25,36 +30,33 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
 }
 
 pub(crate) fn run(input: &[u8]) -> bool {
-    let raw = snapshot::verify(&mut &*input);
-    let file = mended(input);
-    if raw.is_ok() {
-        assert_eq!(file, input, "a whole backup needs no mending");
+    let is_valid = snapshot::verify(&mut &*input).is_ok();
+    let file = with_checksums(input);
+    if is_valid {
+        assert_eq!(file, input, "a valid backup already has the right checksums");
     }
     let Some(view) = restored(file) else { return false };
-    // Finds whatever is wrong with it and reports that.
+    // The checks may find mismatches, but must not panic.
     drop(verify::verify(&view));
-    let file = written(&view);
-    let again = restored(file.clone()).expect("a backup of a restored store is whole");
-    assert!(written(&again) == file, "a backup changes when it is restored");
+    let file = export(&view);
+    let again = restored(file.clone()).expect("a backup of a restored store is valid");
+    assert!(export(&again) == file, "a backup changes when it is restored");
     true
 }
 
-/// The state that a start finds with nothing but this snapshot.
 fn restored(file: Vec<u8>) -> Option<View> {
-    let volume = MemoryVolume::new();
-    volume.corrupt_file("snapshot-1", file);
-    let volume: Arc<dyn Volume> = Arc::new(volume);
-    let (_, _, origin) = StateStore::open(volume.clone()).ok()?;
-    if !matches!(origin, Origin::Snapshot { .. }) {
-        return None;
-    }
-    let (_, view, origin) = StateStore::open(volume).expect("it was opened before");
+    let volume: Arc<dyn Volume> = Arc::new(MemoryVolume::new());
+    let file: Arc<[u8]> = file.into();
+    let mut open =
+        || -> pygmy_storage::Result<Box<dyn Read>> { Ok(Box::new(Cursor::new(file.clone()))) };
+    restore::<Tokio>(&volume, (1, Member::default()), &mut open, &mut |_| ()).ok()?;
+    let (_, view, origin) = StateStore::open(volume).expect("a restored volume can be opened");
     assert_eq!(origin, Origin::Checkpoint);
     Some(view)
 }
 
-/// A backup with the frames of another, as far as they go, and the right checksums.
-fn mended(input: &[u8]) -> Vec<u8> {
+/// The complete frames of a backup with the right checksums, and an end frame for them.
+fn with_checksums(input: &[u8]) -> Vec<u8> {
     let (magic, mut rest) = input.split_at(input.len().min(MAGIC_BYTES));
     let mut file = magic.to_vec();
     let mut frames = 0u64;
@@ -76,7 +78,7 @@ fn mended(input: &[u8]) -> Vec<u8> {
 
 fn put_frame(file: &mut Vec<u8>, level: Level, body: &[u8]) {
     let sealed = codec::seal_body(level, body);
-    let length = u32::try_from(sealed.len()).expect("no longer than the input");
+    let length = u32::try_from(sealed.len()).expect("a frame is no longer than the input");
     file.extend_from_slice(&length.to_le_bytes());
     file.extend_from_slice(&sealed);
 }

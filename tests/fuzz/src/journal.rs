@@ -1,7 +1,8 @@
-//! Journal files.
+//! Journal files, and the Raft log in them.
 
-use std::{fs, ops::RangeInclusive, path::Path};
+use std::{fs, ops::RangeInclusive, path::Path, sync::Arc};
 
+use pygmy_raft::{environment::Tokio, log_store::LogStore};
 use pygmy_storage::{
     codec,
     engine::{Batch, Engine, JournalEngine, Pair},
@@ -10,31 +11,36 @@ use pygmy_storage::{
 };
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use crate::block_on;
+
 const MAGIC: &[u8] = b"PYGMYJNL";
-/// Bytes of a segment's header, and of that before its checksum.
+/// The bytes of a segment's header, and those of them before the checksum.
 const HEADER: usize = 40;
 const HEADER_CHECKED: usize = 32;
-/// The same of a frame, and of an operation.
+/// The same for the header of a frame.
 const FRAME: usize = 28;
 const FRAME_CHECKED: usize = 20;
+/// The bytes of an operation before its key.
 const OPERATION: usize = 5;
 /// Empty space at the end of a segment, so that a write needs no new one.
-const ROOM: usize = 64 << 10;
+const SPACE_BYTES: usize = 64 << 10;
+/// The bytes of log entries that stay in memory.
+const CACHE_BYTES: usize = 1 << 16;
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    let journal = JournalEngine::open(dir.path()).expect("it is empty");
+    let journal = JournalEngine::open(dir.path()).expect("an empty directory can be opened");
     let sealed = |body: &[u8]| codec::seal_body(Level::FIRST, &[&[1, 0], body].concat());
     for index in 1..6 {
         let mut batch = Batch::default();
-        // One entry: its log id, and that it is blank.
+        // One blank entry: its log id and the kind of its payload.
         batch.put(Key::LogEntries(index).encode(0), sealed(&[1, 3, 1, number(index), 0]));
         batch.put(Key::LogCommitted.encode(0), sealed(&[3, 1, number(index)]));
         if index == 4 {
             batch.delete(Key::LogEntries(1).encode(0));
             batch.put(Key::LogPurged.encode(0), sealed(&[3, 1, 1]));
         }
-        journal.write(batch).expect("there is room");
+        journal.write(batch).expect("the disk has space");
         if index == 2 {
             journal.sync().expect("the disk works");
         }
@@ -62,9 +68,15 @@ pub(crate) fn run(input: &[u8]) -> bool {
     let Ok(journal) = JournalEngine::open(dir.path()) else { return false };
     let Ok(pairs) = contents(&journal) else { return false };
     drop(journal);
-    let journal = JournalEngine::open(dir.path()).expect("it was opened before");
-    assert_eq!(contents(&journal).expect("it was read before"), pairs);
-    true
+    let journal = JournalEngine::open(dir.path()).expect("the journal could be opened before");
+    assert_eq!(contents(&journal).expect("the journal could be read before"), pairs);
+    // The log store may refuse the entries, but must not panic.
+    block_on(async {
+        match LogStore::<Tokio>::open(Arc::new(journal), CACHE_BYTES) {
+            Ok(log) => log.sync().await.is_ok(),
+            Err(_) => false,
+        }
+    })
 }
 
 fn contents(journal: &JournalEngine) -> pygmy_storage::Result<Vec<Pair>> {
@@ -72,7 +84,7 @@ fn contents(journal: &JournalEngine) -> pygmy_storage::Result<Vec<Pair>> {
     journal.scan(&ALL).collect()
 }
 
-/// The input from each magic number to the next.
+/// The parts of the input from each magic number to the next.
 fn segments(input: &[u8]) -> impl Iterator<Item = &[u8]> {
     let begins = |at: &usize| *at == 0 || input[*at..].starts_with(MAGIC);
     let starts: Vec<usize> = (0..input.len()).filter(begins).collect();
@@ -80,7 +92,7 @@ fn segments(input: &[u8]) -> impl Iterator<Item = &[u8]> {
     starts.into_iter().zip(ends).map(|(start, end)| &input[start..end])
 }
 
-/// Writes a segment under the name that its number gives it, with the right checksums.
+/// Writes a segment with the right checksums. The number in its header determines the name.
 fn write_segment(dir: &Path, input: &[u8]) {
     let mut file = input.to_vec();
     let mut number = 0;
@@ -88,20 +100,21 @@ fn write_segment(dir: &Path, input: &[u8]) {
         number = number_at(header, 16);
         let sum = xxh3_64(&header[..HEADER_CHECKED]);
         header[HEADER_CHECKED..].copy_from_slice(&sum.to_le_bytes());
-        mend_frames(&mut file[HEADER..], number);
-        file.resize(file.len() + ROOM, 0);
+        correct_frames(&mut file[HEADER..], number);
+        file.resize(file.len() + SPACE_BYTES, 0);
     }
-    fs::write(dir.join(format!("{number:016x}.seg")), file).expect("there is room");
+    fs::write(dir.join(format!("{number:016x}.seg")), file).expect("the disk has space");
 }
 
-fn mend_frames(mut rest: &mut [u8], segment: u64) {
+/// Corrects the checksums of all frames.
+fn correct_frames(mut rest: &mut [u8], segment: u64) {
     while rest.len() >= FRAME {
         let Some(end) = length_at(rest, 0).checked_add(FRAME).filter(|end| *end <= rest.len())
         else {
             return;
         };
         let (frame, after) = rest.split_at_mut(end);
-        mend_values(&mut frame[FRAME..]);
+        correct_values(&mut frame[FRAME..]);
         let sum = xxh3_64_with_seed(&frame[..FRAME_CHECKED], segment);
         let sum = xxh3_64_with_seed(&frame[FRAME..], sum);
         frame[FRAME_CHECKED..FRAME].copy_from_slice(&sum.to_le_bytes());
@@ -109,8 +122,8 @@ fn mend_frames(mut rest: &mut [u8], segment: u64) {
     }
 }
 
-/// The values of a log are sealed records.
-fn mend_values(mut operations: &mut [u8]) {
+/// Corrects the checksums of the values, which are sealed records.
+fn correct_values(mut operations: &mut [u8]) {
     while operations.len() >= OPERATION {
         let value = OPERATION + usize::from(operations[0]);
         let end = value.saturating_add(length_at(operations, 1));

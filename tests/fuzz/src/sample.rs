@@ -1,23 +1,30 @@
-//! A small store with a record of every kind.
+//! A small store with records of every kind.
 
 use std::sync::Arc;
 
+use pygmy_raft::types::alias::{LeaderId, LogId, StoredMembership};
 use pygmy_storage::{
     apply::{Effects, apply},
+    apply_state::ApplyState,
     catalog::StockReason,
+    charges::{Charges, LineCharge, OrderCharge},
+    codec,
     command::{
-        Applied, BatchOrder, CancelOrder, ChangeStock, Command, KeyClaim, PlaceOrder,
-        PlaceOrderLine, PlaceOrders, Policy, Precondition, Proposal, PutItem, Reserve, StockChange,
+        AmendOrder, Applied, BatchOrder, CancelOrder, ChangeStock, Command, DeleteItem, KeyClaim,
+        PlaceOrder, PlaceOrderLine, PlaceOrders, Policy, Precondition, Proposal, PutItem, Reserve,
+        ReturnUnits, StockChange,
     },
+    currency::Currency,
+    erasure::PersonalFields,
     level::Level,
     query::View,
+    refunds::Sold,
     snapshot,
     store::StateStore,
     volume::MemoryVolume,
-    working::Working,
 };
 
-/// A state, and the entries that made it with their outcomes.
+/// A state, and the log entries that it results from, with their outcomes.
 pub(crate) struct Sample {
     pub(crate) view: View,
     pub(crate) entries: Vec<(Proposal, Applied)>,
@@ -26,18 +33,19 @@ pub(crate) struct Sample {
 impl Sample {
     /// Applies commands of nearly every kind.
     pub(crate) fn new() -> Self {
-        let (_, view, _) = StateStore::open(Arc::new(MemoryVolume::new())).expect("it is empty");
+        let (_, view, _) =
+            StateStore::open(Arc::new(MemoryVolume::new())).expect("an empty volume can be opened");
         let View { state, history } = view;
-        let mut working = Working::new(state);
+        let mut target = ApplyState::new(state);
         let mut entries = Vec::new();
         let mut run = |command: Command| {
             let index = entries.len() as u64;
             let key =
                 index.is_multiple_of(2).then(|| KeyClaim::new(&format!("key {index}"), &command));
             let proposal = Proposal { stamp_ms: 1_700_000_000_000 + index, key, command };
-            let applied = apply(&mut working, index, &proposal, &mut Effects::default());
+            let applied = apply(&mut target, index, &proposal, &mut Effects::default());
             entries.push((proposal, applied));
-            working.state().clone()
+            target.state().clone()
         };
         run(Command::RaiseLevel(Level::LATEST));
         run(put(1, 1000, None));
@@ -56,32 +64,46 @@ impl Sample {
         let orders = vec![BatchOrder { key: None, order: order(2) }; 2];
         let state = run(Command::PlaceOrders(PlaceOrders { orders }));
         let view = View { state, history: history.clone() };
-        let placed = view.order(2).expect("it is in memory").expect("it is placed");
+        let placed = view.order(2).expect("the order is in memory").expect("the order exists");
         run(Command::CancelOrder(CancelOrder::of(&placed, Some("too late".to_owned()))));
         for _ in 0..3 {
             run(Command::Reserve(reserve()));
         }
         run(Command::ConfirmReservation { id: 1 });
         run(Command::ReleaseReservation { id: 2 });
-        run(Command::SetPolicy(Policy { price_history: 7, ..Policy::default() }));
-        run(Command::DeleteItem(pygmy_storage::command::DeleteItem {
-            id: 40,
-            precondition: Precondition::None,
-        }));
+        run(Command::SetCurrency(Currency::parse("EUR")));
+        let amounts = LineCharge { unit_price_cents: Some(900), discount_cents: 10 };
+        let charges = Charges { lines: vec![amounts; 2], order: OrderCharge::default() };
+        let metadata = [("gift", "yes")].into_iter().collect();
+        run(Command::PlaceOrder(PlaceOrder { charges: Some(charges), metadata, ..order(1) }));
+        let (label, sold) = (Some(Some("shipped".to_owned())), Sold::of(&placed));
+        run(Command::AmendOrder(AmendOrder { order: 1, label, ..AmendOrder::default() }));
+        let lines = vec![(1, 1)];
+        run(Command::ReturnUnits(ReturnUnits { order: 3, lines, sold, ..ReturnUnits::default() }));
+        run(Command::ExtendReservation { id: 3, ttl_ms: 90_000 });
+        let fields = PersonalFields { customer: true, reference: true, metadata: true };
         let state = run(Command::Tick);
+        let view = View { state, history: history.clone() };
+        let (erase, _) = view.plan_erasure("ada", fields, None).expect("the orders are in memory");
+        run(Command::Erase(erase));
+        run(Command::SetPolicy(Policy { price_history: 7, ..Policy::default() }));
+        run(Command::DeleteItem(DeleteItem { id: 40, precondition: Precondition::None }));
+        let mut state = run(Command::Tick);
+        let last = LogId::new(LeaderId { term: 3, node_id: 1 }, entries.len() as u64 - 1);
+        state.set_raft(codec::encode(&(Some(last), StoredMembership::default())).into());
         Self { view: View { state, history }, entries }
     }
 
     /// The state as a backup.
     pub(crate) fn backup(&self) -> Vec<u8> {
-        written(&self.view)
+        export(&self.view)
     }
 }
 
-/// A view as a snapshot file.
-pub(crate) fn written(view: &View) -> Vec<u8> {
+/// The snapshot of a view.
+pub(crate) fn export(view: &View) -> Vec<u8> {
     let mut file = Vec::new();
-    snapshot::export(view, &mut file).expect("memory takes all");
+    snapshot::export(view, &mut file).expect("a Vec accepts every write");
     file
 }
 
@@ -98,14 +120,15 @@ fn put(id: u64, price_cents: u64, sku: Option<&str>) -> Command {
 }
 
 fn lines(quantity: u64) -> Vec<PlaceOrderLine> {
-    [1, 2].map(|item| PlaceOrderLine { item, quantity, expected_price_cents: None }).into()
+    [1, 2].map(|item| PlaceOrderLine { item, quantity, ..PlaceOrderLine::default() }).into()
 }
 
 fn order(quantity: u64) -> PlaceOrder {
     let customer = Some("ada".to_owned());
-    PlaceOrder { lines: lines(quantity), customer, reference: None }
+    PlaceOrder { lines: lines(quantity), customer, ..PlaceOrder::default() }
 }
 
 fn reserve() -> Reserve {
-    Reserve { lines: lines(3), ttl_ms: 60_000, customer: None, reference: Some("cart".to_owned()) }
+    let reference = Some("cart".to_owned());
+    Reserve { lines: lines(3), ttl_ms: 60_000, reference, ..Reserve::default() }
 }

@@ -1,7 +1,8 @@
-//! libFuzzer on one of the parsers; see `scripts/fuzz.sh`.
+//! libFuzzer for one of the parsers; see `scripts/fuzz.sh`.
 //!
-//! `PYGMY_FUZZ_TARGET` names the parser. Without it the program lists them all, each with the
-//! number of inputs of a short run. Writes real input into the directory `PYGMY_FUZZ_SEEDS`, if set.
+//! `PYGMY_FUZZ_TARGET` names the parser. Without it, the program lists all parsers, each with the
+//! number of inputs of a short run. If `PYGMY_FUZZ_SEEDS` is set, the program first writes the
+//! seeds into that directory.
 
 #![no_main]
 
@@ -11,13 +12,13 @@ use pygmy_fuzz::{TARGETS, Target};
 
 static TARGET: OnceLock<Target> = OnceLock::new();
 
-libfuzzer_sys::fuzz_target!(init: begin(), |input: &[u8]| {
+libfuzzer_sys::fuzz_target!(init: choose_target(), |input: &[u8]| {
     if let Some(target) = TARGET.get() {
         (target.run)(input);
     }
 });
 
-fn begin() {
+fn choose_target() {
     let Some(name) = env::var_os("PYGMY_FUZZ_TARGET") else {
         for Target { name, short_run, .. } in TARGETS {
             println!("{name} {short_run}");
@@ -26,13 +27,13 @@ fn begin() {
     };
     let Some(found) = TARGETS.into_iter().find(|target| *target.name == *name) else {
         let names = TARGETS.map(|target| target.name).join(", ");
-        eprintln!("{name:?} is no parser; the parsers are {names}");
+        eprintln!("{name:?} is not a parser; the parsers are {names}");
         process::exit(2);
     };
     if let Some(dir) = env::var_os("PYGMY_FUZZ_SEEDS") {
         for (number, seed) in (found.seeds)().iter().enumerate() {
             let file = Path::new(&dir).join(format!("seed-{number:02}"));
-            fs::write(file, seed).expect("the directory exists and has room");
+            fs::write(file, seed).expect("the directory exists and the disk has space");
         }
     }
     TARGET.get_or_init(|| found);

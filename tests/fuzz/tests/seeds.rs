@@ -1,12 +1,12 @@
-//! The parsers accept real input, and survive damage of each kind to it.
+//! The parsers accept their seeds, and survive damage at many places of each seed.
 
 use pygmy_fuzz::TARGETS;
 
-/// How many places of each input are damaged.
+/// The number of places that are damaged in each seed.
 const PLACES: usize = 24;
 
 #[test]
-fn real_input_is_accepted() {
+fn parsers_accept_valid_input() {
     for target in TARGETS {
         let seeds = (target.seeds)();
         assert!(!seeds.is_empty(), "{} has no seeds", target.name);
@@ -17,13 +17,13 @@ fn real_input_is_accepted() {
 }
 
 #[test]
-fn damaged_input_breaks_no_promise() {
+fn parsers_survive_damaged_input() {
     for target in TARGETS {
         for seed in (target.seeds)() {
             for place in (0..seed.len()).step_by(seed.len() / PLACES + 1) {
-                let mut flipped = seed.clone();
-                flipped[place] ^= 0xff;
-                (target.run)(&flipped);
+                let mut damaged = seed.clone();
+                damaged[place] ^= 0xff;
+                (target.run)(&damaged);
                 (target.run)(&seed[..place]);
             }
         }

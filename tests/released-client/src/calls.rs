@@ -1,4 +1,4 @@
-//! Every function of the client, as a user's program calls it, against a real node.
+//! Calls every function of the client like a user's program, against a real node.
 
 use std::collections::BTreeMap;
 
@@ -189,7 +189,7 @@ async fn cluster(store: &Client) -> anyhow::Result<()> {
     let whole: Readiness = store.cluster_ready().await?;
     ensure!(node.ready && whole.ready);
 
-    // A new cluster writes its first policy by itself, perhaps between the two calls.
+    // A new cluster writes its initial policy by itself, possibly between the two calls.
     let policy = loop {
         let PolicyInForce { version, mut policy } = store.policy().await?;
         policy.price_history = 50;

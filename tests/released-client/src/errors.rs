@@ -1,4 +1,4 @@
-//! Every error of the client, matched without a wildcard, against servers that are no store.
+//! Every error of the client, matched without a wildcard, against servers with fixed replies.
 
 use std::{sync::Arc, time::Duration};
 
@@ -22,12 +22,12 @@ use tokio::net::TcpListener;
 
 use crate::types::line;
 
-/// Far longer than a reply takes.
+/// For calls that fail without retries.
 const DEADLINE: Duration = Duration::from_secs(60);
-/// How long the client retries where only the end of its time ends a call.
+/// For calls that the client retries until this timeout.
 const RETRIES: Duration = Duration::from_secs(1);
 
-/// What a program does about an error, from every field that it has.
+/// Describes an error with all its fields, and the next step of a program.
 fn advice(error: &ClientError) -> String {
     match error {
         ClientError::Address { url, reason } => format!("address {url:?}: {reason}"),
@@ -57,7 +57,7 @@ fn reason(last: &Failure) -> String {
     }
 }
 
-/// Codes may be added: a program has to expect one that it does not know.
+/// Codes may be added, so a program must handle an unknown code.
 fn code(problem: &Problem) -> &str {
     match Code::parse(&problem.code) {
         Some(Code::OutOfStock) => "sold out",
@@ -67,7 +67,7 @@ fn code(problem: &Problem) -> &str {
     }
 }
 
-/// A server that gives one reply to everything.
+/// A server that sends the same reply to every request.
 struct Fixed(StatusCode, String);
 
 impl Answer for Fixed {
@@ -78,7 +78,7 @@ impl Answer for Fixed {
     }
 }
 
-/// A client of such a server.
+/// Starts a server with a fixed reply, and returns a client for it.
 async fn client_of(
     status: StatusCode,
     body: impl Into<String>,
@@ -95,7 +95,7 @@ async fn client_of(
 pub(crate) async fn check() -> anyhow::Result<()> {
     let expect = |error: Option<ClientError>, words: &str| {
         let error = error.context("no error")?;
-        // Errors travel as `dyn Error` too.
+        // Programs also pass errors as `dyn Error`.
         let shared: Arc<dyn std::error::Error + Send + Sync> = Arc::new(error);
         let error = shared.downcast_ref::<ClientError>().context("another type")?;
         let advice = advice(error);
@@ -137,7 +137,7 @@ pub(crate) async fn check() -> anyhow::Result<()> {
     let store = client_of(StatusCode::NOT_FOUND, "another server", DEADLINE).await?;
     expect(store.item(5).await.err(), "status 404 another server")?;
 
-    // Errors that are retried until the time is up.
+    // These errors are retried until the timeout.
     let lost = problem(Code::LeadershipLost, Some(WriteOutcome::Unknown));
     let lost = (Code::LeadershipLost.status(), serde_json::to_string(&lost)?);
     let store = client_of(lost.0, lost.1, RETRIES).await?;

@@ -13,10 +13,10 @@
 //! - `tools` uses the load generator, the shop and the command line.
 //! - `paths` imports every other public item.
 //!
-//! These may grow, and are used accordingly: the sections of the configuration, `Code`, and the
-//! settings types that implement `Default`.
+//! The sections of the configuration, `Code`, and the settings types that implement `Default` may
+//! get new fields and variants, so this program does not list all of theirs.
 
-// A later version may deprecate a name, and has to keep it.
+// A later version may deprecate a name and must keep it.
 #![allow(deprecated)]
 
 mod calls;
@@ -42,7 +42,7 @@ async fn main() -> anyhow::Result<()> {
 }
 
 async fn check(node: &servers::Node) -> anyhow::Result<()> {
-    // Spawned, so that every future of the client has to be `Send`.
+    // `spawn` proves that every future of the client is `Send`.
     tokio::spawn(calls::check(node.client()?)).await?.context("calls of the client")?;
     tokio::spawn(errors::check()).await?.context("errors of the client")?;
     servers::check_facade(node).await.context("an embedded facade")?;

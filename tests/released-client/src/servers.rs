@@ -1,4 +1,4 @@
-//! A node and a facade within the user's own process.
+//! A node and a facade in the process of a user's program.
 
 use std::{
     io,
@@ -26,14 +26,14 @@ use rustix::process::{Signal, getpid, kill_process};
 use tempfile::TempDir;
 use tokio::{net::TcpListener, sync::oneshot, task::JoinHandle, time::timeout};
 
-/// Far longer than a start takes on a slow machine.
+/// For the start of a node, also on a slow machine.
 const DEADLINE: Duration = Duration::from_secs(60);
 /// Between two signals to a server that has not stopped.
 const SIGNAL_INTERVAL: Duration = Duration::from_secs(2);
-/// How many ports are tried: another process can take one between its choice and its use.
+/// The number of ports to try, because another process may take a port before the node uses it.
 const PORTS_TRIED: usize = 20;
 
-/// A node, and a facade that nothing asks, until the process gets SIGTERM.
+/// A node and an unused facade. They run until the process gets SIGTERM.
 pub(crate) struct Node {
     url: String,
     running: Vec<JoinHandle<anyhow::Result<()>>>,
@@ -50,7 +50,7 @@ impl Node {
             let threads = Threads { count: config.threads(1), batch_scheduling: false };
             let mut running = tokio::spawn(on_threads(threads, serve_node(config)));
             let url = format!("http://{listen}");
-            // The client tries again for as long as nothing listens.
+            // The client retries while no server listens at the address.
             let timeouts = Timeouts { nobody_there: DEADLINE, ..Timeouts::within(DEADLINE) };
             let store = Client::with_timeouts(&url, timeouts)?;
             // A linearizable read waits until the node has formed its cluster.
@@ -84,7 +84,8 @@ impl Node {
         Ok(Client::new(&self.url)?)
     }
 
-    /// Servers end when their process gets SIGTERM. One that is still starting may miss the first.
+    /// Sends SIGTERM to the process until both servers have stopped. A server that is still
+    /// starting may miss a signal.
     pub(crate) async fn stop(self) -> anyhow::Result<()> {
         for mut server in self.running {
             loop {
@@ -104,7 +105,7 @@ fn is_port_taken(error: &anyhow::Error) -> bool {
     causes.any(|cause| cause.kind() == io::ErrorKind::AddrInUse)
 }
 
-/// The configuration of a single node: sources in, checked values out.
+/// Loads and checks the configuration of a single node.
 fn config(data: &Path, listen: SocketAddr, name: &str) -> anyhow::Result<NodeConfig> {
     let simple: NodeConfig = NodeConfig::single(data, listen)?;
     let env = vec![("PYGMY_NODE_NAME".to_owned(), name.to_owned())];
@@ -136,7 +137,7 @@ fn facade_config(node: SocketAddr) -> anyhow::Result<FacadeConfig> {
     Ok(config)
 }
 
-/// A facade on a listener of the program's own, with a limit on each client.
+/// Serves a facade on a listener of this program, with a rate limit for each client.
 pub(crate) async fn check_facade(node: &Node) -> anyhow::Result<()> {
     let rate = NonZeroU32::new(1000).context("not zero")?;
     let limit = rate_limit::Settings { per_second: rate, burst: rate, trusted_proxies: Vec::new() };
@@ -155,7 +156,7 @@ pub(crate) async fn check_facade(node: &Node) -> anyhow::Result<()> {
     ensure!(store.item(1).await?.id == 1);
     facade.begin_shutdown();
     drop(stop);
-    // Its connections end with the client.
+    // Dropping the client closes its connections.
     drop(store);
     server.await??;
     facade.shutdown();

@@ -1,4 +1,4 @@
-//! The load generator, the shop and the command line, as parts of a user's program.
+//! The load generator, the shop and the command line in a user's program.
 
 use std::{collections::VecDeque, io, time::Duration};
 
@@ -22,7 +22,7 @@ pub(crate) async fn check(node: &Node) -> anyhow::Result<()> {
     command_line(node).await.context("command line")
 }
 
-/// A system of the user's own, to be measured beside the store.
+/// Another system, which the program measures for comparison.
 struct Own;
 
 impl Target for Own {
@@ -76,7 +76,7 @@ async fn load(node: &Node) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Lines that a program says instead of a customer.
+/// The input of a scripted customer.
 struct Script(VecDeque<&'static str>);
 
 impl Input for Script {

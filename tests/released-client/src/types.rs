@@ -23,7 +23,7 @@ use pygmy::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Builds everything, and checks what can be checked without a store.
+/// Builds all types, and checks them as far as possible without a store.
 pub(crate) fn check() {
     requests();
     replies();
@@ -32,7 +32,7 @@ pub(crate) fn check() {
     limits();
 }
 
-/// A JSON type: users store such values, compare them and send them to other threads.
+/// Checks a JSON type: programs store such values, compare them and send them to other threads.
 fn json<T>(value: T)
 where
     T: Clone + Debug + Eq + Serialize + DeserializeOwned + Send + Sync + 'static,
@@ -41,7 +41,7 @@ where
     assert_eq!(serde_json::from_str::<T>(&text).expect("parses"), value.clone(), "{text}");
 }
 
-/// A type of the client.
+/// Checks a type of the client, which programs compare and send to other threads.
 fn plain<T: Clone + Debug + Eq + Send + Sync + 'static>(value: T) -> T {
     assert_eq!(value, value.clone());
     value
@@ -295,7 +295,7 @@ fn queries() {
     assert_eq!((defaults.0.limit, defaults.5.format), (None, FileFormat::Csv));
 }
 
-/// The names in the interface, each enum matched without a wildcard.
+/// Checks the names in the interface. Each enum is matched without a wildcard.
 fn names() {
     for consistency in [Consistency::Linearizable, Consistency::Session, Consistency::Stale] {
         let name = match consistency {
@@ -371,7 +371,7 @@ fn names() {
     }
 }
 
-/// A limit may be raised, and never lowered.
+/// Checks the limits, which may be raised and never lowered.
 fn limits() {
     let counts: [(usize, usize); 11] = [
         (ORDER_LINES_MAX, 100),

@@ -1,12 +1,15 @@
-//! Live feeds of changes (server-sent events): rendered once, sent to many.
+//! Live feeds of changes (server-sent events). Events are rendered once and sent to many
+//! subscribers.
 //!
-//! Followers that want the same kinds in the same form share a [`Channel`]. Its task reads what has
-//! changed, renders it, compresses it, and wakes them; all of them send the same bytes. A follower holds nothing but its place in the
-//! log: what it does not take in time is not kept for it, and it is cut off. Nothing here may hold up
-//! the log: rounds grow rarer as followers grow more.
+//! Subscribers with the same [`FeedOptions`] share a [`Channel`]. Its task reads new changes,
+//! renders and compresses them, and wakes the subscribers, which all send the same bytes. A
+//! subscriber stores its position in the log only: nothing is buffered for a slow one, and it is
+//! disconnected when the shared window no longer has its next event. The task pauses between its
+//! iterations, for longer the more subscribers there are, so that feeds do not slow down writes.
 //!
-//! An event has all changes of one log index, so that `id` is always a place to resume from.
+//! An event has all changes of one log index, so that a client can resume from every `id`.
 
+mod events;
 mod gzip;
 mod window;
 
@@ -20,58 +23,58 @@ use std::{
 use axum::body::Body;
 use bytes::Bytes;
 use futures_util::stream;
-use pygmy_storage::command::LogIndex;
+use pygmy_storage::ids::LogIndex;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, watch},
     time::{Instant, sleep, sleep_until},
 };
 
+pub(super) use self::events::{Kinds, read_changes};
 use self::{
-    gzip::{Packer, Sum},
-    window::{End, Piece, Round, Taken, Window},
+    events::render_events,
+    gzip::{Checksum, Compressor},
+    window::{Chunk, End, Next, Segment, Window},
 };
-use super::{
-    Node,
-    changes::{Kinds, read, render},
-};
+use super::Node;
 use crate::{
     api::PAGE_LIMIT_MAX,
     http::problem::{ApiError, Code},
 };
 
-/// The shortest pause between two rounds.
+/// The minimum pause between two segments.
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 
-/// How much longer the pause is for each follower. To wake one and to send it what is new costs about
-/// 20 µs, however little that is: so that followers together take a fiftieth of a processor, however
-/// many they are, and a thousand of them hear of what happens once a second.
-const PAUSE_PER_FOLLOWER: Duration = Duration::from_millis(1);
+/// The pause for each subscriber. Waking one and sending it a chunk costs about 20 µs, also for a
+/// single event. With this pause all subscribers together use at most 2 % of a CPU, and 1,000
+/// subscribers get their events once a second.
+const PAUSE_PER_SUBSCRIBER: Duration = Duration::from_millis(1);
 
-/// A round ends when it is as large as this; the next one follows without a pause.
-const ROUND_BYTES_MAX: usize = 256 << 10;
+/// A segment ends at this size. The next one follows without a pause.
+const SEGMENT_BYTES_MAX: usize = 256 << 10;
 
 /// All live feeds of a node.
 pub(super) struct Feeds {
     node: Arc<Node>,
     comment_interval: Duration,
-    places: Arc<Semaphore>,
+    /// One permit for each subscriber.
+    permits: Arc<Semaphore>,
     draining: watch::Receiver<bool>,
-    channels: Mutex<BTreeMap<Form, Arc<Channel>>>,
+    channels: Mutex<BTreeMap<FeedOptions, Arc<Channel>>>,
 }
 
-/// What followers ask for.
+/// The options of a subscriber.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Form {
+pub(super) struct FeedOptions {
     pub(super) kinds: Kinds,
     /// Whether the stream is compressed.
     pub(super) gzip: bool,
 }
 
-/// What followers of the same form share.
+/// The shared part of all subscribers with the same options.
 struct Channel {
     window: Mutex<Window>,
-    /// Wakes them. Counts the comments.
-    news: watch::Sender<u64>,
+    /// Wakes the subscribers. The value is the number of comments so far.
+    wake: watch::Sender<u64>,
 }
 
 impl Channel {
@@ -82,110 +85,123 @@ impl Channel {
 }
 
 impl Feeds {
-    /// At most `places` followers at once. All end when `draining` says so, or its sender is gone.
+    /// Accepts at most `subscribers_max` subscribers. All feeds end when `draining` becomes true or
+    /// its sender is dropped.
     pub(super) fn new(
         node: Arc<Node>,
-        places: usize,
+        subscribers_max: usize,
         comment_interval: Duration,
         draining: watch::Receiver<bool>,
     ) -> Arc<Self> {
-        let places = Arc::new(Semaphore::new(places.min(Semaphore::MAX_PERMITS)));
+        let permits = Arc::new(Semaphore::new(subscribers_max.min(Semaphore::MAX_PERMITS)));
         let channels = Mutex::default();
-        Arc::new(Self { node, comment_interval, places, draining, channels })
+        Arc::new(Self { node, comment_interval, permits, draining, channels })
     }
 
-    /// The body of a live feed that begins after an index.
-    pub(super) async fn follow(
+    /// Returns the body of a live feed that begins after an index.
+    pub(super) async fn subscribe(
         self: &Arc<Self>,
-        form: Form,
+        options: FeedOptions,
         after: LogIndex,
     ) -> Result<Body, ApiError> {
         if *self.draining.borrow() || self.draining.has_changed().is_err() {
-            let detail = "This node is about to end; follow another one.";
+            let detail = "This node is shutting down. Follow the changes at another node.";
             return Err(ApiError::new(Code::ShuttingDown, detail));
         }
-        let Ok(place) = Arc::clone(&self.places).try_acquire_owned() else {
-            let detail = "This node has as many followers as it takes on; try another one.";
+        let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
+            let detail =
+                "This node is at its limit of live feeds. Follow the changes at another node.";
             return Err(ApiError::new(Code::Overloaded, detail));
         };
-        // Whether it can begin there is answered before the feed begins.
-        read(&self.node, after, 1).await?;
-        let (channel, news) = self.join(form);
-        let comments = *news.borrow();
-        let follower = Follower {
+        // If the history no longer has the index, the reply is an error instead of a feed.
+        read_changes(&self.node, after, 1).await?;
+        let (channel, wake) = self.join(options);
+        let comments = *wake.borrow();
+        let subscriber = Subscriber {
             node: Arc::clone(&self.node),
-            form,
+            options,
             channel,
-            news,
+            wake,
             comments,
-            at: after,
+            position: after,
             stage: Stage::Opening,
-            sum: Sum::default(),
-            _place: place,
+            checksum: Checksum::default(),
+            _permit: permit,
         };
-        let events = stream::unfold(follower, |mut follower| async {
-            let bytes = follower.next().await?;
-            Some((Ok::<_, Infallible>(bytes), follower))
+        let events = stream::unfold(subscriber, |mut subscriber| async {
+            let bytes = subscriber.next_bytes().await?;
+            Some((Ok::<_, Infallible>(bytes), subscriber))
         });
         Ok(Body::from_stream(events))
     }
 
-    fn channels(&self) -> MutexGuard<'_, BTreeMap<Form, Arc<Channel>>> {
+    fn channels(&self) -> MutexGuard<'_, BTreeMap<FeedOptions, Arc<Channel>>> {
         // No code panics while it holds the lock.
         self.channels.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn join(self: &Arc<Self>, form: Form) -> (Arc<Channel>, watch::Receiver<u64>) {
+    /// Returns the channel for these options. Creates it and starts its task for the first
+    /// subscriber.
+    fn join(self: &Arc<Self>, options: FeedOptions) -> (Arc<Channel>, watch::Receiver<u64>) {
         let mut channels = self.channels();
-        let channel = channels.entry(form).or_insert_with(|| {
-            let at = self.node.view().index();
-            let window = Mutex::new(Window::new(at));
-            let channel = Arc::new(Channel { window, news: watch::Sender::new(0) });
-            tokio::spawn(Arc::clone(self).run(form, Arc::clone(&channel), at));
+        let channel = channels.entry(options).or_insert_with(|| {
+            let newest = self.node.view().index();
+            let window = Mutex::new(Window::new(newest));
+            let channel = Arc::new(Channel { window, wake: watch::Sender::new(0) });
+            tokio::spawn(Arc::clone(self).run(options, Arc::clone(&channel), newest));
             channel
         });
-        (Arc::clone(channel), channel.news.subscribe())
+        (Arc::clone(channel), channel.wake.subscribe())
     }
 
-    /// Keeps a channel's window up to date, until nobody follows or it cannot go on.
-    async fn run(self: Arc<Self>, form: Form, channel: Arc<Channel>, mut at: LogIndex) {
-        let published = Arc::clone(self.node.published());
+    /// The task of a channel: appends new events to its window. Ends after the last subscriber has
+    /// left, when the node drains, and after a failed read.
+    async fn run(
+        self: Arc<Self>,
+        options: FeedOptions,
+        channel: Arc<Channel>,
+        mut position: LogIndex,
+    ) {
+        let read_views = Arc::clone(self.node.read_views());
         let mut draining = self.draining.clone();
         let mut last_sent = Instant::now();
-        let mut packer = form.gzip.then(Packer::new);
+        let mut compressor = options.gzip.then(Compressor::new);
         loop {
             tokio::select! {
-                () = published.beyond(at) => {}
+                () = read_views.wait_past(position) => {}
                 () = sleep_until(last_sent + self.comment_interval) => {}
-                () = channel.news.closed() => {
+                () = channel.wake.closed() => {
                     let mut channels = self.channels();
-                    // Somebody may have come meanwhile.
-                    if channel.news.receiver_count() == 0 {
-                        channels.remove(&form);
+                    // A new subscriber may have joined since.
+                    if channel.wake.receiver_count() == 0 {
+                        channels.remove(&options);
                         return;
                     }
                 }
-                // A sender that is gone means the same as a stop.
+                // An error means that the sender was dropped, which also ends all feeds.
                 _ = draining.wait_for(|draining| *draining) => {
-                    return self.end(form, &channel, End::Draining);
+                    return self.end(options, &channel, End::Draining);
                 }
             }
-            let (round, is_full) = match self.round(form.kinds, at, packer.as_mut()).await {
+            let next = self.next_segment(options.kinds, position, compressor.as_mut()).await;
+            let (segment, is_full) = match next {
                 Ok(found) => found,
-                Err(error) => return self.end(form, &channel, End::Failed(last_words(&error))),
+                Err(error) => {
+                    return self.end(options, &channel, End::Failed(error_event(&error)));
+                }
             };
-            at = round.upto;
-            let has_events = !round.piece.bytes.is_empty();
-            channel.window().push(round);
+            position = segment.last;
+            let has_events = !segment.chunk.bytes.is_empty();
+            channel.window().push(segment);
             if has_events || last_sent.elapsed() >= self.comment_interval {
                 last_sent = Instant::now();
-                channel.news.send_modify(|comments| *comments += u64::from(!has_events));
+                channel.wake.send_modify(|comments| *comments += u64::from(!has_events));
             }
             if is_full {
                 continue;
             }
-            let followers = u32::try_from(channel.news.receiver_count()).unwrap_or(u32::MAX);
-            let pause = PAUSE_MIN.max(PAUSE_PER_FOLLOWER.saturating_mul(followers));
+            let subscribers = u32::try_from(channel.wake.receiver_count()).unwrap_or(u32::MAX);
+            let pause = PAUSE_MIN.max(PAUSE_PER_SUBSCRIBER.saturating_mul(subscribers));
             tokio::select! {
                 () = sleep(pause.min(self.comment_interval)) => {}
                 _ = draining.wait_for(|draining| *draining) => {}
@@ -193,50 +209,51 @@ impl Feeds {
         }
     }
 
-    /// What has changed after an index, up to now or to what a round may have, and whether it has that.
-    async fn round(
+    /// Renders the changes after an index, and whether the segment has reached its maximum size.
+    async fn next_segment(
         &self,
         kinds: Kinds,
         after: LogIndex,
-        packer: Option<&mut Packer>,
-    ) -> Result<(Round, bool), ApiError> {
-        let mut round = Round { upto: after, ..Round::default() };
+        compressor: Option<&mut Compressor>,
+    ) -> Result<(Segment, bool), ApiError> {
+        let mut segment = Segment { last: after, ..Segment::default() };
         let (mut bytes, mut first) = (Vec::new(), None);
         let is_full = loop {
-            let page = read(&self.node, round.upto, PAGE_LIMIT_MAX).await?;
-            round.upto = page.next_after;
-            first = first.or(render(&page.changes, kinds, &mut bytes));
-            let is_full = bytes.len() >= ROUND_BYTES_MAX;
+            let page = read_changes(&self.node, segment.last, PAGE_LIMIT_MAX).await?;
+            segment.last = page.next_after;
+            first = first.or(render_events(&page.changes, kinds, &mut bytes));
+            let is_full = bytes.len() >= SEGMENT_BYTES_MAX;
             if is_full || page.changes.len() < PAGE_LIMIT_MAX {
                 break is_full;
             }
         };
         if let Some(first) = first {
-            round.first = first;
-            round.piece = match packer {
-                Some(packer) => {
-                    Piece { sum: Arc::new(Sum::of(&bytes)), bytes: packer.pack(&bytes) }
+            segment.first = first;
+            segment.chunk = match compressor {
+                Some(compressor) => {
+                    let checksum = Arc::new(Checksum::of(&bytes));
+                    Chunk { bytes: compressor.compress(&bytes), checksum }
                 }
-                None => Piece { bytes: bytes.into(), sum: Arc::default() },
+                None => Chunk { bytes: bytes.into(), checksum: Arc::default() },
             };
         }
-        Ok((round, is_full))
+        Ok((segment, is_full))
     }
 
-    fn end(&self, form: Form, channel: &Channel, end: End) {
-        self.channels().remove(&form);
+    fn end(&self, options: FeedOptions, channel: &Channel, end: End) {
+        self.channels().remove(&options);
         channel.window().end(end);
-        channel.news.send_modify(|_| {});
+        channel.wake.send_modify(|_| {});
     }
 }
 
-/// A comment, and an id without an event: only the place to resume from moves.
-fn position(at: LogIndex) -> String {
-    format!(":\nid: {at}\n\n")
+/// A comment and an id without an event: it only moves the position from which a client resumes.
+fn comment(position: LogIndex) -> String {
+    format!(":\nid: {position}\n\n")
 }
 
-/// The event before the end.
-fn last_words(error: &ApiError) -> String {
+/// The last event of a feed that ends with an error.
+fn error_event(error: &ApiError) -> String {
     let problem = serde_json::to_string(&error.to_problem())
         .expect("a problem has string keys and plain values only");
     format!("event: error\ndata: {problem}\n\n")
@@ -244,122 +261,126 @@ fn last_words(error: &ApiError) -> String {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    /// Nothing is sent yet.
+    /// Nothing has been sent.
     Opening,
-    /// It began in the past, and reads for itself until it has come to the window.
+    /// The position is before the window: the subscriber reads changes from the history.
     CatchingUp,
-    /// It takes what all take.
+    /// The subscriber sends the shared chunks.
     Live,
-    /// Everything is said, but that this is the end.
+    /// Only the end of the stream is left to send.
     Ending,
-    Over,
+    /// The stream has ended.
+    Ended,
 }
 
-/// One who follows.
-struct Follower {
+/// One connected client.
+struct Subscriber {
     node: Arc<Node>,
-    form: Form,
+    options: FeedOptions,
     channel: Arc<Channel>,
-    news: watch::Receiver<u64>,
-    /// The comments it knows of.
+    wake: watch::Receiver<u64>,
+    /// The number of comments of the channel that this subscriber has handled.
     comments: u64,
-    /// Everything up to here is sent.
-    at: LogIndex,
+    /// All changes up to this index have been sent.
+    position: LogIndex,
     stage: Stage,
-    /// Over everything that went into a compressed stream.
-    sum: Sum,
-    _place: OwnedSemaphorePermit,
+    /// The checksum of all data sent, for a compressed stream.
+    checksum: Checksum,
+    _permit: OwnedSemaphorePermit,
 }
 
-impl Follower {
-    /// What to send next. Only called when the connection takes more, so that nothing piles up.
-    async fn next(&mut self) -> Option<Bytes> {
+impl Subscriber {
+    /// The next bytes to send, or `None` at the end. Called only when the connection can send more,
+    /// so nothing accumulates in memory.
+    async fn next_bytes(&mut self) -> Option<Bytes> {
         match self.stage {
-            Stage::Over => return None,
+            Stage::Ended => return None,
             Stage::Ending => return self.end(),
-            // Who is cut off before the first change knows where to go on, too.
+            // Even a client that is disconnected before the first change can resume.
             Stage::Opening => {
                 self.stage = Stage::CatchingUp;
-                let begin = if self.form.gzip { gzip::begin() } else { Bytes::new() };
-                let position = self.own(position(self.at).as_bytes());
-                return Some([begin, position].concat().into());
+                let header = if self.options.gzip { gzip::header() } else { Bytes::new() };
+                let comment = self.encode(comment(self.position).as_bytes());
+                return Some([header, comment].concat().into());
             }
             Stage::CatchingUp | Stage::Live => {}
         }
         loop {
-            let comments = *self.news.borrow_and_update();
-            let commented = std::mem::replace(&mut self.comments, comments) != comments;
-            let taken = self.channel.window().take(self.at);
-            match taken {
-                Taken::Piece(piece, upto) => {
+            let comments = *self.wake.borrow_and_update();
+            let is_comment_due = std::mem::replace(&mut self.comments, comments) != comments;
+            let next = self.channel.window().next_after(self.position);
+            match next {
+                Next::Chunk(chunk, last) => {
                     self.stage = Stage::Live;
-                    self.at = upto;
-                    self.sum.add(&piece.sum);
-                    return Some(piece.bytes);
+                    self.position = last;
+                    self.checksum.add(&chunk.checksum);
+                    return Some(chunk.bytes);
                 }
-                // It keeps the connection open, and says up to where nothing was missed.
-                Taken::Nothing(upto) if commented => {
-                    self.at = self.at.max(upto);
-                    return Some(self.own(position(self.at).as_bytes()));
+                // A comment keeps the connection open and moves the position to resume from.
+                Next::UpToDate(last) if is_comment_due => {
+                    self.position = self.position.max(last);
+                    return Some(self.encode(comment(self.position).as_bytes()));
                 }
-                Taken::Nothing(_) => {
+                Next::UpToDate(_) => {
                     self.stage = Stage::Live;
-                    if self.news.changed().await.is_err() {
+                    if self.wake.changed().await.is_err() {
                         return self.end();
                     }
                 }
-                Taken::Passed if self.stage == Stage::Live => {
-                    tracing::debug!(at = self.at, "a follower is too slow, its feed is cut");
+                Next::Evicted if self.stage == Stage::Live => {
+                    let position = self.position;
+                    tracing::debug!(position, "a subscriber is too slow and is disconnected");
                     return self.end();
                 }
-                Taken::Passed => {
-                    if let Some(bytes) = self.read_for_itself(LogIndex::MAX).await {
+                Next::Evicted => {
+                    if let Some(bytes) = self.read_history(LogIndex::MAX).await {
                         return Some(bytes);
                     }
                     tokio::task::yield_now().await;
                 }
-                Taken::Part(upto) => {
-                    if let Some(bytes) = self.read_for_itself(upto).await {
+                Next::Partial(last) => {
+                    if let Some(bytes) = self.read_history(last).await {
                         return Some(bytes);
                     }
                 }
-                Taken::Ended(End::Draining) => return self.end(),
-                Taken::Ended(End::Failed(why)) => {
+                Next::Ended(End::Draining) => return self.end(),
+                Next::Ended(End::Failed(event)) => {
                     self.stage = Stage::Ending;
-                    return Some(self.own(why.as_bytes()));
+                    return Some(self.encode(event.as_bytes()));
                 }
             }
         }
     }
 
-    /// A page of what comes next, up to an index; none if nothing in it is of these kinds.
-    async fn read_for_itself(&mut self, upto: LogIndex) -> Option<Bytes> {
-        match read(&self.node, self.at, PAGE_LIMIT_MAX).await {
+    /// Reads the next page from the history, up to an index. `None` if no change is of the
+    /// requested kinds.
+    async fn read_history(&mut self, last: LogIndex) -> Option<Bytes> {
+        match read_changes(&self.node, self.position, PAGE_LIMIT_MAX).await {
             Ok(page) => {
-                let end = page.changes.partition_point(|change| change.index <= upto);
-                self.at = page.next_after.min(upto);
+                let end = page.changes.partition_point(|change| change.index <= last);
+                self.position = page.next_after.min(last);
                 let mut bytes = Vec::new();
-                render(&page.changes[..end], self.form.kinds, &mut bytes)?;
-                Some(self.own(&bytes))
+                render_events(&page.changes[..end], self.options.kinds, &mut bytes)?;
+                Some(self.encode(&bytes))
             }
             Err(error) => {
                 self.stage = Stage::Ending;
-                Some(self.own(last_words(&error).as_bytes()))
+                Some(self.encode(error_event(&error).as_bytes()))
             }
         }
     }
 
-    /// Bytes for this stream alone.
-    fn own(&mut self, bytes: &[u8]) -> Bytes {
-        if !self.form.gzip {
+    /// Encodes data for this stream only.
+    fn encode(&mut self, bytes: &[u8]) -> Bytes {
+        if !self.options.gzip {
             return Bytes::copy_from_slice(bytes);
         }
-        self.sum.add(&Sum::of(bytes));
+        self.checksum.add(&Checksum::of(bytes));
         gzip::stored(bytes)
     }
 
     fn end(&mut self) -> Option<Bytes> {
-        self.stage = Stage::Over;
-        self.form.gzip.then(|| gzip::end(&self.sum))
+        self.stage = Stage::Ended;
+        self.options.gzip.then(|| gzip::trailer(&self.checksum))
     }
 }

@@ -1,86 +1,89 @@
-//! What a channel has rendered lately: whoever keeps up takes it from here.
+//! The newest events of a channel, rendered. Subscribers that keep up send them from here.
 
 use std::{collections::VecDeque, sync::Arc};
 
 use bytes::Bytes;
-use pygmy_storage::command::LogIndex;
+use pygmy_storage::ids::LogIndex;
 
-use super::gzip::Sum;
+use super::gzip::Checksum;
 
-/// Bytes that a window keeps. A follower that is further behind is cut off: several seconds, at the
-/// rate at which a busy store changes.
+/// The maximum size of a window. On a busy store it holds the events of several seconds. A
+/// subscriber that lags further behind is disconnected.
 pub(super) const WINDOW_BYTES_MAX: usize = 4 << 20;
 
-/// The changes of a span of the log, rendered.
+/// The rendered events of a range of the log.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Round {
-    /// The index of its first event.
+pub(super) struct Segment {
+    /// The log index of its first event.
     pub(super) first: LogIndex,
-    /// It is complete up to this one.
-    pub(super) upto: LogIndex,
-    pub(super) piece: Piece,
+    /// The last log index that it covers.
+    pub(super) last: LogIndex,
+    pub(super) chunk: Chunk,
 }
 
-/// Bytes as followers send them.
+/// Bytes that subscribers send unchanged.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Piece {
+pub(super) struct Chunk {
     pub(super) bytes: Bytes,
-    /// Over what they were before they were compressed.
-    pub(super) sum: Arc<Sum>,
+    /// The checksum of the uncompressed data.
+    pub(super) checksum: Arc<Checksum>,
 }
 
-/// How a channel ended.
+/// Why a channel ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum End {
-    /// The node is about to end.
+    /// The node is shutting down.
     Draining,
-    /// It cannot go on; these are its last words.
+    /// Reading the changes failed. The text is the error event for the subscribers.
     Failed(String),
 }
 
-/// What there is for a follower.
+/// What a subscriber finds after its position.
 #[derive(Debug)]
-pub(super) enum Taken {
-    /// What to send, and the index up to which it is complete.
-    Piece(Piece, LogIndex),
-    /// It has a part of the next piece already. The rest, up to this index, it has to read for itself.
-    Part(LogIndex),
-    /// Nothing yet. Nothing was missed up to this index.
-    Nothing(LogIndex),
-    /// What comes next for it is no longer here.
-    Passed,
-    /// Nothing any more.
+pub(super) enum Next {
+    /// The chunk to send, and the last log index that it covers.
+    Chunk(Chunk, LogIndex),
+    /// The position is inside a segment. The subscriber must read the rest, up to this log index,
+    /// from the history.
+    Partial(LogIndex),
+    /// No event yet. All changes up to this log index are of other kinds.
+    UpToDate(LogIndex),
+    /// The next events have been evicted from the window.
+    Evicted,
+    /// The channel has ended, and no event is left.
     Ended(End),
 }
 
-/// The newest rounds. What lies between two of them is of other kinds.
+/// The newest segments. Changes between two segments are of other kinds.
 #[derive(Debug)]
 pub(super) struct Window {
-    /// It begins after this index.
+    /// The window covers the log after this index ...
     after: LogIndex,
-    /// It is complete up to this one.
-    upto: LogIndex,
-    rounds: VecDeque<Round>,
+    /// ... up to and including this one.
+    last: LogIndex,
+    segments: VecDeque<Segment>,
     bytes: usize,
     end: Option<End>,
 }
 
 impl Window {
     pub(super) fn new(after: LogIndex) -> Self {
-        Self { after, upto: after, rounds: VecDeque::new(), bytes: 0, end: None }
+        Self { after, last: after, segments: VecDeque::new(), bytes: 0, end: None }
     }
 
-    pub(super) fn push(&mut self, round: Round) {
-        self.upto = round.upto;
-        if round.piece.bytes.is_empty() {
+    /// Appends a segment and evicts the oldest ones above the maximum size. One segment always
+    /// stays.
+    pub(super) fn push(&mut self, segment: Segment) {
+        self.last = segment.last;
+        if segment.chunk.bytes.is_empty() {
             return;
         }
-        self.bytes += round.piece.bytes.len();
-        self.rounds.push_back(round);
-        while self.bytes > WINDOW_BYTES_MAX && self.rounds.len() > 1 {
-            let Some(oldest) = self.rounds.pop_front() else { break };
-            self.bytes -= oldest.piece.bytes.len();
-            self.after = oldest.upto;
+        self.bytes += segment.chunk.bytes.len();
+        self.segments.push_back(segment);
+        while self.bytes > WINDOW_BYTES_MAX && self.segments.len() > 1 {
+            let Some(oldest) = self.segments.pop_front() else { break };
+            self.bytes -= oldest.chunk.bytes.len();
+            self.after = oldest.last;
         }
     }
 
@@ -88,22 +91,22 @@ impl Window {
         self.end = Some(end);
     }
 
-    /// What comes after an index.
-    pub(super) fn take(&self, after: LogIndex) -> Taken {
+    /// The next events for a subscriber that has everything up to an index.
+    pub(super) fn next_after(&self, after: LogIndex) -> Next {
         if self.end == Some(End::Draining) {
-            return Taken::Ended(End::Draining);
+            return Next::Ended(End::Draining);
         }
         if after < self.after {
-            return Taken::Passed;
+            return Next::Evicted;
         }
-        let next = self.rounds.partition_point(|round| round.upto <= after);
-        match (self.rounds.get(next), &self.end) {
-            (Some(round), _) if after < round.first => {
-                Taken::Piece(round.piece.clone(), round.upto)
+        let position = self.segments.partition_point(|segment| segment.last <= after);
+        match (self.segments.get(position), &self.end) {
+            (Some(segment), _) if after < segment.first => {
+                Next::Chunk(segment.chunk.clone(), segment.last)
             }
-            (Some(round), _) => Taken::Part(round.upto),
-            (None, Some(end)) => Taken::Ended(end.clone()),
-            (None, None) => Taken::Nothing(self.upto),
+            (Some(segment), _) => Next::Partial(segment.last),
+            (None, Some(end)) => Next::Ended(end.clone()),
+            (None, None) => Next::UpToDate(self.last),
         }
     }
 }
@@ -112,73 +115,73 @@ impl Window {
 mod tests {
     use super::*;
 
-    fn round(first: LogIndex, upto: LogIndex, text: &str) -> Round {
+    fn segment(first: LogIndex, last: LogIndex, text: &str) -> Segment {
         let bytes = Bytes::copy_from_slice(text.as_bytes());
-        Round { first, upto, piece: Piece { bytes, sum: Arc::default() } }
+        Segment { first, last, chunk: Chunk { bytes, checksum: Arc::default() } }
     }
 
-    /// What is taken after an index, in short.
-    fn take(window: &Window, after: LogIndex) -> String {
-        match window.take(after) {
-            Taken::Piece(piece, upto) => {
-                format!("{} to {upto}", std::str::from_utf8(&piece.bytes).unwrap())
+    /// The next events after an index, in short.
+    fn next(window: &Window, after: LogIndex) -> String {
+        match window.next_after(after) {
+            Next::Chunk(chunk, last) => {
+                format!("{} to {last}", std::str::from_utf8(&chunk.bytes).unwrap())
             }
-            Taken::Part(upto) => format!("part to {upto}"),
-            Taken::Nothing(upto) => format!("nothing to {upto}"),
-            Taken::Passed => "passed".to_owned(),
-            Taken::Ended(End::Draining) => "draining".to_owned(),
-            Taken::Ended(End::Failed(why)) => why,
+            Next::Partial(last) => format!("partial to {last}"),
+            Next::UpToDate(last) => format!("up to date to {last}"),
+            Next::Evicted => "evicted".to_owned(),
+            Next::Ended(End::Draining) => "draining".to_owned(),
+            Next::Ended(End::Failed(error)) => error,
         }
     }
 
     #[test]
-    fn a_follower_takes_what_comes_after_its_index_wherever_that_is() {
+    fn window_finds_next_events_for_any_position() {
         let mut window = Window::new(10);
-        assert_eq!(take(&window, 10), "nothing to 10");
-        window.push(round(12, 14, "abc"));
-        window.push(round(20, 20, "d"));
-        assert_eq!(take(&window, 9), "passed");
+        assert_eq!(next(&window, 10), "up to date to 10");
+        window.push(segment(12, 14, "abc"));
+        window.push(segment(20, 20, "d"));
+        assert_eq!(next(&window, 9), "evicted");
         for before in [10, 11] {
-            assert_eq!(take(&window, before), "abc to 14");
+            assert_eq!(next(&window, before), "abc to 14");
         }
         for inside in [12, 13] {
-            assert_eq!(take(&window, inside), "part to 14");
+            assert_eq!(next(&window, inside), "partial to 14");
         }
-        assert_eq!(take(&window, 14), "d to 20");
-        // A round without an event for these followers is none, but nothing was missed.
-        window.push(round(0, 30, ""));
-        assert_eq!(take(&window, 14), "d to 20");
-        // Somebody who has seen more elsewhere waits.
+        assert_eq!(next(&window, 14), "d to 20");
+        // A segment without events only moves the end of the window.
+        window.push(segment(0, 30, ""));
+        assert_eq!(next(&window, 14), "d to 20");
+        // A subscriber that has seen newer events at another node waits.
         for ahead in [20, 99] {
-            assert_eq!(take(&window, ahead), "nothing to 30");
+            assert_eq!(next(&window, ahead), "up to date to 30");
         }
-        window.push(round(31, 31, "e"));
-        assert_eq!(take(&window, 20), "e to 31");
+        window.push(segment(31, 31, "e"));
+        assert_eq!(next(&window, 20), "e to 31");
     }
 
     #[test]
-    fn what_is_kept_is_bounded_and_who_is_too_far_behind_is_told() {
+    fn window_evicts_oldest_segments() {
         let mut window = Window::new(0);
         let text = "x".repeat(WINDOW_BYTES_MAX / 4);
         for index in 1..=9 {
-            window.push(round(index, index, &text));
+            window.push(segment(index, index, &text));
         }
-        assert!(window.bytes <= WINDOW_BYTES_MAX && window.rounds.len() == 4);
-        assert_eq!(take(&window, 4), "passed");
-        assert!(take(&window, 5).ends_with(" to 6"));
-        // One round is always there, however large.
-        window.push(round(10, 10, &"x".repeat(2 * WINDOW_BYTES_MAX)));
-        assert!(take(&window, 9).ends_with(" to 10"));
+        assert!(window.bytes <= WINDOW_BYTES_MAX && window.segments.len() == 4);
+        assert_eq!(next(&window, 4), "evicted");
+        assert!(next(&window, 5).ends_with(" to 6"));
+        // The newest segment stays, whatever its size.
+        window.push(segment(10, 10, &"x".repeat(2 * WINDOW_BYTES_MAX)));
+        assert!(next(&window, 9).ends_with(" to 10"));
     }
 
     #[test]
-    fn a_failure_comes_after_what_was_there_and_a_drain_at_once() {
+    fn failure_follows_remaining_events_but_drain_does_not() {
         let mut window = Window::new(0);
-        window.push(round(1, 1, "a"));
-        window.end(End::Failed("why".to_owned()));
-        assert_eq!(take(&window, 0), "a to 1");
-        assert_eq!(take(&window, 1), "why");
+        window.push(segment(1, 1, "a"));
+        window.end(End::Failed("error".to_owned()));
+        assert_eq!(next(&window, 0), "a to 1");
+        assert_eq!(next(&window, 1), "error");
         window.end(End::Draining);
-        assert_eq!(take(&window, 0), "draining");
+        assert_eq!(next(&window, 0), "draining");
     }
 }

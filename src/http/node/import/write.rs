@@ -1,82 +1,92 @@
-//! The half of an import that writes: bursts of entries, each tried until its outcome is known.
+//! The writing half of an import: writes groups of log entries and retries each until its outcome
+//! is known.
 
 use std::time::Duration;
 
-use pygmy_raft::{node::WriteError, types::Reply};
+use pygmy_raft::{
+    node::Freshness,
+    proposal::{Reply, WriteError},
+};
 use pygmy_storage::{
     command::{
-        Command, ImportOutcome, ImportStock, KeyClaim, LogIndex, Outcome, PutItems, PutItemsRow,
+        AbsentFields, Command, ImportOutcome, ImportStock, KeyClaim, Outcome, PutItems,
+        PutItemsRow, Rejection,
     },
+    ids::LogIndex,
     query::View,
 };
 use tokio::{sync::mpsc, time::Instant};
 
-use super::{Batch, Problems};
+use super::{EntryRows, Problems};
 use crate::{
     api::{RowProblem, WriteOutcome},
     http::{
         node::{
-            Api,
-            respond::{rejection, write_error},
+            errors::{rejection, unexpected_outcome, write_error},
+            node_api::Api,
         },
-        problem::{ApiError, Code},
-        request_id,
+        problem::ApiError,
     },
 };
 
-/// The pause before a burst is tried again.
-const RETRY: Duration = Duration::from_millis(50);
+/// The pause before a group is retried.
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
-/// What has come of the rows so far.
+/// The result of the rows written so far.
 #[derive(Default)]
 pub(super) struct Progress {
     pub(super) created: u64,
     pub(super) replaced: u64,
     pub(super) unchanged: u64,
+    /// The number of rows whose stock differs from that of their item, which keeps its own.
+    pub(super) stock_kept: u64,
     pub(super) problems: Problems,
     /// The log index of the last entry; 0 before the first.
     pub(super) index: LogIndex,
-    /// The line of the last row that is in.
+    /// The line of the last row written.
     pub(super) line: u64,
-    /// Whether some of it repeats an earlier import with the same key.
-    pub(super) replayed: bool,
-    /// Whether some of it is new.
-    pub(super) fresh: bool,
+    /// Whether an entry was a replay of an earlier import with the same key.
+    pub(super) has_replayed: bool,
+    /// Whether an entry was new.
+    pub(super) has_new: bool,
 }
 
-/// Writes, or for a dry run only says what would come of it.
+/// Writes the rows, or predicts their result in a dry run.
 pub(super) struct Writer<'a> {
     pub(super) api: &'a Api,
     pub(super) key: &'a str,
     pub(super) stock: ImportStock,
-    /// How long a burst may take.
-    pub(super) patience: Duration,
-    /// A dry run is held against this.
-    pub(super) view: Option<&'a View>,
-    /// The position of the next entry.
-    pub(super) next: u64,
+    /// The timeout for each group.
+    pub(super) timeout: Duration,
+    /// The view that a dry run compares the rows with. `None` writes them.
+    pub(super) dry_run_view: Option<&'a View>,
+    /// The number of the next entry.
+    pub(super) next_entry: u64,
 }
 
 impl Writer<'_> {
     pub(super) async fn write_all(
         &mut self,
-        queue: &mut mpsc::Receiver<Vec<Batch>>,
+        queue: &mut mpsc::Receiver<Vec<EntryRows>>,
         progress: &mut Progress,
     ) -> Result<(), ApiError> {
-        while let Some(mut burst) = queue.recv().await {
-            burst.retain(|batch| !batch.rows.is_empty());
-            if burst.is_empty() {
+        while let Some(mut group) = queue.recv().await {
+            group.retain(|entry| !entry.rows.is_empty());
+            if group.is_empty() {
                 continue;
             }
-            let written = match self.view {
+            let written = match self.dry_run_view {
                 Some(view) => {
-                    burst.iter().for_each(|batch| self.foresee(view, batch, progress));
+                    for entry in &mut group {
+                        refuse_other_items(view, entry, progress);
+                        self.predict(view, entry, progress);
+                    }
                     Ok(())
                 }
-                None => self.write(burst, progress).await,
+                None => self.write(group, progress).await,
             };
             if let Err(error) = written {
-                // The other half must hear of it even while the body does not come.
+                // Ends the reading half even while it waits for the body.
                 queue.close();
                 while queue.try_recv().is_ok() {}
                 return Err(error);
@@ -85,58 +95,65 @@ impl Writer<'_> {
         Ok(())
     }
 
-    async fn write(&mut self, burst: Vec<Batch>, progress: &mut Progress) -> Result<(), ApiError> {
-        let mut lines = Vec::with_capacity(burst.len());
-        let mut commands = Vec::with_capacity(burst.len());
-        for Batch { rows, lines: of_rows, .. } in burst {
-            let command = Command::PutItems(PutItems { rows, stock: self.stock });
-            // No client's key has a space.
-            let claim = KeyClaim::new(&format!("{} {}", self.key, self.next), &command);
-            self.next += 1;
-            commands.push((Some(claim), command));
-            lines.push(of_rows);
+    async fn write(
+        &mut self,
+        mut group: Vec<EntryRows>,
+        progress: &mut Progress,
+    ) -> Result<(), ApiError> {
+        if group.iter().any(|entry| entry.has_foreign_numbers) {
+            let stored = self.api.read(Freshness::Linearizable).await?;
+            group.iter_mut().for_each(|entry| refuse_other_items(&stored.view, entry, progress));
+            group.retain(|entry| !entry.rows.is_empty());
+            if group.is_empty() {
+                return Ok(());
+            }
         }
-        let replies = self.write_until_known(commands).await?;
-        for (reply, lines) in replies.iter().zip(&lines) {
+        let mut lines = Vec::with_capacity(group.len());
+        let mut commands = Vec::with_capacity(group.len());
+        for EntryRows { rows, lines: row_lines, .. } in group {
+            let command = Command::PutItems(PutItems { rows, stock: self.stock });
+            // Keys of clients have no spaces, so they cannot collide with this one.
+            let claim = KeyClaim::new(&format!("{} {}", self.key, self.next_entry), &command);
+            self.next_entry += 1;
+            commands.push((Some(claim), command));
+            lines.push(row_lines);
+        }
+        let replies = self.write_until_known(&commands).await?;
+        for ((reply, lines), (_, command)) in replies.iter().zip(&lines).zip(&commands) {
             match &reply.applied.outcome {
-                Outcome::Imported(outcome) => count(outcome, lines, progress),
-                Outcome::Rejected(why) => return Err(rejection(why)),
-                other => {
-                    tracing::error!(
-                        ?other,
-                        request = request_id::text(),
-                        "an outcome of another kind than its command"
-                    );
-                    let detail = "The store answered something it should not.";
-                    let error = ApiError::new(Code::Internal, detail);
-                    return Err(error.outcome(WriteOutcome::Unknown));
+                Outcome::Imported(outcome) => {
+                    add_outcome(outcome, lines, progress);
+                    progress.stock_kept += self.stock_kept(outcome, command);
                 }
+                Outcome::Rejected(why) => return Err(rejection(why)),
+                _ => return Err(unexpected_outcome(reply).outcome(WriteOutcome::Unknown)),
             }
             progress.index = progress.index.max(reply.applied.index);
             progress.line = lines.last().copied().unwrap_or(progress.line);
             match reply.applied.replayed {
-                true => progress.replayed = true,
-                false => progress.fresh = true,
+                true => progress.has_replayed = true,
+                false => progress.has_new = true,
             }
         }
         Ok(())
     }
 
-    /// Tries a burst again while its outcome is unknown and there is time: the keys make it safe.
+    /// Writes a group. Retries it until the timeout while its outcome is unknown, which is safe
+    /// because each entry has a key.
     async fn write_until_known(
         &self,
-        commands: Vec<(Option<KeyClaim>, Command)>,
+        commands: &[(Option<KeyClaim>, Command)],
     ) -> Result<Vec<Reply>, ApiError> {
-        let until = Instant::now() + self.patience;
-        let mut may_have_happened = false;
+        let deadline = Instant::now() + self.timeout;
+        let mut may_be_applied = false;
         loop {
-            let left = until.saturating_duration_since(Instant::now());
-            let error = match self.api.node.write_many(commands.clone(), left).await {
+            let left = deadline.saturating_duration_since(Instant::now());
+            let error = match self.api.node.write_many(commands.to_vec(), left).await {
                 Ok(replies) => return Ok(replies),
                 Err(error) => error,
             };
-            may_have_happened |= !error.not_applied();
-            let again = match error {
+            may_be_applied |= !error.not_applied();
+            let is_retryable = match error {
                 WriteError::LeadershipLost | WriteError::Overloaded => true,
                 WriteError::NoLeader
                 | WriteError::NotLeader(_)
@@ -145,24 +162,41 @@ impl Writer<'_> {
                 | WriteError::LevelTooLow(_)
                 | WriteError::DiskFull(_) => false,
             };
-            if !again || Instant::now() + RETRY >= until {
+            if !is_retryable || Instant::now() + RETRY_PAUSE >= deadline {
                 let error = write_error(&error);
-                return Err(match may_have_happened {
+                return Err(match may_be_applied {
                     true => error.outcome(WriteOutcome::Unknown),
                     false => error,
                 });
             }
-            tokio::time::sleep(RETRY).await;
+            tokio::time::sleep(RETRY_PAUSE).await;
         }
     }
 
-    fn foresee(&self, view: &View, batch: &Batch, progress: &mut Progress) {
-        for (row, &line) in batch.rows.iter().zip(&batch.lines) {
-            match foreseen(view, row, self.stock) {
-                Foreseen::Created => progress.created += 1,
-                Foreseen::Replaced => progress.replaced += 1,
-                Foreseen::Unchanged => progress.unchanged += 1,
-                Foreseen::Refused(pointer, detail) => {
+    /// The number of rows whose stock was not used although it differs from that of their item.
+    fn stock_kept(&self, outcome: &ImportOutcome, command: &Command) -> u64 {
+        // A view makes later writes copy what it shares. An import of new items needs none.
+        let has_existing = outcome.replaced > 0 || outcome.unchanged > 0;
+        match command {
+            Command::PutItems(import) if has_existing && self.stock == ImportStock::OnlyNew => {
+                let view = self.api.node.view();
+                let keeps = |row: &&PutItemsRow| keeps_stock(&view, row);
+                import.rows.iter().filter(keeps).count() as u64
+            }
+            _ => 0,
+        }
+    }
+
+    fn predict(&self, view: &View, entry: &EntryRows, progress: &mut Progress) {
+        for (row, &line) in entry.rows.iter().zip(&entry.lines) {
+            if self.stock == ImportStock::OnlyNew && keeps_stock(view, row) {
+                progress.stock_kept += 1;
+            }
+            match prediction(view, row, self.stock) {
+                Prediction::Created => progress.created += 1,
+                Prediction::Replaced => progress.replaced += 1,
+                Prediction::Unchanged => progress.unchanged += 1,
+                Prediction::Refused(pointer, detail) => {
                     let pointer = pointer.to_owned();
                     progress.problems.add(|| RowProblem { line, pointer, detail });
                 }
@@ -171,37 +205,110 @@ impl Writer<'_> {
     }
 }
 
-enum Foreseen {
+/// Refuses rows with the number of another item. The numbers of another shop are not those of this
+/// store, and such a row would replace an item that it does not mean.
+fn refuse_other_items(view: &View, entry: &mut EntryRows, progress: &mut Progress) {
+    if !entry.has_foreign_numbers {
+        return;
+    }
+    let (rows, lines) = (std::mem::take(&mut entry.rows), std::mem::take(&mut entry.lines));
+    for (row, line) in rows.into_iter().zip(lines) {
+        if is_other_item(view, &row) {
+            progress.problems.add(|| RowProblem {
+                line,
+                pointer: "id".to_owned(),
+                detail: format!(
+                    "{} is the number of an item with another title and SKU; to find the items of \
+                     this file by their SKU, leave its numbers out with map=ID=",
+                    row.id
+                ),
+            });
+        } else {
+            entry.rows.push(row);
+            entry.lines.push(line);
+        }
+    }
+}
+
+/// Whether the item with the number of a row is another one: as far as the file says, neither its
+/// title nor its SKU is that of the row.
+fn is_other_item(view: &View, row: &PutItemsRow) -> bool {
+    let Some(item) = view.item(row.id).filter(|_| !row.by_sku) else { return false };
+    let has_same_sku = row.sku.as_deref() == item.sku.as_deref();
+    match row.absent.title {
+        true => row.sku.is_some() && !has_same_sku,
+        false => !has_same_sku && *row.title != *item.title,
+    }
+}
+
+/// Whether the item of a row exists and has another stock.
+fn keeps_stock(view: &View, row: &PutItemsRow) -> bool {
+    let item = match &row.sku {
+        Some(sku) if row.by_sku => view.item_with_sku(sku),
+        Some(_) | None => view.item(row.id).filter(|_| !row.by_sku),
+    };
+    row.stock.is_some_and(|stock| item.is_some_and(|item| item.stock != stock))
+}
+
+enum Prediction {
     Created,
     Replaced,
     Unchanged,
-    /// The column, and the reason.
+    /// The column and the reason.
     Refused(&'static str, String),
 }
 
-/// What would come of a row.
-fn foreseen(view: &View, row: &PutItemsRow, mode: ImportStock) -> Foreseen {
-    let of_sku = row.sku.as_deref().and_then(|sku| view.item_with_sku(sku));
-    let item = if row.by_sku { of_sku } else { view.item(row.id) };
-    if let Some(other) = of_sku.filter(|other| !row.by_sku && other.id != row.id) {
-        return Foreseen::Refused("sku", format!("item {} has this SKU", other.id));
+/// The result that a row would have.
+fn prediction(view: &View, row: &PutItemsRow, mode: ImportStock) -> Prediction {
+    let sku_owner = row.sku.as_deref().and_then(|sku| view.item_with_sku(sku));
+    let item = if row.by_sku { sku_owner } else { view.item(row.id) };
+    if let Some(other) = sku_owner.filter(|other| !row.by_sku && other.id != row.id) {
+        return Prediction::Refused("sku", format!("item {} has this SKU", other.id));
     }
-    let Some(item) = item else { return Foreseen::Created };
+    let Some(item) = item else {
+        return match (row.absent.any(), &row.sku) {
+            (false, _) => Prediction::Created,
+            (true, Some(sku)) if row.by_sku => {
+                let sku = sku.as_str().into();
+                Prediction::Refused("", detail(&Rejection::UnknownSku { line: 0, sku }))
+            }
+            (true, _) => {
+                let unknown = Rejection::UnknownItem { line: 0, item: row.id };
+                Prediction::Refused("", detail(&unknown))
+            }
+        };
+    };
     let stock = row.stock.filter(|stock| mode == ImportStock::Set && *stock != item.stock);
-    let is_same = *row.title == *item.title
-        && *row.topic == *item.topic
-        && row.price_cents == item.price_cents
-        && (row.sku.is_none() || row.sku.as_deref() == item.sku.as_deref());
+    let AbsentFields { title, topic, price } = row.absent;
+    let is_same = (title || *row.title == *item.title)
+        && (topic || *row.topic == *item.topic)
+        && (price || row.price_cents == item.price_cents)
+        && (row.sku.is_none() || row.sku.as_deref() == item.sku.as_deref())
+        && row.metadata.as_ref().is_none_or(|metadata| *metadata == item.metadata)
+        && row.backorder_limit.is_none_or(|limit| limit == item.backorder_limit.unwrap_or(0));
     match stock {
-        Some(stock) if stock < item.reserved => {
-            Foreseen::Refused("stock", format!("{} pieces are reserved", item.reserved))
+        // With back-orders, more units can be reserved than there are.
+        Some(stock) if stock < item.reserved.min(item.stock) => {
+            Prediction::Refused("stock", format!("{} units are reserved", item.reserved))
         }
-        None if is_same => Foreseen::Unchanged,
-        Some(_) | None => Foreseen::Replaced,
+        None if is_same => Prediction::Unchanged,
+        Some(_) | None => Prediction::Replaced,
     }
 }
 
-fn count(outcome: &ImportOutcome, lines: &[u64], progress: &mut Progress) {
+/// Why a row was refused and, where that is not obvious, what to do.
+fn detail(reason: &Rejection) -> String {
+    match reason {
+        // Only rows without some fields need an existing item.
+        Rejection::UnknownItem { .. } | Rejection::UnknownSku { .. } => {
+            format!("{reason}; a new item needs the columns title, topic and price_cents")
+        }
+        _ => reason.to_string(),
+    }
+}
+
+/// Adds the outcome of an entry.
+fn add_outcome(outcome: &ImportOutcome, lines: &[u64], progress: &mut Progress) {
     progress.created += u64::from(outcome.created);
     progress.replaced += u64::from(outcome.replaced);
     progress.unchanged += u64::from(outcome.unchanged);
@@ -210,10 +317,10 @@ fn count(outcome: &ImportOutcome, lines: &[u64], progress: &mut Progress) {
         progress.problems.add(|| RowProblem {
             line,
             pointer: String::new(),
-            detail: refusal.why.to_string(),
+            detail: detail(&refusal.reason),
         });
     }
-    // The store tells of some only.
+    // The outcome lists the first refusals only.
     progress.problems.count +=
         u64::from(outcome.refused).saturating_sub(outcome.refusals.len() as u64);
 }

@@ -1,4 +1,5 @@
-//! The errors of an endpoint, as sets of codes. Statuses and words come from the table of [`Code`].
+//! The errors of endpoints, as sets of codes. Statuses and descriptions come from the table of
+//! [`Code`].
 
 use std::collections::BTreeMap;
 
@@ -10,13 +11,14 @@ use utoipa::{
     },
 };
 
+use super::shapes::Bought;
 use crate::{
     api::Problem,
     http::problem::{CONTENT_TYPE_PROBLEM, Code},
 };
 
-/// Makes a type that stands for these codes in `responses(...)`. Two sets that are used together
-/// must not share a status: the second would hide the first.
+/// Declares types that stand for sets of codes in `responses(...)`. Two sets of the same endpoint
+/// must not share a status: the second would replace the first.
 macro_rules! problems {
     ($($(#[$doc:meta])* $name:ident: $($code:ident),+;)+) => {$(
         $(#[$doc])*
@@ -31,34 +33,36 @@ macro_rules! problems {
 }
 
 problems! {
-    /// Of every request that asks the state.
+    /// Requests that read the state.
     ReadErrors: Malformed, IndexAhead, NotAcceptable, RateLimited, HeadersTooLarge, Internal,
         NoLeader, Overloaded, TooStale, ShuttingDown, Recovering, Timeout;
-    /// Of every request that changes something.
+    /// Requests that change the state.
     WriteErrors: Malformed, CrossOrigin, NotAcceptable, IdempotencyKeyReused, Invalid, RateLimited,
         HeadersTooLarge, Internal, NoLeader, LeadershipLost, Overloaded, ShuttingDown, Recovering,
         Maintenance, Timeout, DiskFull;
-    /// Of a request that asks neither the state nor the log.
-    Busy: Malformed, RateLimited, HeadersTooLarge, Internal, Overloaded;
-    /// Of a request that is no read and changes nothing in the store.
-    Foreign: CrossOrigin;
-    /// Of every request with a body.
+    /// Requests that use neither the state nor the log.
+    StatelessErrors: Malformed, RateLimited, HeadersTooLarge, Internal, Overloaded;
+    /// Requests with another method than `GET` that do not change the state.
+    CrossOriginErrors: CrossOrigin;
+    /// Requests with a body.
     BodyErrors: TooLarge, UnsupportedMediaType;
-    /// Of every request that names something.
-    NoSuch: NotFound;
-    /// Of a write that the state refuses.
-    Conflict: OutOfStock, WrongState;
-    /// Of a write that sets what an item says of itself.
-    ItemConflict: OutOfStock, WrongState, SkuTaken;
-    /// Of a write that is refused by what its object has become.
-    WrongState: WrongState;
-    /// Of a request with a precondition.
-    Mismatch: VersionMismatch;
-    /// Of what is not kept, or not offered, any more.
-    Gone: HistoryGone, Replaced;
+    /// Requests that name an object.
+    NotFoundErrors: NotFound;
+    /// Writes that need stock or a certain state.
+    ConflictErrors: OutOfStock, WrongState;
+    /// Writes that order or reserve items.
+    OrderConflictErrors: OutOfStock, PriceChanged, WrongState;
+    /// Writes that set the attributes of an item.
+    ItemConflictErrors: OutOfStock, WrongState, SkuTaken;
+    /// Writes that need a certain state of their object.
+    WrongStateErrors: WrongState;
+    /// Requests with a precondition.
+    PreconditionErrors: VersionMismatch;
+    /// Requests for pruned history or removed endpoints.
+    GoneErrors: HistoryGone, Replaced;
 }
 
-/// A response for each status that these codes have.
+/// One response for each status of these codes.
 fn responses(codes: &[Code]) -> BTreeMap<String, RefOr<Response>> {
     let mut by_status: BTreeMap<u16, Vec<Code>> = BTreeMap::new();
     for code in codes {
@@ -70,21 +74,24 @@ fn responses(codes: &[Code]) -> BTreeMap<String, RefOr<Response>> {
         .collect()
 }
 
-/// Of the original's `GET /buy/{n}/`: the errors of a write, but where the store cannot sell now the
-/// body is the one that its clients know.
+/// The errors of the legacy endpoint `GET /buy/{n}/`: those of a write, but with status 503 the
+/// body can have the legacy form.
 pub(in crate::http::node) enum BuyErrors {}
 
 impl IntoResponses for BuyErrors {
     fn responses() -> BTreeMap<String, RefOr<Response>> {
         let mut responses = WriteErrors::responses();
         if let Some(RefOr::T(unavailable)) = responses.get_mut("503") {
-            let bought = Ref::from_schema_name(super::Bought::name());
+            let bought = Ref::from_schema_name(Bought::name());
             unavailable
                 .content
                 .insert("application/json".to_owned(), Content::new(Some(bought)).into());
             for (name, description) in [
-                ("Pygmy-Code", "The problem's code, where the body is no problem document."),
-                ("Pygmy-Outcome", "The write's outcome, where the body is no problem document."),
+                ("Pygmy-Code", "The error code, if the body is not a problem document."),
+                (
+                    "Pygmy-Outcome",
+                    "The outcome of the write, if the body is not a problem document.",
+                ),
             ] {
                 let header = HeaderBuilder::new()
                     .schema(Some(ObjectBuilder::new().schema_type(Type::String)))
@@ -97,18 +104,18 @@ impl IntoResponses for BuyErrors {
 }
 
 fn response(status: u16, codes: &[Code]) -> Response {
-    let words: Vec<_> =
+    let descriptions: Vec<_> =
         codes.iter().map(|code| format!("`{}`: {}", code.as_str(), code.title())).collect();
     let problem = Ref::from_schema_name(Problem::name());
     let response = ResponseBuilder::new()
-        .description(words.join(". "))
+        .description(descriptions.join(". "))
         .content(CONTENT_TYPE_PROBLEM, Content::new(Some(problem)));
     match status {
         429 | 503 => {
             let seconds = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0));
             let header = HeaderBuilder::new()
                 .schema(Some(seconds))
-                .description(Some("Seconds after which to try again."));
+                .description(Some("Seconds to wait before a retry."));
             response.header("Retry-After", header.build()).build()
         }
         _ => response.build(),

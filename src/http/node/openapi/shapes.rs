@@ -1,8 +1,6 @@
-//! The shapes of answers that are put together by hand. Of the original's endpoints every value is a
-//! string, and what is unknown is `{}`.
+//! Schemas of the replies that are built without a type: health checks and the legacy API.
 
-// They describe: nobody makes one.
-#![expect(dead_code, reason = "only what utoipa derives from them is used")]
+#![expect(dead_code, reason = "utoipa derives schemas from these types; no value is created")]
 
 use std::collections::BTreeMap;
 
@@ -15,35 +13,35 @@ pub(in crate::http::node) struct Found {
     items: BTreeMap<String, String>,
 }
 
-/// `GET /heartbeat/`: 1 for each member that is up, 0 for each that is not.
+/// `GET /heartbeat/`: by name of a member, 1 if it is up and 0 if not.
 #[derive(ToSchema)]
 pub(in crate::http::node) struct Flags(BTreeMap<String, u8>);
 
-/// `GET /lookup/{n}/`; nothing in it if there is no such item.
+/// `GET /lookup/{n}/`. Empty if the item does not exist.
 #[derive(ToSchema)]
 #[schema(rename_all = "PascalCase")]
 pub(in crate::http::node) struct Lookup {
     item_number: Option<String>,
     title: Option<String>,
     topic: Option<String>,
-    /// In whole units: `12` or `12.50`.
+    /// The price in whole units: `12` or `12.50`.
     cost: Option<String>,
     stock: Option<String>,
     /// An HTTP date.
     time: Option<String>,
 }
 
-/// `GET /buy/{n}/`: the item after the sale; nothing in it if there is no such item.
+/// `GET /buy/{n}/`: the item after the sale. Empty if the item does not exist.
 #[derive(ToSchema)]
 #[schema(rename_all = "PascalCase")]
 pub(in crate::http::node) struct Bought {
-    /// `1`: sold. `0`: not, because nothing is left or the store cannot sell now.
+    /// `1`: sold. `0`: not sold, because the item is sold out or the store is unavailable.
     #[schema(pattern = "^[01]$")]
     result: Option<String>,
     item_number: Option<String>,
     title: Option<String>,
     topic: Option<String>,
-    /// In whole units: `12` or `12.50`.
+    /// The price in whole units: `12` or `12.50`.
     cost: Option<String>,
     stock: Option<String>,
     /// An HTTP date.
@@ -60,15 +58,15 @@ pub(in crate::http::node) struct Invalidated {
 #[derive(ToSchema)]
 #[schema(rename_all = "PascalCase")]
 pub(in crate::http::node) struct Restocked {
-    /// Whether any item was.
+    /// Whether any item was restocked.
     restocked: bool,
 }
 
-/// `GET /livez` and the like.
+/// The reply to a health check.
 #[derive(ToSchema)]
 pub(in crate::http::node) struct Health {
     #[schema(pattern = "^ok$")]
     status: String,
-    /// With `verbose`, check by check; of a facade always.
+    /// The result of each check. Present with `verbose`, and always on a facade.
     checks: Option<BTreeMap<String, Value>>,
 }

@@ -1,8 +1,8 @@
-//! `/v1/orders/batch`: all together, each for itself, keys, and what is refused of it.
+//! `/v1/orders/batch`: atomic and independent batches, idempotency keys, refusals.
 
 use serde_json::{Value, json};
 
-use super::store::{Ask, Reply, Store, ask, buy, post, put, settings};
+use super::store::{Store, TestReply, TestRequest, buy, post, put, request, settings};
 use crate::{
     api::{Problem, WriteOutcome, header},
     http::problem::Code,
@@ -10,7 +10,7 @@ use crate::{
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
-fn batch(atomic: bool, orders: &[Value]) -> Ask {
+fn batch(atomic: bool, orders: &[Value]) -> TestRequest {
     post("/v1/orders/batch", &json!({ "atomic": atomic, "orders": orders }))
 }
 
@@ -22,8 +22,8 @@ fn keyed(key: &str, item: u64, quantity: u64) -> Value {
     json!({ "lines": [{ "item": item, "quantity": quantity }], "idempotency_key": key })
 }
 
-/// The results of a reply in short: the order's number, the code it was refused with, or nothing.
-fn results(reply: &Reply) -> Vec<String> {
+/// The results of a reply in short: the order's number, the error code, or the status.
+fn results(reply: &TestReply) -> Vec<String> {
     assert_eq!(reply.status, 200, "{reply:?}");
     let body = reply.json();
     let short = |result: &Value| match result["status"].as_str().unwrap() {
@@ -35,9 +35,9 @@ fn results(reply: &Reply) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn an_atomic_batch_is_placed_in_one_entry() {
+async fn atomic_batch_is_one_log_entry() {
     let store = Store::start().await;
-    let before = store.mark().0;
+    let before = store.position().0;
     let two = json!({
         "lines": [{ "item": 2, "quantity": 1, "expected_price_cents": 200 },
             { "item": 1, "quantity": 1 }],
@@ -45,7 +45,7 @@ async fn an_atomic_batch_is_placed_in_one_entry() {
     });
     let reply = store.send(batch(true, &[order(1, 4), two, order(1, 5)])).await;
     assert_eq!(results(&reply), ["1", "2", "3"]);
-    assert_eq!((reply.index(), store.mark().0), (before + 1, before + 1));
+    assert_eq!((reply.index(), store.position().0), (before + 1, before + 1));
     let body = reply.json();
     for (position, id) in [(0, 1), (1, 2), (2, 3)] {
         let read = store.get(&format!("/v1/orders/{id}")).await.json();
@@ -58,7 +58,7 @@ async fn an_atomic_batch_is_placed_in_one_entry() {
     assert_eq!(body["results"][1]["order"]["customer"], "ada");
     assert_eq!(store.item(1).await["stock"], 0);
 
-    // A change for each order and each item, all at one index, on one page.
+    // One change for each order and each item, all at one index and on one page.
     let changes = store.get(&format!("/v1/changes?after={before}&limit=1")).await.json();
     let seen: Vec<_> = changes["changes"]
         .as_array()
@@ -74,7 +74,7 @@ async fn an_atomic_batch_is_placed_in_one_entry() {
 }
 
 #[tokio::test]
-async fn an_atomic_batch_that_is_refused_leaves_nothing_and_says_why() {
+async fn refused_atomic_batch_changes_nothing() {
     let store = Store::start().await;
     let before = store.contents().await;
     let orders = [order(1, 6), order(1, 5), order(2, 1), order(50, 1)];
@@ -84,36 +84,36 @@ async fn an_atomic_batch_that_is_refused_leaves_nothing_and_says_why() {
     let problem = reply.json()["results"][1]["problem"].clone();
     let problem: Problem = serde_json::from_value(problem).unwrap();
     assert_eq!((problem.line, problem.item, problem.outcome), (Some(0), Some(1), NOT_APPLIED));
-    assert_eq!((problem.requested, problem.available), (Some(5), Some(4)), "after the others");
-    // It is the problem that the order alone would have.
+    assert_eq!((problem.requested, problem.available), (Some(5), Some(4)), "the remaining units");
+    // The problem is the same as for the order sent alone.
     let alone = store.send(buy(50, 1)).await.problem(Code::NotFound, NOT_APPLIED);
-    let told: Problem =
+    let in_batch: Problem =
         serde_json::from_value(reply.json()["results"][3]["problem"].clone()).unwrap();
-    assert_eq!(Problem { instance: None, ..told }, Problem { instance: None, ..alone });
+    assert_eq!(Problem { instance: None, ..in_batch }, Problem { instance: None, ..alone });
 }
 
 #[tokio::test]
-async fn orders_that_stand_for_themselves_are_placed_as_far_as_they_can_be() {
+async fn independent_orders_succeed_beside_refused_ones() {
     let store = Store::start().await;
-    let before = store.mark().0;
+    let before = store.position().0;
     let orders = [order(1, 6), order(1, 5), order(2, 1), order(50, 1), order(1, 4)];
     let reply = store.send(batch(false, &orders)).await;
     assert_eq!(results(&reply), ["1", "out_of_stock", "2", "not_found", "3"]);
-    assert_eq!(reply.index(), before + 5, "the index of the last of them");
+    assert_eq!(reply.index(), before + 5, "the index of the last entry");
     assert_eq!(store.item(1).await["stock"], 0);
-    // A thousand at once.
+    // The largest batch: 1,000 orders.
     let orders: Vec<_> = (0..1000).map(|_| order(3, 1)).collect();
     let stock = json!({ "delta": 700, "reason": "received" });
     assert_eq!(store.send(post("/v1/items/3/stock", &stock)).await.status, 200);
     let reply = store.send(batch(false, &orders)).await;
-    let told = results(&reply);
+    let placed = results(&reply);
     let expected = (4..704).map(|id| id.to_string());
-    assert!(told[..700].iter().cloned().eq(expected), "{told:?}");
-    assert!(told[700..].iter().all(|result| result == "out_of_stock"));
+    assert!(placed[..700].iter().cloned().eq(expected), "{placed:?}");
+    assert!(placed[700..].iter().all(|result| result == "out_of_stock"));
 }
 
 #[tokio::test]
-async fn the_key_of_a_batch_replays_it_whole() {
+async fn batch_key_replays_the_whole_batch() {
     let store = Store::start().await;
     for (atomic, key) in [(true, "together"), (false, "separately")] {
         let orders = [order(1, 1), order(1, 2), order(3, 1)];
@@ -125,7 +125,7 @@ async fn the_key_of_a_batch_replays_it_whole() {
         assert!(again.replayed());
         assert_eq!((results(&again), again.index()), (results(&first), first.index()));
         assert_eq!(store.contents().await, before);
-        // Any other request with it is refused, whichever it is.
+        // Every other request with the same key is refused.
         let more: Vec<_> = orders.iter().cloned().chain([order(1, 1)]).collect();
         for other in [
             batch(!atomic, orders),
@@ -139,24 +139,24 @@ async fn the_key_of_a_batch_replays_it_whole() {
             assert_eq!(store.contents().await, before);
         }
     }
-    // Nor does a batch take the key of a single order.
+    // A batch cannot use the key of a single order.
     assert_eq!(store.send(buy(1, 1).key("single")).await.status, 201);
     for atomic in [true, false] {
         let reply = store.send(batch(atomic, &[order(1, 1), order(1, 1)]).key("single")).await;
         reply.problem(Code::IdempotencyKeyReused, NOT_APPLIED);
     }
-    // A refusal is remembered with the batch.
+    // A refusal is replayed, too.
     let refused = [order(1, 1), order(3, 1)];
     let first = store.send(batch(true, &refused).key("refused")).await;
     assert_eq!(results(&first), ["not_applied", "out_of_stock"]);
-    assert_eq!(store.send(ask("POST", "/restock/")).await.status, 200);
+    assert_eq!(store.send(request("POST", "/restock/")).await.status, 200);
     let again = store.send(batch(true, &refused).key("refused")).await;
     assert!(again.replayed());
     assert_eq!(results(&again), results(&first));
 }
 
 #[tokio::test]
-async fn every_order_with_a_key_of_its_own_is_placed_once_alone_or_in_any_batch() {
+async fn order_key_is_valid_across_batches() {
     for atomic in [true, false] {
         let store = Store::start().await;
         let alone = store.send(buy(1, 1).key("b")).await.json();
@@ -164,30 +164,30 @@ async fn every_order_with_a_key_of_its_own_is_placed_once_alone_or_in_any_batch(
         let reply = store.send(batch(atomic, &orders)).await;
         assert_eq!(results(&reply), ["2", "1", "3"]);
         assert!(!reply.replayed());
-        let told = reply.json();
+        let body = reply.json();
         assert_eq!(
-            (&told["results"][1]["order"], &told["results"][1]["replayed"]),
+            (&body["results"][1]["order"], &body["results"][1]["replayed"]),
             (&alone, &json!(true))
         );
         let before = store.contents().await;
         let again = store.send(batch(!atomic, &orders)).await;
         assert!(again.replayed());
         assert_eq!(results(&again), ["2", "1", "3"]);
-        // Another order under one of the keys.
+        // Another order with one of the keys.
         let other = [keyed("new", 1, 1), keyed("a", 1, 1)];
         let reply = store.send(batch(true, &other)).await;
         assert_eq!(results(&reply), ["not_applied", "idempotency_key_reused"]);
         assert_eq!(store.contents().await, before);
-        // A key that somebody on the way made for the request does not get between them.
+        // A key that a facade has generated for the request does not replace the orders' keys.
         let made = batch(atomic, &orders).key("made").header(header::KEY_MADE, "true");
         assert_eq!(results(&store.send(made).await), ["2", "1", "3"]);
     }
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_a_batch_is_told_with_its_place_and_reaches_no_log() {
+async fn invalid_batch_is_refused_with_its_places() {
     let store = Store::start().await;
-    let mark = store.mark();
+    let before = store.position();
     let good = order(1, 1);
     let many = vec![good.clone(); 1001];
     let lines = vec![json!({ "lines": vec![json!({ "item": 1, "quantity": 1 }); 100] }); 101];
@@ -197,7 +197,7 @@ async fn what_is_wrong_with_a_batch_is_told_with_its_place_and_reaches_no_log() 
     let odd = json!({ "lines": [{ "item": 1, "quantity": 1, "colour": 1 }] });
     let mut settings = settings();
     settings.body_limit_bytes = 8 << 20;
-    let roomy = store.again(settings);
+    let roomy = store.with_settings(settings);
     for (orders, code, pointer) in [
         (&[][..], Code::Invalid, "/orders"),
         (&many[..], Code::Invalid, "/orders"),
@@ -221,39 +221,44 @@ async fn what_is_wrong_with_a_batch_is_told_with_its_place_and_reaches_no_log() 
     assert_eq!(problem.errors[0].pointer, "/orders/0/idempotency_key");
     let bad = batch(true, std::slice::from_ref(&good)).key("a b");
     store.send(bad).await.problem(Code::Malformed, NOT_APPLIED);
-    let orders = json!({ "orders": [good] });
-    let problem = store.send(post("/v1/orders/batch", &orders)).await;
-    problem.problem(Code::Malformed, NOT_APPLIED);
     let wrong = vec![order(1, 0); 1000];
     let problem = store.send(batch(true, &wrong)).await.problem(Code::Invalid, NOT_APPLIED);
-    assert_eq!(problem.errors.len(), 100, "enough is enough");
-    for other in [ask("GET", "/v1/orders/batch"), put("/v1/orders/batch", &json!({}))] {
+    assert_eq!(problem.errors.len(), 100, "validation stops after 100 errors");
+    for other in [request("GET", "/v1/orders/batch"), put("/v1/orders/batch", &json!({}))] {
         assert_eq!(store.send(other).await.status, 405);
     }
-    assert_eq!(store.mark(), mark);
+    assert_eq!(store.position(), before);
 }
 
 #[tokio::test]
-async fn how_many_orders_a_batch_may_have_is_a_setting() {
+async fn batch_is_not_atomic_by_default() {
+    let store = Store::start().await;
+    let orders = json!({ "orders": [order(1, 1), order(1, 1_000)] });
+    let reply = store.send(post("/v1/orders/batch", &orders)).await;
+    assert_eq!(results(&reply), ["1", "out_of_stock"]);
+}
+
+#[tokio::test]
+async fn batch_size_limit_is_configurable() {
     let store = Store::start().await;
     let mut settings = settings();
     settings.max_batch_orders = 2;
-    let store = store.again(settings);
+    let store = store.with_settings(settings);
     assert_eq!(results(&store.send(batch(false, &[order(1, 1), order(1, 1)])).await), ["1", "2"]);
     let three = store.send(batch(true, &[order(1, 1), order(1, 1), order(1, 1)])).await;
     let problem = three.problem(Code::Invalid, NOT_APPLIED);
-    assert!(problem.errors[0].detail.contains("1 to 2 orders, and are 3"), "{problem:?}");
+    assert!(problem.errors[0].detail.contains("1 to 2 orders, not 3"), "{problem:?}");
 }
 
 #[tokio::test]
-async fn a_store_that_cannot_answer_fails_the_request_and_no_order() {
-    let store = Store::unformed(
+async fn batch_without_leader_fails_as_a_whole() {
+    let store = Store::without_cluster(
         std::sync::Arc::new(pygmy_storage::volume::MemoryVolume::new()),
         settings(),
     )
     .await;
     for atomic in [true, false] {
-        let hurried = batch(atomic, &[order(1, 1), order(1, 1)]).header(header::TIMEOUT_MS, "50");
-        store.send(hurried).await.problem(Code::NoLeader, NOT_APPLIED);
+        let short = batch(atomic, &[order(1, 1), order(1, 1)]).header(header::TIMEOUT_MS, "50");
+        store.send(short).await.problem(Code::NoLeader, NOT_APPLIED);
     }
 }

@@ -1,14 +1,14 @@
-//! `POST /v1/orders/{id}/cancel`, and how orders show that they were taken back.
+//! `POST /v1/orders/{id}/cancel`, and how orders show their cancellation.
 
 use serde_json::{Value, json};
 
-use super::store::{Ask, Store, ask, buy, post};
+use super::store::{Store, TestRequest, buy, post, request};
 use crate::{api::WriteOutcome, http::problem::Code};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
-fn cancel(id: u64) -> Ask {
-    ask("POST", &format!("/v1/orders/{id}/cancel"))
+fn cancel(id: u64) -> TestRequest {
+    request("POST", &format!("/v1/orders/{id}/cancel"))
 }
 
 async fn listed(store: &Store, query: &str) -> Vec<u64> {
@@ -17,7 +17,7 @@ async fn listed(store: &Store, query: &str) -> Vec<u64> {
 }
 
 #[tokio::test]
-async fn the_pieces_return_and_the_order_says_when_and_why() {
+async fn cancel_restores_stock() {
     let store = Store::start().await;
     let lines = json!([{ "item": 1, "quantity": 4 }, { "item": 2, "quantity": 1 }]);
     let placed = store.send(post("/v1/orders", &json!({ "lines": lines }))).await.json();
@@ -50,12 +50,12 @@ async fn the_pieces_return_and_the_order_says_when_and_why() {
 }
 
 #[tokio::test]
-async fn an_order_is_taken_back_once() {
+async fn order_is_cancelled_once() {
     let store = Store::start().await;
     for _ in 0..3 {
         assert_eq!(store.send(buy(1, 1)).await.status, 201);
     }
-    // Without a body, with an empty one, and with a key.
+    // Without a body, with an empty one, and with an idempotency key.
     let bare = store.send(cancel(1)).await;
     assert_eq!(bare.status, 200);
     assert!(bare.json().get("cancel_reason").is_none(), "{bare:?}");
@@ -70,7 +70,7 @@ async fn an_order_is_taken_back_once() {
         let problem = store.send(other).await.problem(Code::WrongState, NOT_APPLIED);
         assert_eq!(problem.state.as_deref(), Some("cancelled"));
     }
-    // The key is for this order and this reason.
+    // The key belongs to this order and this reason.
     for other in [cancel(1).key("k"), cancel(3).json(r#"{"reason":"r"}"#).key("k")] {
         store.send(other).await.problem(Code::IdempotencyKeyReused, NOT_APPLIED);
     }
@@ -79,32 +79,32 @@ async fn an_order_is_taken_back_once() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_cancelled_leaves_no_entry() {
+async fn refused_cancellation_makes_no_log_entry() {
     let store = Store::start().await;
     assert_eq!(store.send(buy(1, 1)).await.status, 201);
-    let mark = store.mark();
+    let before = store.position();
     let long = format!(r#"{{"reason":"{}"}}"#, "x".repeat(201));
-    for (ask, code) in [
+    for (request, code) in [
         (cancel(2), Code::NotFound),
         (cancel(0), Code::NotFound),
-        (ask("POST", "/v1/orders/one/cancel"), Code::NotFound),
+        (request("POST", "/v1/orders/one/cancel"), Code::NotFound),
         (cancel(1).json(r#"{"reason":""}"#), Code::Invalid),
         (cancel(1).json(&long), Code::Invalid),
         (cancel(1).json(r#"{"why":"x"}"#), Code::Malformed),
         (cancel(1).body("{}"), Code::UnsupportedMediaType),
         (cancel(1).header("pygmy-timeout-ms", "soon"), Code::Malformed),
         (cancel(1).header("idempotency-key", "a b"), Code::Malformed),
-        (ask("POST", "/v1/orders/1/cancel?why=x"), Code::Malformed),
+        (request("POST", "/v1/orders/1/cancel?why=x"), Code::Malformed),
     ] {
-        store.send(ask).await.problem(code, NOT_APPLIED);
-        assert_eq!(store.mark(), mark, "{code:?}");
+        store.send(request).await.problem(code, NOT_APPLIED);
+        assert_eq!(store.position(), before, "{code:?}");
     }
     let longest = format!(r#"{{"reason":"{}"}}"#, "x".repeat(200));
     assert_eq!(store.send(cancel(1).json(&longest)).await.status, 200);
 }
 
 #[tokio::test]
-async fn orders_are_listed_by_how_they_stand() {
+async fn orders_are_filtered_by_status() {
     let store = Store::start().await;
     for _ in 0..5 {
         assert_eq!(store.send(buy(1, 1)).await.status, 201);
@@ -120,7 +120,7 @@ async fn orders_are_listed_by_how_they_stand() {
 }
 
 #[tokio::test]
-async fn a_repeated_creation_shows_the_order_as_it_was_placed() {
+async fn replay_shows_cancelled_order_as_placed() {
     let store = Store::start().await;
     let placed = store.send(buy(1, 1).key("k")).await;
     assert_eq!(store.send(cancel(1)).await.status, 200);
@@ -131,7 +131,7 @@ async fn a_repeated_creation_shows_the_order_as_it_was_placed() {
 }
 
 #[tokio::test]
-async fn of_many_who_cancel_at_once_one_does() {
+async fn concurrent_cancellations_succeed_once() {
     let store = Store::start().await;
     assert_eq!(store.send(buy(1, 3)).await.status, 201);
     let replies = futures_util::future::join_all((0..20).map(|_| store.send(cancel(1)))).await;

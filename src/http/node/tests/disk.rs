@@ -1,4 +1,4 @@
-//! A disk whose syncs can be held up: the moment between a write and its confirmation, made long.
+//! A volume whose syncs can be paused, for tests between a write and its confirmation.
 
 use std::{
     io::Read,
@@ -13,39 +13,39 @@ use pygmy_storage::{
     volume::{MemoryVolume, NewFile, Scratch, Volume},
 };
 
-/// A volume in memory that waits before each sync while it is held.
+/// A volume in memory. While it is paused, every sync waits.
 #[derive(Debug, Clone, Default)]
-pub(super) struct HeldVolume {
+pub(super) struct PausableVolume {
     pub(super) memory: MemoryVolume,
     gate: Arc<Gate>,
 }
 
 #[derive(Debug, Default)]
 struct Gate {
-    held: Mutex<bool>,
+    is_paused: Mutex<bool>,
     changed: Condvar,
 }
 
-impl HeldVolume {
-    /// From now on a sync waits.
-    pub(super) fn hold(&self) {
-        *self.gate.held.lock().unwrap() = true;
+impl PausableVolume {
+    /// Makes all syncs wait.
+    pub(super) fn pause_syncs(&self) {
+        *self.gate.is_paused.lock().unwrap() = true;
     }
 
-    /// All go on.
-    pub(super) fn release(&self) {
-        *self.gate.held.lock().unwrap() = false;
+    /// Lets all syncs continue.
+    pub(super) fn resume_syncs(&self) {
+        *self.gate.is_paused.lock().unwrap() = false;
         self.gate.changed.notify_all();
     }
 }
 
 #[derive(Debug)]
-struct HeldEngine {
+struct PausableEngine {
     engine: Arc<dyn Engine>,
     gate: Arc<Gate>,
 }
 
-impl Engine for HeldEngine {
+impl Engine for PausableEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
         self.engine.get(key)
     }
@@ -59,8 +59,8 @@ impl Engine for HeldEngine {
     }
 
     fn sync(&self) -> Result<()> {
-        let held = self.gate.held.lock().unwrap();
-        drop(self.gate.changed.wait_while(held, |held| *held).unwrap());
+        let is_paused = self.gate.is_paused.lock().unwrap();
+        drop(self.gate.changed.wait_while(is_paused, |is_paused| *is_paused).unwrap());
         self.engine.sync()
     }
 
@@ -69,10 +69,10 @@ impl Engine for HeldEngine {
     }
 }
 
-impl Volume for HeldVolume {
+impl Volume for PausableVolume {
     fn open_engine(&self, name: &str) -> Result<Arc<dyn Engine>> {
         let engine = self.memory.open_engine(name)?;
-        Ok(Arc::new(HeldEngine { engine, gate: self.gate.clone() }))
+        Ok(Arc::new(PausableEngine { engine, gate: self.gate.clone() }))
     }
 
     fn engines(&self) -> Result<Vec<String>> {

@@ -12,7 +12,7 @@ use tokio::{
     net::{TcpListener, TcpSocket},
 };
 
-use super::store::{Ask, PATIENCE, Store, ask, buy, get, post, settings};
+use super::store::{Store, TIMEOUT, TestRequest, buy, get, post, request, settings};
 use crate::{
     api::{Change, header},
     http::{
@@ -21,13 +21,13 @@ use crate::{
     },
 };
 
-/// One who follows.
+/// A subscriber.
 struct Feed {
     chunks: BodyDataStream,
     text: String,
 }
 
-/// A block of a feed: its id and its data, and the event's name.
+/// A block of a feed: its id, the name of the event, and its data.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Block {
     id: Option<u64>,
@@ -53,14 +53,14 @@ impl Feed {
         Self { chunks: reply.into_body().into_data_stream(), text: String::new() }
     }
 
-    /// The next block; none at the end.
+    /// The next block, or `None` at the end.
     async fn block(&mut self) -> Option<Block> {
         while !self.text.contains("\n\n") {
-            let chunk = tokio::time::timeout(PATIENCE, self.chunks.next());
-            match chunk.await.expect("something comes, or it ends") {
+            let chunk = tokio::time::timeout(TIMEOUT, self.chunks.next());
+            match chunk.await.expect("the feed sends a chunk or ends") {
                 Some(bytes) => self.text += std::str::from_utf8(&bytes.unwrap()).unwrap(),
                 None if self.text.is_empty() => return None,
-                None => panic!("it ended within {:?}", self.text),
+                None => panic!("the feed ended inside {:?}", self.text),
             }
         }
         let (block, rest) = self.text.split_once("\n\n").unwrap();
@@ -77,10 +77,10 @@ impl Feed {
         Some(found)
     }
 
-    /// The next event: its id, and its changes.
+    /// The next event: its id and its changes.
     async fn event(&mut self) -> (u64, Vec<Change>) {
         loop {
-            let block = self.block().await.expect("the feed goes on");
+            let block = self.block().await.expect("the feed has not ended");
             if let Some(data) = block.data {
                 return (block.id.unwrap(), serde_json::from_str(&data).unwrap());
             }
@@ -88,7 +88,7 @@ impl Feed {
     }
 }
 
-/// What the pages say happened after an index.
+/// The changes after an index, read page by page.
 async fn pages(store: &Store, after: u64, more: &str) -> Vec<Change> {
     let (mut after, mut found) = (after, Vec::new());
     loop {
@@ -104,17 +104,17 @@ async fn pages(store: &Store, after: u64, more: &str) -> Vec<Change> {
 }
 
 #[tokio::test]
-async fn a_feed_tells_what_happens_and_an_index_is_one_event() {
+async fn feed_sends_one_event_for_each_index() {
     let store = Store::start().await;
-    let (start, _) = store.mark();
+    let (start, _) = store.position();
     let mut all = Feed::open(&store, "", None).await;
     let mut orders = Feed::open(&store, "?kinds=order", None).await;
     for feed in [&mut all, &mut orders] {
-        // Who is cut off before the first change knows where to go on.
+        // A client that is disconnected before the first change can resume.
         let opening = Block { id: Some(start), ..Block::default() };
         assert_eq!(feed.block().await, Some(opening));
     }
-    let restocked = store.send(ask("POST", "/restock/")).await.index();
+    let restocked = store.send(request("POST", "/restock/")).await.index();
     let sold = store.send(buy(1, 1)).await.index();
     let change = |index, kind: &str, id, what: &str| {
         let (kind, what) = (kind.to_owned(), what.to_owned());
@@ -127,20 +127,20 @@ async fn a_feed_tells_what_happens_and_an_index_is_one_event() {
 }
 
 #[tokio::test]
-async fn whoever_resumes_misses_nothing_and_hears_nothing_twice() {
+async fn resumed_feed_has_no_gaps_or_duplicates() {
     let store = Store::start().await;
-    let (start, _) = store.mark();
+    let (start, _) = store.position();
     let selling = async {
         for _ in 0..200 {
-            store.send(ask("POST", "/restock/")).await;
+            store.send(request("POST", "/restock/")).await;
             assert_eq!(store.send(buy(2, 1)).await.status, 201);
         }
     };
-    // It takes three events of each connection: out of the past, out of the window, and live.
+    // Reads three events from each connection: from the history, from the window, and live.
     let following = async {
-        let (mut at, mut heard, mut orders) = (start, Vec::new(), 0);
+        let (mut at, mut received, mut orders) = (start, Vec::new(), 0);
         while orders < 200 {
-            // The header counts, and not where the client once began.
+            // `Last-Event-ID` has precedence over `after`.
             let mut feed = Feed::open(&store, &format!("?after={start}"), Some(at)).await;
             for _ in 0..3 {
                 if orders == 200 {
@@ -150,14 +150,14 @@ async fn whoever_resumes_misses_nothing_and_hears_nothing_twice() {
                 assert!(index > at && changes.iter().all(|change| change.index == index));
                 at = index;
                 orders += changes.iter().filter(|change| change.kind == "order").count();
-                heard.extend(changes);
+                received.extend(changes);
             }
         }
-        heard
+        received
     };
-    let ((), heard) = tokio::join!(selling, following);
-    assert_eq!(heard, pages(&store, start, "").await);
-    // A page moves on when everything in it was of other kinds.
+    let ((), received) = tokio::join!(selling, following);
+    assert_eq!(received, pages(&store, start, "").await);
+    // `next_after` advances although all changes of the page are of other kinds.
     let items = store.get(&format!("/v1/changes?after={start}&kinds=order&limit=1")).await.json();
     assert_eq!(items["changes"], Value::Array(Vec::new()), "the first change is a restock");
     assert_eq!(items["next_after"], start + 1);
@@ -165,9 +165,9 @@ async fn whoever_resumes_misses_nothing_and_hears_nothing_twice() {
 }
 
 #[tokio::test]
-async fn a_compressed_feed_says_the_same() {
+async fn compressed_feed_has_the_same_events() {
     let store = Store::start().await;
-    let (start, _) = store.mark();
+    let (start, _) = store.position();
     let open = async |after: u64| {
         let request = Request::get(format!("/v1/changes?after={after}"))
             .header("accept", "text/event-stream")
@@ -177,23 +177,23 @@ async fn a_compressed_feed_says_the_same() {
         assert_eq!(reply.headers()["content-encoding"], "gzip");
         reply.into_body().into_data_stream()
     };
-    // One is there from the start, others come in the middle of what it gets in one piece.
+    // One stream begins at the start, the others in the middle of a shared chunk.
     let mut packed = vec![(start, open(start).await)];
     for _ in 0..4 {
         for _ in 0..10 {
-            store.send(ask("POST", "/restock/")).await;
+            store.send(request("POST", "/restock/")).await;
             assert_eq!(store.send(buy(2, 1)).await.status, 201);
         }
-        let (now, _) = store.mark();
+        let (now, _) = store.position();
         packed.push((now - 5, open(now - 5).await));
     }
     let mut plain = Feed::open(&store, &format!("?after={start}"), None).await;
-    let (last, _) = store.mark();
+    let (last, _) = store.position();
     let mut all = vec![plain.event().await];
     while all.last().unwrap().0 < last {
         all.push(plain.event().await);
     }
-    let said = |after: u64| {
+    let expected = |after: u64| {
         let events = all.iter().filter(|(index, _)| *index > after);
         let text = events.map(|(index, changes)| {
             format!("id: {index}\ndata: {}\n\n", serde_json::to_string(changes).unwrap())
@@ -203,12 +203,12 @@ async fn a_compressed_feed_says_the_same() {
     let mut unfinished = Vec::new();
     for (after, mut chunks) in packed {
         let mut unpacked = flate2::write::GzDecoder::new(Vec::new());
-        while unpacked.get_ref().len() < said(after).len() {
-            let chunk = tokio::time::timeout(PATIENCE, chunks.next()).await.expect("more comes");
-            unpacked.write_all(&chunk.expect("no end yet").unwrap()).unwrap();
+        while unpacked.get_ref().len() < expected(after).len() {
+            let chunk = tokio::time::timeout(TIMEOUT, chunks.next()).await.expect("more data");
+            unpacked.write_all(&chunk.expect("the stream has not ended").unwrap()).unwrap();
             unpacked.flush().unwrap();
         }
-        assert_eq!(std::str::from_utf8(unpacked.get_ref()).unwrap(), said(after));
+        assert_eq!(std::str::from_utf8(unpacked.get_ref()).unwrap(), expected(after));
         unfinished.push((chunks, unpacked));
     }
     store.drain.send_replace(true);
@@ -216,16 +216,16 @@ async fn a_compressed_feed_says_the_same() {
         while let Some(chunk) = chunks.next().await {
             unpacked.write_all(&chunk.unwrap()).unwrap();
         }
-        unpacked.finish().expect("the end fits to what was said");
+        unpacked.finish().expect("the checksum is correct");
     }
 }
 
 #[tokio::test]
-async fn many_followers_hear_the_same() {
+async fn all_subscribers_get_all_events() {
     let mut many = settings();
     many.max_feeds = 50;
-    let store = Store::with(many).await;
-    let (start, _) = store.mark();
+    let store = Store::start_with(many).await;
+    let (start, _) = store.position();
     let kinds = ["", "&kinds=order", "&kinds=item"];
     let mut feeds = Vec::new();
     for n in 0..48 {
@@ -238,54 +238,54 @@ async fn many_followers_hear_the_same() {
         }
     };
     let following = join_all(feeds.iter_mut().map(async |feed| {
-        let mut heard = Vec::new();
+        let mut received = Vec::new();
         for _ in 0..8 {
-            heard.extend(feed.event().await.1);
+            received.extend(feed.event().await.1);
         }
-        heard
+        received
     }));
-    let ((), heard) = tokio::join!(selling, following);
-    for (n, heard) in heard.into_iter().enumerate() {
-        assert_eq!(heard, pages(&store, start, kinds[n % 3]).await);
+    let ((), received) = tokio::join!(selling, following);
+    for (n, received) in received.into_iter().enumerate() {
+        assert_eq!(received, pages(&store, start, kinds[n % 3]).await);
     }
 }
 
 #[tokio::test]
-async fn silence_is_broken_by_comments_that_move_the_place_to_resume_from() {
+async fn comments_advance_the_resume_position() {
     let mut often = settings();
     often.feed_comment_interval = Duration::from_millis(20);
-    let store = Store::with(often).await;
+    let store = Store::start_with(often).await;
     let mut feed = Feed::open(&store, "?kinds=order", None).await;
     for _ in 0..3 {
         let block = feed.block().await.unwrap();
-        assert_eq!((block.id, block.data), (Some(store.mark().0), None));
+        assert_eq!((block.id, block.data), (Some(store.position().0), None));
     }
-    let restocked = store.send(ask("POST", "/restock/")).await.index();
+    let restocked = store.send(request("POST", "/restock/")).await.index();
     while feed.block().await.unwrap().id != Some(restocked) {}
 }
 
 #[tokio::test]
-async fn what_is_gone_is_told_before_the_feed_begins() {
+async fn feed_after_pruned_index_is_refused() {
     let store = Store::start().await;
-    // More than is kept: so many orders, and the item each time.
+    // More changes than the policy retains: 1,000 orders and their item each time.
     let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
     let batch = json!({ "atomic": true, "orders": vec![order; 1000] });
     let stock = json!({ "set": 1_000_000, "reason": "count" });
     assert_eq!(store.send(post("/v1/items/1/stock", &stock)).await.status, 200);
     let mut policy = store.node.view().state.policy().clone();
     policy.change_history = 1;
-    store.node.write(None, Command::SetPolicy(policy), PATIENCE).await.unwrap();
+    store.node.write(None, Command::SetPolicy(policy), TIMEOUT).await.unwrap();
     while store.node.view().state.changes_complete_after() == 0 {
         assert_eq!(store.send(post("/v1/orders/batch", &batch)).await.status, 200);
     }
     let oldest = store.node.view().state.changes_complete_after();
     let feed = |after: u64| get(&format!("/v1/changes?after={after}"));
-    let accept = |ask: Ask| ask.header("accept", "text/event-stream");
-    for ask in [feed(oldest - 1), accept(feed(oldest - 1))] {
-        let reply = store.send(ask).await;
+    let accept = |request: TestRequest| request.header("accept", "text/event-stream");
+    for request in [feed(oldest - 1), accept(feed(oldest - 1))] {
+        let reply = store.send(request).await;
         let problem = reply.problem(Code::HistoryGone, None);
         assert_eq!(problem.oldest_after, Some(oldest));
-        assert_eq!(reply.index(), store.mark().0);
+        assert_eq!(reply.index(), store.position().0);
     }
     let sold = store.send(buy(1, 1)).await.index();
     let mut kept = Feed::open(&store, &format!("?after={oldest}"), None).await;
@@ -305,11 +305,11 @@ async fn what_is_gone_is_told_before_the_feed_begins() {
 }
 
 #[tokio::test]
-async fn feeds_have_a_bound_of_their_own_and_one_that_ends_makes_room() {
+async fn closed_feed_frees_its_permit() {
     let mut few = settings();
     few.max_feeds = 2;
     few.max_in_flight = 0;
-    let store = Store::start().await.again(few);
+    let store = Store::start().await.with_settings(few);
     let first = Feed::open(&store, "", None).await;
     let _second = Feed::open(&store, "?kinds=item", None).await;
     let third = || get("/v1/changes").header("accept", "text/event-stream");
@@ -319,13 +319,13 @@ async fn feeds_have_a_bound_of_their_own_and_one_that_ends_makes_room() {
 }
 
 #[tokio::test]
-async fn a_node_that_drains_ends_its_feeds() {
+async fn draining_node_ends_its_feeds() {
     let store = Store::start().await;
-    let (start, _) = store.mark();
+    let (start, _) = store.position();
     let mut feeds = Vec::new();
     for query in ["", "?kinds=item"] {
         let mut feed = Feed::open(&store, query, None).await;
-        feed.block().await.expect("it has begun");
+        feed.block().await.expect("the feed has started");
         feeds.push(feed);
     }
     store.drain.send_replace(true);
@@ -334,20 +334,20 @@ async fn a_node_that_drains_ends_its_feeds() {
     }
     let reply = store.send(get("/v1/changes").header("accept", "text/event-stream")).await;
     reply.problem(Code::ShuttingDown, None);
-    // Pages, and everything else, go on.
+    // Pages are still answered.
     assert!(pages(&store, start, "").await.is_empty());
 }
 
 #[tokio::test]
-async fn who_does_not_read_is_cut_off_and_others_go_on() {
+async fn slow_subscriber_is_disconnected() {
     let mut many = settings();
     many.max_feeds = 2;
-    let store = Store::with(many).await;
-    let (start, _) = store.mark();
+    let store = Store::start_with(many).await;
+    let (start, _) = store.position();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let limits = Limits { write_timeout: Duration::from_millis(200), ..Limits::default() };
-    let serving = serve(listener, store.app.clone(), limits, std::future::pending(), PATIENCE);
+    let serving = serve(listener, store.app.clone(), limits, std::future::pending(), TIMEOUT);
     let serving = tokio::spawn(serving);
 
     let socket = TcpSocket::new_v4().unwrap();
@@ -359,20 +359,20 @@ async fn who_does_not_read_is_cut_off_and_others_go_on() {
     idle.write_all(request.as_bytes()).await.unwrap();
     let mut reading = Feed::open(&store, &format!("?after={start}&kinds=order"), None).await;
 
-    // One sale of so many orders is one event of tens of kilobytes.
+    // The batch is one event of tens of kilobytes.
     let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
     let batch = json!({ "atomic": true, "orders": vec![order; 1000] });
     let stock = json!({ "set": 1_000_000, "reason": "count" });
     assert_eq!(store.send(post("/v1/items/1/stock", &stock)).await.status, 200);
-    let mut heard = 0;
+    let mut received = 0;
     let mut cut = false;
     while !cut {
         let sold = store.send(post("/v1/orders/batch", &batch)).await;
         assert_eq!(sold.status, 200, "{sold:?}");
-        assert_eq!(reading.event().await.1.len(), 1000, "the other one hears everything");
-        heard += 1;
-        assert!(heard < 500, "the one who does not read should have been cut off");
-        // His place is free once he is gone.
+        assert_eq!(reading.event().await.1.len(), 1000, "the other subscriber gets all changes");
+        received += 1;
+        assert!(received < 500, "the slow subscriber is still connected");
+        // After the disconnect its permit is free.
         let third = get("/v1/changes").header("accept", "text/event-stream");
         let reply = tokio::time::timeout(Duration::from_millis(50), store.send(third)).await;
         cut = match reply {
@@ -380,12 +380,12 @@ async fn who_does_not_read_is_cut_off_and_others_go_on() {
                 refused.problem(Code::Overloaded, None);
                 false
             }
-            // A feed that has begun has no end.
+            // A feed has started, so the reply does not end.
             Err(_) => true,
         };
     }
     let mut rest = Vec::new();
-    // Reset or closed: either is an end.
-    let _ = tokio::time::timeout(PATIENCE, idle.read_to_end(&mut rest)).await.expect("it ends");
+    // The connection may be reset or closed.
+    let _ = tokio::time::timeout(TIMEOUT, idle.read_to_end(&mut rest)).await.expect("the end");
     serving.abort();
 }

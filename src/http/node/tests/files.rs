@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{
     super::routes,
-    store::{Ask, PATIENCE, Reply, Store, ask, buy, put, settings},
+    store::{Store, TIMEOUT, TestReply, TestRequest, buy, put, request, settings},
 };
 use crate::{
     api::{IMPORT_PROBLEMS_MAX, IMPORT_ROW_BYTES_MAX, WriteOutcome, header},
@@ -17,26 +17,26 @@ use crate::{
 
 const HEADER: &str = "id,title,topic,price_cents,stock\n";
 
-fn import(query: &str, kind: &str, body: impl Into<axum::body::Body>) -> Ask {
-    ask("POST", &format!("/v1/import{query}")).header("content-type", kind).body(body)
+fn import(query: &str, kind: &str, body: impl Into<axum::body::Body>) -> TestRequest {
+    request("POST", &format!("/v1/import{query}")).header("content-type", kind).body(body)
 }
 
-fn csv(body: impl Into<axum::body::Body>) -> Ask {
+fn csv(body: impl Into<axum::body::Body>) -> TestRequest {
     import("", "text/csv", body)
 }
 
-fn ndjson(body: impl Into<axum::body::Body>) -> Ask {
+fn ndjson(body: impl Into<axum::body::Body>) -> TestRequest {
     import("", "application/x-ndjson", body)
 }
 
-/// rows, created, replaced, unchanged, refused
-fn counts(reply: &Reply) -> [u64; 5] {
+/// The counts `rows`, `created`, `replaced`, `unchanged` and `refused`.
+fn counts(reply: &TestReply) -> [u64; 5] {
     assert_eq!(reply.status, 200, "{reply:?}");
-    let said = reply.json();
-    ["rows", "created", "replaced", "unchanged", "refused"].map(|name| said[name].as_u64().unwrap())
+    let body = reply.json();
+    ["rows", "created", "replaced", "unchanged", "refused"].map(|name| body[name].as_u64().unwrap())
 }
 
-/// A catalog of so many rows, and none of them among the items of every store.
+/// A CSV file with this number of rows. None of them is an item of [`Store::add_items`].
 fn catalog(rows: u64) -> String {
     let mut text = HEADER.to_owned();
     for id in 100..100 + rows {
@@ -46,15 +46,15 @@ fn catalog(rows: u64) -> String {
 }
 
 #[test]
-fn both_are_routed() {
+fn import_and_export_are_routed() {
     let paths = routes().paths;
     assert!(["/v1/import", "/v1/export"].iter().all(|path| paths.iter().any(|p| p == path)));
 }
 
 #[tokio::test]
-async fn every_way_to_write_a_file_gives_the_same_items() {
+async fn import_accepts_all_file_variants() {
     let row = r#"{"id":7,"title":"A \"b\", c","topic":"Ü","price_cents":1250,"stock":3}"#;
-    for (ask, what) in [
+    for (request, what) in [
         (csv("id,title,topic,price_cents,stock\n7,\"A \"\"b\"\", c\",Ü,1250,3\n"), "plain"),
         (
             csv(
@@ -79,9 +79,9 @@ async fn every_way_to_write_a_file_gives_the_same_items() {
         (ndjson(row), "NDJSON without the last break"),
     ] {
         let store = Store::start().await;
-        let reply = store.send(ask).await;
+        let reply = store.send(request).await;
         assert_eq!(counts(&reply), [1, 1, 0, 0, 0], "{what}: {reply:?}");
-        assert_eq!(reply.index(), store.mark().0, "{what}");
+        assert_eq!(reply.index(), store.position().0, "{what}");
         let item = store.item(7).await;
         assert_eq!(
             (&item["title"], &item["topic"], &item["price_cents"], &item["stock"]),
@@ -97,7 +97,7 @@ async fn every_way_to_write_a_file_gives_the_same_items() {
 }
 
 #[tokio::test]
-async fn the_same_file_again_changes_nothing_even_after_a_sale() {
+async fn repeated_import_changes_nothing() {
     let store = Store::start().await;
     let file = catalog(3);
     assert_eq!(counts(&store.send(csv(file.clone())).await), [3, 3, 0, 0, 0]);
@@ -108,7 +108,7 @@ async fn the_same_file_again_changes_nothing_even_after_a_sale() {
     let set = || import("?stock=set", "text/csv", file.clone());
     assert_eq!(counts(&store.send(set()).await), [3, 0, 1, 2, 0]);
     assert_eq!(store.item(101).await["stock"], 7);
-    // Of two rows with one number the later one counts, however far apart they are.
+    // Of two rows with the same number the later one wins, also in different entries.
     let mut twice = catalog(5000);
     twice.push_str("100,Last,T,1,1\n");
     assert_eq!(counts(&store.send(csv(twice)).await), [5001, 4997, 1, 3, 0]);
@@ -117,7 +117,7 @@ async fn the_same_file_again_changes_nothing_even_after_a_sale() {
 }
 
 #[tokio::test]
-async fn a_bad_row_is_told_with_its_line_and_the_others_are_in() {
+async fn import_skips_and_reports_invalid_rows() {
     let store = Store::start().await;
     let file = "id,title,topic,price_cents,stock\n\
         10,\"two\nlines\",T,1,1\n\
@@ -131,9 +131,9 @@ async fn a_bad_row_is_told_with_its_line_and_the_others_are_in() {
         18,\"open,T,1,1\n";
     let reply = store.send(csv(file)).await;
     assert_eq!(counts(&reply), [9, 2, 0, 0, 7], "{reply:?}");
-    let said = reply.json();
+    let body = reply.json();
     let problems: Vec<(u64, String)> =
-        said["problems"].as_array().unwrap().iter().map(place).collect();
+        body["problems"].as_array().unwrap().iter().map(place).collect();
     let expected = [
         (2, "title"),
         (5, "id"),
@@ -143,7 +143,7 @@ async fn a_bad_row_is_told_with_its_line_and_the_others_are_in() {
         (9, "stock"),
         (11, ""),
     ];
-    assert_eq!(problems, expected.map(|(line, name)| (line, name.to_owned())), "{said}");
+    assert_eq!(problems, expected.map(|(line, name)| (line, name.to_owned())), "{body}");
     assert_eq!(store.item(11).await["title"], "Good");
     assert_eq!(store.item(17).await["stock"], 0);
 
@@ -156,18 +156,18 @@ async fn a_bad_row_is_told_with_its_line_and_the_others_are_in() {
         .to_vec();
     let reply = store.send(ndjson(wrong)).await;
     assert_eq!(counts(&reply), [5, 1, 0, 0, 4], "{reply:?}");
-    let said = reply.json();
-    let lines: Vec<u64> = said["problems"].as_array().unwrap().iter().map(|p| place(p).0).collect();
+    let body = reply.json();
+    let lines: Vec<u64> = body["problems"].as_array().unwrap().iter().map(|p| place(p).0).collect();
     assert_eq!(lines, [1, 2, 3, 4]);
-    assert_eq!(place(&said["problems"][2]).1, "/price_cents", "{said}");
+    assert_eq!(place(&body["problems"][2]).1, "/price_cents", "{body}");
 
     let many = format!("{HEADER}{}", "x,a,b,1,1\n".repeat(250));
-    let said = store.send(csv(many)).await.json();
-    assert_eq!((&said["refused"], &said["problems_left_out"]), (&json!(250), &json!(150)));
-    assert_eq!(said["problems"].as_array().unwrap().len(), IMPORT_PROBLEMS_MAX);
+    let body = store.send(csv(many)).await.json();
+    assert_eq!((&body["refused"], &body["problems_left_out"]), (&json!(250), &json!(150)));
+    assert_eq!(body["problems"].as_array().unwrap().len(), IMPORT_PROBLEMS_MAX);
 }
 
-/// The items that changed last, with their versions: the same as long as no item changes.
+/// The items with the newest versions. The result is the same as long as no item changes.
 async fn newest(store: &Store) -> Value {
     store.get("/v1/items?sort=-updated&limit=1000").await.json()
 }
@@ -177,15 +177,13 @@ fn place(problem: &Value) -> (u64, String) {
 }
 
 #[tokio::test]
-async fn what_is_no_such_file_is_refused_as_a_whole() {
+async fn invalid_file_is_refused_as_a_whole() {
     let store = Store::start().await;
-    let mark = store.mark();
+    let before = store.position();
     let not_applied = Some(WriteOutcome::NotApplied);
     for (body, word) in [
         ("", "empty"),
-        ("id;title;topic;price_cents\n1;a;b;2\n", "commas"),
-        ("id\ttitle\ttopic\tprice_cents\n", "commas"),
-        ("id,title,topic,price_cents,color\n", "color"),
+        ("id,title,topic,price_cents,stok\n", "stok"),
         ("id,title,topic\n", "price_cents"),
         ("id,title,topic,price_cents,Cost\n", "the same"),
         ("1,a,b,2\n", "unknown"),
@@ -201,25 +199,25 @@ async fn what_is_no_such_file_is_refused_as_a_whole() {
     let long = format!("{HEADER}1,{},b,2,1\n", "a".repeat(IMPORT_ROW_BYTES_MAX));
     let problem = store.send(csv(long)).await.problem(Code::TooLarge, not_applied);
     assert!(problem.detail.contains("line 2"), "{problem:?}");
-    assert_eq!(store.mark(), mark, "nothing of it reached the log");
+    assert_eq!(store.position(), before, "the log has no new entry");
 }
 
 #[tokio::test]
-async fn the_limits_hold_and_what_is_in_is_told() {
+async fn import_over_the_limit_reports_stored_rows() {
     let store = Store::start().await;
     let large = catalog(60_000);
     assert!(large.len() > 1 << 20);
-    let mark = store.mark();
-    let told = csv(large.clone()).header("content-length", large.len().to_string());
-    store.send(told).await.problem(Code::TooLarge, Some(WriteOutcome::NotApplied));
-    assert_eq!(store.mark(), mark);
-    // Where the length is not told, what came before the limit is in.
-    let pieces: Vec<_> = large
+    let before = store.position();
+    let declared = csv(large.clone()).header("content-length", large.len().to_string());
+    store.send(declared).await.problem(Code::TooLarge, Some(WriteOutcome::NotApplied));
+    assert_eq!(store.position(), before);
+    // Without a declared length the rows before the limit are stored.
+    let chunks: Vec<_> = large
         .as_bytes()
         .chunks(10_000)
-        .map(|piece| Ok::<_, std::io::Error>(Bytes::copy_from_slice(piece)))
+        .map(|chunk| Ok::<_, std::io::Error>(Bytes::copy_from_slice(chunk)))
         .collect();
-    let body = axum::body::Body::from_stream(stream::iter(pieces));
+    let body = axum::body::Body::from_stream(stream::iter(chunks));
     let reply = store.send(csv(body)).await;
     let problem = reply.problem(Code::TooLarge, Some(WriteOutcome::Unknown));
     let line: u64 = problem
@@ -232,22 +230,22 @@ async fn the_limits_hold_and_what_is_in_is_told() {
     // Line 2 has item 100.
     assert_eq!(store.item(98 + line).await["stock"], 7);
     assert_eq!(store.get(&format!("/v1/items/{}", 99 + line)).await.status, 404);
-    // A body that breaks off, too.
+    // The same for a truncated body.
     let broken = stream::iter([
         Ok(Bytes::from(catalog(2100))),
-        Err(std::io::Error::other("the client is gone")),
+        Err(std::io::Error::other("the client has disconnected")),
     ]);
     let reply = store.send(csv(axum::body::Body::from_stream(broken))).await;
     reply.problem(Code::Malformed, Some(WriteOutcome::Unknown));
 
     let mut settings = settings();
     settings.max_imports = 1;
-    let store = Store::with(settings).await;
+    let store = Store::start_with(settings).await;
     let (feed, body) = tokio::sync::mpsc::channel::<Result<Bytes, std::io::Error>>(1);
     let body = stream::unfold(body, async |mut body| Some((body.recv().await?, body)));
     let first = store.send(csv(axum::body::Body::from_stream(body)));
     let second = async {
-        // The first is under way once its body is read.
+        // Once its body is read, the first import is running.
         feed.send(Ok(Bytes::from_static(HEADER.as_bytes()))).await.unwrap();
         feed.send(Ok(Bytes::from_static(b"50,a,b,1,1\n"))).await.unwrap();
         let reply = store.send(csv(HEADER)).await;
@@ -257,23 +255,23 @@ async fn the_limits_hold_and_what_is_in_is_told() {
     let (first, second) = tokio::join!(first, second);
     assert_eq!(counts(&first), [1, 1, 0, 0, 0]);
     second.problem(Code::Overloaded, Some(WriteOutcome::NotApplied));
-    assert_eq!(counts(&store.send(csv(HEADER)).await), [0; 5], "there is room again");
+    assert_eq!(counts(&store.send(csv(HEADER)).await), [0; 5], "the permit is free again");
 }
 
 #[tokio::test]
-async fn a_dry_run_says_what_would_happen_and_changes_nothing() {
+async fn dry_run_predicts_the_import() {
     let store = Store::start().await;
     let file = format!("{HEADER}1,Title 1,A,100,99\n2,New,A,200,1\n50,a,b,1,1\nx,a,b,1,1\n");
     for stock in ["new", "set"] {
-        let mark = store.mark();
+        let before = store.position();
         let dry = import(&format!("?dry_run=true&stock={stock}"), "text/csv", file.clone());
-        let foreseen = store.send(dry).await;
-        assert_eq!(store.mark(), mark);
-        assert_eq!(foreseen.json()["dry_run"], true);
+        let predicted = store.send(dry).await;
+        assert_eq!(store.position(), before);
+        assert_eq!(predicted.json()["dry_run"], true);
         let real = import(&format!("?stock={stock}"), "text/csv", file.clone());
         let real = store.send(real).await;
-        assert_eq!(counts(&foreseen), counts(&real), "stock={stock}");
-        assert_eq!(foreseen.json()["problems"], real.json()["problems"]);
+        assert_eq!(counts(&predicted), counts(&real), "stock={stock}");
+        assert_eq!(predicted.json()["problems"], real.json()["problems"]);
     }
     assert_eq!(store.item(1).await["stock"], 99);
 }
@@ -290,7 +288,7 @@ async fn import_finds_items_by_sku() {
         (&json!("A-1"), &json!("B-2"))
     );
 
-    // A file of the first release leaves the SKU alone. One that is taken is refused.
+    // A file of the first release does not change the SKU. A SKU of another item is refused.
     let plain = format!("{HEADER}4,One,T,3,1\n");
     assert_eq!(counts(&store.send(csv(plain)).await), [1, 0, 1, 0, 0]);
     let rows =
@@ -299,7 +297,7 @@ async fn import_finds_items_by_sku() {
         let reply = store.send(import(&format!("?dry_run={dry_run}"), "text/csv", rows)).await;
         assert_eq!(counts(&reply), [4, 0, 1, 1, 2], "{reply:?}");
         let problems = reply.json()["problems"].clone();
-        assert!(problems[0]["detail"].as_str().unwrap().contains("item 4 has"), "{problems}");
+        assert!(problems[0]["detail"].as_str().unwrap().contains("item 4"), "{problems}");
         assert_eq!(place(&problems[1]), (4, "id".to_owned()));
     }
     assert_eq!(
@@ -312,7 +310,64 @@ async fn import_finds_items_by_sku() {
 }
 
 #[tokio::test]
-async fn an_import_under_a_key_is_done_once() {
+async fn import_of_some_columns_changes_existing_items() {
+    let store = Store::start().await;
+    let item = json!({ "title": "T", "topic": "A", "price_cents": 100, "sku": "RR-1" });
+    assert_eq!(store.send(put("/v1/items/1", &item)).await.status, 200);
+    let before = store.item(1).await;
+    for (file, refused) in [
+        ("sku,price_cents\nRR-1,90\nRR-2,80\n", "\"RR-2\""),
+        ("id,price_cents\n1,80\n9,80\n", "item 9"),
+    ] {
+        for dry_run in [true, false] {
+            let reply = store.send(import(&format!("?dry_run={dry_run}"), "text/csv", file)).await;
+            assert_eq!(counts(&reply), [2, 0, 1, 0, 1], "{reply:?}");
+            let problem = &reply.json()["problems"][0];
+            assert_eq!(problem["line"], 3);
+            assert!(problem["detail"].as_str().unwrap().contains(refused), "{problem}");
+        }
+    }
+    let after = store.item(1).await;
+    assert_eq!((&after["price_cents"], &after["title"]), (&json!(80), &before["title"]));
+    assert_eq!((&after["sku"], &after["stock"]), (&before["sku"], &before["stock"]));
+    for alone in ["id\n1\n", "sku\nRR-1\n"] {
+        let reply = store.send(csv(alone)).await;
+        reply.problem(Code::Malformed, Some(WriteOutcome::NotApplied));
+    }
+}
+
+#[tokio::test]
+async fn export_has_every_field_of_items() {
+    let store = Store::start().await;
+    let item = json!({
+        "title": "T", "topic": "A", "price_cents": 1, "metadata": { "a": "b, \"c\"" },
+        "backorder_limit": 5,
+    });
+    assert_eq!(store.send(put("/v1/items/9", &item)).await.status, 201);
+    let whole = store.get("/v1/export?format=ndjson").await;
+    for (query, kind) in [
+        ("format=ndjson", "application/x-ndjson"),
+        ("format=csv", "text/csv"),
+        ("for=spreadsheet&decimal=comma", "text/csv"),
+    ] {
+        let export = store.get(&format!("/v1/export?{query}")).await;
+        let file = || import("", kind, export.body.clone());
+        assert_eq!(counts(&store.send(file()).await), [4, 0, 0, 4, 0], "{query}");
+        let empty = Store::start_empty(
+            std::sync::Arc::new(pygmy_storage::volume::MemoryVolume::new()),
+            settings(),
+        );
+        let empty = empty.await;
+        assert_eq!(counts(&empty.send(file()).await)[1], 4, "{query}");
+        assert_eq!(empty.get("/v1/export?format=ndjson").await.body, whole.body, "{query}");
+    }
+    let header = store.get("/v1/export").await.text().lines().next().map(str::to_owned);
+    let columns = "id,title,topic,price_cents,stock,metadata,backorder_limit";
+    assert_eq!(header.as_deref(), Some(columns));
+}
+
+#[tokio::test]
+async fn import_with_a_key_is_applied_once() {
     let store = Store::start().await;
     let file = catalog(1200);
     let first = store.send(csv(file.clone()).key("k")).await;
@@ -320,23 +375,23 @@ async fn an_import_under_a_key_is_done_once() {
     let item = json!({ "title": "Mine", "topic": "T", "price_cents": 1, "stock": 1 });
     assert_eq!(store.send(put("/v1/items/100", &item)).await.status, 200);
     let before = newest(&store).await;
-    // However the body is cut, the entries are the same.
-    let pieces: Vec<_> = file
+    // The entries do not depend on the chunks of the body.
+    let chunks: Vec<_> = file
         .as_bytes()
         .chunks(777)
-        .map(|piece| Ok::<_, std::io::Error>(Bytes::copy_from_slice(piece)))
+        .map(|chunk| Ok::<_, std::io::Error>(Bytes::copy_from_slice(chunk)))
         .collect();
-    let again = csv(axum::body::Body::from_stream(stream::iter(pieces))).key("k");
+    let again = csv(axum::body::Body::from_stream(stream::iter(chunks))).key("k");
     let again = store.send(again).await;
     assert_eq!((counts(&again), again.replayed()), (counts(&first), true));
-    assert_eq!(newest(&store).await, before, "a repetition does nothing");
+    assert_eq!(newest(&store).await, before, "a replay changes nothing");
     assert_eq!(store.item(100).await["title"], "Mine");
     let other = store.send(csv(catalog(3)).key("k")).await;
     other.problem(Code::IdempotencyKeyReused, Some(WriteOutcome::NotApplied));
 }
 
 #[tokio::test]
-async fn what_is_exported_can_be_imported_and_changes_nothing() {
+async fn import_of_an_export_changes_nothing() {
     let store = Store::start().await;
     store.send(csv(catalog(2500))).await;
     let odd = json!({
@@ -344,19 +399,21 @@ async fn what_is_exported_can_be_imported_and_changes_nothing() {
     assert_eq!(store.send(put("/v1/items/9", &odd)).await.status, 201);
     for (format, kind) in [("csv", "text/csv"), ("ndjson", "application/x-ndjson")] {
         let path = format!("/v1/export?what=items&format={format}");
-        let export = store.send(ask("GET", &path).header("accept", kind)).await;
+        let export = store.send(request("GET", &path).header("accept", kind)).await;
         assert_eq!(export.status, 200, "{export:?}");
         assert!(export.header("content-type").starts_with(kind));
-        assert_eq!(export.index(), store.mark().0);
+        assert_eq!(export.index(), store.position().0);
         let before = newest(&store).await;
         for query in ["", "?stock=set"] {
             let reply = store.send(import(query, kind, export.body.clone())).await;
             assert_eq!(counts(&reply), [2504, 0, 0, 2504, 0], "{format} {query}");
         }
-        assert_eq!(newest(&store).await, before, "{format}: nothing has changed");
-        // Into an empty store it brings all.
-        let empty =
-            Store::on(std::sync::Arc::new(pygmy_storage::volume::MemoryVolume::new()), settings());
+        assert_eq!(newest(&store).await, before, "{format}: no item has changed");
+        // An empty store gets all items.
+        let empty = Store::start_empty(
+            std::sync::Arc::new(pygmy_storage::volume::MemoryVolume::new()),
+            settings(),
+        );
         let empty = empty.await;
         assert_eq!(counts(&empty.send(import("", kind, export.body.clone())).await)[1], 2504);
         assert_eq!(empty.get(&path).await.body, export.body, "{format}");
@@ -364,7 +421,7 @@ async fn what_is_exported_can_be_imported_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn orders_are_exported_line_by_line() {
+async fn order_export_has_one_row_per_line() {
     let store = Store::start().await;
     let lines = json!({
         "lines": [{ "item": 1, "quantity": 2 }, { "item": 2, "quantity": 1 }],
@@ -389,9 +446,9 @@ async fn orders_are_exported_line_by_line() {
     store.get("/v1/export?format=xml").await.problem(Code::Malformed, None);
 }
 
-/// The view is that of the beginning, however slowly it is read.
+/// A slow client gets the state at the start of the export.
 #[tokio::test]
-async fn an_export_is_of_one_index() {
+async fn export_reflects_one_index() {
     use http_body_util::BodyExt;
     let store = Store::start().await;
     store.send(csv(catalog(5000))).await;
@@ -401,9 +458,9 @@ async fn an_export_is_of_one_index() {
     assert_eq!(reply.headers()[header::INDEX], whole.header(header::INDEX));
     let mut body = reply.into_body();
     let first = body.frame().await.unwrap().unwrap().into_data().unwrap();
-    assert!(first.len() < whole.body.len(), "it comes in pieces");
+    assert!(first.len() < whole.body.len(), "the export has several chunks");
     let changed = import("?stock=set", "text/csv", catalog(5000).replace(",7\n", ",8\n"));
     assert_eq!(counts(&store.send(changed).await)[2], 5000);
-    let rest = tokio::time::timeout(PATIENCE, body.collect()).await.unwrap().unwrap().to_bytes();
+    let rest = tokio::time::timeout(TIMEOUT, body.collect()).await.unwrap().unwrap().to_bytes();
     assert_eq!([first, rest].concat(), whole.body);
 }

@@ -1,16 +1,16 @@
-//! `/v1/items` and `/v1/topics` where all is well, and what the state refuses of them.
+//! `/v1/items` and `/v1/topics`: valid requests and refusals by the state.
 
 use http::header::{ETAG, LOCATION};
 use serde_json::json;
 
-use super::store::{Ask, Store, ask, buy, get, post, put};
+use super::store::{Store, TestRequest, buy, get, post, put, request};
 use crate::{
     api::{WriteOutcome, header},
     http::problem::Code,
 };
 
 #[tokio::test]
-async fn an_item_is_created_replaced_and_read() {
+async fn item_is_created_replaced_and_read() {
     let store = Store::start().await;
     let item = json!({ "title": "T", "topic": "C", "price_cents": 250, "stock": 4 });
     let reply = store.send(put("/v1/items/9", &item)).await;
@@ -35,7 +35,7 @@ async fn an_item_is_created_replaced_and_read() {
     assert_eq!(read.header("content-type"), "application/json");
     assert_eq!(read.index(), version);
 
-    // Replaced, and the stock that was not named stays.
+    // The item is replaced. The stock, which the request leaves out, stays.
     let item = json!({ "title": "U", "topic": "D", "price_cents": 0 });
     let reply = store.send(put("/v1/items/9", &item)).await;
     assert_eq!((reply.status.as_u16(), reply.header(LOCATION.as_str())), (200, ""));
@@ -48,11 +48,11 @@ async fn an_item_is_created_replaced_and_read() {
     let expected = json!({ "topics": [
         { "topic": "A", "items": 2 }, { "topic": "B", "items": 1 }, { "topic": "D", "items": 1 },
     ]});
-    assert_eq!(topics, expected, "nothing is left of topic C");
+    assert_eq!(topics, expected, "topic C has no items");
 }
 
 #[tokio::test]
-async fn an_item_is_named_by_its_number_however_that_is_written() {
+async fn item_number_accepts_equivalent_paths() {
     let store = Store::start().await;
     let plain = store.item(1).await;
     for path in ["/v1/items/1?consistency=linearizable", "/v1/items/%31", "/v1/items/01"] {
@@ -66,13 +66,13 @@ async fn an_item_is_named_by_its_number_however_that_is_written() {
             let refused = store.send(request).await;
             let detail = refused.json()["detail"].to_string();
             assert_eq!(refused.status.as_u16(), 404, "{path}: {detail}");
-            assert!(detail.contains(name) && detail.contains("is no number"), "{detail}");
+            assert!(detail.contains(name) && detail.contains("is not a number"), "{detail}");
         }
     }
 }
 
 #[tokio::test]
-async fn a_precondition_decides_whether_a_write_happens() {
+async fn failed_precondition_refuses_write() {
     let store = Store::start().await;
     let version = store.item(1).await["version"].as_u64().unwrap();
     let item = json!({ "title": "New", "topic": "A", "price_cents": 1 });
@@ -81,7 +81,7 @@ async fn a_precondition_decides_whether_a_write_happens() {
     let absent = || put("/v1/items/50", &item);
     let present = || put("/v1/items/1", &item);
     let change = || post("/v1/items/1/stock", &stock);
-    for (ask, current) in [
+    for (request, current) in [
         (present().header("if-match", stale.clone()), Some(version)),
         (present().header("if-match", "\"nonsense\""), Some(version)),
         (present().header("if-none-match", "*"), Some(version)),
@@ -90,16 +90,16 @@ async fn a_precondition_decides_whether_a_write_happens() {
         (absent().header("if-match", format!("\"{version}\"")), None),
     ] {
         let before = store.contents().await;
-        let reply = store.send(ask).await;
+        let reply = store.send(request).await;
         let problem = reply.problem(Code::VersionMismatch, Some(WriteOutcome::NotApplied));
         assert_eq!(problem.current_version, current, "{problem:?}");
-        assert!(reply.index() > version, "it was decided at an index");
+        assert!(reply.index() > version, "the refusal has an index");
         assert_eq!(store.contents().await, before);
     }
     assert_eq!(store.send(absent().header("if-none-match", "*")).await.status, 201);
     assert_eq!(store.send(present().header("if-match", "*")).await.status, 200);
     for _ in 0..2 {
-        // Each reply's tag is good for exactly one more write.
+        // Each tag is valid for exactly one more write.
         let tag = store.get("/v1/items/1").await.header(ETAG.as_str()).to_owned();
         assert_eq!(store.send(change().header("if-match", &tag)).await.status, 200);
         store
@@ -111,10 +111,11 @@ async fn a_precondition_decides_whether_a_write_happens() {
 }
 
 #[tokio::test]
-async fn if_match_takes_lists_and_weak_tags() {
+async fn if_match_accepts_lists_and_weak_tags() {
     let store = Store::start().await;
-    let price =
-        |cents: u64| ask("PATCH", "/v1/items/1").json(&json!({ "price_cents": cents }).to_string());
+    let price = |cents: u64| {
+        request("PATCH", "/v1/items/1").json(&json!({ "price_cents": cents }).to_string())
+    };
     let tag = async || store.get("/v1/items/1").await.header(ETAG.as_str()).to_owned();
     let mut cents = 1_000;
     for write in [
@@ -124,12 +125,14 @@ async fn if_match_takes_lists_and_weak_tags() {
         |tag| vec!["\"1\"".to_owned(), tag.to_owned()],
     ] {
         let lines = write(&tag().await);
-        let with = |ask: Ask| lines.iter().fold(ask, |ask, line| ask.header("if-match", line));
+        let with = |request: TestRequest| {
+            lines.iter().fold(request, |request, line| request.header("if-match", line))
+        };
         assert_eq!(store.send(with(get("/v1/items/1"))).await.status, 200, "{lines:?}");
         cents += 1;
         let reply = store.send(with(price(cents)).key(&cents.to_string())).await;
         assert_eq!(reply.status, 200, "{lines:?}: {reply:?}");
-        // The version is another by now; the same request is still the same.
+        // The version has changed, but the request is still a replay.
         let again = store.send(with(price(cents)).key(&cents.to_string())).await;
         assert!(again.status == 200 && again.replayed(), "{lines:?}: {again:?}");
 
@@ -143,7 +146,7 @@ async fn if_match_takes_lists_and_weak_tags() {
 }
 
 #[tokio::test]
-async fn a_read_can_ask_whether_anything_changed() {
+async fn if_none_match_returns_not_modified() {
     let store = Store::start().await;
     let tag = store.get("/v1/items/1").await.header(ETAG.as_str()).to_owned();
     let if_none = |value: String| get("/v1/items/1").header("if-none-match", value);
@@ -158,13 +161,13 @@ async fn a_read_can_ask_whether_anything_changed() {
         assert_eq!(store.send(if_none(value)).await.status, 200);
     }
     assert_eq!(store.send(buy(1, 1)).await.status, 201);
-    assert_eq!(store.send(if_none(tag)).await.status, 200, "a sale is a change");
+    assert_eq!(store.send(if_none(tag)).await.status, 200, "a sale changes the version");
     let missing = store.send(get("/v1/items/99").header("if-none-match", "*")).await;
     missing.problem(Code::NotFound, None);
 }
 
 #[tokio::test]
-async fn stock_is_changed_for_each_reason_and_never_below_zero() {
+async fn stock_never_falls_below_zero() {
     let store = Store::start().await;
     for (body, stock) in [
         (json!({ "delta": 5, "reason": "received" }), 15),
@@ -189,14 +192,31 @@ async fn stock_is_changed_for_each_reason_and_never_below_zero() {
     let problem = reply.problem(Code::OutOfStock, Some(WriteOutcome::NotApplied));
     let fields = (problem.item, problem.requested, problem.available);
     assert_eq!(fields, (Some(2), Some(2), Some(1)));
+    assert_eq!(problem.line, None, "the request has no lines");
     let reply = store.send(post("/v1/items/99/stock", &body)).await;
     let problem = reply.problem(Code::NotFound, Some(WriteOutcome::NotApplied));
-    assert_eq!(problem.item, Some(99));
+    assert_eq!((problem.item, problem.line), (Some(99), None));
     assert_eq!(store.contents().await, before);
 }
 
 #[tokio::test]
-async fn a_listing_goes_through_all_items_while_they_change() {
+async fn count_can_be_below_reserved_units() {
+    let store = Store::start().await;
+    let reservation = json!({ "lines": [{ "item": 1, "quantity": 4 }] });
+    assert_eq!(store.send(post("/v1/reservations", &reservation)).await.status, 201);
+    let damaged = json!({ "delta": -8, "reason": "damaged" });
+    let reply = store.send(post("/v1/items/1/stock", &damaged)).await;
+    let problem = reply.problem(Code::OutOfStock, Some(WriteOutcome::NotApplied));
+    assert_eq!(problem.available, Some(6));
+    assert!(problem.detail.contains("`set`"), "{}", problem.detail);
+    let counted = json!({ "set": 1, "reason": "count" });
+    let item = store.send(post("/v1/items/1/stock", &counted)).await.json();
+    let units = ["stock", "reserved", "available", "backordered"].map(|name| item[name].clone());
+    assert_eq!(json!(units), json!([1, 4, 0, 3]));
+}
+
+#[tokio::test]
+async fn listing_is_complete_while_items_change() {
     let store = Store::start().await;
     for id in 10..30 {
         let item = json!({ "title": "T", "topic": "Even", "price_cents": 1, "stock": 1 });
@@ -213,14 +233,14 @@ async fn a_listing_goes_through_all_items_while_they_change() {
         for item in page["items"].as_array().unwrap() {
             seen.push(item["id"].as_u64().unwrap());
         }
-        // Between two pages: one sold, one restocked, one new before, one new behind the cursor,
-        // and the item that the cursor names leaves the topic.
+        // Between two pages one item is sold, one is restocked, one is created before the cursor,
+        // and the item of the cursor leaves the topic.
         let last = *seen.last().unwrap();
         assert_eq!(
             store.send(buy(58, 1)).await.status.as_u16(),
             if page_number == 0 { 201 } else { 409 }
         );
-        assert_eq!(store.send(ask("POST", "/restock/")).await.status, 200);
+        assert_eq!(store.send(request("POST", "/restock/")).await.status, 200);
         let new = json!({ "title": "N", "topic": "Even", "price_cents": 1, "stock": 1 });
         let added = store.send(put(&format!("/v1/items/{}", last - 9), &new)).await;
         assert!(added.status.is_success(), "{added:?}");
@@ -230,16 +250,16 @@ async fn a_listing_goes_through_all_items_while_they_change() {
             Some(cursor) => path = format!("/v1/items?topic=Even&limit=3&cursor={cursor}"),
             None => break,
         }
-        // The stock of 58 was put back by the restock; sell it all again.
+        // The restock has refilled item 58. Remove its stock again.
         let empty = json!({ "set": 0, "reason": "count" });
         assert_eq!(store.send(post("/v1/items/58/stock", &empty)).await.status, 200);
     }
     let expected: Vec<u64> = (10..30).map(|id| id * 2).collect();
-    assert_eq!(seen, expected, "each item once, none twice, in order");
+    assert_eq!(seen, expected, "each item once and in order");
 }
 
 #[tokio::test]
-async fn a_listing_can_be_narrowed_to_a_topic() {
+async fn listing_is_filtered_by_topic() {
     let store = Store::start().await;
     let ids = async |path: &str| -> Vec<u64> {
         let page = store.get(path).await.json();
@@ -249,7 +269,7 @@ async fn a_listing_can_be_narrowed_to_a_topic() {
     assert_eq!(ids("/v1/items?topic=A").await, [1, 2]);
     assert_eq!(ids("/v1/items?topic=B").await, [3]);
     assert_eq!(ids("/v1/items?topic=a").await, [0; 0]);
-    assert_eq!(ids("/v1/items?topic=").await, [0; 0]);
+    assert_eq!(ids("/v1/items?topic=").await, [1, 2, 3]);
     let spaced = json!({ "title": "T", "topic": "R & D / ü", "price_cents": 1 });
     assert_eq!(store.send(put("/v1/items/7", &spaced)).await.status, 201);
     assert_eq!(ids("/v1/items?topic=R+%26+D%20/%20%C3%BC").await, [7]);
@@ -257,7 +277,7 @@ async fn a_listing_can_be_narrowed_to_a_topic() {
 }
 
 #[tokio::test]
-async fn the_ledger_of_an_item_tells_every_movement_newest_first() {
+async fn ledger_lists_every_stock_movement() {
     let store = Store::start().await;
     let order = json!({
         "lines": [{ "item": 1, "quantity": 2 }, { "item": 2, "quantity": 1 }], "reference": "o-1",
@@ -281,12 +301,15 @@ async fn the_ledger_of_an_item_tells_every_movement_newest_first() {
         (&rows[1]["index"], &rows[1]["reference"]),
         (&json!(changed.index()), &json!("d-1"))
     );
-    let told: Vec<_> = rows.iter().map(|row| (&row["delta"], &row["reason"])).collect();
-    assert_eq!(json!(told), json!([[-3, "sold"], [5, "received"], [-2, "sold"], [10, "received"]]));
+    let movements: Vec<_> = rows.iter().map(|row| (&row["delta"], &row["reason"])).collect();
+    assert_eq!(
+        json!(movements),
+        json!([[-3, "sold"], [5, "received"], [-2, "sold"], [10, "received"]])
+    );
     let sum: i64 = rows.iter().map(|row| row["delta"].as_i64().unwrap()).sum();
-    assert_eq!(store.item(1).await["stock"], sum, "every piece is told of");
+    assert_eq!(store.item(1).await["stock"], sum, "the movements add up to the stock");
 
-    // Page by page the same, while more is sold.
+    // The pages have the same rows while more is sold.
     let mut paged = Vec::new();
     let mut path = "/v1/items/1/ledger?limit=1".to_owned();
     loop {
@@ -298,7 +321,7 @@ async fn the_ledger_of_an_item_tells_every_movement_newest_first() {
     }
     assert_eq!(paged, *rows);
 
-    // An item that never had a piece has no movements; one that never was has no ledger.
+    // An item without stock has an empty ledger. An item that never existed has none.
     let none = json!({ "rows": [], "next_cursor": null });
     assert_eq!(store.get("/v1/items/3/ledger").await.json(), none);
     let problem = store.get("/v1/items/99/ledger").await.problem(Code::NotFound, None);

@@ -1,4 +1,4 @@
-//! Every limit of the interface, at it, below it and above it.
+//! Every limit of the interface: below it, at it, and above it.
 
 use std::{num::NonZeroU32, time::Duration};
 
@@ -9,8 +9,8 @@ use tokio::{
 };
 
 use super::{
-    disk::HeldVolume,
-    store::{Ask, PATIENCE, Store, ask, buy, get, post, put, settings},
+    disk::PausableVolume,
+    store::{Store, TIMEOUT, TestRequest, buy, get, post, put, request, settings},
 };
 use crate::{
     api::{
@@ -25,28 +25,28 @@ use crate::{
     },
 };
 
-/// Sends what must be taken, or what must be refused at one place without a trace.
-async fn expect(store: &Store, ask: Ask, refused_at: Option<&str>) {
-    let before = store.mark();
-    let reply = store.send(ask).await;
+/// Sends a request that must succeed, or that must be refused for one place without a log entry.
+async fn expect(store: &Store, request: TestRequest, refused_at: Option<&str>) {
+    let before = store.position();
+    let reply = store.send(request).await;
     match refused_at {
         None => assert!(reply.status.is_success(), "{reply:?}"),
         Some(place) => {
             let problem = reply.problem(Code::Invalid, Some(WriteOutcome::NotApplied));
             assert_eq!(problem.errors.len(), 1, "{problem:?}");
             assert_eq!(problem.errors[0].pointer, place);
-            assert_eq!(store.mark(), before);
+            assert_eq!(store.position(), before);
         }
     }
 }
 
-fn item_with(field: &str, value: impl Into<Value>) -> Ask {
+fn item_with(field: &str, value: impl Into<Value>) -> TestRequest {
     let mut item = json!({ "title": "T", "topic": "A", "price_cents": 1, "stock": 1 });
     item[field] = value.into();
     put("/v1/items/9", &item)
 }
 
-fn order_with(field: &str, value: impl Into<Value>) -> Ask {
+fn order_with(field: &str, value: impl Into<Value>) -> TestRequest {
     let mut order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
     order[field] = value.into();
     post("/v1/orders", &order)
@@ -59,24 +59,28 @@ async fn texts() {
         let body = json!({ "delta": 1, "reason": "received", "reference": reference });
         post("/v1/items/1/stock", &body)
     };
-    for (bytes_max, place, ask) in [
-        (TITLE_BYTES_MAX, "/title", &(|text| item_with("title", text)) as &dyn Fn(String) -> Ask),
+    for (bytes_max, place, request) in [
+        (
+            TITLE_BYTES_MAX,
+            "/title",
+            &(|text| item_with("title", text)) as &dyn Fn(String) -> TestRequest,
+        ),
         (TOPIC_BYTES_MAX, "/topic", &|text| item_with("topic", text)),
         (REFERENCE_BYTES_MAX, "/customer", &|text| order_with("customer", text)),
         (REFERENCE_BYTES_MAX, "/reference", &|text| order_with("reference", text)),
         (REFERENCE_BYTES_MAX, "/reference", &stock_with),
     ] {
         for bytes in [1, bytes_max - 1, bytes_max] {
-            expect(&store, ask("x".repeat(bytes)), None).await;
+            expect(&store, request("x".repeat(bytes)), None).await;
         }
         for bytes in [0, bytes_max + 1] {
-            expect(&store, ask("x".repeat(bytes)), Some(place)).await;
+            expect(&store, request("x".repeat(bytes)), Some(place)).await;
         }
         // The limit counts bytes, not characters.
-        expect(&store, ask("ü".repeat(bytes_max / 2)), None).await;
-        expect(&store, ask("ü".repeat(bytes_max / 2 + 1)), Some(place)).await;
+        expect(&store, request("ü".repeat(bytes_max / 2)), None).await;
+        expect(&store, request("ü".repeat(bytes_max / 2 + 1)), Some(place)).await;
         for control in ["a\u{0}b", "a\u{7f}b", "a\u{85}b", "\n"] {
-            expect(&store, ask(control.to_owned()), Some(place)).await;
+            expect(&store, request(control.to_owned()), Some(place)).await;
         }
     }
     let title = "日本語 – “Ünïcödé” 📚";
@@ -129,7 +133,7 @@ async fn quantities_prices_and_lines() {
     let place = "/lines/0/expected_price_cents";
     expect(&store, order_with("lines", line(AMOUNT_MAX + 1)), Some(place)).await;
     let reply = store.send(order_with("lines", line(AMOUNT_MAX))).await;
-    reply.problem(Code::WrongState, Some(WriteOutcome::NotApplied));
+    reply.problem(Code::PriceChanged, Some(WriteOutcome::NotApplied));
 
     let lines = |count| vec![json!({ "item": 9, "quantity": 1 }); count];
     for count in [1, ORDER_LINES_MAX - 1, ORDER_LINES_MAX] {
@@ -141,7 +145,7 @@ async fn quantities_prices_and_lines() {
 }
 
 #[tokio::test]
-async fn an_order_that_costs_more_than_can_be_counted_is_refused_whole() {
+async fn order_with_total_overflow_is_refused() {
     let store = Store::start().await;
     for id in 100..125 {
         let item =
@@ -172,7 +176,7 @@ async fn item_numbers() {
     let page = store.get("/v1/items?limit=1000").await.json();
     let ids: Vec<_> = page["items"].as_array().unwrap().iter().map(|i| i["id"].clone()).collect();
     assert_eq!(ids, [json!(0), json!(1), json!(2), json!(3), json!(u64::MAX)]);
-    // A cursor can stand on either end of the numbers.
+    // Cursors work at both ends of the range.
     for (sort, last) in [("-id", 0), ("id", u64::MAX)] {
         let (mut path, mut seen) = (format!("/v1/items?sort={sort}&limit=1"), Vec::new());
         loop {
@@ -196,12 +200,12 @@ async fn keys() {
         assert!(!reply.replayed());
         assert!(store.send(buy(1, 1).key(&key)).await.replayed());
     }
-    let before = store.mark();
+    let before = store.position();
     for key in [String::new(), "k".repeat(IDEMPOTENCY_KEY_BYTES_MAX + 1)] {
         let reply = store.send(buy(1, 1).key(&key)).await;
         reply.problem(Code::Malformed, Some(WriteOutcome::NotApplied));
     }
-    assert_eq!(store.mark(), before);
+    assert_eq!(store.position(), before);
     assert_eq!(store.item(1).await["stock"], 6);
 }
 
@@ -220,7 +224,7 @@ async fn pages() {
     for limit in [1, PAGE_LIMIT_MAX - 1, PAGE_LIMIT_MAX] {
         assert_eq!(rows(&format!("/v1/items?limit={limit}")).await, (limit, true));
     }
-    // A page that is full and the last has no next one.
+    // A full last page has no cursor.
     assert_eq!(rows("/v1/items?topic=Many&limit=1000").await, (PAGE_LIMIT_MAX, false));
     assert_eq!(rows("/v1/items?topic=Many&limit=999").await, (PAGE_LIMIT_MAX - 1, true));
     for limit in [0, PAGE_LIMIT_MAX + 1] {
@@ -241,14 +245,14 @@ async fn pages() {
 async fn batches() {
     let mut settings = settings();
     settings.body_limit_bytes = 8 << 20;
-    let store = Store::with(settings).await;
+    let store = Store::start_with(settings).await;
     expect(&store, item_with("stock", AMOUNT_MAX), None).await;
     let order = |lines: usize| json!({ "lines": vec![json!({ "item": 9, "quantity": 1 }); lines] });
     let batch = |atomic: bool, orders: &[Value]| {
         post("/v1/orders/batch", &json!({ "atomic": atomic, "orders": orders }))
     };
-    let placed = async |ask: Ask| {
-        let reply = store.send(ask).await;
+    let placed = async |request: TestRequest| {
+        let reply = store.send(request).await;
         assert_eq!(reply.status, 200, "{reply:?}");
         let results = reply.json()["results"].as_array().unwrap().clone();
         assert!(results.iter().all(|result| result["status"] == "placed"), "{results:?}");
@@ -259,8 +263,8 @@ async fn batches() {
             assert_eq!(placed(batch(atomic, &vec![order(1); count])).await, count);
         }
         for count in [0, BATCH_ORDERS_MAX + 1] {
-            let ask = batch(atomic, &vec![order(1); count]);
-            expect(&store, ask, Some("/orders")).await;
+            let request = batch(atomic, &vec![order(1); count]);
+            expect(&store, request, Some("/orders")).await;
         }
         let full = vec![order(ORDER_LINES_MAX); BATCH_LINES_MAX / ORDER_LINES_MAX];
         assert_eq!(placed(batch(atomic, &full)).await, full.len());
@@ -294,19 +298,19 @@ async fn batches() {
             assert_eq!(placed(batch(atomic, &keyed(bytes))).await, 1);
         }
         for bytes in [0, IDEMPOTENCY_KEY_BYTES_MAX + 1] {
-            let before = store.mark();
+            let before = store.position();
             let reply = store.send(batch(atomic, &keyed(bytes))).await;
             reply.problem(Code::Malformed, Some(WriteOutcome::NotApplied));
-            assert_eq!(store.mark(), before);
+            assert_eq!(store.position(), before);
         }
     }
 }
 
 #[tokio::test]
-async fn orders_in_a_batch_as_configured_and_how_long_changes_may_be_waited_for() {
+async fn configured_batch_size_and_wait_time() {
     let mut settings = settings();
     settings.max_batch_orders = 3;
-    let store = Store::with(settings).await;
+    let store = Store::start_with(settings).await;
     let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
     let batch =
         |count| post("/v1/orders/batch", &json!({ "atomic": true, "orders": vec![&order; count] }));
@@ -314,7 +318,7 @@ async fn orders_in_a_batch_as_configured_and_how_long_changes_may_be_waited_for(
         expect(&store, batch(count), None).await;
     }
     expect(&store, batch(4), Some("/orders")).await;
-    // There are changes since 0: nobody waits.
+    // There are changes since 0, so the request does not wait.
     for wait_ms in [0, 9_999, 10_000] {
         let path = format!("/v1/changes?after=0&wait_ms={wait_ms}");
         assert_eq!(store.get(&path).await.status, 200);
@@ -326,34 +330,34 @@ async fn orders_in_a_batch_as_configured_and_how_long_changes_may_be_waited_for(
 async fn bodies() {
     let mut settings = settings();
     settings.body_limit_bytes = 500;
-    let store = Store::with(settings).await;
+    let store = Store::start_with(settings).await;
     let order = |bytes: usize| {
         let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] }).to_string();
         order.clone() + &" ".repeat(bytes - order.len())
     };
     for bytes in [499, 500] {
-        expect(&store, ask("POST", "/v1/orders").json(&order(bytes)), None).await;
+        expect(&store, request("POST", "/v1/orders").json(&order(bytes)), None).await;
     }
     for bytes in [501, 100_000] {
-        let before = store.mark();
-        // Known in advance, and only when it arrives.
+        let before = store.position();
+        // With a declared length, and without one.
         let chunks = order(bytes).into_bytes().chunks(100).map(<[u8]>::to_vec).collect::<Vec<_>>();
         let stream = futures_util::stream::iter(chunks.into_iter().map(Ok::<_, std::io::Error>));
-        let streamed = ask("POST", "/v1/orders")
+        let streamed = request("POST", "/v1/orders")
             .header("content-type", "application/json")
             .body(axum::body::Body::from_stream(stream));
-        for ask in [ask("POST", "/v1/orders").json(&order(bytes)), streamed] {
-            let reply = store.send(ask).await;
+        for request in [request("POST", "/v1/orders").json(&order(bytes)), streamed] {
+            let reply = store.send(request).await;
             reply.problem(Code::TooLarge, Some(WriteOutcome::NotApplied));
         }
-        assert_eq!(store.mark(), before);
+        assert_eq!(store.position(), before);
     }
-    // A body that nobody reads harms nobody.
+    // A handler without a body ignores the limit.
     let reply = store.send(get("/v1/items/1").body("x".repeat(100_000))).await;
     assert_eq!(reply.status, 200);
 }
 
-/// The node behind a real listener with these limits.
+/// A listener for the node.
 struct Listening {
     address: std::net::SocketAddr,
     served: tokio::task::JoinHandle<std::io::Result<()>>,
@@ -364,11 +368,11 @@ impl Listening {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let never = std::future::pending();
-        let served = tokio::spawn(serve(listener, store.app.clone(), limits, never, PATIENCE));
+        let served = tokio::spawn(serve(listener, store.app.clone(), limits, never, TIMEOUT));
         Self { address, served }
     }
 
-    /// The status of a reply and its problem document, if it is one.
+    /// Sends a request. Returns the status and the problem document, if the reply is one.
     async fn send(&self, head: &str, body: &str) -> (u16, Option<Problem>) {
         let mut stream = TcpStream::connect(self.address).await.unwrap();
         stream.write_all(format!("{head}\r\n{body}").as_bytes()).await.unwrap();
@@ -384,8 +388,8 @@ impl Drop for Listening {
 
 async fn read_reply(stream: &mut TcpStream) -> (u16, Option<Problem>) {
     let mut bytes = Vec::new();
-    let read = tokio::time::timeout(PATIENCE, stream.read_to_end(&mut bytes)).await;
-    read.expect("the server answers and closes").unwrap();
+    let read = tokio::time::timeout(TIMEOUT, stream.read_to_end(&mut bytes)).await;
+    read.expect("the server replies and closes the connection").unwrap();
     let text = String::from_utf8(bytes).unwrap();
     let (head, body) = text.split_once("\r\n\r\n").unwrap_or_else(|| panic!("{text:?}"));
     let status = head.split(' ').nth(1).unwrap().parse().unwrap();
@@ -395,11 +399,11 @@ async fn read_reply(stream: &mut TcpStream) -> (u16, Option<Problem>) {
 
 const ORDER: &str = r#"{"lines":[{"item":1,"quantity":1}]}"#;
 
-/// The head of an order, with this target and these lines more.
+/// The head of a request for an order, with additional header lines.
 fn order_head(target: &str, more: &str) -> String {
     format!(
-        "POST {target} HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-type: application/json\r\n\
-         content-length: {}\r\n{more}",
+        "POST {target} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\
+         content-type: application/json\r\ncontent-length: {}\r\n{more}",
         ORDER.len()
     )
 }
@@ -407,7 +411,7 @@ fn order_head(target: &str, more: &str) -> String {
 fn expect_headers_too_large((status, problem): (u16, Option<Problem>)) {
     let problem = problem.expect("a problem document");
     assert_eq!((status, problem.code.as_str()), (431, "headers_too_large"));
-    assert_eq!(problem.outcome, Some(WriteOutcome::NotApplied), "it was a write");
+    assert_eq!(problem.outcome, Some(WriteOutcome::NotApplied), "the request is a write");
 }
 
 #[tokio::test]
@@ -417,7 +421,7 @@ async fn headers_and_targets() {
     let limits = Limits { header_bytes_max: BYTES_MAX, header_count_max: 20, ..Limits::default() };
     let listening = Listening::start(&store, limits).await;
 
-    // As the listener counts: the target, and of each header name, value and four bytes.
+    // The listener counts the target, and for each header its name, its value and four bytes.
     let fixed: usize = order_head("", "").lines().skip(1).map(|line| line.len() + 2).sum();
     let padded = |bytes: usize| {
         let rest = bytes - fixed - "/v1/orders".len() - "a: \r\n".len();
@@ -426,12 +430,12 @@ async fn headers_and_targets() {
     for bytes in [BYTES_MAX - 1, BYTES_MAX] {
         assert_eq!(listening.send(&padded(bytes), ORDER).await.0, 201, "{bytes}");
     }
-    let before = store.mark();
-    // A little more is counted by us, much more by hyper.
+    let before = store.position();
+    // Slightly larger heads are refused by the listener, much larger ones by hyper.
     for bytes in [BYTES_MAX + 1, 2 * BYTES_MAX, 10 * BYTES_MAX] {
         expect_headers_too_large(listening.send(&padded(bytes), ORDER).await);
     }
-    assert_eq!(store.mark(), before);
+    assert_eq!(store.position(), before);
 
     let counted = |count: usize| {
         let more = (4..count).map(|n| format!("h{n}: x\r\n")).collect::<String>();
@@ -440,11 +444,11 @@ async fn headers_and_targets() {
     for count in [19, 20] {
         assert_eq!(listening.send(&counted(count), ORDER).await.0, 201, "{count}");
     }
-    let before = store.mark();
+    let before = store.position();
     for count in [21, 100, 101, 1000] {
         expect_headers_too_large(listening.send(&counted(count), ORDER).await);
     }
-    assert_eq!(store.mark(), before);
+    assert_eq!(store.position(), before);
 
     let target = |bytes: usize| {
         let rest = bytes - fixed - "/v1/orders?x=".len();
@@ -452,24 +456,24 @@ async fn headers_and_targets() {
     };
     for bytes in [BYTES_MAX - 1, BYTES_MAX] {
         let (status, problem) = listening.send(&target(bytes), ORDER).await;
-        let problem = problem.expect("the handler knows no such parameter");
+        let problem = problem.expect("the parameter is unknown");
         assert_eq!((status, problem.code.as_str()), (400, "malformed"));
     }
-    // The last is longer than hyper's own limit on a target, which answers 414 then.
+    // The last target is also above the limit of hyper, whose own reply would be 414.
     for bytes in [BYTES_MAX + 1, 10 * BYTES_MAX] {
         expect_headers_too_large(listening.send(&target(bytes), ORDER).await);
     }
-    assert_eq!(store.mark(), before);
+    assert_eq!(store.position(), before);
 }
 
 #[tokio::test]
-async fn a_body_of_a_length_that_is_too_much_is_refused_on_the_wire() {
+async fn body_over_the_limit_is_refused_by_listener() {
     let mut settings = settings();
     settings.body_limit_bytes = ORDER.len();
-    let store = Store::with(super::store::settings()).await;
-    let listening = Listening::start(&store.again(settings), Limits::default()).await;
+    let store = Store::start_with(super::store::settings()).await;
+    let listening = Listening::start(&store.with_settings(settings), Limits::default()).await;
     assert_eq!(listening.send(&order_head("/v1/orders", ""), ORDER).await.0, 201);
-    let before = store.mark();
+    let before = store.position();
     let head = order_head("/v1/orders", "");
     let length = |length: usize| format!("content-length: {length}\r\n");
     let longer = head.replace(&length(ORDER.len()), &length(ORDER.len() + 1));
@@ -477,16 +481,16 @@ async fn a_body_of_a_length_that_is_too_much_is_refused_on_the_wire() {
     let problem = problem.expect("a problem document");
     assert_eq!((status, problem.code.as_str()), (413, "too_large"));
     assert_eq!(problem.outcome, Some(WriteOutcome::NotApplied));
-    assert_eq!(store.mark(), before);
+    assert_eq!(store.position(), before);
 }
 
-/// The client sends all of its body before it reads anything, as most do.
+/// Most clients send the whole body before they read the reply.
 #[tokio::test]
 async fn refusal_reaches_a_client_that_still_sends() {
     const BYTES: usize = 12 << 20;
     let store = Store::start().await;
     let listening = Listening::start(&store, Limits::default()).await;
-    let before = store.mark();
+    let before = store.position();
     for (target, kind, code) in [
         ("/v1/orders", "application/json", Code::TooLarge),
         ("/v1/orders", "text/plain", Code::UnsupportedMediaType),
@@ -500,17 +504,17 @@ async fn refusal_reaches_a_client_that_still_sends() {
         );
         stream.write_all(head.as_bytes()).await.unwrap();
         stream.write_all(&vec![b' '; BYTES]).await.unwrap_or_else(|e| panic!("{target}: {e}"));
-        // The connection is still good for the next request.
+        // The connection accepts another request.
         let next = "GET /livez HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n";
         stream.write_all(next.as_bytes()).await.unwrap();
         let mut text = String::new();
-        let read = tokio::time::timeout(PATIENCE, stream.read_to_string(&mut text)).await;
-        read.expect("the server answers and closes").unwrap();
+        let read = tokio::time::timeout(TIMEOUT, stream.read_to_string(&mut text)).await;
+        read.expect("the server replies and closes the connection").unwrap();
         assert!(text.starts_with(&format!("HTTP/1.1 {}", code.status().as_u16())), "{text}");
         assert!(text.contains(&format!("\"code\":\"{}\"", code.as_str())), "{text}");
         assert!(text.ends_with("{\"status\":\"ok\"}"), "{text}");
     }
-    assert_eq!(store.mark(), before);
+    assert_eq!(store.position(), before);
 }
 
 #[tokio::test]
@@ -525,7 +529,7 @@ async fn body_over_the_limit_is_refused_before_it_is_sent() {
     };
     let (status, problem) = listening.send(&head(12 << 20), "").await;
     assert_eq!((status, problem.expect("a problem").code.as_str()), (413, "too_large"));
-    // One within it is asked for.
+    // A body within the limit is requested.
     let mut stream = TcpStream::connect(listening.address).await.unwrap();
     let fits = format!("{}connection: close\r\n\r\n", head(ORDER.len()));
     stream.write_all(fits.as_bytes()).await.unwrap();
@@ -541,7 +545,7 @@ async fn connections() {
     let store = Store::start().await;
     let listening =
         Listening::start(&store, Limits { max_connections: 2, ..Limits::default() }).await;
-    // One below the bound, and one at it; both stay open.
+    // The connections below and at the limit stay open.
     let mut open = Vec::new();
     for _ in 0..2 {
         let mut stream = TcpStream::connect(listening.address).await.unwrap();
@@ -551,12 +555,12 @@ async fn connections() {
         assert_eq!(&first, b"HTTP/1.1 200");
         open.push(stream);
     }
-    let before = store.mark();
+    let before = store.position();
     let (status, problem) = listening.send(&order_head("/v1/orders", ""), ORDER).await;
     let problem = problem.expect("a problem document");
     assert_eq!((status, problem.code.as_str()), (503, "overloaded"));
-    assert_eq!(problem.outcome, Some(WriteOutcome::NotApplied), "nobody has read it");
-    assert_eq!(store.mark(), before);
+    assert_eq!(problem.outcome, Some(WriteOutcome::NotApplied), "the request was not read");
+    assert_eq!(store.position(), before);
 }
 
 #[tokio::test]
@@ -569,38 +573,38 @@ async fn requests_of_one_address() {
     };
     let mut settings = settings();
     settings.rate_limit = Some(RateLimit::with_clock(limit, || Duration::ZERO));
-    let limited = store.again(settings);
+    let limited = store.with_settings(settings);
     let limits = Limits { tell_peer: true, ..Limits::default() };
     let listening = Listening::start(&limited, limits).await;
     for _ in 0..2 {
         assert_eq!(listening.send(&order_head("/v1/orders", ""), ORDER).await.0, 201);
     }
-    let before = store.mark();
+    let before = store.position();
     let (status, problem) = listening.send(&order_head("/v1/orders", ""), ORDER).await;
     assert_eq!((status, problem.unwrap().code.as_str()), (429, "rate_limited"));
-    assert_eq!(store.mark(), before);
-    // Its address was told: who comes without one has a bucket of his own.
+    assert_eq!(store.position(), before);
+    // The listener passes the address on: a request without one has its own bucket.
     assert_eq!(limited.get("/v1/topics").await.status, 200);
 }
 
 #[tokio::test]
 async fn requests_at_once() {
     const MOST: usize = 3;
-    let volume = HeldVolume::default();
-    let store = Store::on(std::sync::Arc::new(volume.clone()), settings()).await;
-    store.fill().await;
+    let volume = PausableVolume::default();
+    let store = Store::start_empty(std::sync::Arc::new(volume.clone()), settings()).await;
+    store.add_items().await;
     let mut few = settings();
     few.max_in_flight = MOST;
-    let few = store.again(few);
-    volume.hold();
+    let few = store.with_settings(few);
+    volume.pause_syncs();
     let held = futures_util::future::join_all((0..MOST).map(|_| few.send(buy(1, 1))));
     let one_more = async {
-        // All are in hand once a read finds no room.
+        // All writes are in flight once a read is refused.
         while few.get("/v1/cluster").await.status != 503 {
             tokio::task::yield_now().await;
         }
         let refused = few.send(buy(1, 1)).await;
-        volume.release();
+        volume.resume_syncs();
         refused
     };
     let (held, refused) = tokio::join!(held, one_more);

@@ -1,4 +1,4 @@
-//! The document against the router, the checks' limits and what is really answered.
+//! Compares the OpenAPI document with the router, the checked limits and the replies.
 
 use std::collections::BTreeSet;
 
@@ -6,15 +6,16 @@ use http::header::{ALLOW, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYP
 use serde_json::{Value, json};
 
 use super::{
-    super::{methods_of, openapi::DOCUMENT, routes},
-    store::{Store, ask},
+    super::{document::DOCUMENT, methods_of, routes},
+    store::{Store, post, request},
 };
 use crate::{
     api::{
         AMOUNT_MAX, BATCH_ORDERS_MAX, CANCEL_REASON_BYTES_MAX, IDEMPOTENCY_KEY_BYTES_MAX,
-        ORDER_LINES_MAX, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
-        RESERVATION_TTL_SECONDS_DEFAULT, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX,
-        policy_range as range,
+        IMPORT_MAP_BYTES_MAX, LABEL_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX,
+        METADATA_VALUE_BYTES_MAX, MemberChange, ORDER_LINES_MAX, PAGE_LIMIT_DEFAULT,
+        PAGE_LIMIT_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX, RESERVATION_TTL_SECONDS_DEFAULT,
+        RETURNED_UNITS_MAX, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX, policy_range as range,
     },
     http::problem::Code,
 };
@@ -31,7 +32,7 @@ fn documented() -> BTreeSet<String> {
     operations.collect()
 }
 
-/// The path with numbers for what it leaves open.
+/// The path with 1 for each parameter.
 fn filled(path: &str) -> String {
     path.split('/')
         .map(|part| if part.starts_with('{') { "1" } else { part })
@@ -40,15 +41,15 @@ fn filled(path: &str) -> String {
 }
 
 #[tokio::test]
-async fn the_document_has_every_route_and_nothing_else() {
+async fn document_lists_exactly_the_routes() {
     let store = Store::start().await;
     let mut routed = BTreeSet::new();
     for path in routes().paths {
-        // A method that nobody takes is told what the path does take.
-        let reply = store.send(ask("BREW", &filled(&path))).await;
+        // The reply to an unknown method lists the methods of the path.
+        let reply = store.send(request("BREW", &filled(&path))).await;
         reply.problem(Code::MethodNotAllowed, Some(crate::api::WriteOutcome::NotApplied));
         let allow: Vec<_> = reply.header(ALLOW.as_str()).split(',').map(str::trim).collect();
-        // The original's paths are documented once, with their slash.
+        // Legacy paths are documented once, with their trailing slash.
         let slashed = format!("{path}/");
         let path = if routes().paths.contains(&slashed) { slashed } else { path };
         let methods = allow.iter().filter(|method| **method != "HEAD");
@@ -58,10 +59,11 @@ async fn the_document_has_every_route_and_nothing_else() {
 }
 
 #[test]
-fn the_methods_of_a_path_are_told_without_a_node() {
+fn methods_of_a_path_need_no_node() {
     for (path, methods) in [
         ("/v1/orders/batch", Some("POST")),
-        ("/v1/orders/5", Some("GET, HEAD")),
+        ("/v1/orders/5", Some("GET, PATCH, HEAD")),
+        ("/v1/orders/5/return", Some("POST")),
         ("/v1/items/5", Some("DELETE, GET, PATCH, PUT, HEAD")),
         ("/buy/5", Some("GET")),
         ("/buy/5/", Some("GET")),
@@ -75,7 +77,7 @@ fn the_methods_of_a_path_are_told_without_a_node() {
 }
 
 #[test]
-fn the_limits_are_those_that_are_checked() {
+fn document_has_the_checked_limits() {
     let field = |shape: &str, field: &str, limit: &str| {
         DOCUMENT["components"]["schemas"][shape]["properties"][field][limit].clone()
     };
@@ -103,6 +105,20 @@ fn the_limits_are_those_that_are_checked() {
         ("NewOrderLine", "quantity", "minimum", 1),
         ("NewOrderLine", "quantity", "maximum", QUANTITY_MAX),
         ("NewOrderLine", "expected_price_cents", "maximum", AMOUNT_MAX),
+        ("NewOrderLine", "unit_price_cents", "maximum", AMOUNT_MAX),
+        ("NewOrderLine", "discount_cents", "maximum", AMOUNT_MAX),
+        ("NewOrder", "discount_cents", "maximum", AMOUNT_MAX),
+        ("NewOrder", "shipping_cents", "maximum", AMOUNT_MAX),
+        ("NewOrder", "tax_cents", "maximum", AMOUNT_MAX),
+        ("NewBatchOrder", "discount_cents", "maximum", AMOUNT_MAX),
+        ("NewBatchOrder", "shipping_cents", "maximum", AMOUNT_MAX),
+        ("NewBatchOrder", "tax_cents", "maximum", AMOUNT_MAX),
+        ("ConfirmReservation", "lines", "maxItems", ORDER_LINES_MAX as u64),
+        ("ConfirmReservation", "discount_cents", "maximum", AMOUNT_MAX),
+        ("ConfirmReservation", "shipping_cents", "maximum", AMOUNT_MAX),
+        ("ConfirmReservation", "tax_cents", "maximum", AMOUNT_MAX),
+        ("ConfirmedLine", "unit_price_cents", "maximum", AMOUNT_MAX),
+        ("ConfirmedLine", "discount_cents", "maximum", AMOUNT_MAX),
         ("CancelOrder", "reason", "maxLength", CANCEL_REASON_BYTES_MAX as u64),
         ("NewReservation", "lines", "maxItems", ORDER_LINES_MAX as u64),
         ("NewReservation", "ttl_seconds", "minimum", 1),
@@ -117,6 +133,29 @@ fn the_limits_are_those_that_are_checked() {
     ] {
         assert_eq!(field(shape, name, limit), json!(checked), "{shape}.{name}: {limit}");
     }
+    for (shape, name, limit, checked) in [
+        ("PutItem", "backorder_limit", "maximum", AMOUNT_MAX),
+        ("NewItem", "backorder_limit", "maximum", AMOUNT_MAX),
+        ("PatchItem", "backorder_limit", "maximum", AMOUNT_MAX),
+        ("PatchItem", "stock", "maximum", AMOUNT_MAX),
+        ("NewOrderLine", "sku", "maxLength", SKU_BYTES_MAX as u64),
+        ("PatchOrder", "label", "maxLength", LABEL_BYTES_MAX as u64),
+        ("ReturnOrder", "lines", "maxItems", ORDER_LINES_MAX as u64),
+        ("ReturnOrder", "refund_cents", "maximum", AMOUNT_MAX),
+        ("ReturnOrder", "reason", "maxLength", CANCEL_REASON_BYTES_MAX as u64),
+        ("ReturnedLine", "quantity", "minimum", 1),
+        ("ReturnedLine", "quantity", "maximum", RETURNED_UNITS_MAX),
+        ("ExtendReservation", "ttl_seconds", "minimum", 1),
+        ("ExtendReservation", "ttl_seconds", "default", RESERVATION_TTL_SECONDS_DEFAULT),
+        ("MemberChange", "member", "maxLength", MemberChange::MEMBER_BYTES_MAX as u64),
+        ("EraseCustomer", "customer", "maxLength", REFERENCE_BYTES_MAX as u64),
+    ] {
+        assert_eq!(field(shape, name, limit), json!(checked), "{shape}.{name}: {limit}");
+    }
+    let metadata = &DOCUMENT["components"]["schemas"]["Metadata"];
+    assert_eq!(metadata["maxProperties"], json!(METADATA_ENTRIES_MAX));
+    assert_eq!(metadata["propertyNames"]["maxLength"], json!(METADATA_KEY_BYTES_MAX));
+    assert_eq!(metadata["additionalProperties"]["maxLength"], json!(METADATA_VALUE_BYTES_MAX));
     for (name, range) in [
         ("key_retention_hours", range::KEY_RETENTION_HOURS),
         ("key_limit", range::KEY_LIMIT),
@@ -136,17 +175,81 @@ fn the_limits_are_those_that_are_checked() {
     let limit = &parameter("/v1/items", "get", "limit")["schema"];
     assert_eq!(limit["maximum"], json!(PAGE_LIMIT_MAX));
     assert_eq!(limit["default"], json!(PAGE_LIMIT_DEFAULT));
-    assert_eq!(parameter("/v1/items/{id}", "put", "id")["schema"]["maximum"], json!(u64::MAX));
+    assert_eq!(parameter("/v1/items/{id}", "put", "id")["schema"]["maximum"], json!(i64::MAX));
+    let map = &parameter("/v1/import", "post", "map")["schema"];
+    assert_eq!(map["maxLength"], json!(IMPORT_MAP_BYTES_MAX));
 }
 
 fn parameter(path: &str, method: &str, name: &str) -> Value {
     let parameters = DOCUMENT["paths"][path][method]["parameters"].as_array().unwrap();
-    parameters.iter().find(|parameter| parameter["name"] == name).unwrap().clone()
+    let mut parameters = parameters.iter().map(resolved);
+    parameters.find(|parameter| parameter["name"] == name).unwrap().clone()
 }
 
-/// What a client sends is read strictly, and the document says so.
+/// The component that a reference names, or the value itself.
+fn resolved(value: &Value) -> &Value {
+    let component = value["$ref"].as_str().and_then(|place| DOCUMENT.pointer(&place[1..]));
+    component.unwrap_or(value)
+}
+
+/// A new endpoint with a body needs an example in `document/examples.rs`. Path parameters are 1 in
+/// most examples, so each is sent to a store with one order and one reservation.
+#[tokio::test]
+async fn example_of_each_body_is_accepted() {
+    for (path, item) in DOCUMENT["paths"].as_object().unwrap() {
+        for (method, operation) in item.as_object().unwrap() {
+            let Some(content) = operation["requestBody"]["content"].as_object() else { continue };
+            let parts = path.split('/').map(|part| match part.trim_matches(['{', '}']) {
+                name if name != part => parameter(path, method, name)["example"].to_string(),
+                _ => part.to_owned(),
+            });
+            let path = parts.collect::<Vec<_>>().join("/");
+            for (kind, media) in content {
+                let body = match &media["example"] {
+                    Value::String(text) => text.clone(),
+                    example => example.to_string(),
+                };
+                let store = Store::start().await;
+                let lines = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
+                for path in ["/v1/orders", "/v1/reservations"] {
+                    assert_eq!(store.send(post(path, &lines)).await.status, 201, "{path}");
+                }
+                let sent = request(&method.to_uppercase(), &path).header(CONTENT_TYPE, kind);
+                let reply = store.send(sent.body(body)).await;
+                assert!(reply.status.is_success(), "{method} {path} {kind}: {reply:?}");
+            }
+        }
+    }
+}
+
 #[test]
-fn bodies_take_no_other_fields() {
+fn document_suits_generated_clients() {
+    let text = DOCUMENT.to_string();
+    assert!(!text.contains("uint64"), "generators do not know this format");
+    assert!(text.len() < 200_000, "{} bytes: common parts are shared", text.len());
+    let schemas = &DOCUMENT["components"]["schemas"];
+    assert_eq!(schemas["Order"]["properties"]["placed_at"]["format"], "date-time");
+    assert_eq!(schemas["Order"]["properties"]["total_cents"]["format"], "int64");
+    // Later versions may add codes, and generated clients refuse unknown values of an enum.
+    let code = &schemas["Problem"]["properties"]["code"];
+    assert_eq!((&code["type"], &code["enum"]), (&json!("string"), &Value::Null));
+    assert!(code["description"].as_str().unwrap().contains("`price_changed`"), "{code}");
+    assert!(schemas["Problem"]["properties"]["lines"].is_object());
+    assert_eq!(parameter("/v1/items", "get", "in_stock")["schema"], json!({ "type": "boolean" }));
+    for rust in ["[`", "`]", "```", "::", "later versions added"] {
+        assert!(
+            !text.contains(rust),
+            "a description has {rust:?}, which is meant for Rust programs"
+        );
+    }
+    let level = &parameter("/v1/items", "get", "consistency")["schema"];
+    assert_eq!(level["$ref"], "#/components/schemas/Consistency");
+    assert_eq!(DOCUMENT["security"], json!([]));
+}
+
+/// Bodies are parsed strictly, and the document must say so.
+#[test]
+fn body_schemas_refuse_unknown_fields() {
     let mut seen = 0;
     for (path, item) in DOCUMENT["paths"].as_object().unwrap() {
         for method in METHODS {
@@ -161,7 +264,7 @@ fn bodies_take_no_other_fields() {
 }
 
 #[tokio::test]
-async fn the_document_is_served() {
+async fn document_is_served() {
     let store = Store::start().await;
     let reply = store.get("/openapi.json").await;
     assert_eq!(
@@ -173,14 +276,14 @@ async fn the_document_is_served() {
     assert_eq!(document["openapi"], "3.1.0");
 }
 
-/// What stands between quotes after `name=`.
+/// The values of an attribute in the page.
 fn named<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
     let start = format!("{name}=\"");
     page.split(&start).skip(1).filter_map(|rest| rest.split('"').next()).collect()
 }
 
 #[tokio::test]
-async fn the_page_has_all_that_it_needs_and_nothing_from_elsewhere() {
+async fn documentation_page_loads_local_files_only() {
     let store = Store::start().await;
     let page = store.get("/docs").await;
     assert_eq!(page.header(CONTENT_TYPE.as_str()), "text/html; charset=utf-8");

@@ -1,4 +1,4 @@
-//! `/v1/orders` where all is well, and what the state refuses of them.
+//! `/v1/orders`: valid requests and refusals by the state.
 
 use http::header::LOCATION;
 use serde_json::{Value, json};
@@ -8,12 +8,12 @@ use crate::{api::WriteOutcome, http::problem::Code};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
-fn order(lines: Value) -> super::store::Ask {
+fn order(lines: Value) -> super::store::TestRequest {
     post("/v1/orders", &json!({ "lines": lines }))
 }
 
 #[tokio::test]
-async fn an_order_takes_the_stock_and_can_be_read_again() {
+async fn order_reduces_stock() {
     let store = Store::start().await;
     let body = json!({
         "lines": [
@@ -45,18 +45,18 @@ async fn an_order_takes_the_stock_and_can_be_read_again() {
         (&json!(5), &json!(0))
     );
 
-    // Without a customer there is none, rather than an empty one.
+    // Without a customer the field is missing, not empty.
     let second = store.send(buy(1, 1)).await.json();
     assert_eq!(second["id"], 2);
     assert!(second.get("customer").is_none() && second.get("reference").is_none(), "{second}");
-    // An order keeps the title and the price of its day.
+    // An order keeps its title and price when the item changes.
     let renamed = json!({ "title": "Other", "topic": "A", "price_cents": 1 });
     assert_eq!(store.send(put("/v1/items/1", &renamed)).await.status, 200);
     assert_eq!(store.get("/v1/orders/2").await.json(), second);
 }
 
 #[tokio::test]
-async fn what_cannot_be_sold_whole_is_not_sold_at_all() {
+async fn order_is_refused_as_a_whole() {
     let store = Store::start().await;
     let before = store.contents().await;
     for (lines, code, line, item, requested, available) in [
@@ -70,7 +70,7 @@ async fn what_cannot_be_sold_whole_is_not_sold_at_all() {
             Some(2),
             Some(1),
         ),
-        // Lines of the same item count together, and the first of them is named.
+        // Lines of the same item are added up, and the error names the first.
         (
             json!([
                 { "item": 2, "quantity": 1 }, { "item": 1, "quantity": 6 },
@@ -93,7 +93,7 @@ async fn what_cannot_be_sold_whole_is_not_sold_at_all() {
         (
             json!([{ "item": 1, "quantity": 1 },
                 { "item": 2, "quantity": 1, "expected_price_cents": 199 }]),
-            Code::WrongState,
+            Code::PriceChanged,
             1,
             2,
             None,
@@ -104,17 +104,48 @@ async fn what_cannot_be_sold_whole_is_not_sold_at_all() {
         let problem = reply.problem(code, NOT_APPLIED);
         assert_eq!((problem.line, problem.item), (Some(line), Some(item)), "{lines}");
         assert_eq!((problem.requested, problem.available), (requested, available), "{lines}");
-        assert!(reply.index() > 0, "it was decided at an index");
+        assert!(reply.index() > 0, "the refusal has an index");
         assert_eq!(reply.header(LOCATION.as_str()), "");
         assert_eq!(store.contents().await, before, "{lines}");
     }
-    // The last piece is sold once.
+    // The last unit is sold once.
     assert_eq!(store.send(buy(2, 1)).await.status, 201);
     store.send(buy(2, 1)).await.problem(Code::OutOfStock, NOT_APPLIED);
 }
 
 #[tokio::test]
-async fn stock_is_sold_once_however_many_want_it_at_once() {
+async fn refusal_lists_every_refused_line() {
+    let store = Store::start().await;
+    let lines = json!([
+        { "item": 3, "quantity": 2 }, { "item": 1, "quantity": 1 },
+        { "item": 2, "quantity": 1, "expected_price_cents": 199 }, { "item": 99, "quantity": 1 },
+    ]);
+    let reservation = post("/v1/reservations", &json!({ "lines": lines }));
+    for request in [order(lines.clone()), reservation] {
+        let reply = store.send(request).await;
+        let problem = reply.problem(Code::PriceChanged, NOT_APPLIED);
+        assert_eq!((problem.line, problem.item), (Some(2), Some(2)));
+        assert!(problem.detail.contains("item 99") && problem.detail.contains("item 3"));
+        let body = reply.json();
+        assert_eq!(body["price_cents"], 200);
+        assert_eq!(
+            body["lines"],
+            json!([
+                { "line": 2, "item": 2, "code": "price_changed", "price_cents": 200 },
+                { "line": 3, "item": 99, "code": "not_found" },
+                { "line": 0, "item": 3, "code": "out_of_stock", "requested": 2, "available": 0 },
+            ])
+        );
+    }
+    let batch = json!({ "atomic": false, "orders": [{ "lines": lines }] });
+    let results = store.send(post("/v1/orders/batch", &batch)).await.json();
+    let problem = &results["results"][0]["problem"];
+    assert_eq!(problem["price_cents"], 200, "{results}");
+    assert_eq!(problem["lines"].as_array().map(Vec::len), Some(3), "{results}");
+}
+
+#[tokio::test]
+async fn concurrent_orders_never_oversell() {
     let store = Store::start().await;
     let asked = (0..40).map(|_| store.send(buy(1, 1)));
     let replies = futures_util::future::join_all(asked).await;
@@ -124,13 +155,13 @@ async fn stock_is_sold_once_however_many_want_it_at_once() {
     assert_eq!(ids, (1..=10).collect::<Vec<_>>());
     for refused in replies.iter().filter(|reply| reply.status != 201) {
         let problem = refused.problem(Code::OutOfStock, NOT_APPLIED);
-        assert_eq!(problem.available, Some(0), "refused only once all was sold");
+        assert_eq!(problem.available, Some(0), "refused although units are left");
     }
     assert_eq!(store.item(1).await["available"], 0);
 }
 
 #[tokio::test]
-async fn orders_are_listed_by_number_page_by_page_while_more_are_placed() {
+async fn order_listing_includes_new_orders() {
     let store = Store::start().await;
     for _ in 0..7 {
         assert_eq!(store.send(buy(1, 1)).await.status, 201);
@@ -154,7 +185,7 @@ async fn orders_are_listed_by_number_page_by_page_while_more_are_placed() {
 }
 
 #[tokio::test]
-async fn orders_are_found_by_item_customer_status_and_time() {
+async fn orders_are_filtered() {
     let store = Store::start().await;
     let mut placed = Vec::new();
     for (items, customer) in
@@ -175,12 +206,16 @@ async fn orders_are_found_by_item_customer_status_and_time() {
     assert_eq!(found("customer=ada").await, [1, 4]);
     assert_eq!(found("customer=A+%26+B&item=1").await, [2]);
     assert_eq!(found("customer=ada&item=2").await, [0u64; 0]);
+    assert_eq!(found("sort=-id").await, [4, 3, 2, 1]);
+    assert_eq!(found("customer=ada&sort=-id&limit=1").await, [4]);
+    assert_eq!(found("from=2020-01-01&sort=id").await, [1, 2, 3, 4]);
+    assert_eq!(found("to=2020-01-01").await, [0u64; 0]);
     assert_eq!(found("status=placed&customer=ada&limit=1").await, [1]);
     let page = store.get("/v1/orders?customer=ada&limit=1").await.json();
     let cursor = page["next_cursor"].as_str().unwrap();
     assert_eq!(found(&format!("customer=ada&limit=1&cursor={cursor}")).await, [4]);
 
-    // From a time on, itself included, and before a time, itself not.
+    // `from` is inclusive, `to` is exclusive.
     let at = |n: usize| placed[n]["placed_at"].as_str().unwrap();
     let ids = |holds: &dyn Fn(&str) -> bool| -> Vec<u64> {
         let held = placed.iter().filter(|o| holds(o["placed_at"].as_str().unwrap()));
@@ -198,4 +233,74 @@ async fn orders_are_found_by_item_customer_status_and_time() {
         assert_eq!(found(&format!("to={between}")).await, ids(&|o| parsed(o) <= time));
     }
     assert_eq!(found("from=1960-01-01T00:00:00Z&to=1970-01-01T00:00:00Z").await, [0u64; 0]);
+    // A date is its beginning in UTC, and an offset may arrive with a space in place of its plus.
+    assert_eq!(found("from=2001-01-01").await, ids(&|_| true));
+    assert_eq!(found("to=2001-01-01").await, [0u64; 0]);
+    assert_eq!(found("from=2001-01-01T00:00:00+01:00").await, ids(&|_| true));
+}
+
+#[tokio::test]
+async fn orders_are_found_by_reference() {
+    let store = Store::start().await;
+    for reference in ["web-17", "web-18", "web-17", "web 17 & 18"] {
+        let body = json!({ "lines": [{ "item": 1, "quantity": 1 }], "reference": reference });
+        assert_eq!(store.send(post("/v1/orders", &body)).await.status, 201);
+    }
+    assert_eq!(store.send(buy(1, 1)).await.status, 201);
+    let found = async |query: &str| -> (Vec<u64>, Option<String>) {
+        let page = store.get(&format!("/v1/orders?{query}")).await.json();
+        let rows = page["orders"].as_array().unwrap();
+        let ids = rows.iter().map(|order| order["id"].as_u64().unwrap()).collect();
+        (ids, page["next_cursor"].as_str().map(str::to_owned))
+    };
+    assert_eq!(found("reference=web-17").await, (vec![1, 3], None));
+    assert_eq!(found("reference=web+17+%26+18").await, (vec![4], None));
+    assert_eq!(found("reference=web").await, (vec![], None));
+    let (newest, cursor) = found("reference=web-17&sort=-id&limit=1").await;
+    assert_eq!(newest, [3]);
+    let rest = format!("reference=web-17&sort=-id&limit=1&cursor={}", cursor.unwrap());
+    assert_eq!(found(&rest).await, (vec![1], None));
+}
+
+#[tokio::test]
+async fn order_line_names_item_by_sku() {
+    let store = Store::start().await;
+    let item = json!({ "title": "T", "topic": "A", "price_cents": 100, "sku": "RR-1" });
+    assert_eq!(store.send(put("/v1/items/1", &item)).await.status, 200);
+    let lines = json!([{ "sku": "RR-1", "quantity": 2 }]);
+    let placed = store.send(order(lines.clone())).await;
+    assert_eq!((placed.status.as_u16(), &placed.json()["lines"][0]["item"]), (201, &json!(1)));
+    let reserved = store.send(post("/v1/reservations", &json!({ "lines": lines }))).await;
+    assert_eq!((reserved.status.as_u16(), &reserved.json()["lines"][0]["item"]), (201, &json!(1)));
+    let batch = json!({ "atomic": true, "orders": [{ "lines": lines }] });
+    let results = store.send(post("/v1/orders/batch", &batch)).await.json();
+    assert_eq!(results["results"][0]["order"]["lines"][0]["item"], 1);
+
+    let unknown = json!([{ "item": 1, "quantity": 1 }, { "sku": "none", "quantity": 1 }]);
+    let problem = store.send(order(unknown)).await.problem(Code::NotFound, NOT_APPLIED);
+    assert_eq!(problem.line, Some(1));
+    assert!(problem.detail.contains("none"), "{problem:?}");
+    for wrong in [json!([{ "quantity": 1 }]), json!([{ "item": 1, "sku": "RR-1", "quantity": 1 }])]
+    {
+        let problem = store.send(order(wrong)).await.problem(Code::Invalid, NOT_APPLIED);
+        assert_eq!(problem.errors[0].pointer, "/lines/0");
+    }
+}
+
+#[tokio::test]
+async fn backorders_are_accepted_up_to_the_limit() {
+    let store = Store::start().await;
+    let item = json!({ "title": "T", "topic": "A", "price_cents": 100, "backorder_limit": 5 });
+    assert_eq!(store.send(put("/v1/items/2", &item)).await.status, 200);
+    assert_eq!(store.send(buy(2, 4)).await.status, 201);
+    let item = store.item(2).await;
+    assert_eq!(
+        (&item["stock"], &item["available"], &item["backordered"]),
+        (&json!(0), &json!(0), &json!(3))
+    );
+    let problem = store.send(buy(2, 3)).await.problem(Code::OutOfStock, NOT_APPLIED);
+    assert_eq!((problem.requested, problem.available), (Some(3), Some(2)));
+    let delete = super::store::request("DELETE", "/v1/items/2");
+    let problem = store.send(delete).await.problem(Code::WrongState, NOT_APPLIED);
+    assert_eq!(problem.item, Some(2));
 }

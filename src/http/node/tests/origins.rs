@@ -1,6 +1,6 @@
-//! Web pages of other origins, against every route.
+//! Requests from web pages of other origins, for every route.
 
-use super::store::{Ask, Store, ask, buy, get, settings};
+use super::store::{Store, TestRequest, buy, get, request, settings};
 use crate::{
     api::{Problem, WriteOutcome},
     http::{
@@ -13,8 +13,8 @@ use crate::{
 
 const SHOP: &str = "https://shop.example";
 
-/// What browsers send for a page of another origin: on localhost and over TLS, on other addresses,
-/// and for a page that suppresses its address.
+/// The headers that browsers send for a page of another origin: on localhost and over TLS, on
+/// other addresses, and for a page that suppresses its address.
 const FOREIGN: [&[(&str, &str)]; 4] = [
     &[("sec-fetch-site", "cross-site")],
     &[("origin", "http://evil.example"), ("host", "127.0.0.1:8080")],
@@ -22,28 +22,29 @@ const FOREIGN: [&[(&str, &str)]; 4] = [
     &[("user-agent", "Mozilla/5.0 (X11)"), ("accept-language", "en"), ("host", "10.0.0.5:8080")],
 ];
 
-fn with(ask: Ask, headers: &[(&str, &str)]) -> Ask {
-    headers.iter().fold(ask, |ask, (name, value)| ask.header(name, *value))
+fn with(request: TestRequest, headers: &[(&str, &str)]) -> TestRequest {
+    headers.iter().fold(request, |request, (name, value)| request.header(name, *value))
 }
 
-/// Taken from the routes: a new one is checked here by itself. What changes something through a
-/// GET must be in `is_write`, or this finds the change.
+/// The routes come from the document, so new ones are included. A GET route that changes the
+/// state must be in `is_write`; otherwise this test detects the change.
 #[tokio::test]
 async fn foreign_page_changes_nothing_on_any_route() {
     let store = Store::start().await;
     let mut refused = 0;
     for (method, path) in operations() {
         for headers in FOREIGN {
-            let before = store.mark();
-            let reply = store.send(with(ask(method.as_str(), &path), headers)).await;
-            assert_eq!(store.mark(), before, "{method} {path} {headers:?}");
+            let before = store.position();
+            let reply = store.send(with(request(method.as_str(), &path), headers)).await;
+            assert_eq!(store.position(), before, "{method} {path} {headers:?}");
             if is_write(&method, &path) {
                 reply.problem(Code::CrossOrigin, Some(WriteOutcome::NotApplied));
                 refused += 1;
             }
         }
-        // A program's request gets as far as before.
-        let reply = store.send(ask(method.as_str(), &path).header("host", "shop.example")).await;
+        // Requests of programs are not refused.
+        let reply =
+            store.send(request(method.as_str(), &path).header("host", "shop.example")).await;
         let problem = serde_json::from_slice::<Problem>(&reply.body).ok();
         let code = problem.map(|problem| problem.code);
         assert_ne!(code.as_deref(), Some(Code::CrossOrigin.as_str()), "{method} {path}");
@@ -52,29 +53,29 @@ async fn foreign_page_changes_nothing_on_any_route() {
 }
 
 #[tokio::test]
-async fn own_page_and_named_origin_buy() {
+async fn own_page_and_allowed_origin_can_buy() {
     let own = [("origin", "http://127.0.0.1:8101"), ("host", "127.0.0.1:8101")];
     let origins = Origins::new(vec![SHOP.to_owned()], []);
-    let store = Store::with(Settings { origins, ..settings() }).await;
+    let store = Store::start_with(Settings { origins, ..settings() }).await;
     assert_eq!(store.send(with(buy(1, 1), &own)).await.status, 201);
     let shop = [("origin", SHOP), ("sec-fetch-site", "cross-site")];
     let sold = store.send(with(buy(1, 1), &shop)).await;
     assert_eq!((sold.status.as_u16(), sold.header("access-control-allow-origin")), (201, SHOP));
 }
 
-/// The change feed and errors are for its scripts, too.
+/// Its scripts can also read the change feed and errors.
 #[tokio::test]
-async fn named_origin_reads_every_reply() {
+async fn allowed_origin_reads_every_reply() {
     let origins = Origins::new(vec![SHOP.to_owned()], []);
-    let store = Store::with(Settings { origins, max_feeds: 0, ..settings() }).await;
-    for ask in [
+    let store = Store::start_with(Settings { origins, max_feeds: 0, ..settings() }).await;
+    for request in [
         get("/v1/items/1"),
         get("/v1/items/99"),
         get("/nowhere"),
         get("/v1/items").header("accept", "text/csv"),
         get("/v1/changes").header("accept", "text/event-stream"),
     ] {
-        let reply = store.send(ask.header("origin", SHOP)).await;
+        let reply = store.send(request.header("origin", SHOP)).await;
         assert_eq!(reply.header("access-control-allow-origin"), SHOP, "{reply:?}");
         assert_eq!(reply.header("vary"), "origin", "{reply:?}");
         for name in reply.headers.keys().map(http::HeaderName::as_str) {

@@ -3,7 +3,7 @@
 use http::header::ETAG;
 use serde_json::{Value, json};
 
-use super::store::{Ask, Store, ask, buy, get, post, put};
+use super::store::{Store, TestRequest, buy, get, post, put, request};
 use crate::{
     api::{Cluster, WriteOutcome},
     http::problem::Code,
@@ -17,12 +17,12 @@ async fn policy(store: &Store) -> (String, Value) {
     (reply.header(ETAG.as_str()).to_owned(), reply.json())
 }
 
-fn switch(on: bool) -> Ask {
+fn switch(on: bool) -> TestRequest {
     post("/v1/cluster/maintenance", &json!({ "on": on }))
 }
 
 #[tokio::test]
-async fn the_policy_is_shown_and_replaced_as_a_whole() {
+async fn policy_is_read_and_replaced() {
     let store = Store::start().await;
     let (tag, mut settings) = policy(&store).await;
     assert_eq!(
@@ -45,10 +45,10 @@ async fn the_policy_is_shown_and_replaced_as_a_whole() {
     assert_eq!((reply.status.as_u16(), reply.header(ETAG.as_str())), (200, &*new_tag));
     assert_eq!(reply.json(), settings);
     assert_eq!(policy(&store).await, (new_tag.clone(), settings.clone()));
-    assert_eq!(store.send(ask("POST", "/restock/")).await.json(), json!({ "Restocked": true }));
-    assert_eq!(store.item(3).await["stock"], 7, "it is in force");
+    assert_eq!(store.send(request("POST", "/restock/")).await.json(), json!({ "Restocked": true }));
+    assert_eq!(store.item(3).await["stock"], 7, "the new policy applies");
 
-    // The first reply again, though its precondition holds no more.
+    // The first reply is replayed although its precondition no longer holds.
     let again = store.send(put("/v1/policy", &settings).header("if-match", &tag).key("k")).await;
     assert!(again.replayed() && again.header(ETAG.as_str()) == new_tag, "{again:?}");
     let late = store.send(put("/v1/policy", &settings).header("if-match", &tag)).await;
@@ -56,17 +56,18 @@ async fn the_policy_is_shown_and_replaced_as_a_whole() {
     assert_eq!(format!("\"{}\"", problem.current_version.unwrap()), new_tag);
     assert_eq!(policy(&store).await.0, new_tag);
     for condition in [None, Some("*")] {
-        let ask = put("/v1/policy", &settings);
-        let ask = condition.into_iter().fold(ask, |ask, value| ask.header("if-match", value));
-        assert_eq!(store.send(ask).await.status, 200, "{condition:?}");
+        let request = put("/v1/policy", &settings);
+        let request =
+            condition.into_iter().fold(request, |request, value| request.header("if-match", value));
+        assert_eq!(store.send(request).await.status, 200, "{condition:?}");
     }
 }
 
 #[tokio::test]
-async fn a_policy_out_of_its_ranges_or_with_other_fields_is_refused() {
+async fn invalid_policy_is_refused() {
     let store = Store::start().await;
     let (_, settings) = policy(&store).await;
-    let before = store.mark();
+    let before = store.position();
     let most = 1_000_000_000_000_u64;
     for (name, least, most) in [
         ("key_retention_hours", 1_u64, 8760),
@@ -97,14 +98,14 @@ async fn a_policy_out_of_its_ranges_or_with_other_fields_is_refused() {
     other["colour"] = json!("red");
     let problem = store.send(put("/v1/policy", &other)).await.problem(Code::Malformed, NOT_APPLIED);
     assert_eq!(problem.errors[0].pointer, "/colour");
-    assert_eq!(store.mark(), before, "nothing reached the log");
+    assert_eq!(store.position(), before, "the log has no new entry");
 }
 
-/// A write, of this item and this order.
-type Asking = fn(&Value, &Value) -> Ask;
+/// Creates a write from an item and an order.
+type Asking = fn(&Value, &Value) -> TestRequest;
 
 #[tokio::test]
-async fn in_maintenance_writes_are_refused_and_reads_go_on() {
+async fn maintenance_refuses_writes_only() {
     let store = Store::start().await;
     let maintenance = async || {
         let reply = store.get("/v1/cluster").await;
@@ -123,9 +124,9 @@ async fn in_maintenance_writes_are_refused_and_reads_go_on() {
     let refused: [(&str, Asking); 7] = [
         ("put", |item, _| put("/v1/items/9", item)),
         ("create", |item, _| post("/v1/items", item)),
-        ("delete", |_, _| ask("DELETE", "/v1/items/1")),
+        ("delete", |_, _| request("DELETE", "/v1/items/1")),
         ("order", |_, order| post("/v1/orders", order)),
-        ("restock", |_, _| ask("POST", "/restock/")),
+        ("restock", |_, _| request("POST", "/restock/")),
         ("atomic", |_, order| {
             post("/v1/orders/batch", &json!({ "atomic": true, "orders": [order] }))
         }),
@@ -134,20 +135,20 @@ async fn in_maintenance_writes_are_refused_and_reads_go_on() {
         }),
     ];
     for (name, request) in refused {
-        let before = store.mark();
+        let before = store.position();
         let reply = store.send(request(&item, &order)).await;
         reply.problem(Code::Maintenance, NOT_APPLIED);
-        assert_eq!(store.mark(), before, "{name} did not reach the log");
+        assert_eq!(store.position(), before, "{name} made a log entry");
     }
     let sold = store.item(1).await;
     let keyed = store.send(buy(1, 1).key("during")).await;
     keyed.problem(Code::Maintenance, NOT_APPLIED);
     let again = store.send(buy(1, 1).key("before")).await;
     assert!(again.replayed() && again.json() == first.json(), "{again:?}");
-    assert_eq!(store.item(1).await, sold, "reads go on and nothing was sold");
+    assert_eq!(store.item(1).await, sold, "nothing was sold");
     let (tag, settings) = policy(&store).await;
-    let ask = put("/v1/policy", &settings).header("if-match", tag);
-    assert_eq!(store.send(ask).await.status, 200, "an operator may still do this");
+    let request = put("/v1/policy", &settings).header("if-match", tag);
+    assert_eq!(store.send(request).await.status, 200, "the policy can be changed in maintenance");
 
     assert_eq!(store.send(switch(false)).await.json(), json!({ "on": false }));
     assert!(!maintenance().await);

@@ -1,10 +1,10 @@
-//! A rate limit around the node's handlers: at it, below it and above it.
+//! The rate limit of a node: below it, at it, and above it.
 
 use std::{num::NonZeroU32, time::Duration};
 
 use governor::clock::{Clock, FakeRelativeClock};
 
-use super::store::{Ask, Reply, Store, ask, buy, get, put, settings};
+use super::store::{Store, TestReply, TestRequest, buy, get, put, request, settings};
 use crate::{
     api::{WriteOutcome, header},
     http::{
@@ -17,49 +17,52 @@ const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 const CLIENT: &str = "192.0.2.1";
 const FACADE: &str = "10.0.0.7";
 
-/// A store that gives each client three requests at once and two a second, behind a facade; by a clock
-/// that stands until it is moved.
+/// A store behind a facade that allows each client a burst of 3 requests and 2 per second. The
+/// second store has no limit. The clock advances only when the test moves it.
 async fn limited() -> (Store, Store, FakeRelativeClock) {
     let clock = FakeRelativeClock::default();
-    let told = clock.clone();
+    let test_clock = clock.clone();
     let limit = rate_limit::Settings {
         per_second: NonZeroU32::new(2).unwrap(),
         burst: NonZeroU32::new(3).unwrap(),
         trusted_proxies: vec![FACADE.parse::<std::net::IpAddr>().unwrap().into()],
     };
     let mut settings = settings();
-    settings.rate_limit = Some(RateLimit::with_clock(limit, move || told.now().into()));
+    settings.rate_limit = Some(RateLimit::with_clock(limit, move || test_clock.now().into()));
     let open = Store::start().await;
-    (open.again(settings), open, clock)
+    (open.with_settings(settings), open, clock)
 }
 
-fn from(client: &str, ask: Ask) -> Ask {
-    ask.from(client.parse().unwrap())
+fn from(client: &str, request: TestRequest) -> TestRequest {
+    request.from(client.parse().unwrap())
 }
 
-fn left(reply: &Reply) -> &str {
+fn left(reply: &TestReply) -> &str {
     assert_eq!(reply.header(header::RATE_LIMIT_POLICY), "\"address\";q=3;w=2");
     reply.header(header::RATE_LIMIT)
 }
 
 #[tokio::test]
-async fn one_request_too_many_is_refused_and_does_nothing() {
+async fn request_over_the_rate_limit_changes_nothing() {
     let (store, open, clock) = limited().await;
-    for (n, ask) in [buy(1, 1), get("/v1/items/1"), get("/v1/nowhere")].into_iter().enumerate() {
-        let reply = store.send(from(CLIENT, ask)).await;
+    for (n, request) in [buy(1, 1), get("/v1/items/1"), get("/v1/nowhere")].into_iter().enumerate()
+    {
+        let reply = store.send(from(CLIENT, request)).await;
         assert_eq!(left(&reply), format!("\"address\";r={}", 2 - n));
     }
-    let before = open.mark();
+    let before = open.position();
     let item = serde_json::json!({ "title": "T", "topic": "A", "price_cents": 1 });
-    for ask in [buy(1, 1), get("/buy/1/"), put("/v1/items/9", &item), ask("POST", "/restock/")] {
-        let reply = store.send(from(CLIENT, ask)).await;
+    for request in
+        [buy(1, 1), get("/buy/1/"), put("/v1/items/9", &item), request("POST", "/restock/")]
+    {
+        let reply = store.send(from(CLIENT, request)).await;
         reply.problem(Code::RateLimited, NOT_APPLIED);
         assert_eq!((left(&reply), reply.header("retry-after")), ("\"address\";r=0", "1"));
     }
     for path in ["/v1/items/1", "/v1/nowhere", "/heartbeat/", "/"] {
         store.send(from(CLIENT, get(path))).await.problem(Code::RateLimited, None);
     }
-    assert_eq!(open.mark(), before);
+    assert_eq!(open.position(), before);
     clock.advance(Duration::from_millis(499));
     store.send(from(CLIENT, buy(1, 1))).await.problem(Code::RateLimited, NOT_APPLIED);
     clock.advance(Duration::from_millis(1));
@@ -68,7 +71,7 @@ async fn one_request_too_many_is_refused_and_does_nothing() {
 }
 
 #[tokio::test]
-async fn nobody_pays_for_somebody_else_and_health_is_free() {
+async fn clients_have_separate_limits() {
     let (store, ..) = limited().await;
     for _ in 0..3 {
         assert_eq!(store.send(from(CLIENT, get("/v1/items"))).await.status, 200);
@@ -82,7 +85,7 @@ async fn nobody_pays_for_somebody_else_and_health_is_free() {
 }
 
 #[tokio::test]
-async fn a_facade_is_not_counted_and_a_proxy_speaks_for_its_clients() {
+async fn trusted_proxy_forwards_client_addresses() {
     let (store, ..) = limited().await;
     for _ in 0..10 {
         let reply = store.send(from(FACADE, get("/v1/items"))).await;
@@ -94,13 +97,13 @@ async fn a_facade_is_not_counted_and_a_proxy_speaks_for_its_clients() {
     }
     store.send(behind(CLIENT)).await.problem(Code::RateLimited, None);
     assert_eq!(store.send(behind("192.0.2.2")).await.status, 200);
-    // It is the same client when it comes by itself, whatever it says of itself.
+    // Without the facade the client's own header is ignored: it is the same client.
     let alone = from(CLIENT, get("/v1/items")).header("x-forwarded-for", "192.0.2.3");
     store.send(alone).await.problem(Code::RateLimited, None);
 }
 
 #[tokio::test]
-async fn without_a_limit_nothing_is_said_of_one() {
+async fn no_rate_limit_headers_without_limit() {
     let store = Store::start().await;
     for _ in 0..10 {
         let reply = store.send(from(CLIENT, get("/v1/items"))).await;

@@ -1,12 +1,12 @@
-//! Consistency levels, and the headers of every reply.
+//! Consistency levels, and the headers of all replies.
 
 use serde_json::json;
 
-use super::store::{Store, ask, buy, get};
+use super::store::{Store, buy, get, request};
 use crate::{api::header, http::problem::Code};
 
 #[tokio::test]
-async fn every_level_answers_and_says_what_it_answered_from() {
+async fn replies_show_index_and_staleness() {
     let store = Store::start().await;
     let written = store.send(buy(1, 1)).await.index();
     for path in [
@@ -31,27 +31,27 @@ async fn every_level_answers_and_says_what_it_answered_from() {
             let staleness = reply.header(header::STALENESS_MS);
             assert_eq!(!staleness.is_empty(), stale, "{path}{query}: {reply:?}");
             if stale {
-                // A leader that is a cluster of its own is never behind itself.
+                // The leader of a single-node cluster is never stale.
                 assert_eq!(staleness, "0");
             }
         }
     }
-    // What is not found was not found somewhere, too.
+    // A reply for a missing object has its index, too.
     assert_eq!(store.get("/v1/items/99").await.index(), written);
     assert_eq!(store.get("/v1/orders/99").await.index(), written);
 }
 
 #[tokio::test]
-async fn the_headers_mean_what_the_parameters_mean() {
+async fn consistency_headers_equal_the_parameters() {
     let store = Store::start().await;
     let stale = get("/v1/items/1")
         .header(header::CONSISTENCY, "stale")
         .header(header::MAX_STALENESS_MS, "5000");
     assert_eq!(store.send(stale).await.header(header::STALENESS_MS), "0");
-    // What the address says goes before what a library may add.
+    // The query parameter has precedence over the header.
     let both = get("/v1/items/1?consistency=linearizable").header(header::CONSISTENCY, "stale");
     assert_eq!(store.send(both).await.header(header::STALENESS_MS), "");
-    let (index, _) = store.mark();
+    let (index, _) = store.position();
     let session = get("/lookup/1/")
         .header(header::CONSISTENCY, "session")
         .header(header::MIN_INDEX, index.to_string());
@@ -59,14 +59,14 @@ async fn the_headers_mean_what_the_parameters_mean() {
     assert_eq!((reply.status.as_u16(), reply.index()), (200, index));
 }
 
-/// It would never be reached, or by something that the client has not seen.
+/// The log would never reach it, or only with writes that the client has not seen.
 #[tokio::test]
-async fn index_beyond_the_log_is_refused_with_the_last_one() {
+async fn index_beyond_the_log_is_refused() {
     let store = Store::start().await;
-    let (last, _) = store.mark();
+    let (last, _) = store.position();
     let feed = |path: &str| get(path).header("accept", "text/event-stream");
     for ahead in [last + 1, last + 1_000, u64::MAX] {
-        for ask in [
+        for request in [
             get(&format!("/v1/changes?after={ahead}")),
             get(&format!("/v1/changes?after={ahead}&wait_ms=10")),
             feed(&format!("/v1/changes?after={ahead}")),
@@ -77,8 +77,8 @@ async fn index_beyond_the_log_is_refused_with_the_last_one() {
                 .header(header::CONSISTENCY, "session")
                 .header(header::MIN_INDEX, ahead.to_string()),
         ] {
-            let path = ask.path().to_owned();
-            let reply = store.send(ask).await;
+            let path = request.path().to_owned();
+            let reply = store.send(request).await;
             let problem = reply.problem(Code::IndexAhead, None);
             assert!(problem.detail.contains(&last.to_string()), "{path}: {problem:?}");
             assert_eq!(reply.index(), last, "{path}");
@@ -91,7 +91,7 @@ async fn index_beyond_the_log_is_refused_with_the_last_one() {
 }
 
 #[tokio::test]
-async fn a_request_keeps_its_id() {
+async fn reply_has_the_request_id() {
     let store = Store::start().await;
     for path in ["/v1/items", "/nowhere", "/", "/livez", "/lookup/1/"] {
         let reply = store.send(get(path).header(header::REQUEST_ID, "abc-1")).await;
@@ -104,10 +104,10 @@ async fn a_request_keeps_its_id() {
 }
 
 #[tokio::test]
-async fn head_is_get_without_the_body() {
+async fn head_is_get_without_body() {
     let store = Store::start().await;
     for path in ["/v1/items/1", "/v1/items/99", "/v1/orders", "/lookup/1/", "/livez", "/readyz"] {
-        let (got, head) = (store.get(path).await, store.send(ask("HEAD", path)).await);
+        let (got, head) = (store.get(path).await, store.send(request("HEAD", path)).await);
         assert_eq!(head.status, got.status, "{path}");
         assert!(head.body.is_empty(), "{path}");
         for name in ["content-type", "etag", "pygmy-index"] {
@@ -117,7 +117,7 @@ async fn head_is_get_without_the_body() {
 }
 
 #[tokio::test]
-async fn a_reader_sees_every_write_that_was_confirmed() {
+async fn read_reflects_every_confirmed_write() {
     let store = Store::start().await;
     for left in (0..10).rev() {
         assert_eq!(store.send(buy(1, 1)).await.status, 201);
@@ -132,15 +132,15 @@ async fn a_reader_sees_every_write_that_was_confirmed() {
     );
 }
 
-/// Without a word caches keep what they like, 404 and 410 too.
+/// Without the header caches decide for themselves, also for 404 and 410.
 #[tokio::test]
-async fn replies_say_that_caches_must_ask() {
+async fn replies_require_revalidation_by_caches() {
     let store = Store::start().await;
     for path in ["/v1/items/1", "/v1/items", "/v1/items/99", "/v1/nothing", "/v1/cluster"] {
         assert_eq!(store.get(path).await.header("cache-control"), "no-cache", "{path}");
     }
     assert_eq!(store.send(buy(1, 1)).await.header("cache-control"), "no-cache");
-    // Others keep their own header, or none, as the old clients know them.
+    // Replies of the legacy API are unchanged.
     assert_eq!(store.get("/buy/1/").await.header("cache-control"), "no-store");
     assert_eq!(store.get("/lookup/1/").await.header("cache-control"), "");
 }

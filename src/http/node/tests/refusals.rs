@@ -1,9 +1,9 @@
-//! What is refused before the log: each with its place, and nothing is written of it.
+//! Invalid requests: each error names its place, and none makes a log entry.
 
 use http::header::{ACCEPT, ALLOW, CONTENT_TYPE};
 use serde_json::json;
 
-use super::store::{Ask, Store, ask, get, post, put, settings};
+use super::store::{Store, TestRequest, buy, get, post, put, request, settings};
 use crate::{
     api::{WriteOutcome, header},
     http::problem::Code,
@@ -11,19 +11,25 @@ use crate::{
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
-/// Sends a request that must be refused so, with faults at these places, leaving no trace.
-async fn expect(store: &Store, ask: Ask, code: Code, outcome: Option<WriteOutcome>, at: &[&str]) {
-    let before = store.mark();
-    let reply = store.send(ask).await;
+/// Sends a request that must be refused with errors at these places and without a log entry.
+async fn expect(
+    store: &Store,
+    request: TestRequest,
+    code: Code,
+    outcome: Option<WriteOutcome>,
+    at: &[&str],
+) {
+    let before = store.position();
+    let reply = store.send(request).await;
     let problem = reply.problem(code, outcome);
     let pointers: Vec<_> = problem.errors.iter().map(|error| error.pointer.as_str()).collect();
     assert_eq!(pointers, at, "{problem:?}");
     assert!(problem.errors.iter().all(|error| !error.detail.is_empty()), "{problem:?}");
-    assert_eq!(store.mark(), before, "nothing reached the log: {problem:?}");
+    assert_eq!(store.position(), before, "the log has a new entry: {problem:?}");
 }
 
 #[tokio::test]
-async fn a_malformed_body_is_refused_with_the_place_of_its_fault() {
+async fn malformed_body_is_refused_with_its_place() {
     let store = Store::start().await;
     let orders: &[(&str, &str)] = &[
         ("", ""),
@@ -31,7 +37,7 @@ async fn a_malformed_body_is_refused_with_the_place_of_its_fault() {
         ("nonsense", ""),
         ("[]", ""),
         ("null", ""),
-        // Fields in their order are no object, though a struct could be read from them.
+        // serde would accept an array of the fields instead of an object.
         ("[[[1, 1]]]", ""),
         (r#"{"lines": [[1, 1]]}"#, "/lines/0"),
         ("{}", ""),
@@ -59,14 +65,14 @@ async fn a_malformed_body_is_refused_with_the_place_of_its_fault() {
     for (body, place) in orders {
         expect(
             &store,
-            ask("POST", "/v1/orders").json(body),
+            request("POST", "/v1/orders").json(body),
             Code::Malformed,
             NOT_APPLIED,
             &[place],
         )
         .await;
     }
-    let not_text = ask("POST", "/v1/orders")
+    let not_text = request("POST", "/v1/orders")
         .header(CONTENT_TYPE.as_str(), "application/json")
         .body(b"{\"lines\": \"\xff\"}".to_vec());
     expect(&store, not_text, Code::Malformed, NOT_APPLIED, &["/lines"]).await;
@@ -74,7 +80,7 @@ async fn a_malformed_body_is_refused_with_the_place_of_its_fault() {
     let deep = format!("{{\"lines\": {deep}");
     expect(
         &store,
-        ask("POST", "/v1/orders").json(&deep),
+        request("POST", "/v1/orders").json(&deep),
         Code::Malformed,
         NOT_APPLIED,
         &["/lines/0"],
@@ -90,7 +96,7 @@ async fn a_malformed_body_is_refused_with_the_place_of_its_fault() {
             r#"{"title": "T", "topic": "A", "price_cents": "1"}"#,
             "/price_cents",
         ),
-        ("PUT", "/v1/items/9", r#"{"title": "T", "topic": "A", "price_cents": 1, "id": 9}"#, "/id"),
+        ("PUT", "/v1/items/9", r#"{"title": "T", "topic": "A", "price_cents": 1, "x": 9}"#, "/x"),
         ("POST", "/v1/items/1/stock", r#"{"delta": 1}"#, ""),
         ("POST", "/v1/items/1/stock", r#"{"delta": "1", "reason": "received"}"#, "/delta"),
         (
@@ -103,12 +109,13 @@ async fn a_malformed_body_is_refused_with_the_place_of_its_fault() {
         ("POST", "/v1/items/1/stock", r#"{"delta": 1, "reason": "received", "x": 1}"#, "/x"),
     ];
     for (method, path, body, place) in items {
-        expect(&store, ask(method, path).json(body), Code::Malformed, NOT_APPLIED, &[place]).await;
+        expect(&store, request(method, path).json(body), Code::Malformed, NOT_APPLIED, &[place])
+            .await;
     }
 }
 
 #[tokio::test]
-async fn a_value_out_of_range_is_refused_with_every_place_at_once() {
+async fn error_lists_all_invalid_values() {
     let store = Store::start().await;
     let bad_order = json!({
         "lines": [
@@ -153,7 +160,7 @@ async fn a_value_out_of_range_is_refused_with_every_place_at_once() {
         (json!({ "delta": 1, "set": 1, "reason": "received" }), &[""]),
         (json!({ "delta": 0, "reason": "correction" }), &["/delta"]),
         (json!({ "delta": 1, "reason": "theft" }), &["/reason"]),
-        // The store's own reason is nobody else's.
+        // Only the store itself uses this reason.
         (json!({ "delta": 1, "reason": "restock" }), &["/reason"]),
         (json!({ "delta": 1, "reason": "damaged" }), &["/delta"]),
         (json!({ "delta": -1, "reason": "received" }), &["/delta"]),
@@ -165,31 +172,26 @@ async fn a_value_out_of_range_is_refused_with_every_place_at_once() {
             &["/reason", "/reference", "/delta"],
         ),
     ] {
-        let ask = post("/v1/items/1/stock", &body);
-        expect(&store, ask, Code::Invalid, NOT_APPLIED, places).await;
+        let request = post("/v1/items/1/stock", &body);
+        expect(&store, request, Code::Invalid, NOT_APPLIED, places).await;
     }
 }
 
 #[tokio::test]
-async fn a_bad_parameter_is_refused_by_its_name() {
+async fn invalid_parameter_is_refused_by_name() {
     let store = Store::start().await;
     for (path, names) in [
         ("/v1/items?limit=0", &["limit"][..]),
         ("/v1/items?limit=1001", &["limit"]),
         ("/v1/items?limit=-1", &["limit"]),
-        ("/v1/items?limit=", &["limit"]),
         ("/v1/items?limit=many", &["limit"]),
-        ("/v1/items?cursor=", &["cursor"]),
         ("/v1/items?cursor=o1", &["cursor"]),
         ("/v1/items?cursor=i", &["cursor"]),
         ("/v1/items?cursor=ixyz", &["cursor"]),
-        ("/v1/items?q=", &["q"]),
-        ("/v1/items?q=%20-%20", &["q"]),
         ("/v1/items?q=a+b+c+d+e+f+g+h+i+j+k", &["q"]),
         ("/v1/items?sort=stock", &["sort"]),
-        ("/v1/items?sort=", &["sort"]),
         ("/v1/items?in_stock=yes", &["in_stock"]),
-        ("/v1/items?q=a&sort=x&in_stock=", &["in_stock", "sort"]),
+        ("/v1/items?q=a&sort=x&in_stock=no", &["in_stock", "sort"]),
         ("/v1/items?consistency=strong", &["consistency"]),
         ("/v1/items?consistency=session&min_index=x", &["min_index"]),
         ("/v1/items?consistency=stale&max_staleness_ms=-1", &["max_staleness_ms"]),
@@ -203,8 +205,12 @@ async fn a_bad_parameter_is_refused_by_its_name() {
         ("/v1/orders?item=x", &["item"]),
         ("/v1/orders?status=lost", &["status"]),
         ("/v1/orders?from=yesterday", &["from"]),
-        ("/v1/orders?to=2025-01-31", &["to"]),
-        ("/v1/orders?from=2025-01-31T09:30:00+01:00", &["from"]),
+        ("/v1/orders?to=2025-01", &["to"]),
+        ("/v1/orders?to=2025-02-30", &["to"]),
+        ("/v1/orders?item=", &["item"]),
+        ("/v1/orders?sort=newest", &["sort"]),
+        ("/v1/orders?sort=-id&cursor=o1", &["cursor"]),
+        ("/v1/export?from=2025-01-31", &["from"]),
         ("/v1/items/1/ledger?cursor=i1", &["cursor"]),
         ("/v1/items/1/ledger?cursor=l1", &["cursor"]),
         ("/v1/items/1/ledger?cursor=l1-x", &["cursor"]),
@@ -212,6 +218,7 @@ async fn a_bad_parameter_is_refused_by_its_name() {
         ("/v1/items/1/ledger?item=1", &["item"]),
         ("/v1/orders/1?x=1", &["x"]),
         ("/v1/changes?after=x", &["after"]),
+        ("/v1/changes?after=", &["after"]),
         ("/v1/changes?kinds=item,book", &["kinds"]),
         ("/v1/changes?wait_ms=10001", &["wait_ms"]),
         ("/v1/changes?limit=0", &["limit"]),
@@ -229,7 +236,7 @@ async fn a_bad_parameter_is_refused_by_its_name() {
         .header(header::CONSISTENCY, "session")
         .header(header::MIN_INDEX, "newest");
     expect(&store, header, Code::Malformed, None, &["min_index"]).await;
-    // The form that does not count must be right as well.
+    // The header must be valid even if the parameter has precedence.
     let both = get("/v1/items/1?consistency=stale&min_index=1")
         .header(header::CONSISTENCY, "strong")
         .header(header::MIN_INDEX, "newest");
@@ -238,21 +245,21 @@ async fn a_bad_parameter_is_refused_by_its_name() {
     let dry = post("/v1/orders?dry_run=true", &order);
     expect(&store, dry, Code::Malformed, NOT_APPLIED, &["dry_run"]).await;
     for (method, path) in [("GET", "/buy/1/?n=2"), ("POST", "/restock/?n=2")] {
-        expect(&store, ask(method, path), Code::Malformed, NOT_APPLIED, &["n"]).await;
+        expect(&store, request(method, path), Code::Malformed, NOT_APPLIED, &["n"]).await;
     }
     for (name, value) in [("Idempotency-Key", "a b"), ("Pygmy-Timeout-Ms", "soon")] {
-        let buy = ask("GET", "/buy/none/").header(name, value);
+        let buy = request("GET", "/buy/none/").header(name, value);
         expect(&store, buy, Code::Malformed, NOT_APPLIED, &[name]).await;
     }
     for path in ["/search/%ff/", "/lookup/%ff"] {
         expect(&store, get(path), Code::Malformed, None, &[]).await;
     }
     for (method, path) in [("GET", "/buy/%ff/"), ("DELETE", "/invalidate/%ff/")] {
-        expect(&store, ask(method, path), Code::Malformed, NOT_APPLIED, &[]).await;
+        expect(&store, request(method, path), Code::Malformed, NOT_APPLIED, &[]).await;
     }
 }
 
-/// What scripts, mails and advertisements add to any address, and what probes do.
+/// Parameters that scripts, mails, advertisements and probes add to any URL.
 #[tokio::test]
 async fn tracking_parameters_are_ignored() {
     let store = Store::start().await;
@@ -271,8 +278,29 @@ async fn tracking_parameters_are_ignored() {
     }
 }
 
+/// Search forms send all their fields. An empty customer is no such field: it is probably a mistake
+/// of a program, and must not show the orders of all customers.
 #[tokio::test]
-async fn a_bad_precondition_or_key_is_refused_by_its_name() {
+async fn empty_form_fields_are_ignored() {
+    let store = Store::start().await;
+    assert_eq!(store.send(buy(1, 1)).await.status, 201);
+    let all = store.get("/v1/items").await.json();
+    let form = "/v1/items?q=&topic=&in_stock=&available_below=&sort=&limit=&cursor=";
+    let form = store.get(form).await;
+    assert_eq!((form.status.as_u16(), form.json()), (200, all));
+    let form = store.get("/v1/orders?status=&from=&to=&sort=&limit=&cursor=").await.json();
+    assert_eq!(form["orders"].as_array().map(Vec::len), Some(1));
+    let ledger = store.get("/v1/items/1/ledger?limit=&cursor=").await.json();
+    assert_eq!(ledger["rows"].as_array().map(Vec::len), Some(2));
+    for path in ["/v1/orders?customer=", "/v1/items?sku="] {
+        let page = store.get(path).await.json();
+        let rows = page["orders"].as_array().or(page["items"].as_array());
+        assert_eq!(rows.map(Vec::len), Some(0), "{path}");
+    }
+}
+
+#[tokio::test]
+async fn invalid_header_is_refused_by_name() {
     let store = Store::start().await;
     let item = json!({ "title": "T", "topic": "A", "price_cents": 1 });
     for (header, value, place) in [
@@ -283,27 +311,27 @@ async fn a_bad_precondition_or_key_is_refused_by_its_name() {
         ("if-none-match", "\"5\"", "If-None-Match"),
         ("if-none-match", "", "If-None-Match"),
     ] {
-        let ask = put("/v1/items/1", &item).header(header, value);
-        expect(&store, ask, Code::Malformed, NOT_APPLIED, &[place]).await;
+        let request = put("/v1/items/1", &item).header(header, value);
+        expect(&store, request, Code::Malformed, NOT_APPLIED, &[place]).await;
     }
     let both = put("/v1/items/1", &item).header("if-match", "*").header("if-none-match", "*");
     expect(&store, both, Code::Malformed, NOT_APPLIED, &["If-Match"]).await;
-    // A change of stock creates nothing.
+    // A change of stock never creates an item.
     let stock = json!({ "delta": 1, "reason": "received" });
     let creating = post("/v1/items/1/stock", &stock).header("if-none-match", "*");
     expect(&store, creating, Code::Malformed, NOT_APPLIED, &["If-None-Match"]).await;
 
     let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
     for key in ["", "two words", "ümlaut", "tab\tbed", &"k".repeat(256)] {
-        for ask in [
+        for request in [
             post("/v1/orders", &order),
             put("/v1/items/1", &item),
             post("/v1/items/1/stock", &stock),
-            ask("POST", "/restock/"),
+            request("POST", "/restock/"),
             get("/buy/1/"),
         ] {
-            let ask = ask.key(key);
-            expect(&store, ask, Code::Malformed, NOT_APPLIED, &["Idempotency-Key"]).await;
+            let request = request.key(key);
+            expect(&store, request, Code::Malformed, NOT_APPLIED, &["Idempotency-Key"]).await;
         }
     }
     let two = post("/v1/orders", &order).key("one").key("two");
@@ -311,7 +339,7 @@ async fn a_bad_precondition_or_key_is_refused_by_its_name() {
 }
 
 #[tokio::test]
-async fn what_is_not_there_is_a_problem_too() {
+async fn unknown_path_or_object_is_a_problem() {
     let store = Store::start().await;
     for path in [
         "/nowhere",
@@ -337,24 +365,25 @@ async fn what_is_not_there_is_a_problem_too() {
         expect(&store, get(path), Code::NotFound, None, &[]).await;
     }
     let change = json!({ "delta": 1, "reason": "received" });
-    let ask_write = post("/v1/items/x/stock", &change);
-    expect(&store, ask_write, Code::NotFound, NOT_APPLIED, &[]).await;
-    expect(&store, ask("POST", "/v1/nowhere"), Code::NotFound, NOT_APPLIED, &[]).await;
+    let write = post("/v1/items/x/stock", &change);
+    expect(&store, write, Code::NotFound, NOT_APPLIED, &[]).await;
+    expect(&store, request("POST", "/v1/nowhere"), Code::NotFound, NOT_APPLIED, &[]).await;
 }
 
 #[tokio::test]
-async fn a_method_that_a_path_does_not_take_is_refused_with_those_that_it_takes() {
+async fn wrong_method_reply_lists_allowed_methods() {
     let store = Store::start().await;
     for (path, takes, refused) in [
         ("/v1/items", "GET,HEAD,POST", &["PUT", "DELETE", "PATCH"][..]),
         ("/v1/items/1", "DELETE,GET,HEAD,PATCH,PUT", &["POST"]),
         ("/v1/items/1/prices", "GET,HEAD", &["POST", "DELETE"]),
         ("/v1/policy", "GET,HEAD,PUT", &["POST", "PATCH"]),
+        ("/v1/policy/currency", "GET,HEAD,PUT", &["POST", "DELETE"]),
         ("/v1/cluster/maintenance", "POST", &["GET", "DELETE"]),
         ("/v1/items/1/stock", "POST", &["GET", "PUT", "DELETE"]),
         ("/v1/topics", "GET,HEAD", &["POST"]),
         ("/v1/orders", "GET,HEAD,POST", &["PUT", "DELETE"]),
-        ("/v1/orders/1", "GET,HEAD", &["POST", "PUT"]),
+        ("/v1/orders/1", "GET,HEAD,PATCH", &["POST", "PUT"]),
         ("/v1/changes", "GET,HEAD", &["POST"]),
         ("/v1/cluster", "GET,HEAD", &["POST", "PUT"]),
         ("/v1/verify", "GET,HEAD", &["POST"]),
@@ -364,7 +393,7 @@ async fn a_method_that_a_path_does_not_take_is_refused_with_those_that_it_takes(
         ("/", "GET,HEAD", &["POST"]),
         ("/search/A/", "GET,HEAD", &["POST"]),
         ("/lookup/1", "GET,HEAD", &["PUT"]),
-        // A sale must be asked for in so many words.
+        // HEAD must not sell.
         ("/buy/1/", "GET", &["HEAD", "POST", "PUT", "DELETE"]),
         ("/buy/1", "GET", &["HEAD", "POST"]),
         ("/invalidate/1/", "DELETE", &["GET", "POST"]),
@@ -372,8 +401,8 @@ async fn a_method_that_a_path_does_not_take_is_refused_with_those_that_it_takes(
         ("/heartbeat/", "GET,HEAD", &["POST"]),
     ] {
         for method in refused {
-            let before = store.mark();
-            let reply = store.send(ask(method, path)).await;
+            let before = store.position();
+            let reply = store.send(request(method, path)).await;
             assert_eq!(reply.status, 405, "{method} {path}: {reply:?}");
             let mut allowed: Vec<_> =
                 reply.header(ALLOW.as_str()).split(',').map(str::trim).collect();
@@ -383,20 +412,20 @@ async fn a_method_that_a_path_does_not_take_is_refused_with_those_that_it_takes(
                 let write = *method != "GET";
                 reply.problem(Code::MethodNotAllowed, NOT_APPLIED.filter(|_| write));
             }
-            assert_eq!(store.mark(), before, "{method} {path}");
+            assert_eq!(store.position(), before, "{method} {path}");
         }
     }
 }
 
 #[tokio::test]
-async fn who_takes_no_json_and_who_sends_none_is_told_so() {
+async fn other_media_types_are_refused() {
     let store = Store::start().await;
     let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] }).to_string();
     for accept in ["text/html", "image/*", "text/plain, text/html;q=0.9", "application/jsonp"] {
-        let ask_read = get("/v1/items").header(ACCEPT.as_str(), accept);
-        expect(&store, ask_read, Code::NotAcceptable, None, &[]).await;
-        let ask_write = ask("POST", "/v1/orders").json(&order).header(ACCEPT.as_str(), accept);
-        expect(&store, ask_write, Code::NotAcceptable, NOT_APPLIED, &[]).await;
+        let read = get("/v1/items").header(ACCEPT.as_str(), accept);
+        expect(&store, read, Code::NotAcceptable, None, &[]).await;
+        let write = request("POST", "/v1/orders").json(&order).header(ACCEPT.as_str(), accept);
+        expect(&store, write, Code::NotAcceptable, NOT_APPLIED, &[]).await;
     }
     for accept in [
         "application/json",
@@ -410,28 +439,28 @@ async fn who_takes_no_json_and_who_sends_none_is_told_so() {
         let reply = store.send(get("/v1/items").header(ACCEPT.as_str(), accept)).await;
         assert_eq!(reply.status, 200, "{accept}: {reply:?}");
     }
-    // An old client sends what its library sends.
+    // The legacy API ignores the header.
     let reply = store.send(get("/lookup/1/").header(ACCEPT.as_str(), "text/html")).await;
     assert_eq!(reply.status, 200);
 
     for content_type in ["text/plain", "application/x-www-form-urlencoded", "text/json", ""] {
-        let ask_write = ask("POST", "/v1/orders")
+        let write = request("POST", "/v1/orders")
             .header(CONTENT_TYPE.as_str(), content_type)
             .body(order.clone());
-        expect(&store, ask_write, Code::UnsupportedMediaType, NOT_APPLIED, &[]).await;
+        expect(&store, write, Code::UnsupportedMediaType, NOT_APPLIED, &[]).await;
     }
-    let without = ask("POST", "/v1/orders").body(order.clone());
+    let without = request("POST", "/v1/orders").body(order.clone());
     expect(&store, without, Code::UnsupportedMediaType, NOT_APPLIED, &[]).await;
     for content_type in ["application/json; charset=utf-8", "Application/JSON"] {
-        let ask_write = ask("POST", "/v1/orders")
+        let write = request("POST", "/v1/orders")
             .header(CONTENT_TYPE.as_str(), content_type)
             .body(order.clone());
-        assert_eq!(store.send(ask_write).await.status, 201, "{content_type}");
+        assert_eq!(store.send(write).await.status, 201, "{content_type}");
     }
 }
 
 #[tokio::test]
-async fn the_servers_own_endpoints_of_the_original_are_gone_and_say_what_replaces_them() {
+async fn removed_legacy_endpoints_are_gone() {
     let store = Store::start().await;
     for (method, path) in [
         ("GET", "/update/5:buy/"),
@@ -445,16 +474,16 @@ async fn the_servers_own_endpoints_of_the_original_are_gone_and_say_what_replace
         ("PUT", "/heartbeat"),
     ] {
         let write = method != "GET";
-        let ask = ask(method, path).body(r#"{"catalog1": 1}"#);
-        expect(&store, ask, Code::Replaced, NOT_APPLIED.filter(|_| write), &[]).await;
+        let request = request(method, path).body(r#"{"catalog1": 1}"#);
+        expect(&store, request, Code::Replaced, NOT_APPLIED.filter(|_| write), &[]).await;
     }
 }
 
 #[tokio::test]
-async fn buying_by_get_can_be_switched_off() {
+async fn legacy_buy_can_be_disabled() {
     let mut settings = settings();
     settings.legacy_get_buy = false;
-    let store = Store::with(settings).await;
+    let store = Store::start_with(settings).await;
     for path in ["/buy/1/", "/buy/1", "/buy/99/"] {
         expect(&store, get(path), Code::Replaced, NOT_APPLIED, &[]).await;
     }

@@ -3,7 +3,7 @@
 use http::header::LOCATION;
 use serde_json::{Value, json};
 
-use super::store::{Ask, PATIENCE, Store, ask, buy, post, put};
+use super::store::{Store, TIMEOUT, TestRequest, buy, post, put, request};
 use crate::{
     api::{RESERVATION_TTL_SECONDS_DEFAULT, WriteOutcome},
     http::problem::Code,
@@ -11,20 +11,20 @@ use crate::{
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
-fn reserve(item: u64, quantity: u64) -> Ask {
+fn reserve(item: u64, quantity: u64) -> TestRequest {
     post("/v1/reservations", &json!({ "lines": [{ "item": item, "quantity": quantity }] }))
 }
 
-fn confirm(id: u64) -> Ask {
-    ask("POST", &format!("/v1/reservations/{id}/confirm"))
+fn confirm(id: u64) -> TestRequest {
+    request("POST", &format!("/v1/reservations/{id}/confirm"))
 }
 
-fn release(id: u64) -> Ask {
-    ask("DELETE", &format!("/v1/reservations/{id}"))
+fn release(id: u64) -> TestRequest {
+    request("DELETE", &format!("/v1/reservations/{id}"))
 }
 
-/// Stock, reserved and available of an item.
-async fn pieces(store: &Store, item: u64) -> [u64; 3] {
+/// The stock, reserved and available units of an item.
+async fn units(store: &Store, item: u64) -> [u64; 3] {
     let item = store.item(item).await;
     ["stock", "reserved", "available"].map(|name| item[name].as_u64().unwrap())
 }
@@ -34,7 +34,7 @@ fn millis(reservation: &Value, name: &str) -> i64 {
 }
 
 #[tokio::test]
-async fn what_is_held_is_nobody_elses_and_is_sold_at_the_price_of_then() {
+async fn confirmed_reservation_keeps_its_price() {
     let store = Store::start().await;
     let body = json!({
         "lines": [{ "item": 1, "quantity": 4 }, { "item": 2, "quantity": 1 }],
@@ -58,8 +58,8 @@ async fn what_is_held_is_nobody_elses_and_is_sold_at_the_price_of_then() {
     );
     assert_eq!(millis(&held, "expires_at") - millis(&held, "created_at"), 60_000);
     assert_eq!(store.get("/v1/reservations/1").await.json(), held);
-    assert_eq!(pieces(&store, 1).await, [10, 4, 6]);
-    assert_eq!(pieces(&store, 2).await, [1, 1, 0]);
+    assert_eq!(units(&store, 1).await, [10, 4, 6]);
+    assert_eq!(units(&store, 2).await, [1, 1, 0]);
     let short = store.send(buy(1, 7)).await.problem(Code::OutOfStock, NOT_APPLIED);
     assert_eq!(short.available, Some(6));
 
@@ -77,7 +77,7 @@ async fn what_is_held_is_nobody_elses_and_is_sold_at_the_price_of_then() {
         })
     );
     assert_eq!(store.get("/v1/orders/1").await.json(), order);
-    assert_eq!(pieces(&store, 1).await, [6, 0, 6]);
+    assert_eq!(units(&store, 1).await, [6, 0, 6]);
     let ended = store.get("/v1/reservations/1").await.json();
     assert_eq!((&ended["status"], &ended["order"]), (&json!("confirmed"), &json!(1)));
     assert_eq!(ended["ended_at"], order["placed_at"]);
@@ -88,20 +88,20 @@ async fn what_is_held_is_nobody_elses_and_is_sold_at_the_price_of_then() {
 }
 
 #[tokio::test]
-async fn what_is_released_is_there_again() {
+async fn released_units_are_available_again() {
     let store = Store::start().await;
     let held = store.send(reserve(1, 10).key("r")).await;
     let ttl = millis(&held.json(), "expires_at") - millis(&held.json(), "created_at");
     assert_eq!(ttl, 1000 * i64::try_from(RESERVATION_TTL_SECONDS_DEFAULT).unwrap());
     store.send(reserve(1, 1)).await.problem(Code::OutOfStock, NOT_APPLIED);
     assert_eq!(store.send(release(1).key("k")).await.json()["status"], "released");
-    assert_eq!(pieces(&store, 1).await, [10, 0, 10]);
+    assert_eq!(units(&store, 1).await, [10, 0, 10]);
     assert!(store.send(release(1).key("k")).await.replayed());
-    // A repeated creation shows what was made, and makes nothing.
+    // A replayed creation shows the original reservation and creates none.
     let again = store.send(reserve(1, 10).key("r")).await;
     assert!(again.replayed());
     assert_eq!(again.json(), held.json());
-    assert_eq!(pieces(&store, 1).await, [10, 0, 10]);
+    assert_eq!(units(&store, 1).await, [10, 0, 10]);
     for other in [release(1), confirm(1)] {
         let problem = store.send(other).await.problem(Code::WrongState, NOT_APPLIED);
         assert_eq!(problem.state.as_deref(), Some("released"));
@@ -113,30 +113,30 @@ async fn what_is_released_is_there_again() {
 }
 
 #[tokio::test]
-async fn the_time_is_up_although_nobody_writes() {
+async fn reservation_expires_without_other_writes() {
     let store = Store::start().await;
     let short = json!({ "lines": [{ "item": 1, "quantity": 10 }], "ttl_seconds": 1 });
     let held = store.send(post("/v1/reservations", &short)).await;
     assert_eq!(held.status, 201);
-    let over = async {
+    let expired = async {
         while store.node.view().state.next_expiry_ms().is_some() {
             let index = store.node.view().index();
-            store.node.published().beyond(index).await;
+            store.node.read_views().wait_past(index).await;
         }
     };
-    tokio::time::timeout(PATIENCE, over).await.unwrap();
+    tokio::time::timeout(TIMEOUT, expired).await.unwrap();
     let ended = store.get("/v1/reservations/1").await.json();
     assert_eq!(ended["status"], "expired");
     assert!(millis(&ended, "ended_at") >= millis(&held.json(), "expires_at"));
-    assert_eq!(pieces(&store, 1).await, [10, 0, 10]);
+    assert_eq!(units(&store, 1).await, [10, 0, 10]);
     let problem = store.send(confirm(1)).await.problem(Code::WrongState, NOT_APPLIED);
     assert_eq!(problem.state.as_deref(), Some("expired"));
 }
 
 #[tokio::test]
-async fn what_cannot_be_held_is_refused_with_its_place() {
+async fn invalid_reservation_is_refused_with_its_place() {
     let store = Store::start().await;
-    let mark = store.mark();
+    let before = store.position();
     let line = json!([{ "item": 1, "quantity": 1 }]);
     for (body, code, place) in [
         (json!({}), Code::Malformed, ""),
@@ -150,24 +150,24 @@ async fn what_cannot_be_held_is_refused_with_its_place() {
         let reply = store.send(post("/v1/reservations", &body)).await;
         let problem = reply.problem(code, NOT_APPLIED);
         assert_eq!(problem.errors[0].pointer, place, "{body}");
-        assert_eq!(store.mark(), mark);
+        assert_eq!(store.position(), before);
     }
-    // What the policy does not allow is decided by the state.
+    // The state checks the limits of the policy.
     for ttl in [86_401, u64::MAX] {
         let body = json!({ "lines": line, "ttl_seconds": ttl });
         let reply = store.send(post("/v1/reservations", &body)).await;
         let problem = reply.problem(Code::Invalid, NOT_APPLIED);
-        assert!(problem.detail.contains("86400000 ms at most"), "{}", problem.detail);
+        assert!(problem.detail.contains("86400 seconds"), "{}", problem.detail);
     }
     let whole = json!({ "lines": [{ "item": 1, "quantity": 1 }, { "item": 3, "quantity": 1 }] });
     let reply = store.send(post("/v1/reservations", &whole)).await;
     assert_eq!(reply.problem(Code::OutOfStock, NOT_APPLIED).line, Some(1));
     store.send(reserve(99, 1)).await.problem(Code::NotFound, NOT_APPLIED);
-    assert_eq!(pieces(&store, 1).await, [10, 0, 10]);
+    assert_eq!(units(&store, 1).await, [10, 0, 10]);
 }
 
 #[tokio::test]
-async fn reservations_are_listed_by_number_and_by_how_they_stand() {
+async fn reservations_are_filtered_by_status() {
     let store = Store::start().await;
     for _ in 0..5 {
         assert_eq!(store.send(reserve(1, 1)).await.status, 201);
@@ -188,6 +188,51 @@ async fn reservations_are_listed_by_number_and_by_how_they_stand() {
     assert_eq!(first, [1, 3]);
     let rest = page(&format!("status=held&limit=2&cursor={}", cursor.unwrap())).await;
     assert_eq!(rest, (vec![5], None));
+    assert_eq!(page("customer=ada").await.0, [0u64; 0]);
     store.get("/v1/reservations?status=lost").await.problem(Code::Malformed, None);
     store.get("/v1/reservations?cursor=o1").await.problem(Code::Malformed, None);
+}
+
+#[tokio::test]
+async fn second_confirmation_names_the_order() {
+    let store = Store::start().await;
+    assert_eq!(store.send(reserve(1, 2)).await.status, 201);
+    let order = store.send(confirm(1)).await.json();
+    for again in [confirm(1), confirm(1).key("k"), confirm(1).key("k")] {
+        let reply = store.send(again).await;
+        let problem = reply.problem(Code::WrongState, NOT_APPLIED);
+        assert_eq!(problem.state.as_deref(), Some("confirmed"));
+        assert!(problem.detail.contains("order 1"), "{problem:?}");
+        assert_eq!(reply.json()["order"], order);
+    }
+    assert_eq!(store.get("/v1/orders").await.json()["orders"], json!([order]));
+    let cancelled = store.send(request("POST", "/v1/orders/1/cancel")).await.json();
+    assert_eq!(store.send(confirm(1)).await.json()["order"], cancelled, "as it is now");
+}
+
+#[tokio::test]
+async fn extended_reservation_shows_new_expiry() {
+    let store = Store::start().await;
+    let body = json!({
+        "lines": [{ "item": 1, "quantity": 1 }], "ttl_seconds": 60, "metadata": { "cart": "17" },
+    });
+    let held = store.send(post("/v1/reservations", &body)).await.json();
+    assert_eq!(held["metadata"], json!({ "cart": "17" }));
+    let extend = |body: Value| post("/v1/reservations/1/extend", &body);
+    let extended = store.send(extend(json!({ "ttl_seconds": 600 }))).await;
+    assert_eq!(extended.status, 200, "{extended:?}");
+    let extended = extended.json();
+    assert!(millis(&extended, "expires_at") - millis(&held, "expires_at") >= 540_000);
+    assert_eq!(store.get("/v1/reservations/1").await.json(), extended);
+    // It never expires earlier than before. Without a body, the default is used.
+    assert_eq!(store.send(extend(json!({ "ttl_seconds": 1 }))).await.json(), extended);
+    let bare = store.send(request("POST", "/v1/reservations/1/extend")).await.json();
+    assert!(millis(&bare, "expires_at") > millis(&extended, "expires_at"));
+    let zero = store.send(extend(json!({ "ttl_seconds": 0 }))).await;
+    assert_eq!(zero.problem(Code::Invalid, NOT_APPLIED).errors[0].pointer, "/ttl_seconds");
+    let long = store.send(extend(json!({ "ttl_seconds": 86_401 }))).await;
+    long.problem(Code::Invalid, NOT_APPLIED);
+    assert_eq!(store.send(release(1)).await.status, 200);
+    let problem = store.send(extend(json!({}))).await.problem(Code::WrongState, NOT_APPLIED);
+    assert_eq!(problem.state.as_deref(), Some("released"));
 }

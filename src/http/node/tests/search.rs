@@ -1,11 +1,11 @@
-//! `GET /v1/items` with words, filters and orders.
+//! `GET /v1/items` with search words, filters and sort keys.
 
 use serde_json::json;
 
-use super::store::{PATIENCE, Store, buy, put};
+use super::store::{Store, TIMEOUT, buy, put};
 use crate::http::problem::Code;
 
-/// Titles, topics, prices and stocks of items 11 and up.
+/// The titles, topics, prices and stocks of items from 11.
 const ITEMS: [(&str, &str, u64, u64); 6] = [
     ("Straße nach Oberhausen", "Reisen", 300, 2),
     ("oberhalb der Strände", "Reisen", 100, 0),
@@ -33,23 +33,23 @@ async fn ids(store: &Store, query: &str) -> Vec<u64> {
     page["items"].as_array().unwrap().iter().map(|item| item["id"].as_u64().unwrap()).collect()
 }
 
-/// Lets the node keep its index, and waits for the first.
-async fn indexed(store: &Store) {
-    drop(tokio::spawn(store.node.keep_index()));
+/// Starts the maintenance of the search index and waits for the first one.
+async fn build_index(store: &Store) {
+    drop(tokio::spawn(store.node.maintain_search_index()));
     let built = async {
-        while store.node.published().index().is_none() {
+        while store.node.read_views().search_index().is_none() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(PATIENCE, built).await.unwrap();
+    tokio::time::timeout(TIMEOUT, built).await.unwrap();
 }
 
 #[tokio::test]
-async fn words_filters_and_orders_say_what_is_listed() {
+async fn listing_applies_words_filters_and_sort_key() {
     let store = store().await;
     for is_indexed in [false, true] {
         if is_indexed {
-            indexed(&store).await;
+            build_index(&store).await;
         }
         for (query, expected) in [
             ("q=ober+stra", &[11, 12][..]),
@@ -74,7 +74,7 @@ async fn words_filters_and_orders_say_what_is_listed() {
             assert_eq!(ids(&store, query).await, expected, "{query}, indexed: {is_indexed}");
         }
     }
-    // What is newer than the index is found as well, and what is not so any more is not.
+    // Changes that the index does not have yet are reflected, too.
     assert_eq!(store.send(buy(14, 1)).await.status, 201);
     assert_eq!(ids(&store, "q=art&in_stock=true").await, [13, 15]);
     let item = json!({ "title": "Neu", "topic": "Misc", "price_cents": 1, "stock": 1 });
@@ -85,9 +85,9 @@ async fn words_filters_and_orders_say_what_is_listed() {
 }
 
 #[tokio::test]
-async fn a_cursor_goes_through_its_own_listing_only() {
+async fn cursor_is_valid_for_its_listing_only() {
     let store = store().await;
-    indexed(&store).await;
+    build_index(&store).await;
     for (query, expected) in [
         ("sort=title", &[15, 12, 11, 14, 1, 2, 3, 13, 16][..]),
         ("sort=-price", &[16, 11, 3, 14, 13, 2, 12, 1, 15]),
@@ -106,7 +106,7 @@ async fn a_cursor_goes_through_its_own_listing_only() {
                 let problem = reply.problem(Code::Malformed, None);
                 assert_eq!(problem.errors[0].pointer, "cursor", "{other}");
             }
-            // The words may be written in another way.
+            // The cursor is valid for the same words in other case.
             path = format!("/v1/items?limit=1&{}&cursor={cursor}", query.replace("art", "ART"));
         }
         assert_eq!(seen, expected, "{query}");
@@ -114,7 +114,27 @@ async fn a_cursor_goes_through_its_own_listing_only() {
 }
 
 #[tokio::test]
-async fn a_search_may_have_so_many_words_and_bytes() {
+async fn compounds_are_found_as_customers_type_them() {
+    let store = Store::start().await;
+    let title = "O'Reilly's Wi-Fi and E-Mail, ISBN 978-3-16-148410-0";
+    let item = json!({ "title": title, "topic": "Misc", "price_cents": 500, "stock": 1 });
+    assert_eq!(store.send(put("/v1/items/11", &item)).await.status, 201);
+    for is_indexed in [false, true] {
+        if is_indexed {
+            build_index(&store).await;
+        }
+        for query in ["oreilly", "o'reilly", "wifi", "wi-fi+email", "9783161484100"] {
+            assert_eq!(ids(&store, &format!("q={query}")).await, [11], "{query}: {is_indexed}");
+        }
+        // A search without a word finds nothing.
+        for query in ["%25", "%F0%9F%93%9A", "-"] {
+            assert_eq!(ids(&store, &format!("q={query}")).await, [0; 0], "{query}: {is_indexed}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn search_has_word_and_byte_limits() {
     let store = store().await;
     assert_eq!(ids(&store, "q=a+b+c+d+e+f+g+h+i+j").await, [0; 0]);
     assert_eq!(ids(&store, &format!("q={}", "a".repeat(200))).await, [0; 0]);

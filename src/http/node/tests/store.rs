@@ -1,4 +1,4 @@
-//! A node with its interface, and how the tests ask it.
+//! A single node with its REST interface, and helpers to send requests to it.
 
 use std::{
     collections::BTreeSet,
@@ -10,10 +10,10 @@ use std::{
 use axum::{body::Body, extract::ConnectInfo};
 use http::{HeaderMap, Method, Request, StatusCode, header::CONTENT_TYPE};
 use pygmy_raft::{
+    member::{Member, Role},
     network::http::HttpTransport,
     node::{Freshness, Settings as NodeSettings, Timing},
     state_machine::CheckpointPolicy,
-    types::{Member, Role},
 };
 use pygmy_storage::{
     command::Policy,
@@ -33,14 +33,14 @@ use crate::{
     },
 };
 
-/// Far longer than anything here takes: reaching it means that it never happens.
-pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+/// The timeout for everything that a test waits for. Reaching it is a failure.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 const NAME: &str = "alone";
 
-/// What the interface is told unless a test is about it.
+/// The default settings of the interface.
 pub(super) fn settings() -> Settings {
     Settings {
-        request_timeout: PATIENCE,
+        request_timeout: TIMEOUT,
         body_limit_bytes: 256 * 1024,
         max_in_flight: 64,
         max_batch_orders: 1000,
@@ -48,7 +48,7 @@ pub(super) fn settings() -> Settings {
         rate_limit: None,
         origins: Origins::default(),
         max_feeds: 8,
-        feed_comment_interval: PATIENCE,
+        feed_comment_interval: TIMEOUT,
         import_limit_bytes: 1 << 20,
         max_imports: 2,
     }
@@ -62,35 +62,30 @@ pub(super) struct Store {
 }
 
 impl Store {
-    /// A node that serves, with the items of [`Store::fill`].
+    /// Starts a node with the items of [`Store::add_items`].
     pub(super) async fn start() -> Self {
-        Self::with(settings()).await
+        Self::start_with(settings()).await
     }
 
-    pub(super) async fn with(settings: Settings) -> Self {
-        let store = Self::on(Arc::new(MemoryVolume::new()), settings).await;
-        store.fill().await;
+    /// Starts a node with these settings and the items of [`Store::add_items`].
+    pub(super) async fn start_with(settings: Settings) -> Self {
+        let store = Self::start_empty(Arc::new(MemoryVolume::new()), settings).await;
+        store.add_items().await;
         store
     }
 
-    /// A node that serves, and has nothing.
-    pub(super) async fn on(volume: Arc<dyn Volume>, settings: Settings) -> Self {
-        let store = Self::unformed(volume, settings).await;
+    /// Starts a node without items.
+    pub(super) async fn start_empty(volume: Arc<dyn Volume>, settings: Settings) -> Self {
+        let store = Self::without_cluster(volume, settings).await;
         store.node.establish().await.unwrap();
-        store.node.read(Freshness::Linearizable, PATIENCE).await.unwrap();
-        // Once the policy is seeded, the node writes nothing by itself any more.
-        let seeded = async {
-            while !store.node.view().state.policy_is_set() {
-                let index = store.node.view().index();
-                store.node.published().beyond(index).await;
-            }
-        };
-        tokio::time::timeout(PATIENCE, seeded).await.unwrap();
+        // Reads are served after the initial policy, and then the node makes no more entries of its
+        // own.
+        store.node.read(Freshness::Linearizable, TIMEOUT).await.unwrap();
         store
     }
 
-    /// A node that has no cluster yet.
-    pub(super) async fn unformed(volume: Arc<dyn Volume>, settings: Settings) -> Self {
+    /// Starts a node that has no cluster yet.
+    pub(super) async fn without_cluster(volume: Arc<dyn Volume>, settings: Settings) -> Self {
         let transport = HttpTransport::new().unwrap();
         let node = Node::start(volume, node_settings(), transport).await.unwrap();
         Self::serving(node, settings)
@@ -101,13 +96,13 @@ impl Store {
         Self { app: app(node.clone(), settings, draining), node, drain }
     }
 
-    /// The same node with other settings of its interface.
-    pub(super) fn again(&self, settings: Settings) -> Self {
+    /// Another interface with its own settings for the same node.
+    pub(super) fn with_settings(&self, settings: Settings) -> Self {
         Self::serving(self.node.clone(), settings)
     }
 
-    /// Items 1 and 2 of topic `A` with 10 pieces and 1, and item 3 of topic `B` with none.
-    pub(super) async fn fill(&self) {
+    /// Adds items 1 and 2 of topic `A` with stock 10 and 1, and item 3 of topic `B` without stock.
+    pub(super) async fn add_items(&self) {
         for (id, topic, stock) in [(1, "A", 10), (2, "A", 1), (3, "B", 0)] {
             let item = json!({
                 "title": format!("Title {id}"), "topic": topic, "price_cents": 100 * id,
@@ -118,45 +113,45 @@ impl Store {
         }
     }
 
-    pub(super) async fn send(&self, ask: Ask) -> Reply {
-        let mut request = Request::builder().method(ask.method.clone()).uri(&ask.path);
-        for (name, value) in &ask.headers {
+    /// Sends a request and checks the headers that every reply has.
+    pub(super) async fn send(&self, request: TestRequest) -> TestReply {
+        let TestRequest { method, path, headers, client, body } = request;
+        let mut request = Request::builder().method(method.clone()).uri(&path);
+        for (name, value) in &headers {
             request = request.header(name, value.as_bytes());
         }
-        let mut request = request.body(ask.body).unwrap();
-        if let Some(address) = ask.from {
+        let mut request = request.body(body).unwrap();
+        if let Some(address) = client {
             request.extensions_mut().insert(ConnectInfo(SocketAddr::new(address, 4711)));
         }
         let reply = self.app.answer(request);
-        let reply = tokio::time::timeout(PATIENCE, reply).await.expect("it is answered");
+        let reply = tokio::time::timeout(TIMEOUT, reply).await.expect("the node replies");
         let (parts, body) = reply.into_parts();
         let body = axum::body::to_bytes(body, usize::MAX).await.unwrap();
-        let reply = Reply { status: parts.status, headers: parts.headers, body: body.into() };
-        // What every reply has, whatever it says.
-        assert_eq!(reply.header(header::NODE), NAME, "{} {}: {reply:?}", ask.method, ask.path);
+        let reply = TestReply { status: parts.status, headers: parts.headers, body: body.into() };
+        assert_eq!(reply.header(header::NODE), NAME, "{method} {path}: {reply:?}");
         assert!(!reply.header(header::REQUEST_ID).is_empty(), "{reply:?}");
         reply
     }
 
-    pub(super) async fn get(&self, path: &str) -> Reply {
+    pub(super) async fn get(&self, path: &str) -> TestReply {
         self.send(get(path)).await
     }
 
-    /// An item as the interface shows it.
+    /// Reads an item.
     pub(super) async fn item(&self, id: u64) -> Value {
         let reply = self.get(&format!("/v1/items/{id}")).await;
         assert_eq!(reply.status, 200, "{reply:?}");
         reply.json()
     }
 
-    /// All that clients can see.
+    /// All items and orders.
     pub(super) async fn contents(&self) -> (Value, Value) {
         (self.get("/v1/items").await.json(), self.get("/v1/orders").await.json())
     }
 
-    /// Where the log is and what it has made: the same before and after means that nothing was
-    /// written at all.
-    pub(super) fn mark(&self) -> (u64, u128) {
+    /// The log index and the state hash. They stay the same as long as nothing is written.
+    pub(super) fn position(&self) -> (u64, u128) {
         let view = self.node.view();
         (view.index(), view.state.state_hash())
     }
@@ -173,6 +168,7 @@ fn node_settings() -> NodeSettings {
         bootstrap: vec![(1, member.clone())],
         member,
         join: false,
+        learner: false,
         cluster_name: "test".to_owned(),
         secret: "0123456789abcdef".to_owned(),
         timing: Timing {
@@ -180,7 +176,7 @@ fn node_settings() -> NodeSettings {
             election_min: Duration::from_millis(60),
             election_max: Duration::from_millis(120),
         },
-        checkpoint: CheckpointPolicy { entries: 1_000_000, interval: PATIENCE },
+        checkpoint: CheckpointPolicy { entries: 1_000_000, interval: TIMEOUT },
         snapshot_entries: 1_000_000,
         keep_log_entries: 1_000,
         log_limit_bytes: 1 << 30,
@@ -195,42 +191,42 @@ fn node_settings() -> NodeSettings {
 }
 
 /// A request.
-pub(super) struct Ask {
+pub(super) struct TestRequest {
     method: Method,
     path: String,
     headers: Vec<(String, String)>,
-    from: Option<IpAddr>,
+    client: Option<IpAddr>,
     body: Body,
 }
 
-pub(super) fn ask(method: &str, path: &str) -> Ask {
-    Ask {
+pub(super) fn request(method: &str, path: &str) -> TestRequest {
+    TestRequest {
         method: method.parse().unwrap(),
         path: path.to_owned(),
         headers: Vec::new(),
-        from: None,
+        client: None,
         body: Body::empty(),
     }
 }
 
-pub(super) fn get(path: &str) -> Ask {
-    ask("GET", path)
+pub(super) fn get(path: &str) -> TestRequest {
+    request("GET", path)
 }
 
-pub(super) fn put(path: &str, body: &Value) -> Ask {
-    ask("PUT", path).json(&body.to_string())
+pub(super) fn put(path: &str, body: &Value) -> TestRequest {
+    request("PUT", path).json(&body.to_string())
 }
 
-pub(super) fn post(path: &str, body: &Value) -> Ask {
-    ask("POST", path).json(&body.to_string())
+pub(super) fn post(path: &str, body: &Value) -> TestRequest {
+    request("POST", path).json(&body.to_string())
 }
 
-/// An order of one line.
-pub(super) fn buy(item: u64, quantity: u64) -> Ask {
+/// Places an order with one line.
+pub(super) fn buy(item: u64, quantity: u64) -> TestRequest {
     post("/v1/orders", &json!({ "lines": [{ "item": item, "quantity": quantity }] }))
 }
 
-impl Ask {
+impl TestRequest {
     pub(super) fn header(mut self, name: impl AsRef<str>, value: impl Into<String>) -> Self {
         self.headers.push((name.as_ref().to_owned(), value.into()));
         self
@@ -240,7 +236,7 @@ impl Ask {
         &self.path
     }
 
-    /// Whether it has a body that says what it is.
+    /// Whether the request has a body with a media type.
     pub(super) fn has_body(&self) -> bool {
         self.headers.iter().any(|(name, _)| *name == CONTENT_TYPE.as_str())
     }
@@ -250,9 +246,9 @@ impl Ask {
         self
     }
 
-    /// The address that it comes from.
+    /// Sets the client's address.
     pub(super) fn from(mut self, address: IpAddr) -> Self {
-        self.from = Some(address);
+        self.client = Some(address);
         self
     }
 
@@ -260,7 +256,7 @@ impl Ask {
         self.header(header::IDEMPOTENCY_KEY, key)
     }
 
-    /// A body that says of itself that it is JSON.
+    /// Sets a JSON body.
     pub(super) fn json(self, body: &str) -> Self {
         self.header(CONTENT_TYPE.as_str(), "application/json").body(body.to_owned())
     }
@@ -271,16 +267,16 @@ impl Ask {
     }
 }
 
-/// A reply, whole.
+/// A complete reply.
 #[derive(Debug, Clone)]
-pub(super) struct Reply {
+pub(super) struct TestReply {
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
     pub(super) body: Vec<u8>,
 }
 
-impl Reply {
-    /// A header's text; empty where it is not there.
+impl TestReply {
+    /// The value of a header, or an empty text.
     pub(super) fn header(&self, name: impl AsRef<str>) -> &str {
         self.headers.get(name.as_ref()).map_or("", |value| value.to_str().unwrap())
     }
@@ -301,7 +297,8 @@ impl Reply {
         self.header(header::IDEMPOTENT_REPLAYED) == "true"
     }
 
-    /// The problem document that this is, which must be one of this kind and whole.
+    /// The problem document of the reply. Fails unless it is complete and has this code and
+    /// outcome.
     pub(super) fn problem(&self, code: Code, outcome: Option<WriteOutcome>) -> Problem {
         assert_eq!(self.status, code.status(), "{self:?}");
         assert_eq!(self.header(CONTENT_TYPE.as_str()), CONTENT_TYPE_PROBLEM, "{self:?}");
@@ -311,7 +308,7 @@ impl Reply {
         assert_eq!(problem.kind, format!("about:blank#{}", code.as_str()), "{problem:?}");
         assert_eq!((problem.title.as_str(), problem.retryable), (code.title(), code.retryable()));
         assert_eq!(problem.outcome, outcome, "{problem:?}");
-        assert!(problem.detail.len() > 10, "it says what to do: {problem:?}");
+        assert!(problem.detail.len() > 10, "the detail is too short: {problem:?}");
         assert_eq!(problem.instance.as_deref(), Some(self.header(header::REQUEST_ID)));
         let retry_after = self.header("retry-after");
         let wanted = matches!(self.status.as_u16(), 429 | 503);

@@ -1,12 +1,13 @@
-//! An append-only journal as an engine: what the Raft log is kept in.
+//! The engine of the Raft log: an append-only journal.
 //!
-//! Every batch is one checksummed frame at the end of the newest of a row of segment files, so that a
-//! write is one `pwrite` and a sync one `fdatasync` of bytes that are allocated already. Keys are kept
-//! in memory, with the places of their values on disk (Sheehy & Smith, "Bitcask", 2010). A segment goes
-//! when nothing in it is wanted any more, oldest first; what little still is, is written anew.
+//! Every batch is one checksummed frame at the end of the newest segment file. So a write is one
+//! `pwrite`, and a sync is one `fdatasync` of blocks that are already allocated. The keys are in
+//! memory with the locations of their values on disk (Sheehy & Smith, "Bitcask", 2010). The oldest
+//! segment is deleted when it has no live data. A little remaining live data is copied to the
+//! newest segment first.
 //!
-//! It suits a log, which is written at its end and purged at its beginning, and little else: a value in
-//! the middle that lives for ever keeps everything after it. The state database is therefore sled's.
+//! This suits a log, which is appended at its end and purged at its start, and little else: a value
+//! that is never deleted keeps all segments after it. So the state database uses sled.
 
 mod segment;
 
@@ -25,11 +26,11 @@ use crate::{
     key::KEY_BYTES,
 };
 
-/// Bytes of a segment; a batch that is larger gets a segment of its own size.
+/// Bytes of a segment. A larger batch gets a segment of its own size.
 const SEGMENT_BYTES: u64 = 16 << 20;
-/// So little that is still wanted in the oldest segment is written anew, and the segment goes.
+/// Up to this many live bytes of the oldest segment are copied, so that the segment can be deleted.
 const REWRITE_BYTES: u64 = 256 << 10;
-/// Segments that are kept for the next use: their blocks are allocated already.
+/// Segment files that are kept for reuse, because their blocks are already allocated.
 const SPARES_MAX: usize = 2;
 
 /// An [`Engine`] on append-only segment files.
@@ -38,12 +39,12 @@ pub struct JournalEngine {
     dir: PathBuf,
     segment_bytes: u64,
     inner: Mutex<Inner>,
-    /// Held while a spare file is allocated ahead. Writes go on meanwhile.
+    /// Held while a spare file is allocated in advance. Writes continue in the meantime.
     allocating: Mutex<()>,
     failed: Failure,
 }
 
-/// Where a value lies.
+/// The location of a value on disk.
 #[derive(Debug, Clone, Copy)]
 struct Place {
     segment: u64,
@@ -54,9 +55,9 @@ struct Place {
 #[derive(Debug)]
 struct Inner {
     index: BTreeMap<Vec<u8>, Place>,
-    /// By number, without a gap; the last one is written to.
+    /// By number, without gaps. Frames are appended to the last one.
     segments: BTreeMap<u64, Segment>,
-    /// Where the next frame goes in the last segment.
+    /// The offset of the next frame in the last segment.
     end: u64,
     /// The number of the next frame.
     next: u64,
@@ -68,10 +69,10 @@ struct Inner {
 }
 
 impl JournalEngine {
-    /// Opens or creates the journal in a directory, which nobody else may have open.
+    /// Opens or creates the journal in a directory. No other process may have it open.
     ///
-    /// Errors: [`Error::Corrupt`] when something is damaged or missing that was durable once. What was
-    /// being written when the power went is no damage: it is left out.
+    /// Errors: [`Error::Corrupt`] if data that was durable is damaged or missing. A torn write at
+    /// the end is no damage: it is ignored.
     pub fn open(dir: &Path) -> Result<Self> {
         Self::open_with(dir, SEGMENT_BYTES)
     }
@@ -94,20 +95,20 @@ impl JournalEngine {
             if inner.segments.is_empty() {
                 engine.roll(&mut inner, 0)?;
             }
-            engine.release(&mut inner)?;
+            engine.reclaim(&mut inner)?;
         }
-        // What a process left in the system's memory when it died counts from now on.
+        // Makes data durable that an earlier process wrote without a sync.
         engine.sync()?;
         Ok(engine)
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        // A write that panics has not touched the index yet; what it left on disk is overwritten.
+        // A write that panics has not changed the index. Its bytes on disk are overwritten.
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins a new segment with room for a frame of so many bytes. The one before is synced first, so
-    /// that only the last one can ever have an end that was being written.
+    /// Starts a new segment with space for a frame of this size. Syncs the one before it first, so
+    /// that only the last segment can have a torn write at its end.
     fn roll(&self, inner: &mut Inner, frame_bytes: u64) -> Result<()> {
         let number = match inner.segments.last_key_value() {
             Some((number, last)) => {
@@ -128,7 +129,7 @@ impl JournalEngine {
         Ok(())
     }
 
-    /// Appends a batch as one frame and takes it into the index.
+    /// Appends a batch as one frame and updates the index.
     fn append(&self, inner: &mut Inner, batch: &Batch) -> Result<()> {
         let mut buffer = std::mem::take(&mut inner.buffer);
         segment::encode(&mut buffer, batch);
@@ -137,7 +138,7 @@ impl JournalEngine {
             self.roll(inner, bytes)?;
         }
         let Some((&number, last)) = inner.segments.last_key_value() else {
-            return Err(Error::corrupt("the journal", "there is no segment to write to"));
+            return Err(Error::corrupt("the journal", "it has no segment"));
         };
         segment::finish(&mut buffer, number, inner.next, inner.durable);
         last.write(&buffer, inner.end)?;
@@ -155,33 +156,34 @@ impl JournalEngine {
         Ok(())
     }
 
-    /// Lets go of the oldest segments in which little or nothing is wanted any more.
-    fn release(&self, inner: &mut Inner) -> Result<()> {
+    /// Deletes the oldest segments while they have little or no live data.
+    fn reclaim(&self, inner: &mut Inner) -> Result<()> {
         loop {
             let Some((&oldest, segment)) = inner.segments.first_key_value() else { return Ok(()) };
             if inner.segments.len() == 1
-                || segment.wanted() > REWRITE_BYTES.min(self.segment_bytes / 4)
+                || segment.live_bytes() > REWRITE_BYTES.min(self.segment_bytes / 4)
             {
                 return Ok(());
             }
-            if segment.wanted() > 0 {
+            if segment.live_bytes() > 0 {
                 let mut batch = Batch::default();
-                let wanted: Vec<_> = inner
+                let live: Vec<_> = inner
                     .index
                     .iter()
                     .filter(|(_, place)| place.segment == oldest)
                     .map(|(key, place)| (key.clone(), *place))
                     .collect();
-                for (key, place) in wanted {
+                for (key, place) in live {
                     batch.put(key, segment.read(place.offset, place.bytes)?);
                 }
                 match self.append(inner, &batch) {
-                    // The segment goes when there is room for the copies.
+                    // The segment is deleted when there is disk space for the copies.
                     Err(error) if error.is_full() => return Ok(()),
                     other => other?,
                 }
             }
-            // What made the originals unwanted, copies and deletions, must be durable before they go.
+            // The frames that replace or delete its data must be durable before the segment is
+            // deleted.
             if inner.durable != inner.next
                 && let Some((_, last)) = inner.segments.last_key_value()
             {
@@ -196,24 +198,24 @@ impl JournalEngine {
 }
 
 impl Inner {
-    /// Whether the last segment has room for a frame of so many bytes.
+    /// Whether a frame of this size fits into the last segment.
     fn fits(&self, frame_bytes: u64) -> bool {
         let last = self.segments.last_key_value();
         last.is_some_and(|(_, last)| self.end + frame_bytes <= last.bytes())
     }
 
-    /// Whether a frame of so many bytes can be written without more disk space.
-    fn has_room(&self, frame_bytes: u64) -> bool {
+    /// Whether a frame of this size can be written without more disk space.
+    fn has_space(&self, frame_bytes: u64) -> bool {
         let needed = segment::HEADER_BYTES + frame_bytes;
         self.fits(frame_bytes) || self.spares.iter().any(|spare| spare.bytes() >= needed)
     }
 
-    /// Takes a write into the index.
+    /// Updates the index for a write.
     fn set(&mut self, key: &[u8], place: Option<Place>) {
         if let Some(place) = place
             && let Some(segment) = self.segments.get_mut(&place.segment)
         {
-            segment.want(cost(key, place));
+            segment.add_live(entry_bytes(key, place));
         }
         let before = match place {
             Some(place) => self.index.insert(key.to_vec(), place),
@@ -222,48 +224,48 @@ impl Inner {
         if let Some(before) = before
             && let Some(segment) = self.segments.get_mut(&before.segment)
         {
-            segment.forget(cost(key, before));
+            segment.remove_live(entry_bytes(key, before));
         }
     }
 
-    fn read(&self, place: Place) -> Result<Reading> {
+    fn read(&self, place: Place) -> Result<PendingRead> {
         match self.segments.get(&place.segment) {
-            Some(segment) => Ok(Reading { segment: segment.share(), place }),
-            None => Err(Error::corrupt("the journal", "a segment that is wanted is gone")),
+            Some(segment) => Ok(PendingRead { segment: segment.share(), place }),
+            None => Err(Error::corrupt("the journal", "a segment with live data is missing")),
         }
     }
 }
 
-/// What a key costs that is wanted.
-fn cost(key: &[u8], place: Place) -> u64 {
+/// The live bytes of a key with its value.
+fn entry_bytes(key: &[u8], place: Place) -> u64 {
     key.len() as u64 + u64::from(place.bytes)
 }
 
-/// A value that is about to be read, without holding the lock.
-struct Reading {
+/// A value to read after the lock is released.
+struct PendingRead {
     segment: Arc<segment::Shared>,
     place: Place,
 }
 
-impl Reading {
+impl PendingRead {
     fn value(self) -> Result<Vec<u8>> {
         self.segment.read(self.place.offset, self.place.bytes)
     }
 }
 
-/// Frames at the end of the journal that no later frame names as durable.
+/// Frames at the end of the journal that no later frame reports as durable.
 ///
-/// The sync of these may have failed. The kernel then keeps their pages, as if they had been
-/// written: a process that comes later reads the frames, and its sync writes nothing and succeeds.
-/// They are written again, so that the sync at the end of the open counts (Rebello et al., "Can
-/// Applications Recover from fsync Failures?", USENIX ATC 2020).
+/// Their sync may have failed. The kernel then marks their pages as clean although they are not on
+/// disk: a later process reads the frames, and its sync writes nothing and succeeds. So they are
+/// written again before the sync at the end of the open (Rebello et al., "Can Applications Recover
+/// from fsync Failures?", USENIX ATC 2020).
 #[derive(Debug, Default)]
-struct Unconfirmed {
-    /// Number and offset of each.
+struct UnconfirmedFrames {
+    /// Number and offset of each frame.
     frames: VecDeque<(u64, u64)>,
 }
 
-impl Unconfirmed {
+impl UnconfirmedFrames {
     fn add(&mut self, number: u64, frame: &Frame<'_>) {
         self.frames.push_back((number, frame.offset()));
         while self.frames.front().is_some_and(|(number, _)| *number < frame.durable()) {
@@ -276,7 +278,7 @@ impl Unconfirmed {
         let at = |offset| usize::try_from(offset).unwrap_or(usize::MAX);
         match bytes.get(at(begin)..at(end)) {
             Some(frames) => segment.write(frames, begin),
-            None => Err(Error::corrupt(segment.name(), "its frames end behind it")),
+            None => Err(Error::corrupt(segment.name(), "its frames exceed its length")),
         }
     }
 }
@@ -308,14 +310,14 @@ fn replay(dir: &Path, segment_bytes: u64) -> Result<Inner> {
         if inner.segments.is_empty() {
             inner.next = first;
         } else if first != inner.next {
-            let detail = format!("it begins with frame {first}, and {} is next", inner.next);
+            let detail = format!("it starts with frame {first} instead of {}", inner.next);
             return Err(Error::corrupt(segment.name(), detail));
         }
         let name = segment.name();
         let bytes = segment.read_all()?;
         inner.segments.insert(number, segment);
         let mut offset = segment::HEADER_BYTES;
-        let mut unconfirmed = Unconfirmed::default();
+        let mut unconfirmed = UnconfirmedFrames::default();
         while let Some(frame) = Frame::read(&bytes, offset, number, inner.next) {
             unconfirmed.add(inner.next, &frame);
             for op in frame.ops(&name)? {
@@ -336,13 +338,13 @@ fn replay(dir: &Path, segment_bytes: u64) -> Result<Inner> {
             Tail::Clean => {}
             Tail::Damaged { durable } => {
                 let detail = format!(
-                    "frame {} cannot be read, and everything below {durable} was durable once",
+                    "frame {} cannot be read, but all frames below {durable} were durable",
                     inner.next
                 );
                 return Err(Error::corrupt(name, detail));
             }
-            // Later frames than the first unreadable one, none of them ever durable. Should a new
-            // frame end exactly where one of them begins, it would come back to life.
+            // Frames after a torn one, none of which was durable. They are erased, because they
+            // would be valid again if a new frame ended exactly where one of them starts.
             Tail::Torn if Some(number) == last => {
                 if let Some(segment) = inner.segments.get(&number) {
                     segment.erase(offset)?;
@@ -360,13 +362,13 @@ impl Engine for JournalEngine {
             let inner = self.lock();
             inner.index.get(key).map(|place| inner.read(*place)).transpose()?
         };
-        reading.map(Reading::value).transpose()
+        reading.map(PendingRead::value).transpose()
     }
 
     fn scan(&self, range: &RangeInclusive<[u8; KEY_BYTES]>) -> Scan<'_> {
         Box::new(Pairs {
             journal: self,
-            rest: Some((
+            remaining: Some((
                 Bound::Included(range.start().to_vec()),
                 Bound::Included(range.end().to_vec()),
             )),
@@ -377,7 +379,7 @@ impl Engine for JournalEngine {
         self.failed.check()?;
         let _only = self.allocating.lock().unwrap_or_else(PoisonError::into_inner);
         let frame_bytes = segment::FRAME_HEADER_BYTES + bytes;
-        if !self.lock().has_room(frame_bytes) {
+        if !self.lock().has_space(frame_bytes) {
             let needed = segment::HEADER_BYTES + frame_bytes;
             let spare = Spare::create(&self.dir, self.segment_bytes, needed)?;
             self.lock().spares.push(spare);
@@ -397,7 +399,7 @@ impl Engine for JournalEngine {
         let deletes = batch.writes.iter().any(|(_, value)| value.is_none());
         self.append(&mut inner, &batch).map_err(|e| self.failed.note(e))?;
         if deletes {
-            self.release(&mut inner).map_err(|e| self.failed.note(e))?;
+            self.reclaim(&mut inner).map_err(|e| self.failed.note(e))?;
         }
         Ok(())
     }
@@ -428,16 +430,16 @@ impl Engine for JournalEngine {
 
 type KeyRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 
-/// Pairs in key order. Takes the lock for each step, so that a slow reader holds nobody up.
+/// Pairs in key order. Takes the lock for each step, so that a slow reader does not block writers.
 struct Pairs<'a> {
     journal: &'a JournalEngine,
-    /// What is left of the range.
-    rest: Option<KeyRange>,
+    /// The remaining range.
+    remaining: Option<KeyRange>,
 }
 
 impl Pairs<'_> {
     fn step(&mut self, from_the_end: bool) -> Option<Result<Pair>> {
-        let (start, end) = self.rest.take()?;
+        let (start, end) = self.remaining.take()?;
         let found = {
             let inner = self.journal.lock();
             if is_empty(&start, &end) {
@@ -452,13 +454,13 @@ impl Pairs<'_> {
         };
         Some(found.and_then(|(key, reading)| {
             let bound = Bound::Excluded(key.clone());
-            self.rest = Some(if from_the_end { (start, bound) } else { (bound, end) });
+            self.remaining = Some(if from_the_end { (start, bound) } else { (bound, end) });
             Ok((key, reading.value()?))
         }))
     }
 }
 
-/// Whether the bounds have met: a map's `range` panics on such.
+/// Whether the range is empty. `BTreeMap::range` panics on some of these.
 fn is_empty(start: &Bound<Vec<u8>>, end: &Bound<Vec<u8>>) -> bool {
     match (start, end) {
         (Bound::Included(start), Bound::Included(end)) => start > end,

@@ -1,14 +1,17 @@
-//! One file of the journal, and the frames in it.
+//! The segment files of the journal, and their frames.
 //!
-//! A segment is `"PYGMYJNL" | version: u64 | number: u64 | first frame: u64 | XXH3 of these`, then
-//! frames without a gap, then whatever the file held before it was used again. Numbers are
-//! little-endian. A frame is
-//! `bytes of the operations: u32 | frame number: u64 | durable below: u64 | XXH3: u64 | operations`,
-//! its checksum seeded with the segment's number, so that a frame of the file's earlier life is none.
-//! An operation is `bytes of the key: u8 | bytes of the value, all ones to delete: u32 | key | value`.
+//! ```text
+//! segment    "PYGMYJNL" | version: u64 | number: u64 | first frame: u64 | XXH3 of these | frames
+//! frame      length: u32 | number: u64 | durable below: u64 | XXH3: u64 | operations
+//! operation  key length: u8 | value length: u32 | key | value
+//! ```
 //!
-//! Each frame says which frames were durable when it was written. That tells an end that was being
-//! written when the power went, which is left out, from damage to what was acknowledged.
+//! Numbers are little-endian. The length of a frame counts only its operations. A deletion has a
+//! value length with all bits set. After the frames, a reused file still has its old content. The
+//! seed of a frame's checksum is the segment's number, so old frames are invalid.
+//!
+//! Each frame has the number up to which frames were durable when it was written. This
+//! distinguishes a torn write at the end, which is ignored, from damage to acknowledged data.
 
 use std::{
     fs::{self, File},
@@ -22,8 +25,8 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::super::{Batch, OPERATION_BYTES, sync_dir};
 use crate::{
+    disk_space,
     error::{Error, Result},
-    volume::space,
 };
 
 const MAGIC: &[u8; 8] = b"PYGMYJNL";
@@ -34,25 +37,25 @@ const HEADER: usize = 40;
 /// Bytes before the operations of a frame.
 pub(super) const FRAME_HEADER_BYTES: u64 = FRAME_HEADER as u64;
 const FRAME_HEADER: usize = 28;
-/// The length of a value that stands for a deletion.
+/// The length of the value in a deletion.
 const DELETED: u32 = u32::MAX;
-/// The highest number of a segment or of its first frame. No journal reaches it.
+/// The highest accepted number of a segment or of its first frame. No journal reaches it.
 const NUMBER_MAX: u64 = 1 << 53;
-/// What is written at once to allocate a file.
+/// Bytes of zeros that are written at a time to allocate a file.
 const ZEROS: usize = 1 << 20;
 
 const SUFFIX: &str = ".seg";
 const SPARE: &str = "spare-";
 
-/// A segment file, and how much of it is wanted.
+/// A segment file with the number of its live bytes.
 #[derive(Debug)]
 pub(super) struct Segment {
     shared: Arc<Shared>,
     bytes: u64,
-    wanted: u64,
+    live_bytes: u64,
 }
 
-/// What reading and syncing need of a segment.
+/// The part of a segment that reads and syncs need. They take no lock.
 #[derive(Debug)]
 pub(super) struct Shared {
     file: File,
@@ -87,10 +90,10 @@ pub(super) struct Spare {
 }
 
 impl Spare {
-    /// Allocates a file of so many bytes. A disk without room for that gives a smaller one, if
-    /// `needed` bytes fit.
+    /// Allocates a file of this size. If the disk has too little space, the file is smaller, but
+    /// has at least `needed` bytes.
     ///
-    /// Errors: nothing is left behind, so that a full disk gets no fuller.
+    /// Errors: no file is left behind, so that a full disk does not become fuller.
     pub(super) fn create(dir: &Path, bytes: u64, needed: u64) -> Result<Self> {
         let mut bytes = bytes.max(needed);
         loop {
@@ -106,8 +109,8 @@ impl Spare {
         }
     }
 
-    /// A spare file as it was found. One of another length was cut off while it was allocated, or
-    /// is as small as a full disk allowed: it is removed.
+    /// Opens an existing spare file. One of another length is removed: its allocation was aborted,
+    /// or the disk was full.
     pub(super) fn open(path: PathBuf, bytes: u64) -> Result<Option<Self>> {
         let failed = |e| Error::io(format!("opening {}", path.display()), e);
         if fs::metadata(&path).map_err(failed)?.len() == bytes {
@@ -117,13 +120,13 @@ impl Spare {
         Ok(None)
     }
 
-    /// Bytes of the file.
+    /// Length of the file in bytes.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes
     }
 }
 
-/// Creates a spare file under a name that no other has.
+/// Creates a spare file with an unused name.
 fn create_unused(dir: &Path) -> Result<(PathBuf, File)> {
     let mut number = 0;
     loop {
@@ -136,7 +139,7 @@ fn create_unused(dir: &Path) -> Result<(PathBuf, File)> {
     }
 }
 
-/// The segments in a directory in order, and the files that are kept for reuse.
+/// The numbers of the segments in a directory, sorted, and the spare files.
 pub(super) fn list(dir: &Path) -> Result<(Vec<u64>, Vec<PathBuf>)> {
     let context = || format!("listing {}", dir.display());
     let (mut numbers, mut spares) = (Vec::new(), Vec::new());
@@ -148,7 +151,7 @@ pub(super) fn list(dir: &Path) -> Result<(Vec<u64>, Vec<PathBuf>)> {
             spares.push(entry.path());
         } else if let Some(number) = name.strip_suffix(SUFFIX) {
             let number = u64::from_str_radix(number, 16)
-                .map_err(|_| Error::corrupt(context(), format!("{name} is no segment of ours")))?;
+                .map_err(|_| Error::corrupt(context(), format!("{name} is not a segment")))?;
             numbers.push(number);
         }
     }
@@ -162,7 +165,7 @@ fn path_of(dir: &Path, number: u64) -> PathBuf {
 }
 
 impl Segment {
-    /// Makes a segment of a spare file, durable under its name.
+    /// Turns a spare file into a segment, durable under its name.
     pub(super) fn create(dir: &Path, number: u64, first: u64, spare: Spare) -> Result<Self> {
         let failed = |path: &Path, e| Error::io(format!("creating {}", path.display()), e);
         let Spare { path: from, bytes } = spare;
@@ -173,10 +176,10 @@ impl Segment {
         let path = path_of(dir, number);
         fs::rename(&from, &path).map_err(|e| failed(&path, e))?;
         sync_dir(dir)?;
-        Ok(Self { shared: Arc::new(Shared { file, path }), bytes, wanted: 0 })
+        Ok(Self { shared: Arc::new(Shared { file, path }), bytes, live_bytes: 0 })
     }
 
-    /// Opens a segment; also gives the number of its first frame.
+    /// Opens a segment. Also returns the number of its first frame.
     pub(super) fn open(dir: &Path, number: u64) -> Result<(Self, u64)> {
         let path = path_of(dir, number);
         let failed = |e| Error::io(format!("opening {}", path.display()), e);
@@ -198,30 +201,30 @@ impl Segment {
         if found != header(number, first) || number.max(first) > NUMBER_MAX {
             return Err(damaged());
         }
-        Ok((Self { shared: Arc::new(Shared { file, path }), bytes, wanted: 0 }, first))
+        Ok((Self { shared: Arc::new(Shared { file, path }), bytes, live_bytes: 0 }, first))
     }
 
-    /// Its path, for messages.
+    /// The path, for messages.
     pub(super) fn name(&self) -> String {
         self.shared.path.display().to_string()
     }
 
-    /// Bytes of the file.
+    /// Length of the file in bytes.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// Bytes of keys and values in it that the index points to.
-    pub(super) fn wanted(&self) -> u64 {
-        self.wanted
+    /// Bytes of the keys and values that the index refers to.
+    pub(super) fn live_bytes(&self) -> u64 {
+        self.live_bytes
     }
 
-    pub(super) fn want(&mut self, bytes: u64) {
-        self.wanted += bytes;
+    pub(super) fn add_live(&mut self, bytes: u64) {
+        self.live_bytes += bytes;
     }
 
-    pub(super) fn forget(&mut self, bytes: u64) {
-        self.wanted = self.wanted.saturating_sub(bytes);
+    pub(super) fn remove_live(&mut self, bytes: u64) {
+        self.live_bytes = self.live_bytes.saturating_sub(bytes);
     }
 
     pub(super) fn share(&self) -> Arc<Shared> {
@@ -254,7 +257,7 @@ impl Segment {
             .map_err(|e| Error::io(self.shared.context("writing"), e))
     }
 
-    /// Overwrites everything from an offset on with zeros, durably.
+    /// Overwrites the file from an offset on with zeros, durably.
     pub(super) fn erase(&self, mut offset: u64) -> Result<()> {
         let zeros = vec![0; ZEROS];
         while offset < self.bytes {
@@ -266,7 +269,7 @@ impl Segment {
         self.sync()
     }
 
-    /// Takes it out of the row. A file that nobody reads any more can be used again.
+    /// Removes the segment. Its file is kept for reuse if no reader has it open.
     pub(super) fn retire(self, dir: &Path, reusable: bool) -> Result<Option<Spare>> {
         let path = self.shared.path.clone();
         let failed = |e| Error::io(format!("removing {}", path.display()), e);
@@ -282,22 +285,24 @@ impl Segment {
                 None
             }
         };
-        // Segments go oldest first, also on disk: a power cut must not leave a hole in the row.
+        // Segments are deleted oldest first, on disk as well: a power cut must not leave a gap
+        // between them.
         sync_dir(dir)?;
         Ok(spare)
     }
 }
 
-/// Writes zeros, because blocks that are only reserved cost a sync more. They are reserved first:
-/// that fails before anything is written, and takes nothing from others that write meanwhile.
+/// Writes zeros, because the first write to blocks that are only reserved makes a sync more
+/// expensive. The blocks are reserved first, so that a full disk is detected before anything is
+/// written and other writers keep their space.
 fn allocate(file: &File, bytes: u64) -> io::Result<()> {
-    space::reserve(file, 0, bytes)?;
+    disk_space::reserve(file, 0, bytes)?;
     let zeros = vec![0; ZEROS];
     let mut offset = 0;
     while offset < bytes {
-        let piece = usize::try_from((bytes - offset).min(ZEROS as u64)).unwrap_or(ZEROS);
-        file.write_all_at(&zeros[..piece], offset)?;
-        offset += piece as u64;
+        let length = usize::try_from((bytes - offset).min(ZEROS as u64)).unwrap_or(ZEROS);
+        file.write_all_at(&zeros[..length], offset)?;
+        offset += length as u64;
     }
     Ok(())
 }
@@ -328,7 +333,7 @@ pub(super) fn op_header_bytes(key: &[u8]) -> u64 {
     (OPERATION_BYTES + key.len()) as u64
 }
 
-/// Encodes the operations of a batch, with room for the frame's header in front.
+/// Encodes the operations of a batch, with space for the frame's header in front.
 pub(super) fn encode(buffer: &mut Vec<u8>, batch: &Batch) {
     buffer.clear();
     buffer.resize(FRAME_HEADER, 0);
@@ -356,13 +361,13 @@ pub(super) fn finish(buffer: &mut [u8], segment: u64, number: u64, durable: u64)
     buffer[20..28].copy_from_slice(&checksum.to_le_bytes());
 }
 
-/// Of everything but the checksum itself.
+/// The checksum of a frame, except for the checksum field.
 fn checksum(frame: &[u8], segment: u64) -> u64 {
     let (header, operations) = frame.split_at(FRAME_HEADER);
     xxh3_64_with_seed(operations, xxh3_64_with_seed(&header[..20], segment))
 }
 
-/// A whole frame.
+/// A valid frame.
 pub(super) struct Frame<'a> {
     offset: u64,
     bytes: &'a [u8],
@@ -371,12 +376,12 @@ pub(super) struct Frame<'a> {
 /// An operation of a frame.
 pub(super) struct Op<'a> {
     pub(super) key: &'a [u8],
-    /// Where the value lies in the segment, and its length; `None` deletes.
+    /// Offset in the segment and length of the value; `None` deletes.
     pub(super) value: Option<(u64, u32)>,
 }
 
 impl<'a> Frame<'a> {
-    /// The frame of this number at an offset of a segment, if it is there and whole.
+    /// The frame with this number at an offset of a segment, if it is valid.
     pub(super) fn read(
         segment: &'a [u8],
         offset: u64,
@@ -387,7 +392,7 @@ impl<'a> Frame<'a> {
         (frame.number() == Some(number)).then_some(frame)
     }
 
-    /// Whatever whole frame of this segment is at an offset.
+    /// Any valid frame of this segment at an offset.
     fn any(segment: &'a [u8], offset: u64, in_segment: u64) -> Option<Self> {
         let rest = segment.get(usize::try_from(offset).ok()?..)?;
         let operations = short_at(rest, 0)? as usize;
@@ -400,7 +405,7 @@ impl<'a> Frame<'a> {
         number_at(self.bytes, 4)
     }
 
-    /// Frames below this number were durable when it was written.
+    /// Frames below this number were durable when this one was written.
     pub(super) fn durable(&self) -> u64 {
         number_at(self.bytes, 12).unwrap_or(0)
     }
@@ -409,16 +414,17 @@ impl<'a> Frame<'a> {
         self.bytes.len() as u64
     }
 
-    /// Where it begins in the segment.
+    /// Offset in the segment.
     pub(super) fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// Its operations.
+    /// The operations.
     ///
-    /// Errors: [`Error::Corrupt`] when they do not fill the frame exactly.
+    /// Errors: [`Error::Corrupt`] if they do not fill the frame exactly.
     pub(super) fn ops(&self, name: &str) -> Result<Vec<Op<'a>>> {
-        let damaged = || Error::corrupt(name, "a frame with the right checksum makes no sense");
+        let damaged =
+            || Error::corrupt(name, "a frame with a valid checksum has invalid operations");
         let mut ops = Vec::new();
         let mut at = FRAME_HEADER;
         while at < self.bytes.len() {
@@ -438,41 +444,41 @@ impl<'a> Frame<'a> {
     }
 }
 
-/// What comes after the last frame that follows from the one before.
+/// The content after the last valid frame of an unbroken sequence.
 pub(super) enum Tail {
-    /// Nothing of this segment.
+    /// No frames of this segment.
     Clean,
-    /// Later frames, none of them written when the missing one was durable.
+    /// Later frames, none of which was written after the missing one was durable: a torn write.
     Torn,
-    /// The missing frame was durable once.
+    /// The missing frame was durable, so the segment is damaged.
     Damaged {
         /// Frames below this number were durable.
         durable: u64,
     },
 }
 
-/// Bytes that a look for frames skips at once where all are zero. Compared as a whole, which is
-/// fast in every build: most of a segment is empty when it is opened.
+/// A block of zeros. A search for frames compares whole blocks, which is fast in every build: most
+/// of a new segment is empty.
 const ZERO_BLOCK: [u8; 4096] = [0; 4096];
 
-/// How many offsets from this one on cannot begin a frame that is looked for: its number would be
-/// zero, and must be above that of the missing one.
+/// The number of offsets from this one on that cannot be the start of a searched frame: its number
+/// would be zero, but must be above that of the missing one.
 fn zeros_at(segment: &[u8], offset: u64) -> u64 {
-    /// Where the number of a frame ends.
+    /// The end of a frame's number.
     const NUMBER_END: usize = 12;
     let rest = usize::try_from(offset).ok().and_then(|at| segment.get(at..)).unwrap_or_default();
     let blocks = rest.chunks_exact(ZERO_BLOCK.len()).take_while(|block| **block == ZERO_BLOCK);
     (blocks.count() * ZERO_BLOCK.len()).saturating_sub(NUMBER_END - 1) as u64
 }
 
-/// Looks for frames of this segment behind the one that is missing.
+/// Searches for frames of this segment after the missing one.
 pub(super) fn tail(segment: &[u8], from: u64, in_segment: u64, missing: u64) -> Tail {
     let mut torn = false;
     let mut durable = 0;
     let mut offset = from;
     let end = segment.len() as u64;
     while offset + FRAME_HEADER_BYTES <= end {
-        // Cheap looks first: most of what is here is zeros, or a frame of another life.
+        // Cheap checks first: most of the content is zeros or old frames.
         let number = usize::try_from(offset).ok().and_then(|at| number_at(segment, at + 4));
         let plausible = number.is_some_and(|number| number > missing && number - missing < 1 << 24);
         match plausible.then(|| Frame::any(segment, offset, in_segment)).flatten() {

@@ -1,4 +1,4 @@
-//! The journal: power cuts that keep any sectors, damage, segments that go.
+//! Power cuts that keep random sectors, damage, and the reuse of segments.
 
 use std::{fs::File, os::unix::fs::FileExt};
 
@@ -7,7 +7,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::*;
 
-/// Small, so that a test fills many.
+/// Small, so that a test fills many segments.
 const SMALL: u64 = 8 << 10;
 
 type Model = BTreeMap<Vec<u8>, Vec<u8>>;
@@ -41,7 +41,8 @@ fn segment_path(dir: &Path, number: u64) -> PathBuf {
     dir.join(format!("{number:016x}.seg"))
 }
 
-/// What a log does: appends at its end, purges at its beginning, and now and then a vote.
+/// The writes of a Raft log: entries appended at the end, purges at the start, and occasional
+/// votes.
 struct Log {
     first: u64,
     next: u64,
@@ -74,7 +75,7 @@ impl Log {
 }
 
 #[test]
-fn segments_that_nobody_wants_go_and_their_files_are_used_again() {
+fn segments_without_live_data_are_reused() {
     let dir = tempfile::tempdir().unwrap();
     let journal = JournalEngine::open_with(dir.path(), SMALL).unwrap();
     let (mut log, mut model) = (Log::new(1), Model::new());
@@ -84,9 +85,9 @@ fn segments_that_nobody_wants_go_and_their_files_are_used_again() {
         journal.write(batch).unwrap();
     }
     assert_eq!(contents(&journal), model);
-    let wanted: usize = model.iter().map(|(key, value)| key.len() + value.len()).sum();
-    let bound = 4 * wanted as u64 + 8 * SMALL;
-    assert!(journal.disk_bytes() < bound, "{} bytes for {wanted}", journal.disk_bytes());
+    let live: usize = model.iter().map(|(key, value)| key.len() + value.len()).sum();
+    let bound = 4 * live as u64 + 8 * SMALL;
+    assert!(journal.disk_bytes() < bound, "{} bytes for {live}", journal.disk_bytes());
     let oldest = segments(dir.path()).remove(0);
     assert_ne!(oldest, segment_path(dir.path(), 0));
     drop(journal);
@@ -95,7 +96,7 @@ fn segments_that_nobody_wants_go_and_their_files_are_used_again() {
 }
 
 #[test]
-fn a_batch_that_is_larger_than_a_segment_gets_one_of_its_own() {
+fn large_batch_gets_own_segment() {
     let dir = tempfile::tempdir().unwrap();
     let journal = JournalEngine::open_with(dir.path(), SMALL).unwrap();
     let mut batch = Batch::default();
@@ -112,9 +113,9 @@ fn a_batch_that_is_larger_than_a_segment_gets_one_of_its_own() {
     assert_eq!(contents(&journal).len(), 21);
 }
 
-/// Of what was written after the last sync a power cut leaves any sectors, in any order.
+/// After a power cut, any of the sectors written since the last sync may be on disk.
 #[test]
-fn a_power_cut_leaves_a_prefix_that_holds_everything_that_was_synced() {
+fn power_cut_leaves_prefix_with_all_synced_frames() {
     const SECTOR: usize = 512;
     for seed in 0..150 {
         let dir = tempfile::tempdir().unwrap();
@@ -122,11 +123,11 @@ fn a_power_cut_leaves_a_prefix_that_holds_everything_that_was_synced() {
         let mut log = Log::new(seed);
         // The state after each frame.
         let mut models = vec![Model::new()];
-        for life in 0..4 {
+        for run in 0..4 {
             let journal = JournalEngine::open_with(dir.path(), SMALL).unwrap();
             let found = contents(&journal);
             let kept = models.iter().rposition(|model| *model == found);
-            let kept = kept.unwrap_or_else(|| panic!("seed {seed}, life {life}: no such state"));
+            let kept = kept.unwrap_or_else(|| panic!("seed {seed}, run {run}: no such state"));
             models.truncate(kept + 1);
 
             let mut durable = kept;
@@ -145,7 +146,7 @@ fn a_power_cut_leaves_a_prefix_that_holds_everything_that_was_synced() {
                 if random.random_bool(0.3) {
                     journal.sync().unwrap();
                 }
-                // The journal also syncs by itself, before it lets go of a segment.
+                // The journal also syncs before it deletes a segment.
                 let inner = journal.lock();
                 if inner.durable == inner.next {
                     durable = models.len() - 1;
@@ -153,8 +154,8 @@ fn a_power_cut_leaves_a_prefix_that_holds_everything_that_was_synced() {
                 }
             }
             drop(journal);
-            // Everything before the last segment is durable; of the last one what was synced is, and
-            // of the rest some sectors.
+            // All segments before the last one are durable. Of the last one, the synced part is
+            // durable, and random sectors of the rest.
             let last = segments(dir.path()).pop().unwrap();
             let now = fs::read(&last).unwrap();
             let mut after = match image {
@@ -174,16 +175,13 @@ fn a_power_cut_leaves_a_prefix_that_holds_everything_that_was_synced() {
             let journal = JournalEngine::open_with(dir.path(), SMALL).unwrap();
             let found = contents(&journal);
             let kept = models.iter().rposition(|model| *model == found);
-            let kept = kept.unwrap_or_else(|| panic!("seed {seed}, life {life}: no such state"));
-            assert!(
-                kept >= durable,
-                "seed {seed}, life {life}: {kept} of {durable} durable frames"
-            );
+            let kept = kept.unwrap_or_else(|| panic!("seed {seed}, run {run}: no such state"));
+            assert!(kept >= durable, "seed {seed}, run {run}: {kept} of {durable} durable frames");
         }
     }
 }
 
-/// A journal with a durable row of frames, and the file that holds them.
+/// A journal with durable frames. Returns the file with the frames.
 fn durable(dir: &Path) -> PathBuf {
     let journal = JournalEngine::open_with(dir, SMALL).unwrap();
     for n in 0..10 {
@@ -196,19 +194,19 @@ fn durable(dir: &Path) -> PathBuf {
 }
 
 #[test]
-fn damage_to_what_was_durable_is_told_from_an_end_that_was_being_written() {
+fn damage_to_durable_frame_is_reported() {
     let dir = tempfile::tempdir().unwrap();
     let path = durable(dir.path());
     let file = File::options().write(true).open(&path).unwrap();
     // In the third of ten frames.
     file.write_all_at(&[0xee], segment::HEADER_BYTES + 600).unwrap();
     let error = JournalEngine::open_with(dir.path(), SMALL).unwrap_err();
-    assert!(error.is_damage() && error.to_string().contains("durable once"), "{error}");
+    assert!(error.is_damage() && error.to_string().contains("were durable"), "{error}");
 }
 
-/// The rest of a segment is empty, and skipped in blocks.
+/// The rest of a segment is empty, and a search skips it in blocks.
 #[test]
-fn damage_is_found_by_frames_behind_empty_blocks() {
+fn damage_is_detected_across_empty_blocks() {
     let dir = tempfile::tempdir().unwrap();
     let journal = JournalEngine::open_with(dir.path(), 64 << 10).unwrap();
     for n in 0..2 {
@@ -224,7 +222,7 @@ fn damage_is_found_by_frames_behind_empty_blocks() {
     let second = (0..second + 20_000)
         .find(|at| segment::Frame::read(&whole, *at as u64, 0, 1).is_some())
         .unwrap();
-    // What is left of the first frame ends at every place of a block.
+    // The first frame is truncated at every offset within a block.
     for left in 0..4200 {
         let mut damaged = whole.clone();
         damaged[second - 16_000 + left..second].fill(0);
@@ -234,8 +232,8 @@ fn damage_is_found_by_frames_behind_empty_blocks() {
     }
 }
 
-/// A process that finds frames cannot know whether their sync failed: the kernel may keep pages
-/// that it could not write, and a sync of these does nothing.
+/// A process that reads frames cannot know whether their sync failed: the kernel may have pages
+/// that it could not write, and another sync does not write them.
 #[test]
 fn open_writes_unconfirmed_frames_again() {
     let dir = tempfile::tempdir().unwrap();
@@ -249,7 +247,7 @@ fn open_writes_unconfirmed_frames_again() {
 }
 
 #[test]
-fn unconfirmed_frames_are_those_above_the_last_durable_one() {
+fn unconfirmed_frames_follow_last_durable_one() {
     let dir = tempfile::tempdir().unwrap();
     let journal = JournalEngine::open_with(dir.path(), SMALL).unwrap();
     for n in 0..9 {
@@ -262,7 +260,7 @@ fn unconfirmed_frames_are_those_above_the_last_durable_one() {
     }
     drop(journal);
     let bytes = fs::read(segment_path(dir.path(), 0)).unwrap();
-    let (mut unconfirmed, mut offset) = (Unconfirmed::default(), segment::HEADER_BYTES);
+    let (mut unconfirmed, mut offset) = (UnconfirmedFrames::default(), segment::HEADER_BYTES);
     for number in 0..9 {
         let frame = Frame::read(&bytes, offset, 0, number).unwrap();
         unconfirmed.add(number, &frame);
@@ -273,7 +271,7 @@ fn unconfirmed_frames_are_those_above_the_last_durable_one() {
 }
 
 #[test]
-fn allocated_space_is_used_by_the_next_segment() {
+fn next_segment_uses_allocated_space() {
     let dir = tempfile::tempdir().unwrap();
     let spares = || {
         let names = fs::read_dir(dir.path()).unwrap().map(|entry| entry.unwrap().file_name());
@@ -281,7 +279,7 @@ fn allocated_space_is_used_by_the_next_segment() {
     };
     let journal = JournalEngine::open_with(dir.path(), SMALL).unwrap();
     journal.allocate(SMALL / 2).unwrap();
-    assert_eq!(spares(), 0, "the first segment has room");
+    assert_eq!(spares(), 0, "the first segment has enough space");
     let mut log = Log::new(7);
     while journal.lock().fits(SMALL / 2) {
         journal.write(log.batch()).unwrap();
@@ -297,14 +295,14 @@ fn allocated_space_is_used_by_the_next_segment() {
     let found = contents(&journal);
     drop(journal);
 
-    // What was cut off while it was allocated does not stay on the disk.
+    // A spare file whose allocation was aborted is removed.
     fs::write(dir.path().join("spare-new-0"), [0; 100]).unwrap();
     let journal = JournalEngine::open_with(dir.path(), SMALL).unwrap();
     assert_eq!((spares(), contents(&journal)), (0, found));
 }
 
 #[test]
-fn a_damaged_header_a_missing_segment_and_a_foreign_file_are_refused() {
+fn damaged_missing_and_foreign_segments_are_refused() {
     let dir = tempfile::tempdir().unwrap();
     let path = durable(dir.path());
     fs::write(&path, b"short").unwrap();
@@ -332,7 +330,7 @@ fn a_damaged_header_a_missing_segment_and_a_foreign_file_are_refused() {
 }
 
 #[test]
-fn numbers_that_no_journal_reaches_are_damage() {
+fn impossible_numbers_are_damage() {
     for (number, first) in [(0, u64::MAX), (u64::MAX, 0)] {
         let dir = tempfile::tempdir().unwrap();
         let spare = Spare::create(dir.path(), SMALL, SMALL).unwrap();
@@ -342,7 +340,7 @@ fn numbers_that_no_journal_reaches_are_damage() {
 }
 
 #[test]
-fn a_newer_format_is_named_as_such() {
+fn newer_format_is_reported() {
     let dir = tempfile::tempdir().unwrap();
     let path = durable(dir.path());
     let file = File::options().write(true).open(&path).unwrap();
@@ -352,7 +350,7 @@ fn a_newer_format_is_named_as_such() {
 }
 
 #[test]
-fn a_scan_goes_on_while_its_segments_are_purged() {
+fn scan_survives_purge_of_segments() {
     let dir = tempfile::tempdir().unwrap();
     let journal = JournalEngine::open_with(dir.path(), SMALL).unwrap();
     let fill = |from: u64, to: u64| {

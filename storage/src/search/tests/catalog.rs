@@ -1,4 +1,4 @@
-//! Random catalogs, and what a listing of one is, by reading every item.
+//! Random catalogs, and a simple implementation of listings that reads every item.
 
 use std::sync::Arc;
 
@@ -7,9 +7,11 @@ use rand_chacha::ChaCha8Rng;
 
 use super::super::{Index, Listing, Position, Sort, SortBy, SortKey, Words, fold};
 use crate::{
-    catalog::{Item, ItemId},
+    catalog::Item,
     engine::MemoryEngine,
     history::History,
+    ids::ItemId,
+    metadata::Metadata,
     orders::OrderLine,
     query::View,
     reservations::{Reservation, ReservationStatus},
@@ -44,7 +46,7 @@ const WORDS: [&str; 24] = [
 ];
 /// The last one has no word.
 const TOPICS: [&str; 5] = ["Misc", "Reisen über Land", "東京", "Études", "-"];
-const QUERIES: [&str; 22] = [
+const QUERIES: [&str; 25] = [
     "s",
     "str",
     "ober stra",
@@ -67,6 +69,9 @@ const QUERIES: [&str; 22] = [
     "東京 s",
     "e e e",
     "zz",
+    "oreilly",
+    "o'reilly",
+    "rei ore",
 ];
 
 pub(super) struct Store {
@@ -109,17 +114,18 @@ impl Store {
             created_ms: 0,
             updated_ms: self.random.random_range(0..5),
             sku: self.random.random_bool(0.8).then(|| format!("SKU-{id}").into()),
+            ..Item::default()
         };
         if let Some(before) = self.state.items.get(&id)
             && self.random.random_bool(0.3)
         {
-            // The words stay.
+            // Keeps the words.
             (item.title, item.topic) = (before.title.clone(), before.topic.clone());
         }
         self.place(item);
     }
 
-    /// Puts an item in place, and a reservation that holds what is reserved of it.
+    /// Stores an item, and a reservation for its reserved units.
     fn place(&mut self, item: Item) {
         self.state.remove_reservation(item.id);
         if item.reserved > 0 {
@@ -140,12 +146,15 @@ impl Store {
                 created_ms: 0,
                 expires_ms: item.id % 7,
                 ended: None,
+                currency: None,
+                metadata: Metadata::default(),
+                changed: None,
             }));
         }
         self.state.put_item(Arc::new(item));
     }
 
-    /// Changes how many pieces there are, and nothing else that an index knows.
+    /// Changes only the unit counters and the time, which do not matter to an index.
     pub(super) fn sell(&mut self, id: ItemId) {
         if let Some(item) = self.state.items.get(&id) {
             let mut item = Item::clone(item);
@@ -179,8 +188,8 @@ impl Store {
         self.listing_by(&[SortBy::Id, SortBy::Title, SortBy::Price, SortBy::Updated])
     }
 
-    /// One in an order that an index keeps.
-    pub(super) fn listing_in_kept_order(&mut self) -> (Listing, Option<&'static str>) {
+    /// A listing in an order for which the index is sorted.
+    pub(super) fn listing_in_indexed_order(&mut self) -> (Listing, Option<&'static str>) {
         self.listing_by(&[SortBy::Title, SortBy::Price])
     }
 
@@ -192,6 +201,7 @@ impl Store {
             topic: self.random.random_bool(0.3).then(|| self.pick(&TOPICS).to_owned()),
             words: query.map(|text| Words::parse(text).unwrap()),
             in_stock: self.random.random_bool(0.3).then(|| self.random.random()),
+            available_below: self.random.random_bool(0.2).then(|| self.random.random_range(0..4)),
             sku: self
                 .random
                 .random_bool(0.1)
@@ -202,20 +212,24 @@ impl Store {
     }
 }
 
-/// The places of the items that a listing is to give, by reading every item.
+/// The positions of the expected items, by reading every item.
 pub(super) fn places(state: &State, listing: &Listing, query: Option<&str>) -> Vec<Position> {
     let matches = |item: &Item| {
         let text = fold(&format!("{} {}", item.title, item.topic));
+        // The words, and once more without apostrophes.
+        let text = format!("{text} {}", text.replace('\'', ""));
         let runs: Vec<&str> = text.split(|c: char| !c.is_alphanumeric()).collect();
         let query = fold(query.unwrap_or_default());
-        let mut words = query.split(' ').filter(|word| !word.is_empty());
-        words.all(|word| {
+        let has = |word: &str| {
             runs.iter().any(|run| run.starts_with(word) || (!word.is_ascii() && run.contains(word)))
-        })
+        };
+        let mut words = query.split(' ').filter(|word| !word.is_empty());
+        words.all(|word| has(&word.replace('\'', "")) || word.split('\'').all(has))
     };
     let wanted = |item: &Item| {
         listing.topic.as_deref().is_none_or(|topic| topic == &*item.topic)
             && listing.in_stock.is_none_or(|wanted| wanted == (item.stock > item.reserved))
+            && listing.available_below.is_none_or(|units| item.stock - item.reserved < units)
             && listing.sku.as_deref().is_none_or(|sku| item.sku.as_deref() == Some(sku))
             && matches(item)
     };
@@ -235,7 +249,7 @@ pub(super) fn places(state: &State, listing: &Listing, query: Option<&str>) -> V
     places
 }
 
-/// The items that a listing is to give.
+/// The expected items of a listing.
 pub(super) fn expected(state: &State, listing: &Listing, query: Option<&str>) -> Vec<ItemId> {
     places(state, listing, query).into_iter().map(|place| place.id).collect()
 }

@@ -1,59 +1,61 @@
-//! The judge: a [`History`] goes in, violations come out.
+//! Checks a [`History`] for violations. Pure functions: no cluster, no I/O.
 //!
-//! Linearizability is decided by the log index that every reply carries: the log *is* the order of all
-//! writes, so it is enough to show that every answer fits the state at its index, and that the indexes
-//! agree with real time. Everything is sorting and binary search: O(n log n).
+//! Linearizability is checked by the log index in every reply. The log is the order of all writes,
+//! so two conditions suffice: each reply fits the state at its index, and the indexes agree with
+//! real time. Everything is sorting and binary search: O(n log n).
 //!
-//! What the state was at an index comes from the loaded items, the changes of stock and the books of orders
-//! and reservations at the end. A book is trusted only as far as the checks on it go: each confirmed order
-//! is in it once, as confirmed; each refused one is not; and its numbers have no gap. Where a cancellation
-//! or the end of a reservation lies, the ledgers and the change history tell.
+//! The state at an index is computed from the initial items, the changes of stock, and the orders
+//! and reservations at the end of the run. Other checks show that these lists are complete: each
+//! confirmed order is in them once, as confirmed; no refused one is; the numbers have no gaps. The
+//! ledgers and the change history have the indexes of cancellations and ends of reservations.
 
-mod answers;
-mod books;
-mod buys;
+mod cancellations;
+mod feeds;
 mod follow_ups;
+mod idempotency;
 mod ledger;
 mod model;
 mod monotonic;
 mod orders;
+mod purchases;
 mod reads;
 mod real_time;
 mod replicas;
 mod reservations;
+mod stock_balance;
 #[cfg(test)]
 mod tests;
 
 use crate::history::History;
 
-/// Examples kept of each check's violations; the rest is only counted.
+/// The most examples of one check's violations. Further ones are only counted.
 const EXAMPLES_MAX: usize = 5;
 
-/// What one check looked at and found.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Check {
-    /// What must hold, in words.
+    /// The condition that must hold.
     pub name: &'static str,
-    /// How many things were looked at. A check that looked at nothing shows nothing.
+    /// The number of examined cases. A check without cases proves nothing.
     pub examined: u64,
-    /// How many of them were wrong.
+    /// The number of violations.
     pub violations: u64,
-    /// The first few of them.
+    /// The first violations.
     pub examples: Vec<String>,
 }
 
 impl Check {
-    /// A check that has seen nothing yet.
+    /// A check without cases.
     pub fn new(name: &'static str) -> Self {
         Self { name, examined: 0, violations: 0, examples: Vec::new() }
     }
 
-    /// Counts one thing looked at.
+    /// Counts a case.
     pub fn examine(&mut self) {
         self.examined += 1;
     }
 
-    /// Notes that one of them is wrong.
+    /// Records a violation.
     pub fn violation(&mut self, example: impl FnOnce() -> String) {
         self.violations += 1;
         if self.examples.len() < EXAMPLES_MAX {
@@ -61,7 +63,7 @@ impl Check {
         }
     }
 
-    /// Counts one thing looked at, and notes it if it is wrong.
+    /// Counts a case, and records a violation if the condition does not hold.
     pub fn expect(&mut self, holds: bool, example: impl FnOnce() -> String) {
         self.examine();
         if !holds {
@@ -70,52 +72,55 @@ impl Check {
     }
 }
 
-/// Judges a run. The checks are always the same, in the same order.
+/// Runs all checks. Their number and order are always the same.
 pub fn check(history: &History) -> Vec<Check> {
-    let mut one_answer = answers::new();
-    let verdicts = buys::verdicts(&history.attempts, &mut one_answer);
-    let steps = follow_ups::steps(&history.follow_ups, &mut one_answer);
+    let mut same_result = idempotency::new();
+    let purchases = purchases::combine(&history.attempts, &mut same_result);
+    let actions = follow_ups::combine(&history.follow_ups, &mut same_result);
     let first = history.replicas.first();
-    let book = first.map_or(&[][..], |replica| &replica.orders);
-    let held = first.map_or(&[][..], |replica| &replica.reservations);
-    let cancelled_at = follow_ups::cancelled_at(history);
-    let (ended_at, ends_told) = reservations::ended_at(history, held);
-    let (model, never_negative) = model::Model::new(history, book, held);
-    let (once, contents) = orders::check(&verdicts, book, held, &history.items);
+    let orders = first.map_or(&[][..], |replica| &replica.orders);
+    let reservations = first.map_or(&[][..], |replica| &replica.reservations);
+    let cancelled_at = cancellations::indexes(history);
+    let (ended_at, ends_complete) = reservations::end_indexes(history, reservations);
+    let (model, never_negative) = model::Model::new(history, orders, reservations);
+    let (once, contents) = orders::check(&purchases, orders, reservations, &history.items);
     vec![
-        orders::confirmed_exist(&verdicts, book, held),
+        orders::confirmed_exist(&purchases, orders, reservations),
         once,
         contents,
-        orders::dense(book, held),
-        one_answer,
-        follow_ups::cancellations(&steps, book, &cancelled_at),
-        follow_ups::ends(&steps, held, &ended_at),
-        follow_ups::missing(&history.follow_ups, book, held),
-        reservations::sold(held, book),
-        reservations::in_time(held),
-        ends_told,
+        orders::numbered(orders, reservations),
+        same_result,
+        cancellations::check(&actions, orders, &cancelled_at),
+        reservations::ended_as_confirmed(&actions, reservations, &ended_at),
+        follow_ups::missing(&history.follow_ups, orders, reservations),
+        reservations::became_orders(reservations, orders),
+        reservations::expire_on_time(reservations),
+        reservations::log_time(history, reservations),
+        ends_complete,
+        feeds::complete(history),
         never_negative,
-        books::check(history, book, held),
-        ledger::check(history, book),
+        stock_balance::check(history, orders, reservations),
+        ledger::check(history, orders),
         replicas::same_contents(&history.replicas),
         replicas::same_hash(&history.replicas),
-        reads::shown_states_were(history, &model),
-        reads::refusals_had_reason(history, &model),
+        reads::match_model(history, &model),
+        reads::refusals_match_model(history, &model),
         reads::confirmed_orders_found(&history.order_reads, &cancelled_at),
-        real_time::check(history, &verdicts, &steps),
-        // A facade spreads reads over the replicas, each of which has its own newest index.
+        real_time::check(history, &purchases, &actions),
+        // A facade sends reads to several replicas, each of which has its own newest index.
         monotonic::check(if history.through_facades { &[] } else { &history.reads }),
         interface(history),
     ]
 }
 
-/// Replies against the interface's rules. Needs nothing that is read out at the end.
+/// Checks that replies follow the rules of the interface. Does not need the contents of the
+/// replicas.
 pub(crate) fn interface(history: &History) -> Check {
-    let mut check = Check::new("every reply keeps the interface's rules");
-    check.examined = history.complaints.examined;
-    for (what, (count, examples)) in &history.complaints.kinds {
+    let mut check = Check::new("every reply follows the rules of the interface");
+    check.examined = history.violations.examined;
+    for (rule, (count, examples)) in &history.violations.kinds {
         for example in examples {
-            check.violation(|| format!("{what}: {example}"));
+            check.violation(|| format!("{rule}: {example}"));
         }
         check.violations += count - examples.len() as u64;
     }

@@ -1,45 +1,51 @@
-//! What the store's state was at each log index.
+//! The state of every item at every log index.
 
 use std::collections::BTreeMap;
 
 use super::Check;
 use crate::history::{
-    FinalOrder, FinalReservation, History, InitialItem, ItemId, LogIndex, MovementKind, Standing,
+    FinalOrder, FinalReservation, History, InitialItem, ItemId, LogIndex, MovementKind, Status,
     StockOutcome,
 };
 
-/// An item's state from one log index on, until its next change.
+/// The state of an item from one log index until its next change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct ItemState {
-    /// Pieces in the store. Negative if the store oversold.
+    /// Units in stock, including reserved ones. Negative if the store oversold.
     pub(super) stock: i64,
-    /// Pieces of them that are reserved.
+    /// Reserved units.
     pub(super) reserved: i64,
-    /// The index of the change that made it so.
+    /// Log index of the change.
     pub(super) version: LogIndex,
 }
 
-/// Every state that every item ever had.
+impl ItemState {
+    /// Units that can be sold.
+    pub(super) fn available(self) -> i64 {
+        self.stock - self.reserved
+    }
+}
+
+/// The states of all items.
 #[derive(Debug)]
 pub(super) struct Model {
-    /// For each item its states in log order.
+    /// For each item, its states in log order.
     items: BTreeMap<ItemId, Vec<ItemState>>,
 }
 
 impl Model {
-    /// Builds it from what was loaded, given, sold, returned and reserved; checks on the way that no more is
-    /// sold or reserved than there is.
+    /// Computes the states from the initial items and all changes. Also checks that no more units
+    /// were sold or reserved than available.
     pub(super) fn new(
         history: &History,
-        book: &[FinalOrder],
+        orders: &[FinalOrder],
         reservations: &[FinalReservation],
     ) -> (Self, Check) {
-        let mut check =
-            Check::new("stock and what is available are never below zero, at any index");
+        let mut check = Check::new("stock and available units are never negative");
         let mut items = BTreeMap::new();
-        for (item, mut changes) in changes(history, book, reservations) {
-            // Two changes at one index: what runs out does so before anything else happens. Whether an
-            // entry held two sales, the order numbers show.
+        for (item, mut changes) in changes(history, orders, reservations) {
+            // With several changes at one index, reservations expire first. The check of order
+            // numbers finds two sales at one index.
             changes.sort_by_key(|change| (change.index, change.reserved >= 0));
             let mut states = Vec::with_capacity(changes.len() + 1);
             let mut state = ItemState {
@@ -64,7 +70,7 @@ impl Model {
         (Self { items }, check)
     }
 
-    /// The item's state at an index; none before it existed.
+    /// The state of an item at an index. `None` before its creation.
     pub(super) fn at(&self, item: ItemId, index: LogIndex) -> Option<ItemState> {
         let states = self.items.get(&item)?;
         let after = states.partition_point(|state| state.version <= index);
@@ -72,7 +78,7 @@ impl Model {
     }
 }
 
-/// How much more there is of something from an index on.
+/// A change of an item, in units.
 struct Change {
     index: LogIndex,
     stock: i64,
@@ -81,7 +87,7 @@ struct Change {
 
 fn changes(
     history: &History,
-    book: &[FinalOrder],
+    orders: &[FinalOrder],
     reservations: &[FinalReservation],
 ) -> Vec<(InitialItem, Vec<Change>)> {
     let mut changes: BTreeMap<ItemId, Vec<Change>> = BTreeMap::new();
@@ -93,11 +99,11 @@ fn changes(
             add(change.item, index, change.delta, 0);
         }
     }
-    for order in book {
+    for order in orders {
         for line in order.lines.as_slice() {
-            let pieces = i64::from(line.quantity);
-            let reserved = if order.reservation.is_some() { -pieces } else { 0 };
-            add(line.item, order.index, -pieces, reserved);
+            let units = i64::from(line.quantity);
+            let reserved = if order.reservation.is_some() { -units } else { 0 };
+            add(line.item, order.index, -units, reserved);
         }
     }
     for movement in &history.movements {
@@ -105,16 +111,16 @@ fn changes(
             add(movement.item, movement.index, movement.delta, 0);
         }
     }
-    // Those that are confirmed give back with their order.
-    let given_back = history.ends.iter().filter(|end| end.standing != Standing::Confirmed);
-    let given_back: BTreeMap<u64, LogIndex> =
-        given_back.map(|end| (end.reservation, end.index)).collect();
+    // The units of a confirmed reservation are no longer reserved from its order on, see above.
+    let released = history.reservation_ends.iter().filter(|end| end.status != Status::Confirmed);
+    let released: BTreeMap<u64, LogIndex> =
+        released.map(|end| (end.reservation, end.index)).collect();
     for reservation in reservations {
         for line in reservation.lines.as_slice() {
-            let pieces = i64::from(line.quantity);
-            add(line.item, reservation.index, 0, pieces);
-            if let Some(index) = given_back.get(&reservation.id) {
-                add(line.item, *index, 0, -pieces);
+            let units = i64::from(line.quantity);
+            add(line.item, reservation.index, 0, units);
+            if let Some(index) = released.get(&reservation.id) {
+                add(line.item, *index, 0, -units);
             }
         }
     }

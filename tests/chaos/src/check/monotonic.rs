@@ -1,8 +1,8 @@
-//! No node goes back in time.
+//! Monotonic reads: the index of a node never decreases.
 //!
-//! Once a node has answered a read at an index, no read of any level that starts later on that node may
-//! be answered below it, a restart in between or not. A reader that stays with one node therefore never
-//! sees the store go back.
+//! After a node has answered a read at an index, it answers no later read below that index, with
+//! any consistency level and also after a restart. So a client that stays with one node never sees
+//! an older state.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::history::{NodeIndex, Read};
 
 /// Checks the reads of each node.
 pub(super) fn check(reads: &[Read]) -> Check {
-    let mut check = Check::new("no node ever shows an older state than before");
+    let mut check = Check::new("no node returns an older state than before");
     let mut nodes: BTreeMap<NodeIndex, Vec<&Read>> = BTreeMap::new();
     for read in reads {
         nodes.entry(read.node).or_default().push(read);
@@ -23,9 +23,9 @@ pub(super) fn check(reads: &[Read]) -> Check {
         let mut ended = by_end.into_iter().peekable();
         let mut newest: Option<&Read> = None;
         for read in by_start {
-            while let Some(before) = ended.next_if(|before| before.span.end < read.span.start) {
-                if newest.is_none_or(|newest| newest.index < before.index) {
-                    newest = Some(before);
+            while let Some(earlier) = ended.next_if(|earlier| earlier.span.end < read.span.start) {
+                if newest.is_none_or(|newest| newest.index < earlier.index) {
+                    newest = Some(earlier);
                 }
             }
             if let Some(newest) = newest {

@@ -1,16 +1,16 @@
-//! The order book and the reservations at the end, against what the buyers were told.
+//! The orders and reservations at the end of the run, compared with the replies to the clients.
 
 use std::collections::BTreeMap;
 
 use super::{
     Check,
-    buys::{Fate, Verdict, find},
+    purchases::{Outcome, Purchase, find},
 };
 use crate::history::{
     FinalOrder, FinalReservation, InitialItem, ItemId, Key, Lines, LogIndex, Series,
 };
 
-/// What the checks here need to know of an order or of a reservation.
+/// The common fields of an order and a reservation.
 #[derive(Debug, Clone, Copy)]
 struct Entry {
     series: Series,
@@ -21,12 +21,12 @@ struct Entry {
     total_cents: u64,
 }
 
-/// Both books. The order that a reservation became is judged with its reservation.
+/// All orders and reservations, except for orders from reservations, which have the same key.
 fn entries<'a>(
-    book: &'a [FinalOrder],
+    orders: &'a [FinalOrder],
     reservations: &'a [FinalReservation],
 ) -> impl Iterator<Item = Entry> + 'a {
-    let orders = book.iter().filter(|order| order.reservation.is_none()).map(|order| Entry {
+    let orders = orders.iter().filter(|order| order.reservation.is_none()).map(|order| Entry {
         series: Series::Buy,
         id: order.id,
         index: order.index,
@@ -35,7 +35,7 @@ fn entries<'a>(
         total_cents: order.total_cents,
     });
     let reservations = reservations.iter().map(|reservation| Entry {
-        series: Series::Hold,
+        series: Series::Reserve,
         id: reservation.id,
         index: reservation.index,
         key: reservation.key,
@@ -45,74 +45,78 @@ fn entries<'a>(
     orders.chain(reservations)
 }
 
-/// Every confirmed order is in the book, and every confirmed reservation among the reservations.
+/// Every confirmed order and every confirmed reservation exists.
 pub(super) fn confirmed_exist(
-    verdicts: &[Verdict],
-    book: &[FinalOrder],
+    purchases: &[Purchase],
+    orders: &[FinalOrder],
     reservations: &[FinalReservation],
 ) -> Check {
     let mut check = Check::new("every confirmed order exists");
-    let mut keys: Vec<Key> = entries(book, reservations)
+    let mut keys: Vec<Key> = entries(orders, reservations)
         .filter_map(|entry| entry.key.filter(|key| key.series == entry.series))
         .collect();
     keys.sort_unstable();
-    for verdict in verdicts {
-        if matches!(verdict.fate, Fate::Confirmed { .. } | Fate::AppliedUnseen) {
-            check.expect(keys.binary_search(&verdict.key).is_ok(), || {
-                format!("{} was confirmed ({:?}) and is gone", verdict.key, verdict.fate)
+    for purchase in purchases {
+        if matches!(purchase.outcome, Outcome::Confirmed { .. } | Outcome::Applied) {
+            check.expect(keys.binary_search(&purchase.key).is_ok(), || {
+                format!("{} is missing after the reply {:?}", purchase.key, purchase.outcome)
             });
         }
     }
     check
 }
 
-/// Two checks of the books: each order or reservation is there once and may be; and is what was asked for.
+/// Two checks: each order and reservation exists once and was not refused, and it has the requested
+/// and confirmed contents.
 pub(super) fn check(
-    verdicts: &[Verdict],
-    book: &[FinalOrder],
+    purchases: &[Purchase],
+    orders: &[FinalOrder],
     reservations: &[FinalReservation],
     items: &[InitialItem],
 ) -> (Check, Check) {
-    let mut once = Check::new("no order exists twice, none that was refused");
-    let mut contents = Check::new("every order is what was bought and confirmed");
+    let mut once = Check::new("no order exists twice or although it was refused");
+    let mut contents = Check::new("every order has the requested and confirmed contents");
     let prices: BTreeMap<ItemId, u64> =
         items.iter().map(|item| (item.id, item.price_cents)).collect();
     let mut keys: Vec<(Key, u64)> =
-        entries(book, reservations).filter_map(|entry| Some((entry.key?, entry.id))).collect();
+        entries(orders, reservations).filter_map(|entry| Some((entry.key?, entry.id))).collect();
     keys.sort_unstable();
     for twice in keys.windows(2).filter(|pair| pair[0].0 == pair[1].0) {
         once.violation(|| {
-            format!("{} is number {} and number {}", twice[0].0, twice[0].1, twice[1].1)
+            format!("{} has the numbers {} and {}", twice[0].0, twice[0].1, twice[1].1)
         });
     }
-    for entry in entries(book, reservations) {
+    for entry in entries(orders, reservations) {
         once.examine();
         let Some(key) = entry.key.filter(|key| key.series == entry.series) else {
-            once.violation(|| format!("of nobody's making: {entry:?}"));
+            once.violation(|| format!("not created by a client: {entry:?}"));
             continue;
         };
-        let Some(verdict) = find(verdicts, key) else {
+        let Some(purchase) = find(purchases, key) else {
             once.violation(|| format!("{key} was never sent: {entry:?}"));
             continue;
         };
-        if matches!(verdict.fate, Fate::Refused { .. } | Fate::NotApplied) {
-            once.violation(|| format!("{key} was refused ({:?}): {entry:?}", verdict.fate));
+        if matches!(purchase.outcome, Outcome::Refused { .. } | Outcome::NotApplied) {
+            once.violation(|| format!("{key} was refused ({:?}): {entry:?}", purchase.outcome));
         }
-        contents.expect(as_bought(&entry, verdict, &prices), || {
-            format!("{key}: sent {:?}, told {:?}, kept {entry:?}", verdict.lines, verdict.fate)
+        contents.expect(is_as_requested(&entry, purchase, &prices), || {
+            let Purchase { lines, outcome, .. } = purchase;
+            format!("{key}: requested {lines:?}, reply {outcome:?}, stored {entry:?}")
         });
     }
     (once, contents)
 }
 
-fn as_bought(order: &Entry, verdict: &Verdict, prices: &BTreeMap<ItemId, u64>) -> bool {
-    let as_told = match verdict.fate {
-        Fate::Confirmed { order: id, index, total_cents } => {
-            (id, index, total_cents) == (order.id, order.index, order.total_cents)
+fn is_as_requested(entry: &Entry, purchase: &Purchase, prices: &BTreeMap<ItemId, u64>) -> bool {
+    let is_as_confirmed = match purchase.outcome {
+        Outcome::Confirmed { order: id, index, total_cents } => {
+            (id, index, total_cents) == (entry.id, entry.index, entry.total_cents)
         }
-        Fate::AppliedUnseen | Fate::Refused { .. } | Fate::NotApplied | Fate::Unknown => true,
+        Outcome::Applied | Outcome::Refused { .. } | Outcome::NotApplied | Outcome::Unknown => true,
     };
-    as_told && order.lines == verdict.lines && total(order.lines, prices) == Some(order.total_cents)
+    is_as_confirmed
+        && entry.lines == purchase.lines
+        && total(entry.lines, prices) == Some(entry.total_cents)
 }
 
 fn total(lines: Lines, prices: &BTreeMap<ItemId, u64>) -> Option<u64> {
@@ -123,22 +127,22 @@ fn total(lines: Lines, prices: &BTreeMap<ItemId, u64>) -> Option<u64> {
         .sum()
 }
 
-/// Numbers start at 1, have no gap, and follow the log; each order has an index of its own, and so has
-/// each reservation.
-pub(super) fn dense(book: &[FinalOrder], reservations: &[FinalReservation]) -> Check {
-    let mut check = Check::new("order numbers are dense and follow the log");
-    follow(&mut check, "order", book.iter().map(|order| (order.id, order.index)));
+/// Orders are numbered from 1 without gaps, in log order, and each has its own index. The same
+/// holds for reservations.
+pub(super) fn numbered(orders: &[FinalOrder], reservations: &[FinalReservation]) -> Check {
+    let mut check = Check::new("order numbers have no gaps and follow the log");
+    check_numbers(&mut check, "order", orders.iter().map(|order| (order.id, order.index)));
     let reservations = reservations.iter().map(|reservation| (reservation.id, reservation.index));
-    follow(&mut check, "reservation", reservations);
+    check_numbers(&mut check, "reservation", reservations);
     check
 }
 
-fn follow(check: &mut Check, what: &str, numbers: impl Iterator<Item = (u64, LogIndex)>) {
-    let mut before = 0;
-    for ((id, index), number) in numbers.zip(1..) {
-        check.expect(id == number && before < index, || {
-            format!("place {number}: {what} {id} at index {index}, after one at {before}")
+fn check_numbers(check: &mut Check, kind: &str, entries: impl Iterator<Item = (u64, LogIndex)>) {
+    let mut previous = 0;
+    for ((id, index), position) in entries.zip(1..) {
+        check.expect(id == position && previous < index, || {
+            format!("position {position}: {kind} {id} at index {index}, after index {previous}")
         });
-        before = index;
+        previous = index;
     }
 }

@@ -1,20 +1,20 @@
-//! The replicas against each other, once they are level.
+//! The replicas compared with each other, after all have applied the same entries.
 
 use std::{collections::BTreeMap, fmt::Debug};
 
-use pygmy::api::Verification;
+use pygmy_client::api::Verification;
 
 use super::Check;
 use crate::history::Replica;
 
-/// Every replica shows the same orders, reservations and items.
+/// Every replica has the same orders, reservations and items.
 pub(super) fn same_contents(replicas: &[Replica]) -> Check {
-    let mut check = Check::new("all replicas show the same orders, reservations and items");
+    let mut check = Check::new("all replicas have the same orders, reservations and items");
     let Some((first, others)) = replicas.split_first() else { return check };
     for other in others {
         compare(&mut check, "orders", (first, &first.orders), (other, &other.orders));
-        let (one, two) = (&first.reservations, &other.reservations);
-        compare(&mut check, "reservations", (first, one), (other, two));
+        let reservations = (&first.reservations, &other.reservations);
+        compare(&mut check, "reservations", (first, reservations.0), (other, reservations.1));
         compare(&mut check, "items", (first, &first.items), (other, &other.items));
     }
     check
@@ -22,34 +22,34 @@ pub(super) fn same_contents(replicas: &[Replica]) -> Check {
 
 fn compare<T: PartialEq + Debug>(
     check: &mut Check,
-    what: &str,
+    kind: &str,
     (left, left_rows): (&Replica, &[T]),
     (right, right_rows): (&Replica, &[T]),
 ) {
     check.examined += left_rows.len().max(right_rows.len()) as u64;
-    if let Some(place) = difference(left_rows, right_rows) {
+    if let Some(position) = first_difference(left_rows, right_rows) {
         check.violation(|| {
             format!(
-                "{what}, place {}: {} has {:?}, {} has {:?}",
-                place + 1,
+                "{kind}, position {}: {} has {:?}, {} has {:?}",
+                position + 1,
                 left.name,
-                left_rows.get(place),
+                left_rows.get(position),
                 right.name,
-                right_rows.get(place),
+                right_rows.get(position),
             )
         });
     }
 }
 
-/// The first place where they are not the same.
-fn difference<T: PartialEq>(left: &[T], right: &[T]) -> Option<usize> {
+fn first_difference<T: PartialEq>(left: &[T], right: &[T]) -> Option<usize> {
     let common = left.iter().zip(right).position(|(left, right)| left != right);
     common.or_else(|| (left.len() != right.len()).then(|| left.len().min(right.len())))
 }
 
-/// Every replica passes its own check, and all have the same state hash wherever they can be compared.
+/// Every replica passes its own verification, and all have the same state hash at each index that
+/// they have in common.
 pub(super) fn same_hash(replicas: &[Replica]) -> Check {
-    let mut check = Check::new("all replicas verify and have the same state hash");
+    let mut check = Check::new("all replicas pass verification and have the same state hash");
     let mut verified = Vec::new();
     for replica in replicas {
         check.examine();
@@ -76,7 +76,7 @@ pub(super) fn same_hash(replicas: &[Replica]) -> Check {
             }
         }
         if compared == 0 {
-            check.violation(|| format!("{first} and {name} have no index in common to compare"));
+            check.violation(|| format!("{first} and {name} have no hash at the same index"));
         }
     }
     check

@@ -1,74 +1,91 @@
-//! A good history passes, and each way to spoil it is seen by the check that is there for it.
+//! A correct history passes all checks, and the check of each rule finds errors that break it.
 
-mod follow_ups;
+mod cancellations;
+mod orders;
+mod reads;
+mod replicas;
+mod reservations;
+mod stock;
 
-use pygmy::api::{HashAt, Verification};
+use pygmy_client::api::{HashAt, Verification};
 
 use super::check;
 use crate::history::{
-    Attempt, BuyReply, FinalItem, FinalOrder, Found, History, InitialItem, Key, Level, Line, Lines,
-    Moment, Movement, MovementKind, NodeIndex, OrderRead, Read, Replica, Series, Span, StockChange,
-    StockOutcome,
+    Attempt, BuyReply, Feed, FinalItem, FinalOrder, FinalReservation, FollowUp, FollowUpReply,
+    Found, History, InitialItem, Key, Level, Line, Lines, LogTimeMs, Moment, Movement,
+    MovementKind, NodeIndex, OrderRead, Read, Replica, ReservationEnd, Series, Span, Status,
+    StockChange, StockOutcome,
 };
 
+// The names of the checks.
 const EXISTS: &str = "every confirmed order exists";
-const ONCE: &str = "no order exists twice, none that was refused";
-const CONTENTS: &str = "every order is what was bought and confirmed";
-const DENSE: &str = "order numbers are dense and follow the log";
-const ONE_ANSWER: &str = "one key, one answer, however often it is sent";
-const NEGATIVE: &str = "stock and what is available are never below zero, at any index";
-const BOOKS: &str = "per item: received = available + reserved + sold + written off";
-const LEDGER: &str = "the ledgers tell every sale, return and change of stock once";
-const SAME: &str = "all replicas show the same orders, reservations and items";
-const HASH: &str = "all replicas verify and have the same state hash";
-const SHOWN: &str = "every state shown was the state at its index";
+const ONCE: &str = "no order exists twice or although it was refused";
+const CONTENTS: &str = "every order has the requested and confirmed contents";
+const NUMBERS: &str = "order numbers have no gaps and follow the log";
+const SAME_RESULT: &str = "every attempt with a key returns the same result";
+const CANCELLED: &str = "an order is cancelled once, and only on request";
+const ENDED: &str = "a reservation ends once, as confirmed to the client";
+const MISSING: &str = "only missing orders and reservations are reported as missing";
+const BECAME_ORDERS: &str = "only confirmed reservations become an order, each of them one";
+const ON_TIME: &str = "reservations expire on time";
+const LOG_TIME: &str = "log time is right while a minority of the clocks is wrong";
+const CHANGES: &str = "the change history has every end of a reservation once";
+const FEEDS: &str = "change feeds deliver every end of a reservation once";
+const NEGATIVE: &str = "stock and available units are never negative";
+const BALANCE: &str = "per item: received = available + reserved + sold + written off";
+const LEDGER: &str = "the ledgers have every sale, return and change of stock once";
+const SAME_CONTENTS: &str = "all replicas have the same orders, reservations and items";
+const SAME_HASH: &str = "all replicas pass verification and have the same state hash";
+const STATE: &str = "every reply shows the state at its index";
 const REFUSALS: &str = "every refusal fits the stock at its index";
-const FOUND: &str = "a confirmed order is found, as it is, on any node";
-const REAL_TIME: &str = "linearizable: no reply is older than what was known before";
-const MONOTONIC: &str = "no node ever shows an older state than before";
-const INTERFACE: &str = "every reply keeps the interface's rules";
+const FOUND: &str = "every node returns the confirmed orders";
+const REAL_TIME: &str = "linearizable: no reply is older than an earlier one";
+const MONOTONIC: &str = "no node returns an older state than before";
+const INTERFACE: &str = "every reply follows the rules of the interface";
 
+/// The names of the checks with violations.
 fn failed(history: &History) -> Vec<&'static str> {
     check(history).into_iter().filter(|check| check.violations > 0).map(|c| c.name).collect()
 }
 
 #[track_caller]
-fn expect_seen(history: &History, by: &'static str) {
+fn expect_violation(history: &History, of: &'static str) {
     let failed = failed(history);
-    assert!(failed.contains(&by), "not seen by {by:?}, only by {failed:?}");
+    assert!(failed.contains(&of), "no violation of {of:?}, only of {failed:?}");
 }
 
-fn key(number: u32) -> Key {
-    Key { series: Series::Buy, client: 1, number }
+fn key(series: Series, number: u32) -> Key {
+    Key { series, client: 1, number }
 }
 
 fn lines(item: u32, quantity: u32) -> Lines {
     Lines::from_slice(&[Line { item, quantity }]).unwrap()
 }
 
-/// Milliseconds, to write histories by hand.
+/// A time span in milliseconds.
 fn span(start: u64, end: u64) -> Span {
     Span { start: Moment(start * 1_000_000), end: Moment(end * 1_000_000) }
 }
 
 fn attempt(number: u32, lines: Lines, node: usize, span: Span, reply: BuyReply) -> Attempt {
-    Attempt { key: key(number), lines, node: NodeIndex::new(node), span, reply }
+    Attempt { key: key(Series::Buy, number), lines, node: NodeIndex::new(node), span, reply }
 }
 
 fn sold(order: u64, index: u64, total_cents: u64) -> BuyReply {
     BuyReply::Confirmed { order, index, total_cents, replayed: false }
 }
 
-fn read(level: Level, node: usize, at: Span, index: u64, stock: u64, version: u64) -> Read {
+/// A read of item 1.
+fn read(level: Level, node: usize, span: Span, index: u64, stock: u64, version: u64) -> Read {
     let node = NodeIndex::new(node);
-    Read { client: 9, node, level, item: 1, span: at, index, stock, reserved: 0, version }
+    Read { client: 9, node, level, item: 1, span, index, stock, reserved: 0, version }
 }
 
-fn book() -> Vec<FinalOrder> {
+fn orders() -> Vec<FinalOrder> {
     let order = |id, index, number, lines, total_cents| FinalOrder {
         id,
         index,
-        key: Some(key(number)),
+        key: Some(key(Series::Buy, number)),
         reservation: None,
         cancelled: false,
         lines,
@@ -82,16 +99,19 @@ fn book() -> Vec<FinalOrder> {
     ]
 }
 
+fn movement(item: u32, delta: i64, kind: MovementKind, index: u64) -> Movement {
+    Movement { item, delta, kind, index }
+}
+
 fn movements() -> Vec<Movement> {
-    let row = |item, delta, kind, index| Movement { item, delta, kind, index };
     vec![
-        row(1, 3, MovementKind::Stock, 3),
-        row(2, 10, MovementKind::Stock, 4),
-        row(1, -2, MovementKind::Sold(1), 10),
-        row(1, 4, MovementKind::Stock, 12),
-        row(1, -1, MovementKind::Sold(2), 14),
-        row(1, -1, MovementKind::Sold(3), 16),
-        row(2, -2, MovementKind::Sold(3), 16),
+        movement(1, 3, MovementKind::Stock, 3),
+        movement(2, 10, MovementKind::Stock, 4),
+        movement(1, -2, MovementKind::Sold(1), 10),
+        movement(1, 4, MovementKind::Stock, 12),
+        movement(1, -1, MovementKind::Sold(2), 14),
+        movement(1, -1, MovementKind::Sold(3), 16),
+        movement(2, -2, MovementKind::Sold(3), 16),
     ]
 }
 
@@ -99,7 +119,7 @@ fn replica(name: &str, index: u64) -> Replica {
     let hash = |index| HashAt { index, hash: format!("hash-{index}") };
     Replica {
         name: name.to_owned(),
-        orders: book(),
+        orders: orders(),
         items: vec![
             FinalItem { id: 1, stock: 3, reserved: 0 },
             FinalItem { id: 2, stock: 8, reserved: 0 },
@@ -116,10 +136,11 @@ fn replica(name: &str, index: u64) -> Replica {
     }
 }
 
-/// Item 1: 3 pieces at 3, -2 at 10, refused at 11, +4 at 12, -1 at 14 (unknown to its buyer), -1 at 16.
-fn good() -> History {
-    let one = book()[0];
-    let three = book()[2];
+/// A correct history. The stock of item 1 is 3 at index 3, 1 at 10, 5 at 12, 4 at 14 and 3 at 16. A
+/// purchase was refused at 11, and the client of the sale at 14 got no reply.
+fn history() -> History {
+    let (first, third) = (orders()[0], orders()[2]);
+    let replay = BuyReply::Confirmed { order: 1, index: 10, total_cents: 200, replayed: true };
     let refusal =
         BuyReply::Refused { index: 11, item: 1, requested: 2, available: 1, replayed: false };
     History {
@@ -128,19 +149,13 @@ fn good() -> History {
             InitialItem { id: 2, stock: 10, price_cents: 200, index: 4 },
         ],
         attempts: vec![
-            attempt(1, one.lines, 0, span(10, 20), BuyReply::Unknown),
-            attempt(1, one.lines, 1, span(21, 25), sold(1, 10, 200)),
-            attempt(
-                1,
-                one.lines,
-                2,
-                span(26, 28),
-                BuyReply::Confirmed { order: 1, index: 10, total_cents: 200, replayed: true },
-            ),
+            attempt(1, first.lines, 0, span(10, 20), BuyReply::Unknown),
+            attempt(1, first.lines, 1, span(21, 25), sold(1, 10, 200)),
+            attempt(1, first.lines, 2, span(26, 28), replay),
             attempt(2, lines(1, 2), 1, span(30, 34), refusal),
             attempt(3, lines(1, 1), 1, span(40, 41), BuyReply::NotApplied),
             attempt(4, lines(1, 1), 0, span(50, 60), BuyReply::Unknown),
-            attempt(5, three.lines, 2, span(61, 66), sold(3, 16, 500)),
+            attempt(5, third.lines, 2, span(61, 66), sold(3, 16, 500)),
         ],
         stock_changes: vec![StockChange {
             number: 1,
@@ -158,7 +173,7 @@ fn good() -> History {
         ],
         order_reads: vec![OrderRead {
             order: 1,
-            key: key(1),
+            key: key(Series::Buy, 1),
             node: NodeIndex::new(2),
             span: span(29, 31),
             index: 10,
@@ -171,344 +186,127 @@ fn good() -> History {
     }
 }
 
+fn follow_up(series: Series, number: u32, target: u64, at: u64, reply: FollowUpReply) -> FollowUp {
+    let (key, node) = (key(series, number), NodeIndex::new(0));
+    FollowUp { key, target, node, span: span(at, at + 1), reply }
+}
+
+fn done(index: u64, order: Option<u64>) -> FollowUpReply {
+    FollowUpReply::Done { index, order, replayed: false }
+}
+
+fn ended(index: u64, status: Status) -> FollowUpReply {
+    FollowUpReply::Ended { index, status, replayed: false }
+}
+
+/// A reservation of item 2, whose key has the same number.
+fn reservation(
+    id: u32,
+    index: u64,
+    quantity: u32,
+    status: Status,
+    (created_ms, ended_ms): (LogTimeMs, LogTimeMs),
+) -> FinalReservation {
+    FinalReservation {
+        id: u64::from(id),
+        index,
+        key: Some(key(Series::Reserve, id)),
+        lines: lines(2, quantity),
+        total_cents: u64::from(quantity) * 200,
+        status: Some(status),
+        order: None,
+        created_ms,
+        expires_ms: created_ms + [1_000, 2_000, 4_000][id as usize % 3],
+        ended_ms: Some(ended_ms),
+    }
+}
+
+/// The history of [`history`] with later follow-ups. Of item 2, three units are reserved at index
+/// 18 and become order 4 at 20, one is reserved at 19 and released at 21, and two are reserved at
+/// 22 and expire at 24. Order 1 is cancelled at 23.
+fn history_with_follow_ups() -> History {
+    let mut history = History { started_ms: Some(0), ..history() };
+    let confirmed =
+        FinalReservation { order: Some(4), ..reservation(1, 18, 3, Status::Confirmed, (0, 1_500)) };
+    let reservations = vec![
+        confirmed,
+        reservation(2, 19, 1, Status::Released, (0, 1_600)),
+        reservation(3, 22, 2, Status::Expired, (1_700, 2_700)),
+    ];
+    for (reservation, at) in reservations.iter().zip([72, 74, 83]) {
+        let FinalReservation { id, index, lines, total_cents, .. } = *reservation;
+        let reply = sold(id, index, total_cents);
+        let key = reservation.key.unwrap();
+        history.attempts.push(Attempt { key, ..attempt(1, lines, 0, span(at, at + 1), reply) });
+    }
+    history.follow_ups = vec![
+        follow_up(Series::Confirm, 1, 1, 80, done(20, Some(4))),
+        follow_up(Series::Release, 2, 2, 82, done(21, None)),
+        follow_up(Series::Cancel, 3, 1, 84, done(23, Some(1))),
+        follow_up(Series::Confirm, 4, 3, 86, ended(25, Status::Expired)),
+        follow_up(Series::Cancel, 5, 1, 88, ended(26, Status::Cancelled)),
+        follow_up(Series::Cancel, 6, 99, 90, FollowUpReply::Missing { index: 26 }),
+        follow_up(Series::Release, 7, 3, 91, FollowUpReply::NotApplied),
+    ];
+    let end = |reservation, index, status| ReservationEnd { reservation, index, status };
+    history.reservation_ends = vec![
+        end(1, 20, Status::Confirmed),
+        end(2, 21, Status::Released),
+        end(3, 24, Status::Expired),
+    ];
+    history.feeds = vec![Feed { after: 5, upto: 24, ends: history.reservation_ends.clone() }];
+    history.movements.extend([
+        movement(2, -3, MovementKind::Sold(4), 20),
+        movement(1, 2, MovementKind::Cancelled(1), 23),
+    ]);
+    history.reads.extend([
+        Read { item: 2, reserved: 4, ..read(Level::Linearizable, 0, span(79, 79), 19, 8, 19) },
+        read(Level::Linearizable, 0, span(95, 96), 26, 5, 23),
+        Read { item: 2, ..read(Level::Linearizable, 0, span(95, 96), 26, 5, 24) },
+    ]);
+    history.order_reads.push(OrderRead {
+        span: span(92, 93),
+        index: 26,
+        cancelled: true,
+        ..history.order_reads[0]
+    });
+    for replica in &mut history.replicas {
+        replica.orders[0].cancelled = true;
+        replica.orders.push(FinalOrder {
+            id: 4,
+            index: 20,
+            key: confirmed.key,
+            reservation: Some(1),
+            cancelled: false,
+            lines: confirmed.lines,
+            total_cents: 600,
+        });
+        replica.reservations = reservations.clone();
+        replica.items[0].stock = 5;
+        replica.items[1].stock = 5;
+    }
+    history
+}
+
+/// [`history_with_follow_ups`] with the same error on all replicas.
+fn with_replicas(change: impl Fn(&mut Replica)) -> History {
+    let mut history = history_with_follow_ups();
+    history.replicas.iter_mut().for_each(change);
+    history
+}
+
 #[test]
-fn good_history_passes_and_everything_in_it_was_looked_at() {
-    assert_eq!(failed(&good()), [""; 0]);
-    let checks = check(&follow_ups::good());
-    for check in &checks {
+fn correct_history_passes_all_checks() {
+    assert_eq!(failed(&history()), [""; 0]);
+    for check in check(&history_with_follow_ups()) {
         assert_eq!(check.violations, 0, "{check:?}");
         assert!(check.examined > 0 || check.name == INTERFACE, "{check:?}");
     }
 }
 
 #[test]
-fn lost_order_is_seen() {
-    let mut history = good();
-    for replica in &mut history.replicas {
-        replica.orders.remove(0);
-    }
-    expect_seen(&history, EXISTS);
-    expect_seen(&history, DENSE);
-    expect_seen(&history, BOOKS);
-}
-
-#[test]
-fn lost_last_order_is_seen_though_numbers_stay_dense() {
-    let mut history = good();
-    for replica in &mut history.replicas {
-        replica.orders.pop();
-        replica.items[0].stock += 1;
-        replica.items[1].stock += 2;
-    }
-    expect_seen(&history, EXISTS);
-}
-
-#[test]
-fn order_that_says_it_was_applied_must_exist() {
-    let mut history = good();
-    history.attempts[4].reply = BuyReply::AppliedUnseen;
-    expect_seen(&history, EXISTS);
-}
-
-#[test]
-fn duplicate_order_is_seen() {
-    let mut history = good();
-    for replica in &mut history.replicas {
-        let again = FinalOrder { id: 4, index: 17, ..replica.orders[0] };
-        replica.orders.push(again);
-        replica.items[0].stock = 1;
-    }
-    assert_eq!(failed(&history), [ONCE, CONTENTS, LEDGER]);
-}
-
-#[test]
-fn foreign_order_is_seen() {
-    let mut history = good();
-    history.replicas[0].orders[1].key = None;
-    expect_seen(&history, ONCE);
-    let mut history = good();
-    history.replicas[0].orders[1].key = Some(key(77));
-    expect_seen(&history, ONCE);
-}
-
-#[test]
-fn order_of_a_refused_or_unsent_buy_is_seen() {
-    for refused in [2, 3] {
-        let mut history = good();
-        for replica in &mut history.replicas {
-            replica.orders[1].key = Some(key(refused));
-        }
-        expect_seen(&history, ONCE);
-    }
-}
-
-#[test]
-fn unknown_order_may_be_missing() {
-    let mut history = good();
-    for replica in &mut history.replicas {
-        replica.orders.remove(1);
-        replica.orders[1].id = 2;
-        replica.items[0].stock = 4;
-    }
-    history.movements.remove(4);
-    history.movements[4].kind = MovementKind::Sold(2);
-    history.movements[5].kind = MovementKind::Sold(2);
-    history.attempts[6].reply = sold(2, 16, 500);
-    history.reads.pop();
-    assert_eq!(failed(&history), [""; 0]);
-}
-
-#[test]
-fn changed_contents_are_seen() {
-    for spoil in [
-        (|order| order.total_cents += 1) as fn(&mut FinalOrder),
-        |order| order.lines = lines(1, 1),
-        |order| order.index = 11,
-    ] {
-        let mut history = good();
-        history.replicas.iter_mut().for_each(|replica| spoil(&mut replica.orders[0]));
-        expect_seen(&history, CONTENTS);
-    }
-}
-
-#[test]
-fn gap_in_order_numbers_and_shared_index_are_seen() {
-    let mut history = good();
-    history.replicas[0].orders[2].id = 4;
-    expect_seen(&history, DENSE);
-    let mut history = good();
-    history.replicas[0].orders[2].index = 14;
-    expect_seen(&history, DENSE);
-}
-
-#[test]
-fn second_answer_for_a_key_is_seen() {
-    let spoilt = [
-        // Carried out twice.
-        sold(1, 10, 200),
-        // A replay of another order.
-        BuyReply::Confirmed { order: 2, index: 14, total_cents: 200, replayed: true },
-        // Sold first, refused later.
-        BuyReply::Refused { index: 11, item: 1, requested: 2, available: 1, replayed: true },
-    ];
-    for reply in spoilt {
-        let mut history = good();
-        history.attempts[2].reply = reply;
-        assert_eq!(failed(&history)[0], ONE_ANSWER);
-    }
-}
-
-#[test]
-fn answer_after_an_answer_must_be_a_replay() {
-    let mut history = good();
-    let BuyReply::Confirmed { replayed, .. } = &mut history.attempts[1].reply else { panic!() };
-    *replayed = true;
-    let BuyReply::Confirmed { replayed, .. } = &mut history.attempts[2].reply else { panic!() };
-    *replayed = false;
-    assert_eq!(failed(&history), [ONE_ANSWER]);
-}
-
-#[test]
-fn first_answer_that_is_a_replay_is_allowed() {
-    let mut history = good();
-    let BuyReply::Confirmed { replayed, .. } = &mut history.attempts[1].reply else { panic!() };
-    *replayed = true;
-    assert_eq!(failed(&history), [""; 0]);
-}
-
-#[test]
-fn oversell_is_seen() {
-    let mut history = good();
-    history.items[0].stock = 1;
-    expect_seen(&history, NEGATIVE);
-}
-
-#[test]
-fn books_that_do_not_balance_are_seen() {
-    let mut history = good();
-    history.replicas[2].items[1].stock = 9;
-    assert_eq!(failed(&history), [BOOKS, SAME]);
-    let mut history = good();
-    history.replicas.iter_mut().for_each(|replica| replica.items[0].stock = 4);
-    assert_eq!(failed(&history), [BOOKS]);
-    let mut history = good();
-    history.stock_changes[0].outcome = StockOutcome::Unknown;
-    expect_seen(&history, BOOKS);
-}
-
-#[test]
-fn movement_that_is_not_told_or_told_twice_is_seen() {
-    for place in 0..movements().len() {
-        let mut history = good();
-        history.movements.remove(place);
-        assert_eq!(failed(&history), [LEDGER]);
-        let mut history = good();
-        history.movements.push(history.movements[place]);
-        assert_eq!(failed(&history), [LEDGER]);
-    }
-}
-
-#[test]
-fn replica_that_differs_is_seen() {
-    let mut history = good();
-    history.replicas[1].orders.pop();
-    assert_eq!(failed(&history), [SAME]);
-    let mut history = good();
-    history.replicas[2].orders[1].total_cents = 1;
-    assert_eq!(failed(&history), [SAME]);
-}
-
-#[test]
-fn differing_hash_is_seen_at_the_same_index_and_in_the_rings() {
-    let mut history = good();
-    history.replicas[1].verification.as_mut().unwrap().state_hash = "other".to_owned();
-    assert_eq!(failed(&history), [HASH]);
-    let mut history = good();
-    history.replicas[2].verification.as_mut().unwrap().hash_ring[1].hash = "other".to_owned();
-    assert_eq!(failed(&history), [HASH]);
-}
-
-#[test]
-fn verification_that_did_not_finish_or_compares_nothing_is_no_pass() {
-    let mut history = good();
-    history.replicas[1].verification = Err("timeout".to_owned());
-    assert_eq!(failed(&history), [HASH]);
-    let mut history = good();
-    history.replicas[1].verification.as_mut().unwrap().ok = false;
-    assert_eq!(failed(&history), [HASH]);
-    let mut history = good();
-    history.replicas[2].verification.as_mut().unwrap().hash_ring.clear();
-    assert_eq!(failed(&history), [HASH]);
-}
-
-#[test]
-fn state_that_never_was_is_seen() {
-    let mut history = good();
-    history.reads[1].stock = 2;
-    assert_eq!(failed(&history), [SHOWN]);
-    let mut history = good();
-    history.reads[1].version = 4;
-    assert_eq!(failed(&history), [SHOWN]);
-    // The right state at the wrong index: the write's index is taken for the state's.
-    let mut history = good();
-    history.reads[0].index = 12;
-    expect_seen(&history, SHOWN);
-}
-
-#[test]
-fn item_shown_before_it_existed_is_seen() {
-    let mut history = good();
-    history.reads[1].index = 2;
-    expect_seen(&history, SHOWN);
-}
-
-#[test]
-fn session_read_below_its_index_is_seen() {
-    let mut history = good();
-    history.reads[2].level = Level::Session(14);
-    assert_eq!(failed(&history), [SHOWN]);
-}
-
-#[test]
-fn stock_change_that_shows_another_stock_is_seen() {
-    let mut history = good();
-    history.stock_changes[0].outcome = StockOutcome::Applied { index: 12, stock: 4 };
-    assert_eq!(failed(&history), [SHOWN]);
-}
-
-#[test]
-fn refusal_with_stock_there_is_seen() {
-    for (index, available) in [(12, 5), (12, 1), (11, 0), (9, 1)] {
-        let mut history = good();
-        history.attempts[3].reply =
-            BuyReply::Refused { index, item: 1, requested: 2, available, replayed: false };
-        expect_seen(&history, REFUSALS);
-    }
-}
-
-#[test]
-fn refusal_of_something_else_is_seen() {
-    let mut history = good();
-    history.attempts[3].reply =
-        BuyReply::Refused { index: 11, item: 2, requested: 2, available: 1, replayed: false };
-    expect_seen(&history, REFUSALS);
-}
-
-#[test]
-fn refused_write_off_with_stock_there_is_seen() {
-    let refused = |delta| StockChange {
-        number: 2,
-        item: 1,
-        delta,
-        span: span(69, 70),
-        outcome: StockOutcome::Refused { index: 17 },
-    };
-    let mut history = good();
-    history.stock_changes.push(refused(-4));
-    assert_eq!(failed(&history), [""; 0]);
-    history.stock_changes.push(refused(-3));
-    assert_eq!(failed(&history), [REFUSALS]);
-}
-
-#[test]
-fn missing_or_changed_order_is_seen() {
-    for found in [Found::Missing, Found::Different] {
-        let mut history = good();
-        history.order_reads[0].found = found;
-        assert_eq!(failed(&history), [FOUND]);
-    }
-}
-
-#[test]
-fn stale_linearizable_read_is_seen() {
-    // It shows what was true at 9; the sale at 10 had been confirmed before it began.
-    let mut history = good();
-    history.reads[0] = read(Level::Linearizable, 1, span(29, 30), 9, 3, 3);
-    assert_eq!(failed(&history), [REAL_TIME]);
-    // While the sale was still under way, the same answer is right.
-    history.reads[0].span = span(24, 27);
-    assert_eq!(failed(&history), [""; 0]);
-}
-
-#[test]
-fn stale_order_read_is_seen() {
-    let mut history = good();
-    history.order_reads[0].index = 9;
-    assert_eq!(failed(&history), [REAL_TIME]);
-}
-
-#[test]
-fn linearizable_read_older_than_a_stale_one_before_it_is_seen() {
-    let mut history = good();
-    history.reads[4] = read(Level::Linearizable, 0, span(49, 50), 11, 1, 10);
-    assert_eq!(failed(&history), [REAL_TIME]);
-}
-
-#[test]
-fn write_below_a_known_index_is_seen() {
-    let mut history = good();
-    history.attempts[6].span = span(90, 95);
-    let late = read(Level::Linearizable, 0, span(80, 81), 16, 3, 16);
-    history.reads.push(late);
-    assert_eq!(failed(&history), [REAL_TIME]);
-}
-
-#[test]
-fn node_that_goes_back_in_time_is_seen() {
-    let mut history = good();
-    history.reads[3] = read(Level::Stale, 2, span(47, 48), 8, 3, 3);
-    assert_eq!(failed(&history), [MONOTONIC]);
-    // Two reads at once may come in either order.
-    history.reads[3].span = span(31, 48);
-    assert_eq!(failed(&history), [""; 0]);
-    // Another node may be behind.
-    history.reads[3] = read(Level::Stale, 0, span(47, 48), 8, 3, 3);
-    assert_eq!(failed(&history), [""; 0]);
-}
-
-#[test]
-fn breach_of_the_interface_is_seen() {
-    let mut history = good();
-    history.complaints.add("error that is not a problem document", || "500".to_owned());
+fn violation_of_the_interface_is_reported() {
+    let mut history = history();
+    history.violations.add("error that is not a problem document", || "500".to_owned());
     assert_eq!(failed(&history), [INTERFACE]);
 }

@@ -1,44 +1,50 @@
 //! Ports and configuration files of a cluster on loopback.
 
 use std::{
+    collections::BTreeSet,
     fmt::Write,
     fs,
     net::{Ipv4Addr, SocketAddr, TcpListener},
     path::{Path, PathBuf},
+    sync::{Mutex, PoisonError},
 };
 
 use anyhow::{Context, Result, bail};
 use rand::Rng;
 
-/// Ports below this are other programs'.
+/// Ports below this belong to other programs.
 const PORT_MIN: u16 = 10_000;
 
-/// What a node's storage is told.
+/// The ports that this process has assigned. A stopped node keeps its ports.
+static ASSIGNED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+
+/// The storage limits in the nodes' configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Storage {
-    /// The program's own defaults.
+    /// The program's defaults.
     Default,
-    /// So small that snapshots, purges and rejoins by snapshot happen within seconds.
+    /// Low limits: within seconds nodes create snapshots, purge their logs, and install snapshots
+    /// of others.
     Small,
     /// For a light load on debug builds: snapshots within seconds, and election timeouts that a
     /// busy machine meets.
     Light,
 }
 
-/// A member as its cluster's configuration names it.
+/// A member as in the cluster's configuration.
 #[derive(Debug, Clone)]
 pub struct Address {
     /// The node's name.
     pub name: String,
     /// Its Raft id, from 1.
     pub id: u64,
-    /// Where its REST interface listens.
+    /// The address of its REST API.
     pub api: SocketAddr,
-    /// Where its peers reach it.
+    /// Its address for other members.
     pub peer: SocketAddr,
 }
 
-/// Names, ids and free ports for a cluster of this many.
+/// Names, ids and free ports for a cluster of this size.
 pub(super) fn addresses(nodes: usize) -> Result<Vec<Address>> {
     let ports = free_ports(2 * nodes)?;
     let at = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
@@ -53,44 +59,46 @@ pub(super) fn addresses(nodes: usize) -> Result<Vec<Address>> {
         .collect())
 }
 
-/// Ports that are free now and that no outgoing connection will take while their node is down.
+/// Free ports that the kernel assigns to no outgoing connection while their node is stopped.
 ///
-/// A port that the kernel picks (port 0) is from its range for outgoing connections: while a node is
-/// dead, any connection on this machine could be given its port. So these are from below that range.
+/// A port that the kernel chooses (port 0) is in its range for outgoing connections. While a node
+/// is stopped, any connection on this machine could get its port. So these are below that range.
 pub fn free_ports(count: usize) -> Result<Vec<u16>> {
     let first_outgoing = fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range")
         .ok()
         .and_then(|range| range.split_whitespace().next()?.parse::<u16>().ok())
         .unwrap_or(32_768);
     let port_max = if first_outgoing > PORT_MIN + 1_000 { first_outgoing } else { u16::MAX };
-    // All stay bound until the last is found, so that none is found twice.
-    let mut bound = Vec::with_capacity(count);
+    let mut assigned = ASSIGNED.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut ports = Vec::with_capacity(count);
     for _ in 0..count * 200 {
         let port = rand::rng().random_range(PORT_MIN..port_max);
-        if let Ok(listener) = TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
-            bound.push((port, listener));
-            if bound.len() == count {
-                return Ok(bound.into_iter().map(|(port, _)| port).collect());
+        if !assigned.contains(&port) && TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
+            assigned.insert(port);
+            ports.push(port);
+            if ports.len() == count {
+                return Ok(ports);
             }
         }
     }
-    bail!("found only {} of {count} free ports on 127.0.0.1", bound.len())
+    bail!("found only {} of {count} free ports on 127.0.0.1", ports.len())
 }
 
-/// Writes one node's configuration and gives its path.
+/// Writes a node's configuration to a directory and returns its path.
 pub(super) fn write(
     directory: &Path,
+    data: &Path,
     member: &Address,
     members: &[Address],
     storage: Storage,
 ) -> Result<PathBuf> {
     let path = directory.join("node.toml");
-    let text = text(&directory.join("data"), member, members, storage);
+    let text = text(data, member, members, storage);
     fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
     Ok(path)
 }
 
-/// Writes the configuration of a facade of these members and gives its path.
+/// Writes the configuration of a facade of these members and returns its path.
 pub(super) fn write_facade(
     directory: &Path,
     name: &str,
@@ -108,8 +116,8 @@ pub(super) fn write_facade(
 }
 
 fn text(data: &Path, member: &Address, members: &[Address], storage: Storage) -> String {
-    // SCHED_BATCH makes threads wait where compilers run at the same time, and requests that are
-    // given up early are sent again, which slows a busy machine down further.
+    // Beside compilers, SCHED_BATCH delays the nodes' threads. Requests that time out are retried,
+    // which adds to the load of a busy machine.
     let (scheduling, timeout) = match storage {
         Storage::Light => ("batch_scheduling = false\n", "request_timeout_ms = 7000\n"),
         Storage::Default | Storage::Small => ("", ""),
@@ -123,8 +131,8 @@ fn text(data: &Path, member: &Address, members: &[Address], storage: Storage) ->
     for Address { name, id, api, peer } in members {
         write!(
             text,
-            "\n[[cluster.members]]\nname = \"{name}\"\nid = {id}\napi = \"{api}\"\npeer = \"{peer}\"\n\
-             roles = [\"catalog\", \"order\"]\n",
+            "\n[[cluster.members]]\nname = \"{name}\"\nid = {id}\napi = \"{api}\"\n\
+             peer = \"{peer}\"\nroles = [\"catalog\", \"order\"]\n",
         )
         .expect("writing to a string cannot fail");
     }
@@ -140,27 +148,26 @@ fn text(data: &Path, member: &Address, members: &[Address], storage: Storage) ->
              [raft]\nheartbeat_ms = 200\nelection_min_ms = 4000\nelection_max_ms = 8000\n"
         }
     };
-    // What is read out at the end must still be there, however long the run.
-    text + "\n[policy]\nrestock = false\nchange_history = 100000000\nreservation_history = 10000000\n"
+    // The checks read the whole history at the end of the run.
+    text + "\n[policy]\nrestock = false\n\
+            change_history = 100000000\nreservation_history = 10000000\n"
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
 
     #[test]
-    fn ports_are_distinct_and_below_the_outgoing_range() {
-        let members = addresses(5).unwrap();
+    fn assigned_ports_are_distinct() {
+        let members = [addresses(5).unwrap(), addresses(5).unwrap()].concat();
         let ports: BTreeSet<u16> =
             members.iter().flat_map(|member| [member.api.port(), member.peer.port()]).collect();
-        assert_eq!(ports.len(), 10);
+        assert_eq!(ports.len(), 20);
         assert!(ports.iter().all(|port| *port >= PORT_MIN));
     }
 
     #[test]
-    fn configuration_is_toml_with_every_member() {
+    fn configuration_has_all_members() {
         let members = addresses(3).unwrap();
         let text = text(Path::new("/tmp/a \"b\"/data"), &members[1], &members, Storage::Small);
         let table: toml::Table = text.parse().unwrap();

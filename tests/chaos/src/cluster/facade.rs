@@ -32,7 +32,7 @@ impl Facade {
         environment: Vec<(OsString, OsString)>,
     ) -> Result<Self> {
         let home = cluster.directory().join(name);
-        std::fs::create_dir_all(&home).context("cannot create a facade's directory")?;
+        std::fs::create_dir_all(&home).context("cannot create the facade's directory")?;
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, config::free_ports(1)?[0]));
         let process = NodeProcess::new(Launch {
             program,
@@ -40,18 +40,19 @@ impl Facade {
             config: config::write_facade(&home, name, address, &cluster.addresses)?,
             log: home.join("log"),
             environment,
+            open_files_max: None,
         });
         process.start()?;
         Ok(Self { name: name.to_owned(), address, process })
     }
 
-    /// Waits until the facade reaches a cluster that answers linearizable reads.
+    /// Waits until the cluster answers linearizable reads through the facade.
     pub async fn await_serving(&self, timeout: Duration) -> Result<()> {
         let deadline = Instant::now() + timeout;
         await_ok(&self.name, &self.process, self.address, "/clusterz", deadline).await
     }
 
-    /// The address of its interface.
+    /// The address of its REST API.
     pub fn address(&self) -> SocketAddr {
         self.address
     }

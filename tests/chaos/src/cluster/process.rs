@@ -1,4 +1,4 @@
-//! One node's process: started, stopped, killed, paused, and never leaked.
+//! The process of a node or a facade: started, signalled, and killed at the latest when dropped.
 
 use std::{
     cell::{Cell, RefCell},
@@ -14,19 +14,21 @@ use anyhow::{Context, Result};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
-/// Bytes of a log that are shown when its node failed.
+/// Bytes of a log that are shown after a failure.
 const LOG_TAIL_BYTES: u64 = 3_000;
-/// How long a node may take to stop by itself after SIGTERM.
-const STOP_TIMEOUT: Duration = Duration::from_secs(15);
+/// The timeout for the exit of a process, after a signal or by itself.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(15);
+/// A program that has the kernel kill a process when its parent ends.
+const SETPRIV: &str = "/usr/bin/setpriv";
 
-/// What a node's process is meant to be doing.
+/// The intended state of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Condition {
     /// Running.
     Up,
     /// Stopped by SIGSTOP.
     Paused,
-    /// Not there, because it was killed or told to stop, or never started.
+    /// Not started yet, killed, or told to exit.
     Down,
 }
 
@@ -37,15 +39,17 @@ pub struct Launch {
     pub program: PathBuf,
     /// The subcommand: `serve` or `facade`.
     pub command: &'static str,
-    /// The process's configuration.
+    /// The configuration file.
     pub config: PathBuf,
-    /// The file that its output is appended to.
+    /// The file to which the output is appended.
     pub log: PathBuf,
-    /// Added to its environment.
+    /// Added to the environment.
     pub environment: Vec<(OsString, OsString)>,
+    /// The limit on open files, if it is lower than that of this process.
+    pub open_files_max: Option<u32>,
 }
 
-/// A node's process, over all its lives.
+/// The process of a node or a facade, across restarts.
 #[derive(Debug)]
 pub struct NodeProcess {
     launch: RefCell<Launch>,
@@ -54,33 +58,39 @@ pub struct NodeProcess {
 }
 
 impl NodeProcess {
-    /// A process that has not been started.
+    /// A process that is not started yet.
     pub fn new(launch: Launch) -> Self {
         let launch = RefCell::new(launch);
         Self { launch, child: RefCell::new(None), condition: Cell::new(Condition::Down) }
     }
 
-    /// Sets the program and its environment from the next start on.
+    /// Another process of the same program, not started yet.
+    pub(super) fn copy(&self, config: PathBuf, log: PathBuf) -> Self {
+        Self::new(Launch { config, log, ..self.launch.borrow().clone() })
+    }
+
+    /// Sets the program and its environment for later starts.
     pub fn set_program(&self, program: &Path, environment: &[(OsString, OsString)]) {
         let mut launch = self.launch.borrow_mut();
         launch.program = program.to_owned();
         launch.environment = environment.to_vec();
     }
 
-    /// What it is meant to be doing.
+    /// The intended state.
     pub fn condition(&self) -> Condition {
         self.condition.get()
     }
 
-    /// Its process id while there is a process.
+    /// The process id while there is a process.
     pub fn pid(&self) -> Option<u32> {
         self.child.borrow().as_ref().and_then(Child::id)
     }
 
-    /// Starts it if it is not there, in a process group of its own, so that a Ctrl-C in the terminal does not reach it.
+    /// Starts the process unless it runs. Its process group is its own, so that Ctrl-C in the
+    /// terminal does not reach it.
     ///
-    /// Dropping the process kills it. Where `setpriv` is there, the kernel does the same if this program
-    /// is itself killed.
+    /// Dropping the process kills it. If `setpriv` is installed, the kernel also kills it when this
+    /// program is killed.
     pub fn start(&self) -> Result<()> {
         self.start_with(&[])
     }
@@ -96,14 +106,17 @@ impl NodeProcess {
             .append(true)
             .open(&launch.log)
             .with_context(|| format!("cannot open {}", launch.log.display()))?;
-        let mut command = match setpriv() {
-            Some(setpriv) => {
-                let mut command = Command::new(setpriv);
-                command.args(["--pdeathsig", "KILL", "--"]).arg(&launch.program);
-                command
-            }
-            None => Command::new(&launch.program),
-        };
+        let mut words: Vec<OsString> = Vec::new();
+        if Path::new(SETPRIV).exists() {
+            words.extend([SETPRIV, "--pdeathsig", "KILL", "--"].map(OsString::from));
+        }
+        if let Some(open_files_max) = launch.open_files_max {
+            let script = format!("ulimit -n {open_files_max} && exec \"$0\" \"$@\"");
+            words.extend(["/bin/sh", "-c", script.as_str()].map(OsString::from));
+        }
+        words.push(launch.program.clone().into_os_string());
+        let mut command = Command::new(&words[0]);
+        command.args(&words[1..]);
         command.arg(launch.command).arg("--config").arg(&launch.config).args(more);
         remove_settings(&mut command);
         command.envs(launch.environment.iter().map(|(name, value)| (name, value)));
@@ -117,53 +130,69 @@ impl NodeProcess {
         Ok(())
     }
 
-    /// SIGKILL. The signal is sent when this returns; [`Self::gone`] waits for the end.
+    /// Sends SIGKILL. [`Self::exited`] waits for the exit.
     pub fn kill(&self) {
         self.signal(Signal::KILL);
         self.condition.set(Condition::Down);
     }
 
-    /// SIGTERM: the node is to stop by itself.
+    /// Sends SIGTERM, for a graceful shutdown. [`Self::exited`] waits for the exit.
     pub fn terminate(&self) {
         self.signal(Signal::TERM);
         self.condition.set(Condition::Down);
     }
 
-    /// SIGSTOP: the node stands still, its connections stay open.
+    /// Declares that the process must exit by itself. [`Self::exited`] waits for that.
+    pub fn expect_exit(&self) {
+        self.condition.set(Condition::Down);
+    }
+
+    /// Sends SIGSTOP. The connections of the process stay open.
     pub fn pause(&self) {
         self.signal(Signal::STOP);
         self.condition.set(Condition::Paused);
     }
 
-    /// SIGCONT.
+    /// Sends SIGCONT.
     pub fn resume(&self) {
         self.signal(Signal::CONT);
         self.condition.set(Condition::Up);
     }
 
-    /// Waits until a process that was told to end is gone, and gives its exit status if there was one. One
-    /// that does not go is killed, and that is an error.
-    pub async fn gone(&self) -> Result<Option<ExitStatus>> {
+    /// Waits for the exit of a process that was signalled or must exit by itself. Returns its exit
+    /// status, or `None` if there was no process.
+    ///
+    /// # Errors
+    ///
+    /// The process did not exit in time. It was killed.
+    pub async fn exited(&self) -> Result<Option<ExitStatus>> {
         let Some(mut child) = self.child.borrow_mut().take() else { return Ok(None) };
-        if let Ok(status) = tokio::time::timeout(STOP_TIMEOUT, child.wait()).await {
-            return status.map(Some).context("cannot wait for a node's end");
+        if let Ok(status) = tokio::time::timeout(EXIT_TIMEOUT, child.wait()).await {
+            return status.map(Some).context("cannot wait for the exit of a process");
         }
-        child.kill().await.context("cannot kill a node")?;
-        anyhow::bail!("did not stop within {} s after SIGTERM", STOP_TIMEOUT.as_secs())
+        child.kill().await.context("cannot kill a process")?;
+        anyhow::bail!("did not exit within {} s", EXIT_TIMEOUT.as_secs())
     }
 
-    /// The exit status of a process that ended though nobody told it to.
-    pub fn unexpected_exit(&self) -> Option<ExitStatus> {
+    /// The exit status of a process that exited although its intended state is to run. Returns it
+    /// until [`Self::unexpected_exit`] has returned it.
+    pub(super) fn exit_status(&self) -> Option<ExitStatus> {
         if self.condition.get() == Condition::Down {
             return None;
         }
-        let status = self.child.borrow_mut().as_mut()?.try_wait().ok().flatten()?;
+        self.child.borrow_mut().as_mut()?.try_wait().ok().flatten()
+    }
+
+    /// The exit status of a process that exited although its intended state is to run. Returns it
+    /// once, and the process counts as stopped from then on.
+    pub fn unexpected_exit(&self) -> Option<ExitStatus> {
+        let status = self.exit_status()?;
         self.child.borrow_mut().take();
         self.condition.set(Condition::Down);
         Some(status)
     }
 
-    /// The end of its log.
+    /// The end of the log.
     pub fn log_tail(&self) -> String {
         let tail = || -> std::io::Result<String> {
             let mut log = File::open(&self.launch.borrow().log)?;
@@ -176,32 +205,34 @@ impl NodeProcess {
         tail().unwrap_or_else(|error| format!("(no log: {error})"))
     }
 
-    /// Memory in use by the process, in bytes.
+    /// The resident memory of the process in bytes.
     pub fn memory_bytes(&self) -> Option<u64> {
         let status = fs::read_to_string(format!("/proc/{}/status", self.pid()?)).ok()?;
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
         Some(line.trim().trim_end_matches("kB").trim().parse::<u64>().ok()? * 1024)
     }
 
+    /// Whether the process has loaded a library of this name. `None` if the system does not say.
+    pub(super) fn has_loaded(&self, library: &str) -> Option<bool> {
+        let maps = fs::read_to_string(format!("/proc/{}/maps", self.pid()?)).ok()?;
+        Some(maps.contains(library))
+    }
+
     fn signal(&self, signal: Signal) {
         let pid = self.pid().and_then(|pid| Pid::from_raw(pid.cast_signed()));
         if let Some(pid) = pid {
-            // The child is not reaped yet, so the id is its own; it can only be gone already.
+            // The id is still that of the child, which is not reaped yet. An error means that the
+            // child has exited.
             let _ = kill_process(pid, signal);
         }
     }
 }
 
-/// Keeps settings of the caller's own environment from the program.
+/// Removes the settings of this process from a program's environment.
 pub fn remove_settings(command: &mut Command) {
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("PYGMY_") {
             command.env_remove(name);
         }
     }
-}
-
-fn setpriv() -> Option<&'static Path> {
-    let path = Path::new("/usr/bin/setpriv");
-    path.exists().then_some(path)
 }

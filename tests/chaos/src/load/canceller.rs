@@ -1,11 +1,11 @@
-//! One who takes orders back: anybody's, some that are taken back already, and some that do not exist.
+//! Cancels orders of all clients. Some are already cancelled, and some do not exist.
 
 use std::{rc::Rc, time::Duration};
 
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use super::{ConfirmedOrder, Shared, follower::Follower};
+use super::{ConfirmedOrder, Shared, follow_ups::FollowUps};
 use crate::{
     client::Client,
     history::{FollowUp, FollowUpReply, Series},
@@ -13,54 +13,54 @@ use crate::{
 
 /// Share of cancellations of orders that do not exist.
 const NO_SUCH_ORDER_SHARE: f64 = 0.03;
-/// Share of cancellations that are sent twice at once.
-const RIVALS_SHARE: f64 = 0.1;
-/// No run has so many orders.
+/// Share of orders with two concurrent cancellations.
+const CONFLICT_SHARE: f64 = 0.1;
+/// A number that no order of a run reaches.
 const NO_SUCH_ORDER: u64 = 1 << 40;
 
-/// Takes orders back.
+/// A client that cancels orders.
 pub(super) struct Canceller {
     shared: Rc<Shared>,
-    follower: Follower,
+    follow_ups: FollowUps,
 }
 
 impl Canceller {
     pub(super) fn new(id: u32, shared: Rc<Shared>, clients: [Client; 2], rng: ChaCha8Rng) -> Self {
-        Self { follower: Follower::new(id, Rc::clone(&shared), clients, rng), shared }
+        Self { follow_ups: FollowUps::new(id, Rc::clone(&shared), clients, rng), shared }
     }
 
-    /// Cancels until the load is over.
+    /// Cancels until the load ends.
     pub(super) async fn run(mut self) -> Vec<FollowUp> {
-        while !self.shared.over() {
+        while !self.shared.has_ended() {
             self.cancel().await;
-            // Most orders stay what they are.
-            let pause = Duration::from_millis(self.follower.rng().random_range(5..30));
+            // Most orders must not be cancelled.
+            let pause = Duration::from_millis(self.follow_ups.rng().random_range(5..30));
             tokio::time::sleep(pause.max(self.shared.pause)).await;
         }
-        self.follower.into_records()
+        self.follow_ups.into_records()
     }
 
     async fn cancel(&mut self) {
-        if self.follower.rng().random_bool(NO_SUCH_ORDER_SHARE) {
-            let of = NO_SUCH_ORDER + self.follower.rng().random_range(0..1000);
-            self.follower.send(Series::Cancel, of).await;
+        if self.follow_ups.rng().random_bool(NO_SUCH_ORDER_SHARE) {
+            let of = NO_SUCH_ORDER + self.follow_ups.rng().random_range(0..1000);
+            self.follow_ups.send(Series::Cancel, of).await;
             return;
         }
         let Some(ConfirmedOrder { order, lines, .. }) = self.choose() else { return };
-        let reply = if self.follower.rng().random_bool(RIVALS_SHARE) {
-            self.follower.send_rivals([Series::Cancel; 2], order).await
+        let reply = if self.follow_ups.rng().random_bool(CONFLICT_SHARE) {
+            self.follow_ups.send_conflicting([Series::Cancel; 2], order).await
         } else {
-            self.follower.send(Series::Cancel, order).await
+            self.follow_ups.send(Series::Cancel, order).await
         };
         if matches!(reply, FollowUpReply::Done { .. }) {
-            self.shared.returned(lines);
+            self.shared.add_returned(lines);
         }
     }
 
-    /// Any order, or one that was placed just now: it may be missing somewhere.
+    /// Any order, or one of the newest: a replica may lack it.
     fn choose(&mut self) -> Option<ConfirmedOrder> {
         let orders = self.shared.orders.borrow();
-        let rng = self.follower.rng();
+        let rng = self.follow_ups.rng();
         let from = if rng.random_bool(0.5) { orders.len().saturating_sub(8) } else { 0 };
         (!orders.is_empty()).then(|| orders[rng.random_range(from..orders.len())])
     }

@@ -1,17 +1,19 @@
-//! The load: buyers, those who reserve, those who cancel, a stock-giver and readers, each a task that sends
-//! one request at a time, or two that are in each other's way.
+//! The load: clients that buy, reserve, cancel, change stock, read, and subscribe to changes. Each
+//! is a task that sends one request at a time, or two conflicting ones.
 //!
-//! All tasks share one thread, so that they cost the cluster, with which they share the machine, as little
-//! as possible. Each keeps its own records and hands them over when it ends.
+//! All tasks share one thread, because the load and the cluster share the CPUs. Each task returns
+//! its records when it ends.
 
+mod batcher;
 mod buyer;
 mod canceller;
-mod follower;
-mod giver;
-mod holder;
-mod picker;
+mod follow_ups;
+mod node_selector;
 mod reader;
+mod reserver;
 mod retries;
+mod subscriber;
+mod supplier;
 
 use std::{
     cell::{Cell, RefCell},
@@ -25,47 +27,52 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tokio::task::JoinHandle;
 
-pub use self::retries::{GIVE_UP, Retry};
+pub use self::retries::{OPERATION_TIMEOUT, Retry};
 pub(crate) use self::{
     buyer::{buy_body, buy_path, hold_seconds},
-    follower::send_follow_up,
-    giver::repeat_until_known,
+    follow_ups::send_follow_up,
+    supplier::repeat_until_known,
 };
 use crate::{
     client::Client,
     history::{
-        Attempt, Clock, FollowUp, InitialItem, ItemId, Key, Lines, LogIndex, OrderRead, Read,
+        Attempt, Clock, Feed, FollowUp, InitialItem, ItemId, Key, Lines, LogIndex, OrderRead, Read,
         Series, StockChange,
     },
     protocol::Inspector,
 };
 
-/// Confirmed orders that are kept to be read again; beyond that a random one makes room.
+/// The most confirmed orders that are kept for readers. A further one replaces a random one.
 const ORDERS_KEPT_MAX: usize = 1 << 16;
 
-/// Buyers for each who reserves.
-const BUYERS_FOR_A_HOLDER: u32 = 8;
-/// Buyers for each who cancels.
-const BUYERS_FOR_A_CANCELLER: u32 = 16;
+/// The number of buyers for each client that reserves.
+const BUYERS_PER_RESERVER: u32 = 8;
+/// The number of buyers for each client that cancels.
+const BUYERS_PER_CANCELLER: u32 = 16;
+/// The number of buyers for each client that places batches.
+const BUYERS_PER_BATCHER: u32 = 16;
+/// The number of subscribers of the change feed.
+const SUBSCRIBERS: usize = 2;
 
-/// How many there are of each.
+/// The size of the load.
 #[derive(Debug, Clone, Copy)]
 pub struct LoadSpec {
-    /// Tasks that buy; for each eight of them one that reserves, and for each sixteen one that cancels.
+    /// The number of clients that buy. The numbers of those that reserve, cancel and place batches
+    /// are fractions of it.
     pub buyers: u32,
-    /// Tasks that read linearizably; half as many read in sessions.
+    /// The number of linearizable readers. Half as many read with consistency `session`.
     pub readers: u32,
-    /// Operations after which the load ends by itself, so that the records fit into memory.
+    /// The number of operations after which the load ends, because the records occupy memory.
     pub operations_max: u64,
-    /// Pause of each client after an operation; readers pause at least some milliseconds.
+    /// The pause of each client after an operation. Readers pause for at least 2 ms.
     pub pause: Duration,
-    /// What clients do without an answer.
+    /// The treatment of requests without a reply.
     pub retry: Retry,
-    /// Seeds the random choices. What the store makes of them is not repeatable.
+    /// The seed of the random choices. The replies of the store are not repeatable.
     pub seed: u64,
 }
 
-/// An order or a reservation that was confirmed, for others to look at.
+/// A confirmed order or reservation, for use by other clients.
 #[derive(Debug, Clone, Copy)]
 struct ConfirmedOrder {
     order: u64,
@@ -73,53 +80,53 @@ struct ConfirmedOrder {
     lines: Lines,
 }
 
-/// What the tasks share.
+/// The state that the tasks share.
 #[derive(Debug)]
 pub struct Shared {
     /// The clock of the run.
     pub clock: Clock,
-    /// Counts and complaints.
+    /// Counts the replies, and checks them against the rules of the API.
     pub inspector: RefCell<Inspector>,
-    /// Writes with a definite answer: sold, refused, or a changed stock.
+    /// The number of writes with a definite outcome, refusals included.
     pub writes_confirmed: Cell<u64>,
-    /// Linearizable reads that were answered.
+    /// The number of answered linearizable reads.
     pub reads_confirmed: Cell<u64>,
-    /// Operations that had no answer in the end, with [`Retry::UntilAnswered`].
+    /// Operations without a reply to any attempt, with [`Retry::UntilAnswered`].
     pub failed: RefCell<Vec<String>>,
     retry: Retry,
     pause: Duration,
     stop: Cell<bool>,
     operations_left: Cell<u64>,
     items: Vec<ItemId>,
-    /// Pieces that buyers asked for.
+    /// The units that buyers requested.
     demand: Cell<u64>,
-    /// Pieces that came back by cancellations and were not taken into account yet.
+    /// The units that cancellations returned since the supplier last read this.
     returned: Cell<u64>,
     newest_index: Cell<LogIndex>,
     orders: RefCell<Vec<ConfirmedOrder>>,
 }
 
 impl Shared {
-    /// Whether the tasks are to end.
-    fn over(&self) -> bool {
+    /// Whether the tasks must end.
+    fn has_ended(&self) -> bool {
         self.stop.get() || self.operations_left.get() == 0
     }
 
-    fn operation(&self) {
+    fn count_operation(&self) {
         self.operations_left.set(self.operations_left.get().saturating_sub(1));
     }
 
-    fn confirmed(&self, count: &Cell<u64>, index: LogIndex) {
+    fn count_confirmed(&self, count: &Cell<u64>, index: LogIndex) {
         count.set(count.get() + 1);
         self.newest_index.set(self.newest_index.get().max(index));
     }
 
-    fn wanted(&self, lines: Lines) {
-        self.demand.set(self.demand.get() + pieces(lines));
+    fn add_demand(&self, lines: Lines) {
+        self.demand.set(self.demand.get() + units(lines));
     }
 
-    fn returned(&self, lines: Lines) {
-        self.returned.set(self.returned.get() + pieces(lines));
+    fn add_returned(&self, lines: Lines) {
+        self.returned.set(self.returned.get() + units(lines));
     }
 
     fn keep(&self, order: ConfirmedOrder, rng: &mut ChaCha8Rng) {
@@ -132,36 +139,39 @@ impl Shared {
     }
 }
 
-fn pieces(lines: Lines) -> u64 {
+fn units(lines: Lines) -> u64 {
     lines.as_slice().iter().map(|line| u64::from(line.quantity)).sum()
 }
 
 /// The records of all tasks.
 #[derive(Debug, Default)]
 pub struct Records {
-    /// By the buyers and those who reserve.
+    /// Purchases and reservations.
     pub attempts: Vec<Attempt>,
-    /// By those who reserve and those who cancel.
+    /// Cancellations, confirmations and releases.
     pub follow_ups: Vec<FollowUp>,
-    /// By the stock-giver.
+    /// Changes of stock.
     pub stock_changes: Vec<StockChange>,
-    /// By all readers of items.
+    /// Reads of items.
     pub reads: Vec<Read>,
-    /// By the readers of orders.
+    /// Reads of orders.
     pub order_reads: Vec<OrderRead>,
+    /// The events of the subscribers.
+    pub feeds: Vec<Feed>,
 }
 
-/// A load that runs.
+/// A running load.
 #[derive(Debug)]
 pub struct Load {
-    /// What its tasks share.
+    /// The state that the tasks share.
     pub shared: Rc<Shared>,
     buyers: Vec<JoinHandle<Vec<Attempt>>>,
-    holders: Vec<JoinHandle<(Vec<Attempt>, Vec<FollowUp>)>>,
+    reservers: Vec<JoinHandle<(Vec<Attempt>, Vec<FollowUp>)>>,
     cancellers: Vec<JoinHandle<Vec<FollowUp>>>,
-    giver: JoinHandle<Vec<StockChange>>,
+    supplier: JoinHandle<Vec<StockChange>>,
     readers: Vec<JoinHandle<Vec<Read>>>,
     order_readers: Vec<JoinHandle<Vec<OrderRead>>>,
+    subscribers: Vec<JoinHandle<Feed>>,
 }
 
 impl Load {
@@ -190,7 +200,7 @@ impl Load {
             orders: RefCell::default(),
         });
         let client = || Client::new(Arc::clone(targets), Duration::from_secs(2));
-        // Each task has its own stream of choices, so that adding one does not change the others'.
+        // Each task has its own random stream, so that a new task does not change the others.
         let mut streams = 0;
         let mut rng = || {
             let mut rng = ChaCha8Rng::seed_from_u64(spec.seed);
@@ -218,9 +228,9 @@ impl Load {
             .map(|_| reader::OrderReader::new(Rc::clone(&shared), client(), rng()))
             .map(|reader| tokio::task::spawn_local(reader.run()))
             .collect();
-        let giver = giver::Giver::new(Rc::clone(&shared), client(), rng());
-        let giver = tokio::task::spawn_local(giver.run());
-        let buyers = (0..spec.buyers)
+        let supplier = supplier::Supplier::new(Rc::clone(&shared), client(), rng());
+        let supplier = tokio::task::spawn_local(supplier.run());
+        let mut buyers: Vec<_> = (0..spec.buyers)
             .map(|id| {
                 let clients = [client(), client()];
                 buyer::Buyer::new(Series::Buy, id, Rc::clone(&shared), clients, rng())
@@ -228,43 +238,67 @@ impl Load {
             .map(|buyer| tokio::task::spawn_local(buyer.run()))
             .collect();
         let pair = || [client(), client()];
-        let holders = (0..spec.buyers.div_ceil(BUYERS_FOR_A_HOLDER))
-            .map(|id| holder::Holder::new(id, &shared, [pair(), pair()], [rng(), rng()]))
-            .map(|holder| tokio::task::spawn_local(holder.run()))
+        let reservers = (0..spec.buyers.div_ceil(BUYERS_PER_RESERVER))
+            .map(|id| reserver::Reserver::new(id, &shared, [pair(), pair()], [rng(), rng()]))
+            .map(|reserver| tokio::task::spawn_local(reserver.run()))
             .collect();
-        let cancellers = (0..spec.buyers.div_ceil(BUYERS_FOR_A_CANCELLER))
+        let cancellers = (0..spec.buyers.div_ceil(BUYERS_PER_CANCELLER))
             .map(|id| canceller::Canceller::new(id, Rc::clone(&shared), pair(), rng()))
             .map(|canceller| tokio::task::spawn_local(canceller.run()))
             .collect();
-        Self { shared, buyers, holders, cancellers, giver, readers, order_readers }
+        let batchers = (0..spec.buyers.div_ceil(BUYERS_PER_BATCHER)).map(|place| {
+            batcher::Batcher::new(spec.buyers + place, Rc::clone(&shared), client(), rng())
+        });
+        buyers.extend(batchers.map(|batcher| tokio::task::spawn_local(batcher.run())));
+        let newest = shared.newest_index.get();
+        let subscribers = (0..SUBSCRIBERS)
+            .map(|_| {
+                let (shared, targets) = (Rc::clone(&shared), Arc::clone(targets));
+                subscriber::Subscriber::new(shared, targets, rng(), newest)
+            })
+            .map(|subscriber| tokio::task::spawn_local(subscriber.run()))
+            .collect();
+        Self {
+            shared,
+            buyers,
+            reservers,
+            cancellers,
+            supplier,
+            readers,
+            order_readers,
+            subscribers,
+        }
     }
 
-    /// Whether the load came to its own end, because it had done all that it may.
+    /// Whether the load has reached its maximum number of operations, and so has ended.
     pub fn exhausted(&self) -> bool {
         self.shared.operations_left.get() == 0
     }
 
-    /// Stops all tasks, waits for their last requests, and collects their records.
+    /// Stops all tasks, waits for the requests in flight, and returns the records.
     pub async fn stop(self) -> anyhow::Result<(Records, Rc<Shared>)> {
         self.shared.stop.set(true);
         let mut records = Records::default();
         for buyer in self.buyers {
             records.attempts.append(&mut buyer.await?);
         }
-        for holder in self.holders {
-            let (mut attempts, mut follow_ups) = holder.await?;
+        for reserver in self.reservers {
+            let (mut attempts, mut follow_ups) = reserver.await?;
             records.attempts.append(&mut attempts);
             records.follow_ups.append(&mut follow_ups);
         }
         for canceller in self.cancellers {
             records.follow_ups.append(&mut canceller.await?);
         }
-        records.stock_changes = self.giver.await?;
+        records.stock_changes = self.supplier.await?;
         for reader in self.readers {
             records.reads.append(&mut reader.await?);
         }
         for reader in self.order_readers {
             records.order_reads.append(&mut reader.await?);
+        }
+        for subscriber in self.subscribers {
+            records.feeds.push(subscriber.await?);
         }
         Ok((records, self.shared))
     }

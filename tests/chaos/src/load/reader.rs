@@ -1,42 +1,42 @@
-//! Readers of items at each level, and readers of confirmed orders.
+//! Reads items with each consistency level, and confirmed orders.
 
 use std::{rc::Rc, time::Duration};
 
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use super::{Shared, picker::Picker, retries::Retries};
+use super::{Shared, node_selector::NodeSelector, retries::Retries};
 use crate::{
     client::Client,
     history::{Level, LogIndex, NodeIndex, OrderRead, Read, Span},
     protocol::{ItemSeen, Kind},
 };
 
-/// Share of reads that are lists: they show all items at one index.
+/// Share of reads that are lists. A list has all items at one index.
 const LIST_SHARE: f64 = 0.1;
-/// The bound that half of the stale reads ask for.
+/// The `max_staleness_ms` of half of the stale reads.
 const STALENESS_MAX_MS: u64 = 1_000;
 
-/// How a reader reads.
+/// The consistency level of a reader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Style {
-    /// Linearizably, from any node.
+    /// Linearizable reads from any node.
     Linearizable,
-    /// From any node, never older than what it or a buyer has seen.
+    /// Session reads from any node, at an index that this client or another one has observed.
     Session,
-    /// Whatever this one node has.
+    /// Stale reads from this node.
     Stale(usize),
 }
 
-/// A reader of items.
+/// A client that reads items.
 pub(super) struct Reader {
     id: u32,
     style: Style,
     shared: Rc<Shared>,
     client: Client,
-    picker: Picker,
+    selector: NodeSelector,
     rng: ChaCha8Rng,
-    /// The newest index that it has seen.
+    /// The newest index of its replies.
     seen: LogIndex,
     reads: Vec<Read>,
 }
@@ -49,26 +49,26 @@ impl Reader {
         client: Client,
         rng: ChaCha8Rng,
     ) -> Self {
-        let picker = Picker::new(client.node_count());
-        Self { id, style, shared, client, picker, rng, seen: 0, reads: Vec::new() }
+        let selector = NodeSelector::new(client.node_count());
+        Self { id, style, shared, client, selector, rng, seen: 0, reads: Vec::new() }
     }
 
-    /// Reads until the load is over.
+    /// Reads until the load ends.
     pub(super) async fn run(mut self) -> Vec<Read> {
-        while !self.shared.over() {
+        while !self.shared.has_ended() {
             let mut retries = Retries::of_read(&self.shared);
             while !self.read().await && retries.again(&mut self.rng, &"a read").await {}
-            think(&self.shared, &mut self.rng).await;
+            pause(&self.shared, &mut self.rng).await;
         }
         self.reads
     }
 
-    /// Whether there was an answer.
+    /// Reads once. Returns whether there was a result.
     async fn read(&mut self) -> bool {
         let now = self.shared.clock.now();
         let node = match self.style {
             Style::Stale(node) => node,
-            Style::Linearizable | Style::Session => self.picker.pick(now, &mut self.rng),
+            Style::Linearizable | Style::Session => self.selector.select(now, &mut self.rng),
         };
         let level = match self.style {
             Style::Linearizable => Level::Linearizable,
@@ -79,17 +79,17 @@ impl Reader {
             Style::Stale(_) => Level::Stale,
         };
         self.client.set_timeout(self.shared.attempt_timeout(&mut self.rng));
-        self.shared.operation();
+        self.shared.count_operation();
         let listed = !matches!(level, Level::Session(_)) && self.rng.random_bool(LIST_SHARE);
         let index = if listed { self.list(node, level).await } else { self.one(node, level).await };
         let Some(index) = index else {
-            self.picker.failed(node, self.shared.clock.now());
+            self.selector.failed(node, self.shared.clock.now());
             return false;
         };
-        self.picker.answered(node);
+        self.selector.answered(node);
         self.seen = self.seen.max(index);
         if level == Level::Linearizable {
-            self.shared.confirmed(&self.shared.reads_confirmed, index);
+            self.shared.count_confirmed(&self.shared.reads_confirmed, index);
         }
         true
     }
@@ -99,7 +99,7 @@ impl Reader {
         let mut path = format!("/v1/items/{item}");
         let mut staleness_max_ms = None;
         let kind = match level {
-            // The default; said in so many words by half of them.
+            // This is the default. Half of the requests name it.
             Level::Linearizable => {
                 if self.rng.random_bool(0.5) {
                     path += "?consistency=linearizable";
@@ -153,46 +153,46 @@ impl Reader {
     }
 }
 
-/// A reader of confirmed orders.
+/// A client that reads confirmed orders.
 pub(super) struct OrderReader {
     shared: Rc<Shared>,
     client: Client,
-    picker: Picker,
+    selector: NodeSelector,
     rng: ChaCha8Rng,
     reads: Vec<OrderRead>,
 }
 
 impl OrderReader {
     pub(super) fn new(shared: Rc<Shared>, client: Client, rng: ChaCha8Rng) -> Self {
-        let picker = Picker::new(client.node_count());
-        Self { shared, client, picker, rng, reads: Vec::new() }
+        let selector = NodeSelector::new(client.node_count());
+        Self { shared, client, selector, rng, reads: Vec::new() }
     }
 
-    /// Reads until the load is over.
+    /// Reads until the load ends.
     pub(super) async fn run(mut self) -> Vec<OrderRead> {
-        while !self.shared.over() {
+        while !self.shared.has_ended() {
             let mut retries = Retries::of_read(&self.shared);
             while !self.read().await && retries.again(&mut self.rng, &"a read").await {}
-            think(&self.shared, &mut self.rng).await;
+            pause(&self.shared, &mut self.rng).await;
         }
         self.reads
     }
 
-    /// Whether there was an answer.
+    /// Reads once. Returns whether there was a result.
     async fn read(&mut self) -> bool {
         let wanted = {
             let orders = self.shared.orders.borrow();
             if orders.is_empty() {
                 return true;
             }
-            // The newest ones are the likeliest to be missing somewhere.
+            // A replica most likely lacks the newest orders.
             let from = if self.rng.random_bool(0.5) { orders.len().saturating_sub(8) } else { 0 };
             orders[self.rng.random_range(from..orders.len())]
         };
         let start = self.shared.clock.now();
-        let node = self.picker.pick(start, &mut self.rng);
+        let node = self.selector.select(start, &mut self.rng);
         self.client.set_timeout(self.shared.attempt_timeout(&mut self.rng));
-        self.shared.operation();
+        self.shared.count_operation();
         let path = format!("/v1/orders/{}?consistency=linearizable", wanted.order);
         let reply = self.client.get(node, &path).await;
         let span = Span { start, end: self.shared.clock.now() };
@@ -200,19 +200,19 @@ impl OrderReader {
         let (order, key) = (wanted.order, wanted.key);
         let found = self.shared.inspector.borrow_mut().order_read(asked, order, key, wanted.lines);
         let Some((index, found, cancelled)) = found else {
-            self.picker.failed(node, span.end);
+            self.selector.failed(node, span.end);
             return false;
         };
-        self.picker.answered(node);
-        self.shared.confirmed(&self.shared.reads_confirmed, index);
+        self.selector.answered(node);
+        self.shared.count_confirmed(&self.shared.reads_confirmed, index);
         let node = NodeIndex::new(node);
         self.reads.push(OrderRead { order, key, node, span, index, found, cancelled });
         true
     }
 }
 
-/// Readers pause between reads, so that they do not take the machine from the buyers.
-async fn think(shared: &Shared, rng: &mut ChaCha8Rng) {
+/// Pauses between reads, so that the buyers get enough CPU time.
+async fn pause(shared: &Shared, rng: &mut ChaCha8Rng) {
     let pause = Duration::from_millis(rng.random_range(2..12));
     tokio::time::sleep(pause.max(shared.pause)).await;
 }

@@ -1,31 +1,32 @@
-//! Decides whether a request without an answer is sent again, and how long each attempt may take.
+//! Retries of requests without a reply, and the timeout of each attempt.
 
 use std::{fmt::Display, rc::Rc, time::Duration};
 
-use pygmy::client::Timeouts;
+use pygmy_client::Timeouts;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use super::{Shared, picker::patience};
+use super::Shared;
 use crate::history::Moment;
 
-/// Attempts of one write with [`Retry::Few`].
+/// The most attempts of a write with [`Retry::Few`].
 const ATTEMPTS_MAX: u32 = 3;
-/// First pause with [`Retry::UntilAnswered`]. It doubles up to [`PAUSE_MAX_MS`].
+/// The first pause with [`Retry::UntilAnswered`]. It doubles up to [`PAUSE_MAX_MS`].
 const PAUSE_FIRST_MS: u64 = 50;
 const PAUSE_MAX_MS: u64 = 1_000;
-/// After this time an operation has failed. It is longer than the product's client waits, because a
-/// machine that compiles at the same time can stop a cluster of debug builds for seconds.
-pub const GIVE_UP: Duration = Duration::from_secs(60);
+/// The timeout of all attempts together with [`Retry::UntilAnswered`]. It is longer than that of
+/// the product's client, because a compiler on the same machine can stop a cluster of debug builds
+/// for seconds.
+pub const OPERATION_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// How clients treat requests without an answer.
+/// The treatment of requests without a reply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Retry {
-    /// A write is sent up to three times, a read once, and some attempts have a short timeout: some
-    /// outcomes stay unknown.
+    /// A write has up to three attempts and a read one. Some attempts have a short timeout, so that
+    /// some outcomes stay unknown.
     Few,
-    /// As the product's client: the same request with the same key, with exponential back-off,
-    /// until there is an answer. After [`GIVE_UP`] the operation has failed.
+    /// As in the product's client: the same request with the same key, with exponential back-off,
+    /// until there is a reply. The operation fails after [`OPERATION_TIMEOUT`].
     UntilAnswered,
 }
 
@@ -47,7 +48,7 @@ impl Retries {
         Self::new(shared, 1)
     }
 
-    /// Until the load is over, even with [`Retry::Few`].
+    /// Retries until the load ends, also with [`Retry::Few`].
     pub(super) fn without_limit(shared: &Rc<Shared>) -> Self {
         Self::new(shared, u32::MAX)
     }
@@ -57,18 +58,21 @@ impl Retries {
         Self { shared, begun, attempts: 0, attempts_max, pause_ms: PAUSE_FIRST_MS }
     }
 
-    /// Call after an attempt without an answer: pauses and returns true if there is to be another.
-    pub(super) async fn again(&mut self, rng: &mut ChaCha8Rng, what: &dyn Display) -> bool {
+    /// Decides after an attempt without a reply whether there is another one, and pauses before it.
+    /// `operation` names the operation in messages.
+    pub(super) async fn again(&mut self, rng: &mut ChaCha8Rng, operation: &dyn Display) -> bool {
         self.attempts += 1;
         let pause_ms = match self.shared.retry {
-            Retry::Few if self.attempts >= self.attempts_max || self.shared.over() => return false,
+            Retry::Few if self.attempts >= self.attempts_max || self.shared.has_ended() => {
+                return false;
+            }
             Retry::Few => rng.random_range(5..60),
             Retry::UntilAnswered => {
-                let waited_ms = self.shared.clock.now().millis_since(self.begun);
-                if waited_ms >= GIVE_UP.as_secs_f64() * 1e3 {
+                let elapsed_ms = self.shared.clock.now().millis_since(self.begun);
+                if elapsed_ms >= OPERATION_TIMEOUT.as_secs_f64() * 1e3 {
                     let attempts = self.attempts;
                     self.shared.failed.borrow_mut().push(format!(
-                        "{what}: no answer to {attempts} attempts in {waited_ms:.0} ms"
+                        "{operation}: no reply to {attempts} attempts in {elapsed_ms:.0} ms"
                     ));
                     return false;
                 }
@@ -86,7 +90,13 @@ impl Shared {
     /// The timeout of one attempt.
     pub(super) fn attempt_timeout(&self, rng: &mut ChaCha8Rng) -> Duration {
         match self.retry {
-            Retry::Few => patience(rng),
+            Retry::Few => {
+                // Most attempts outlast an election. The others disconnect early, which makes
+                // outcomes unknown.
+                let is_long = rng.random_bool(0.8);
+                let range_ms = if is_long { 1_500..3_000 } else { 150..600 };
+                Duration::from_millis(rng.random_range(range_ms))
+            }
             Retry::UntilAnswered => Timeouts::default().attempt,
         }
     }

@@ -1,4 +1,4 @@
-//! Members of two builds, and what an operator does with them.
+//! The members of a rolling upgrade with their builds, and the actions of its operator.
 
 use std::{
     cell::{Cell, RefCell},
@@ -22,30 +22,30 @@ use crate::{
     history::{Clock, LogIndex},
 };
 
-/// For a member to be ready after its start.
+/// The timeout for a member to be ready after its start.
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
-/// For a leader to be elected.
+/// The timeout of an election.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(60);
-/// For the leader to transfer its leadership before it stops.
+/// The timeout of a leadership transfer before the leader stops.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
-/// For the leader to purge what a stopped member lacks.
+/// The timeout for the leader to purge the entries that a stopped member lacks.
 const PURGE_TIMEOUT: Duration = Duration::from_secs(120);
-/// For the members to reach an index at which all have a hash.
+/// The timeout for the members to reach an index at which all have a state hash.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(120);
-/// For a subcommand to end.
+/// The timeout of a subcommand.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(60);
-/// For a request that only reads a status.
+/// The timeout of a request that reads a status.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
-/// Entries that a follower misses so that it is not the next leader.
+/// The number of entries that a follower lacks so that it does not become the next leader.
 const ENTRIES_FEW: usize = 10;
-/// Entries appended at once so that the leader purges older ones.
+/// The number of entries that are appended at once, so that the leader purges older ones.
 const ENTRIES_MANY: usize = 100;
-/// Transfers until the wanted build must lead.
+/// The most leadership transfers until a member of the wanted build leads.
 const TRANSFERS_MAX: usize = 5;
-/// Between two looks at a condition that is waited for.
+/// The interval at which a condition is polled.
 const POLL: Duration = Duration::from_millis(100);
 
-/// Which of the two builds.
+/// One of the two builds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Version {
     Old,
@@ -59,8 +59,8 @@ pub(super) struct Fleet<'a> {
     old: &'a Build,
     new: &'a Build,
     versions: RefCell<Vec<Version>>,
-    /// Which facade was asked last.
-    asked: Cell<usize>,
+    /// The facade that got the last request.
+    last_facade: Cell<usize>,
     clock: Clock,
 }
 
@@ -74,7 +74,7 @@ impl<'a> Fleet<'a> {
         clock: Clock,
     ) -> Self {
         let versions = RefCell::new(vec![Version::Old; cluster.len()]);
-        Self { cluster, facades, old, new, versions, asked: Cell::new(0), clock }
+        Self { cluster, facades, old, new, versions, last_facade: Cell::new(0), clock }
     }
 
     /// Prints a line of progress.
@@ -98,7 +98,7 @@ impl<'a> Fleet<'a> {
         format!("{} ({})", self.cluster.name(member), self.build(self.version(member)).name)
     }
 
-    /// How many members run the new build.
+    /// The number of members that run the new build.
     pub(super) fn upgraded(&self) -> usize {
         self.members(Version::New).len()
     }
@@ -141,14 +141,14 @@ impl<'a> Fleet<'a> {
         Ok(())
     }
 
-    /// SIGTERM, which must end a member without an error.
+    /// Sends SIGTERM to a member and waits for its exit, which must be successful.
     pub(super) async fn stop(&self, member: usize) -> Result<()> {
         self.cluster.node(member).terminate();
-        self.gone(member).await
+        self.await_exit(member).await
     }
 
-    async fn gone(&self, member: usize) -> Result<()> {
-        let ended = self.cluster.node(member).gone().await;
+    async fn await_exit(&self, member: usize) -> Result<()> {
+        let ended = self.cluster.node(member).exited().await;
         let status = ended.with_context(|| self.named(member))?;
         ensure!(
             status.is_some_and(|status| status.success()),
@@ -159,7 +159,7 @@ impl<'a> Fleet<'a> {
         Ok(())
     }
 
-    /// Starts a stopped member with a build, and does not wait.
+    /// Starts a stopped member with a build, without waiting until it is ready.
     pub(super) fn launch(&self, member: usize, version: Version, more: &[&str]) -> Result<()> {
         self.versions.borrow_mut()[member] = version;
         let Build { program, environment, .. } = self.build(version);
@@ -179,28 +179,26 @@ impl<'a> Fleet<'a> {
         ready.with_context(log)
     }
 
-    /// How a member ended that nothing has told to.
+    /// The exit status of a member that ended by itself.
     pub(super) fn exit_status(&self, member: usize) -> Option<ExitStatus> {
         self.cluster.node(member).unexpected_exit()
     }
 
-    /// SIGKILL, and waits for the end.
+    /// Kills a member and waits for its exit.
     pub(super) async fn kill(&self, member: usize) -> Result<()> {
         self.cluster.node(member).kill();
-        self.cluster.node(member).gone().await?;
+        self.cluster.node(member).exited().await?;
         Ok(())
     }
 
     /// A member's data directory.
     pub(super) fn data(&self, member: usize) -> PathBuf {
-        self.cluster.directory().join(self.cluster.name(member)).join("data")
+        self.cluster.data(member)
     }
 
     /// Empties a stopped member's data directory.
     pub(super) fn empty(&self, member: usize) -> Result<()> {
-        let data = self.data(member);
-        fs::remove_dir_all(&data).with_context(|| format!("cannot remove {data:?}"))?;
-        fs::create_dir(&data).with_context(|| format!("cannot create {data:?}"))
+        self.cluster.empty(member)
     }
 
     /// The log of a member since its first start.
@@ -209,7 +207,8 @@ impl<'a> Fleet<'a> {
         Ok(String::from_utf8_lossy(&fs::read(log)?).into_owned())
     }
 
-    /// Has a member of this build lead, by SIGTERM to the leader, which transfers leadership first.
+    /// Sends SIGTERM to the leader, which transfers its leadership, until a member of this build
+    /// leads.
     pub(super) async fn lead(&self, version: Version) -> Result<()> {
         for _ in 0..TRANSFERS_MAX {
             let leader = self.leader().await?;
@@ -231,11 +230,11 @@ impl<'a> Fleet<'a> {
         others.iter().for_each(|node| node.pause());
         self.append(ENTRIES_FEW).await;
         self.cluster.node(leader).terminate();
-        // Asks only members that run and are not paused. If the transfer fails, there is no quorum
-        // without the paused one.
+        // Only running members reply. If the transfer fails, there is no quorum without the paused
+        // one.
         let _ = self.cluster.await_leader(TRANSFER_TIMEOUT).await;
         others.iter().for_each(|node| node.resume());
-        self.gone(leader).await?;
+        self.await_exit(leader).await?;
         self.start(leader).await
     }
 
@@ -247,7 +246,8 @@ impl<'a> Fleet<'a> {
         Ok(())
     }
 
-    /// Stops a follower until the leader has purged what it lacks: it comes back by a snapshot.
+    /// Stops a follower until the leader has purged entries that it lacks. Then it must install a
+    /// snapshot.
     pub(super) async fn install_snapshot(&self, member: usize) -> Result<()> {
         let leader = self.leader().await?;
         let last = self.status(member, "last_log_index").await?;
@@ -266,28 +266,17 @@ impl<'a> Fleet<'a> {
         self.expect_snapshot(member, leader, purged).await
     }
 
-    /// Starts an emptied member, which joins the cluster, and waits until it votes in the place of
-    /// its former id. Until then the cluster does not bear another stopped member.
+    /// Starts an emptied member, which joins the cluster, and waits until it votes instead of its
+    /// former id. Until then, the cluster tolerates no other stopped member.
     pub(super) async fn join(&self, member: usize, version: Version) -> Result<()> {
         self.launch(member, version, &["--join"])?;
         self.await_ready(member).await?;
-        let leader = self.leader().await?;
-        let deadline = Instant::now() + READY_TIMEOUT;
-        loop {
-            let members = self.get(leader, "/v1/cluster").await?["members"].take();
-            let members = members.as_array().context("a cluster without members")?;
-            let votes = members.iter().all(|member| member["kind"] == "voter");
-            if votes && members.len() == self.cluster.len() {
-                break;
-            }
-            ensure!(Instant::now() < deadline, "{} does not vote: {members:?}", self.named(member));
-            sleep(POLL).await;
-        }
+        self.cluster.await_voters(READY_TIMEOUT).await.with_context(|| self.named(member))?;
         self.say(&format!("{} joined with an emptied data directory", self.named(member)));
         Ok(())
     }
 
-    /// Empties a follower's directory and has it join again.
+    /// Empties a follower's directory, so that it joins again.
     pub(super) async fn join_again(&self, member: usize) -> Result<()> {
         let leader = self.leader().await?;
         self.stop(member).await?;
@@ -298,18 +287,22 @@ impl<'a> Fleet<'a> {
         self.expect_snapshot(member, leader, purged).await
     }
 
-    /// The member lacked entries up to `purged`, which the leader could not send.
+    /// Checks that a member has installed a snapshot: it lacked entries up to `purged`, which the
+    /// leader could not send.
     async fn expect_snapshot(&self, member: usize, leader: usize, purged: LogIndex) -> Result<()> {
         let (from, to) = (self.named(leader), self.named(member));
-        ensure!(self.leader().await? == leader, "{from} led no longer when {to} came back");
+        ensure!(
+            self.leader().await? == leader,
+            "{from} was no longer the leader when {to} was ready"
+        );
         let index = self.status(member, "snapshot_index").await?;
         ensure!(index >= purged, "{to} has a snapshot at {index}, but needed one at {purged}");
         self.say(&format!("{to} installed a snapshot from {from}"));
         Ok(())
     }
 
-    /// Sends a batch of orders of an item that does not exist: entries that change nothing. Whether
-    /// it is answered does not matter, so it is sent once.
+    /// Appends entries that change nothing: a batch of orders of a missing item. The reply does not
+    /// matter, so there is no retry.
     async fn append(&self, entries: usize) {
         let order = r#"{"lines":[{"item":4000000000,"quantity":1}]}"#;
         let orders = vec![order; entries].join(",");
@@ -319,14 +312,14 @@ impl<'a> Fleet<'a> {
         let _ = client.post(0, "/v1/orders/batch", &key, body).await;
     }
 
-    /// One facade after the other.
+    /// The facades in rotation.
     fn facade(&self) -> &Facade {
-        let asked = (self.asked.get() + 1) % self.facades.len();
-        self.asked.set(asked);
-        &self.facades[asked]
+        let next = (self.last_facade.get() + 1) % self.facades.len();
+        self.last_facade.set(next);
+        &self.facades[next]
     }
 
-    /// An index in `/readyz?verbose`; 0 for none.
+    /// An index in `/readyz?verbose`, or 0 if it is missing.
     async fn status(&self, member: usize, name: &str) -> Result<LogIndex> {
         Ok(self.get(member, "/readyz?verbose=").await?[name].as_u64().unwrap_or(0))
     }
@@ -340,17 +333,17 @@ impl<'a> Fleet<'a> {
         Ok(reply.json()?)
     }
 
-    /// The address of a member's interface.
+    /// The URL of a member's REST API.
     pub(super) fn url(&self, member: usize) -> String {
         format!("http://{}", self.cluster.api(member))
     }
 
-    /// The address of one facade after the other.
+    /// The URLs of the facades in rotation.
     pub(super) fn facade_url(&self) -> String {
         format!("http://{}", self.facade().address())
     }
 
-    /// Runs a subcommand of the new build against an address.
+    /// Runs a subcommand of the new build with `--url`.
     pub(super) async fn cli(&self, url: &str, args: &[&str]) -> Result<Output> {
         let mut command = Command::new(&self.new.program);
         remove_settings(&mut command);
@@ -359,8 +352,8 @@ impl<'a> Fleet<'a> {
         output.with_context(|| format!("pygmy {args:?} does not end"))?.context("cannot run pygmy")
     }
 
-    /// Runs `pygmy verify` until the members have been compared at an index from after this call,
-    /// and looks at all processes.
+    /// Checks that all processes run. Then runs `pygmy verify` until it has compared the members at
+    /// an index that is newer than this call.
     pub(super) async fn verify(&self) -> Result<()> {
         for (name, process) in self.processes() {
             if let Some(status) = process.unexpected_exit() {
@@ -376,13 +369,13 @@ impl<'a> Fleet<'a> {
                 return Ok(());
             }
             ensure!(Instant::now() < deadline, "no hashes to compare above index {since}");
-            // Members remember hashes at some indexes only.
+            // Members keep hashes at some indexes only.
             self.append(ENTRIES_MANY).await;
         }
     }
 
-    /// The index at which `pygmy verify` of the new build, asked through a facade, has compared all
-    /// members; 0 if they have had none in common yet.
+    /// The index at which `pygmy verify` of the new build has compared all members through a
+    /// facade, or 0 if they have no index in common yet.
     async fn verify_once(&self) -> Result<LogIndex> {
         let output = self.cli(&self.facade_url(), &["verify", "--json"]).await?;
         let errors = String::from_utf8_lossy(&output.stderr);

@@ -1,11 +1,11 @@
-//! Upgrades a running cluster to another build, one member after the other, under load.
+//! A rolling upgrade under load: one member after the other changes to another build.
 //!
-//! `fleet` has the operations on members, `level` the checks of the feature level, `steps`
-//! the order. The load goes through a facade of each build. Afterwards [`crate::check`] judges the
+//! `steps` has the order, `fleet` the actions on members, and `feature_level` the checks of the
+//! feature level. The load uses a facade of each build. At the end, [`crate::check`] checks the
 //! whole history.
 
+mod feature_level;
 mod fleet;
-mod level;
 pub mod report;
 mod steps;
 
@@ -29,7 +29,7 @@ use crate::{
 const ITEMS: u32 = 16;
 /// Units of each at the start.
 const STOCK: u64 = 20;
-/// For a facade to reach the cluster.
+/// The timeout for a facade to reach the cluster.
 const FACADE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A build of the program.
@@ -43,50 +43,50 @@ pub struct Build {
     pub environment: Vec<(OsString, OsString)>,
 }
 
-/// What to upgrade, and under which load.
+/// The builds and the load of an upgrade.
 #[derive(Debug, Clone)]
 pub struct UpgradeSpec {
     /// The build that all members run at the start.
     pub old: Build,
-    /// The build that all members run in the end.
+    /// The build that all members run at the end.
     pub new: Build,
     /// The load.
     pub load: LoadSpec,
-    /// Load without a change after each step.
+    /// The time under load after each step.
     pub calm: Duration,
-    /// Where the cluster's directory is created; the system's place for temporary files by default.
+    /// The parent of the cluster's directory; by default the system's temporary directory.
     pub parent: Option<PathBuf>,
 }
 
-/// What an upgrade did and found.
+/// The results of an upgrade.
 #[derive(Debug)]
 pub struct Outcome {
-    /// Operations by kind and outcome. A request that was retried counts once for each attempt.
+    /// Operations by kind and outcome. Each attempt of a request counts.
     pub counts: BTreeMap<(Kind, &'static str), u64>,
-    /// Writes with a definite answer.
+    /// Writes with a definite outcome.
     pub writes_confirmed: u64,
     /// Answered linearizable reads.
     pub reads_confirmed: u64,
-    /// Length of the load in seconds.
+    /// The duration of the load in seconds.
     pub seconds: f64,
     /// The longest time without a confirmed purchase or reservation, in milliseconds.
     pub gap_ms: f64,
-    /// What was checked and found.
+    /// The results of the checks.
     pub checks: Vec<Check>,
-    /// Why the run proves nothing, if it proves nothing.
+    /// The reasons why the run proves nothing; empty if it proves something.
     pub voids: Vec<String>,
-    /// Where logs and data are, after a failure.
+    /// The directory with logs and data, if it was kept.
     pub kept: Option<PathBuf>,
 }
 
 impl Outcome {
-    /// All violations of all checks.
+    /// The violations of all checks.
     pub fn violations(&self) -> u64 {
         self.checks.iter().map(|check| check.violations).sum()
     }
 }
 
-/// Starts a cluster of the old build, upgrades it, and stops it again. Prints its progress.
+/// Starts a cluster of the old build, upgrades it, and stops it. Prints its progress.
 pub async fn upgrade(spec: &UpgradeSpec) -> Result<Outcome> {
     let cluster = Cluster::start(&ClusterSpec {
         program: spec.old.program.clone(),
@@ -112,7 +112,10 @@ pub async fn upgrade(spec: &UpgradeSpec) -> Result<Outcome> {
 async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     let clock = Clock::start();
     let facades = [("facade-old", &spec.old), ("facade-new", &spec.new)].map(|(name, build)| {
-        let program = build.program.canonicalize().context("no such program")?;
+        let program = build
+            .program
+            .canonicalize()
+            .with_context(|| format!("no program at {}", build.program.display()))?;
         Facade::start(cluster, name, program, build.environment.clone())
     });
     let facades = facades.into_iter().collect::<Result<Vec<_>>>()?;
@@ -132,12 +135,14 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     let failed = shared.failed.take();
     let mut history = History {
         through_facades: true,
+        started_ms: Some(clock.started_ms()),
         items,
         attempts: records.attempts,
         follow_ups: records.follow_ups,
         stock_changes: records.stock_changes,
         reads: records.reads,
         order_reads: records.order_reads,
+        feeds: records.feeds,
         ..History::default()
     };
     let confirmed = confirmed_writes(&history.attempts, load_end);
@@ -148,12 +153,12 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     let complete = steps.is_ok();
     let problems = steps.err().map(|error| format!("{error:#}"));
     checks.push(from_list("every step of the upgrade succeeds", problems.into_iter().collect()));
-    checks.push(from_list("every request through the facades is answered", failed));
+    checks.push(from_list("every request through a facade gets a reply", failed));
     if complete {
         let problems = finish(spec.load.seed, cluster, &shared, &mut history).await?;
-        checks.push(from_list("the upgraded cluster can be read out", problems));
+        checks.push(from_list("the upgraded cluster serves all data", problems));
     }
-    history.complaints = std::mem::take(&mut shared.inspector.borrow_mut().complaints);
+    history.violations = std::mem::take(&mut shared.inspector.borrow_mut().violations);
     if complete {
         checks.extend(check(&history));
     } else {

@@ -1,5 +1,5 @@
-//! The order of an upgrade: each mixed state with both builds leading and snapshots both ways, then
-//! one member back to the old build and forward again, then the feature level.
+//! The order of an upgrade. In each mixed state, members of both builds lead and send snapshots to
+//! the other build. Then one member is downgraded and upgraded again, and the feature level raised.
 
 use std::time::Duration;
 
@@ -7,8 +7,8 @@ use anyhow::{Context, Result};
 use tokio::time::sleep;
 
 use super::{
+    feature_level,
     fleet::{Fleet, Version},
-    level,
 };
 
 /// Upgrades all members.
@@ -21,30 +21,30 @@ pub(super) async fn run(fleet: &Fleet<'_>, calm: Duration) -> Result<()> {
         fleet.say(&state);
         fleet.verify().await?;
         if fleet.upgraded() < 3 {
-            level::expect_refusal(fleet).await?;
+            feature_level::expect_refusal(fleet).await?;
         }
         mixed(fleet).await.with_context(|| state)?;
         sleep(calm).await;
         fleet.verify().await?;
     }
-    fleet.say("one member goes back");
+    fleet.say("one member is downgraded");
     let member = fleet.any(Version::New).await?;
-    back(fleet, member).await.context("one member back on the old build")?;
+    downgrade(fleet, member).await.context("one downgraded member")?;
     sleep(calm).await;
     fleet.verify().await?;
 
-    if level::raise(fleet).await? {
+    if feature_level::raise(fleet).await? {
         fleet.verify().await?;
-        level::expect_data_refused(fleet).await?;
+        feature_level::expect_data_refused(fleet).await?;
         fleet.verify().await?;
-        level::expect_join_refused(fleet).await?;
+        feature_level::expect_join_refused(fleet).await?;
         sleep(calm).await;
         fleet.verify().await?;
     }
     Ok(())
 }
 
-/// Each build leads, and sends a snapshot to the other one.
+/// A member of each build leads, and sends a snapshot to one of the other build.
 async fn mixed(fleet: &Fleet<'_>) -> Result<()> {
     match fleet.upgraded() {
         1 => {
@@ -67,8 +67,8 @@ async fn mixed(fleet: &Fleet<'_>) -> Result<()> {
     Ok(())
 }
 
-/// The way back for one member, on data that the new build has written.
-async fn back(fleet: &Fleet<'_>, member: usize) -> Result<()> {
+/// Downgrades one member, on data that the new build has written, and upgrades it again.
+async fn downgrade(fleet: &Fleet<'_>, member: usize) -> Result<()> {
     fleet.replace(member, Version::Old).await?;
     fleet.verify().await?;
     fleet.lead(Version::Old).await?;

@@ -1,12 +1,12 @@
-//! Whole chaos runs with real processes and real faults, against a store that the test keeps in memory:
-//! a correct one passes, and each deliberate mistake is found.
+//! Complete runs with real processes and faults, against a store in the memory of the test. A
+//! correct store passes, and each injected bug is found.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 mod fake_store;
 
 use std::{path::PathBuf, time::Duration};
 
-use fake_store::{FakeStore, Mistake};
+use fake_store::{Bug, FakeStore};
 use pygmy_chaos::{
     bench::{BenchSpec, Operation, bench},
     cluster::{Cluster, ClusterSpec, Condition, Storage},
@@ -18,11 +18,12 @@ use pygmy_chaos::{
     run::{Outcome, RunSpec, run},
 };
 
-/// Cargo builds the examples with the tests, beside them.
+/// The program of the nodes, an example that cargo builds together with the tests.
 fn fake_node() -> PathBuf {
     let test = std::env::current_exe().unwrap();
     let node = test.ancestors().nth(2).unwrap().join("examples/fake_node");
-    assert!(node.exists(), "run `cargo build -p pygmy-chaos --examples` first: no {node:?}");
+    let command = "cargo build -p pygmy-chaos --examples";
+    assert!(node.exists(), "{node:?} does not exist; run `{command}`");
     node
 }
 
@@ -56,37 +57,38 @@ async fn chaos(store: &FakeStore, seconds: u64, faults: &[FaultKind]) -> Outcome
     run(&spec).await.unwrap()
 }
 
-#[track_caller]
-fn expect_found(outcome: &Outcome, name: &str) {
-    let found: Vec<_> = outcome.checks.iter().filter(|check| check.violations > 0).collect();
-    assert!(found.iter().any(|check| check.name == name), "{}", report::tables(outcome, ""));
-    std::fs::remove_dir_all(outcome.kept.as_ref().expect("kept on a violation")).unwrap();
+/// Checks that a run finds a bug by this check.
+async fn expect_found(bug: Bug, check: &str) {
+    let store = FakeStore::start(bug).await;
+    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
+    let is_found = outcome.checks.iter().any(|one| one.name == check && one.violations > 0);
+    assert!(is_found, "{check:?} found nothing: {}", report::tables(&outcome, ""));
+    std::fs::remove_dir_all(outcome.kept.expect("a run with violations keeps its data")).unwrap();
 }
 
 #[tokio::test]
-async fn correct_store_passes_with_every_kind_of_fault() {
-    let store = FakeStore::start(Mistake::None).await;
+async fn correct_store_passes_with_all_faults() {
+    let store = FakeStore::start(Bug::None).await;
     let mut kinds = FaultKind::DEFAULT.to_vec();
     kinds.push(FaultKind::RestartAll);
     let outcome = chaos(&store, 20, &kinds).await;
     let report = report::tables(&outcome, "");
     println!("{report}");
     assert_eq!(outcome.violations(), 0, "{report}");
-    // How much traffic there is depends on the machine; the faults must have happened on any.
     for kind in kinds {
         assert!(outcome.faults.iter().any(|fault| fault.kind == kind), "{kind}: {report}");
     }
-    for outcomes in ["sold", "refused", "no reply", "not sent", "sold (replayed)"] {
-        assert!(outcome.counts.contains_key(&(Kind::Buy, outcomes)), "{outcomes}: {report}");
+    for result in ["sold", "refused", "no reply", "not sent", "sold (replayed)"] {
+        assert!(outcome.counts.contains_key(&(Kind::Buy, result)), "{result}: {report}");
     }
     for kind in [Kind::Cancel, Kind::Confirm, Kind::Release] {
-        for outcomes in ["done", "done (replayed)", "refused"] {
-            assert!(outcome.counts.contains_key(&(kind, outcomes)), "{outcomes}: {report}");
+        for result in ["done", "done (replayed)", "refused"] {
+            assert!(outcome.counts.contains_key(&(kind, result)), "{result}: {report}");
         }
     }
-    // A slow machine's run has too little traffic to prove anything; all else must be there.
-    let slow = outcome.voids.iter().all(|void| void.starts_with("too little traffic"));
-    assert!(slow, "{:?}", outcome.voids);
+    // On a slow machine, the run may have too little traffic. No other reason is allowed.
+    let is_slow = outcome.voids.iter().all(|void| void.starts_with("too little traffic"));
+    assert!(is_slow, "{:?}", outcome.voids);
     assert_eq!(outcome.kept.is_some(), !outcome.voids.is_empty());
     if let Some(kept) = &outcome.kept {
         std::fs::remove_dir_all(kept).unwrap();
@@ -95,80 +97,67 @@ async fn correct_store_passes_with_every_kind_of_fault() {
 
 #[tokio::test]
 async fn lost_orders_are_found() {
-    let store = FakeStore::start(Mistake::LosesOrders).await;
-    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    expect_found(&outcome, "every confirmed order exists");
+    expect_found(Bug::LosesOrders, "every confirmed order exists").await;
 }
 
 #[tokio::test]
-async fn forgotten_keys_are_found() {
-    let store = FakeStore::start(Mistake::ForgetsKeys).await;
-    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    expect_found(&outcome, "one key, one answer, however often it is sent");
+async fn ignored_keys_are_found() {
+    expect_found(Bug::IgnoresKeys, "every attempt with a key returns the same result").await;
 }
 
 #[tokio::test]
 async fn stale_linearizable_reads_are_found() {
-    let store = FakeStore::start(Mistake::ReadsFromThePast).await;
-    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    expect_found(&outcome, "linearizable: no reply is older than what was known before");
+    expect_found(Bug::StaleReads, "linearizable: no reply is older than an earlier one").await;
 }
 
 #[tokio::test]
 async fn oversold_stock_is_found() {
-    let store = FakeStore::start(Mistake::Oversells).await;
-    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    expect_found(&outcome, "stock and what is available are never below zero, at any index");
+    expect_found(Bug::Oversells, "stock and available units are never negative").await;
 }
 
 #[tokio::test]
 async fn lost_cancellations_are_found() {
-    let store = FakeStore::start(Mistake::LosesCancellations).await;
-    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    expect_found(&outcome, "an order is cancelled once, and only when somebody asked for it");
+    expect_found(Bug::LosesCancellations, "an order is cancelled once, and only on request").await;
 }
 
 #[tokio::test]
-async fn pieces_that_return_twice_are_found() {
-    let store = FakeStore::start(Mistake::ReturnsTwice).await;
-    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    expect_found(&outcome, "the ledgers tell every sale, return and change of stock once");
+async fn units_returned_twice_are_found() {
+    let check = "the ledgers have every sale, return and change of stock once";
+    expect_found(Bug::ReturnsTwice, check).await;
 }
 
 #[tokio::test]
-async fn pieces_that_stay_reserved_are_found() {
-    let store = FakeStore::start(Mistake::KeepsPieces).await;
-    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    expect_found(&outcome, "per item: received = available + reserved + sold + written off");
+async fn units_of_expired_reservations_are_found() {
+    let check = "per item: received = available + reserved + sold + written off";
+    expect_found(Bug::KeepsReservedUnits, check).await;
 }
 
 #[tokio::test]
-async fn breaches_of_the_interface_are_found() {
-    let store = FakeStore::start(Mistake::AnswersWithoutOutcome).await;
-    let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
-    expect_found(&outcome, "every reply keeps the interface's rules");
+async fn errors_without_outcome_are_found() {
+    let check = "every reply follows the rules of the interface";
+    expect_found(Bug::ErrorsWithoutOutcome, check).await;
 }
 
 #[tokio::test]
 async fn run_without_traffic_is_void() {
-    let store = FakeStore::start(Mistake::IsSlow).await;
+    let store = FakeStore::start(Bug::SlowWrites).await;
     let outcome = chaos(&store, 6, &[FaultKind::Kill]).await;
     assert!(outcome.voids.iter().any(|void| void.contains("too little traffic")), "{outcome:?}");
     std::fs::remove_dir_all(outcome.kept.unwrap()).unwrap();
 }
 
 #[tokio::test]
-async fn failover_measures_the_gap() {
-    let store = FakeStore::start(Mistake::None).await;
+async fn failover_measures_gap_between_writes() {
+    let store = FakeStore::start(Bug::None).await;
     let gaps = failover(&cluster_spec(&store), 4, 2).await.unwrap();
     assert_eq!(gaps.len(), 2);
-    // The store never pauses: only the killed process' clients do, for as long as a reconnect takes.
+    // The store itself never pauses. Only the clients of the killed process must connect again.
     assert!(gaps.iter().all(|gap| *gap > 0.0 && *gap < 2_000.0), "{gaps:?}");
 }
 
 #[tokio::test]
 async fn bench_measures_every_operation() {
-    let store = FakeStore::start(Mistake::None).await;
+    let store = FakeStore::start(Bug::None).await;
     for operation in [Operation::Buy, Operation::Put, Operation::GetLinearizable] {
         let spec = BenchSpec { operation, clients: 4, length: Duration::from_secs(1), items: 50 };
         let figures = bench(&cluster_spec(&store), spec).await.unwrap();
@@ -178,13 +167,13 @@ async fn bench_measures_every_operation() {
 }
 
 #[tokio::test]
-async fn processes_end_with_the_cluster_and_unexpected_ends_are_noticed() {
-    let store = FakeStore::start(Mistake::None).await;
+async fn cluster_reports_crashes_and_stops_all_processes() {
+    let store = FakeStore::start(Bug::None).await;
     let cluster = Cluster::start(&cluster_spec(&store)).await.unwrap();
     let pids: Vec<u32> = cluster.nodes().iter().map(|node| node.pid().unwrap()).collect();
     assert!(cluster.node(0).unexpected_exit().is_none());
 
-    // Killed behind the cluster's back.
+    // A crash that the cluster does not expect.
     let killed = rustix::process::Pid::from_raw(pids[0].cast_signed()).unwrap();
     rustix::process::kill_process(killed, rustix::process::Signal::KILL).unwrap();
     let exit = async {
@@ -209,8 +198,8 @@ async fn processes_end_with_the_cluster_and_unexpected_ends_are_noticed() {
 }
 
 #[tokio::test]
-async fn program_that_does_not_start_is_an_error_that_shows_its_log() {
-    let store = FakeStore::start(Mistake::None).await;
+async fn failed_start_returns_log_of_node() {
+    let store = FakeStore::start(Bug::None).await;
     let mut spec = cluster_spec(&store);
     spec.environment.clear();
     let error = format!("{:#}", Cluster::start(&spec).await.unwrap_err());

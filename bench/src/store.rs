@@ -1,0 +1,465 @@
+//! A Pygmy store as a [`Target`], through a facade or directly at its nodes.
+//!
+//! The generator shares the machine with the store, so it uses hyper's connections without a pool.
+//! Each client has its own connections and drives them in its own task. No request is retried.
+
+use std::{
+    cell::{Cell, RefCell},
+    fmt::Write as _,
+    net::SocketAddr,
+    rc::Rc,
+    time::{Duration, Instant},
+};
+
+use bytes::Bytes;
+use http::{HeaderMap, HeaderValue, Method, Request, Uri, header, uri::PathAndQuery};
+use http_body_util::Full;
+use pygmy_client::{Client, ClientError, Failure, api};
+use serde::Deserialize;
+use tokio::task::JoinSet;
+
+use crate::{
+    connection::{Connection, Reply},
+    mix::{Kind, Operation},
+    prepare::STOCK,
+    target::{Fault, Session, Target},
+};
+
+/// Time between two requests for the leader's name.
+const LEADER_POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A Pygmy store under load.
+#[derive(Debug)]
+pub struct Store {
+    members: Rc<Members>,
+    timeout: Duration,
+    /// Whether writes go to all nodes, as reads do.
+    spread_writes: bool,
+    /// A random number in all idempotency keys, which makes those of different runs distinct.
+    run: u64,
+    /// The number of created sessions.
+    sessions: Cell<u64>,
+    /// The task that keeps the leader up to date.
+    leader_task: RefCell<JoinSet<()>>,
+}
+
+/// The addresses of the store.
+#[derive(Debug)]
+struct Members {
+    names: Vec<String>,
+    addresses: Vec<SocketAddr>,
+    /// The position of the leader, if it is known.
+    leader: Cell<Option<usize>>,
+}
+
+impl Store {
+    /// A store with one address for all requests.
+    pub async fn at(url: &str, timeout: Duration) -> Result<Self, ClientError> {
+        let client = Client::new(url)?;
+        // Fails unless a store replies.
+        client.cluster().await?;
+        let host = client.url().trim_start_matches("http://");
+        let host = host.split('/').next().unwrap_or(host).to_owned();
+        let with_port = if host.rsplit(':').next().is_some_and(|port| port.parse::<u16>().is_ok()) {
+            host
+        } else {
+            format!("{host}:80")
+        };
+        Self::new(&[(String::new(), with_port)], None, timeout).await
+    }
+
+    /// A store whose nodes get the requests directly. The leader gets writes. Reads are spread over
+    /// all nodes by client, those of the first client go to the leader. Nodes that are down are
+    /// left out. `url` is the address of any node or of a facade. Call it inside a `LocalSet`.
+    ///
+    /// Errors: those of [`Client::cluster`], and [`ClientError::Unavailable`] if no node is up.
+    pub async fn direct(url: &str, timeout: Duration) -> Result<Self, ClientError> {
+        let client = Client::new(url)?;
+        let begun = Instant::now();
+        let cluster = client.cluster().await?;
+        let up = cluster.members.iter().filter(|member| member.up);
+        let members: Vec<_> = up.map(|member| (member.name.clone(), member.api.clone())).collect();
+        if members.is_empty() {
+            return Err(ClientError::Unavailable {
+                url: client.url().to_owned(),
+                attempts: 1,
+                waited_ms: begun.elapsed().as_millis(),
+                last: Failure::Body(
+                    "no member is up; check the logs of the nodes, or wait for them with \
+                     `pygmy wait`"
+                        .to_owned(),
+                ),
+            });
+        }
+        let store = Self::new(&members, cluster.leader.as_deref(), timeout).await?;
+        let members = Rc::clone(&store.members);
+        store.leader_task.borrow_mut().spawn_local(follow_leader(members));
+        Ok(store)
+    }
+
+    /// Spreads writes over all nodes, too. Followers forward them to the leader.
+    #[must_use]
+    pub fn spread_writes(mut self) -> Self {
+        self.spread_writes = true;
+        self
+    }
+
+    async fn new(
+        members: &[(String, String)],
+        leader: Option<&str>,
+        timeout: Duration,
+    ) -> Result<Self, ClientError> {
+        let (mut names, mut addresses) = (Vec::new(), Vec::new());
+        for (name, address) in members {
+            let refuse = |reason: String| ClientError::Address { url: address.clone(), reason };
+            let found = tokio::net::lookup_host(address).await;
+            let mut found = found.map_err(|error| refuse(error.to_string()))?;
+            addresses.push(found.next().ok_or_else(|| refuse("has no address".into()))?);
+            names.push(name.clone());
+        }
+        let leader = names.iter().position(|name| Some(name.as_str()) == leader);
+        let members = Rc::new(Members { names, addresses, leader: Cell::new(leader) });
+        Ok(Self::of(members, timeout))
+    }
+
+    /// Any HTTP server, to measure the load generator itself.
+    pub fn unchecked(address: SocketAddr, timeout: Duration) -> Self {
+        let (names, leader) = (vec![String::new()], Cell::new(None));
+        Self::of(Rc::new(Members { names, addresses: vec![address], leader }), timeout)
+    }
+
+    fn of(members: Rc<Members>, timeout: Duration) -> Self {
+        let (run, sessions, leader_task) = (rand::random(), Cell::new(0), RefCell::default());
+        Self { members, timeout, spread_writes: false, run, sessions, leader_task }
+    }
+
+    /// The number of its addresses.
+    pub fn node_count(&self) -> usize {
+        self.members.addresses.len()
+    }
+}
+
+/// Requests the leader's name from one node after the other.
+async fn follow_leader(members: Rc<Members>) {
+    let mut connections: Vec<_> = members.addresses.iter().map(|_| Connection::default()).collect();
+    let uri = Uri::from_static("/v1/cluster");
+    for node in (0..members.addresses.len()).cycle() {
+        tokio::time::sleep(LEADER_POLL_INTERVAL).await;
+        let request = request(Method::GET, uri.clone(), None, Bytes::new());
+        let reply = connections[node].exchange(members.addresses[node], request, true);
+        let Ok(Ok(reply)) = tokio::time::timeout(LEADER_POLL_INTERVAL, reply).await else {
+            continue;
+        };
+        let Ok(cluster) = serde_json::from_slice::<api::Cluster>(&reply.body) else { continue };
+        if let Some(name) = cluster.leader {
+            members.leader.set(members.names.iter().position(|known| *known == name));
+        }
+    }
+}
+
+impl Target for Store {
+    type Session = StoreSession;
+
+    fn session(&self, client: u32) -> StoreSession {
+        self.sessions.set(self.sessions.get() + 1);
+        StoreSession {
+            members: Rc::clone(&self.members),
+            connections: self.members.addresses.iter().map(|_| Connection::default()).collect(),
+            timeout: self.timeout,
+            spread_writes: self.spread_writes,
+            run: self.run,
+            session: self.sessions.get(),
+            client,
+            index: 0,
+            buffer: String::new(),
+        }
+    }
+}
+
+/// A client of a [`Store`].
+#[derive(Debug)]
+pub struct StoreSession {
+    members: Rc<Members>,
+    /// One for each address.
+    connections: Vec<Connection>,
+    timeout: Duration,
+    spread_writes: bool,
+    run: u64,
+    /// Its number among the sessions of the run, which makes its idempotency keys unique.
+    session: u64,
+    /// The number of the client, which chooses its node.
+    client: u32,
+    /// The newest log index of all replies.
+    index: u64,
+    /// For [`StoreSession::text`], so that its memory is reused.
+    buffer: String,
+}
+
+impl StoreSession {
+    fn request(&mut self, operation: &Operation<'_>) -> Request<Full<Bytes>> {
+        let item = operation.item();
+        match operation.kind {
+            Kind::Buy => {
+                let key = self.key(operation.number, 0);
+                let body = self.text(|text, _| write_order(text, item));
+                request(Method::POST, Uri::from_static("/v1/orders"), Some(key), body)
+            }
+            Kind::Batch => {
+                let body = self.text(|text, session| {
+                    text.push_str("{\"atomic\":true,\"orders\":[");
+                    for (position, item) in operation.items.iter().enumerate() {
+                        text.push_str(if position == 0 { "" } else { "," });
+                        write_order(text, *item);
+                        // Replaces the closing brace of the order.
+                        text.pop();
+                        text.push_str(",\"idempotency_key\":\"");
+                        session.write_key(text, operation.number, position);
+                        text.push_str("\"}");
+                    }
+                    text.push_str("]}");
+                });
+                request(Method::POST, Uri::from_static("/v1/orders/batch"), None, body)
+            }
+            Kind::Put => {
+                let uri = self.uri(item, "");
+                let cents = operation.number % 10_000;
+                let body = self.text(|text, _| {
+                    write(
+                        text,
+                        format_args!(
+                            "{{\"title\":\"Benchmark item {item}\",\"topic\":\"Benchmark\",\
+                         \"price_cents\":{cents},\"stock\":{STOCK}}}"
+                        ),
+                    );
+                });
+                request(Method::PUT, uri, None, body)
+            }
+            Kind::Get => request(Method::GET, self.uri(item, ""), None, Bytes::new()),
+            Kind::GetStale => {
+                request(Method::GET, self.uri(item, "?consistency=stale"), None, Bytes::new())
+            }
+            Kind::GetSession => {
+                let query = format!("?consistency=session&min_index={}", self.index);
+                request(Method::GET, self.uri(item, &query), None, Bytes::new())
+            }
+        }
+    }
+
+    fn uri(&mut self, item: u64, query: &str) -> Uri {
+        let text = self.text(|text, _| write(text, format_args!("/v1/items/{item}{query}")));
+        Uri::from(PathAndQuery::from_maybe_shared(text).expect("the path is valid"))
+    }
+
+    fn key(&mut self, number: u64, position: usize) -> HeaderValue {
+        let text = self.text(|text, session| session.write_key(text, number, position));
+        HeaderValue::from_maybe_shared(text).expect("a key is visible ASCII")
+    }
+
+    fn write_key(&self, text: &mut String, number: u64, position: usize) {
+        let Self { run, session, .. } = self;
+        write(text, format_args!("bench-{run:016x}-{session}-{number}-{position}"));
+    }
+
+    /// Formats a text in a reused buffer.
+    fn text(&mut self, write: impl FnOnce(&mut String, &Self)) -> Bytes {
+        let mut text = std::mem::take(&mut self.buffer);
+        text.clear();
+        write(&mut text, self);
+        let bytes = Bytes::copy_from_slice(text.as_bytes());
+        self.buffer = text;
+        bytes
+    }
+}
+
+impl Session for StoreSession {
+    async fn perform(&mut self, operation: &Operation<'_>) -> Result<(), Fault> {
+        let request = self.request(operation);
+        let leader = self.members.leader.get();
+        let node = match leader {
+            Some(leader) if operation.kind.is_write() && !self.spread_writes => leader,
+            _ => (leader.unwrap_or(0) + self.client as usize) % self.connections.len(),
+        };
+        let needs_body = operation.kind == Kind::Batch;
+        let address = self.members.addresses[node];
+        let reply = self.connections[node].exchange(address, request, needs_body);
+        let Ok(reply) = tokio::time::timeout(self.timeout, reply).await else {
+            // A late reply must not be read as that of the next request.
+            self.connections[node].close();
+            let detail = format!("no reply within {} s", self.timeout.as_secs_f64());
+            return Err(Fault::outage("timeout", detail));
+        };
+        let reply = reply?;
+        self.index = self.index.max(reply.index);
+        if reply.status.is_success() {
+            if operation.kind == Kind::Batch {
+                return reply.all_placed(operation.items.len());
+            }
+            return Ok(());
+        }
+        Err(reply.fault())
+    }
+}
+
+fn write_order(text: &mut String, item: u64) {
+    write(text, format_args!("{{\"lines\":[{{\"item\":{item},\"quantity\":1}}]}}"));
+}
+
+fn write(text: &mut String, what: std::fmt::Arguments<'_>) {
+    text.write_fmt(what).expect("writing to a string cannot fail");
+}
+
+fn request(
+    method: Method,
+    uri: Uri,
+    key: Option<HeaderValue>,
+    body: Bytes,
+) -> Request<Full<Bytes>> {
+    let mut headers = HeaderMap::with_capacity(4);
+    headers.insert(header::HOST, HeaderValue::from_static("pygmy"));
+    if !body.is_empty() {
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    }
+    if let Some(key) = key {
+        headers.insert(api::header::IDEMPOTENCY_KEY, key);
+    }
+    let mut request = Request::new(Full::new(body));
+    *request.method_mut() = method;
+    *request.uri_mut() = uri;
+    *request.headers_mut() = headers;
+    request
+}
+
+/// The used parts of the reply to a batch.
+#[derive(Deserialize)]
+struct BatchReply {
+    results: Vec<BatchResult>,
+}
+
+#[derive(Deserialize)]
+struct BatchResult {
+    status: String,
+    #[serde(default)]
+    problem: Option<api::Problem>,
+}
+
+impl Reply {
+    fn fault(&self) -> Fault {
+        let status = self.status.as_u16();
+        let Ok(problem) = serde_json::from_slice::<api::Problem>(&self.body) else {
+            let detail = format!("status {status} without a problem document");
+            return Fault { code: status.to_string().into(), detail, is_outage: status >= 500 };
+        };
+        Fault {
+            code: format!("{status} {}", problem.code).into(),
+            detail: problem.detail,
+            is_outage: status >= 500,
+        }
+    }
+
+    /// Checks that every order of a batch was placed.
+    fn all_placed(&self, orders: usize) -> Result<(), Fault> {
+        let reply = serde_json::from_slice::<BatchReply>(&self.body).map_err(|error| {
+            Fault::refusal(
+                "batch reply",
+                format!("the reply to a batch cannot be decoded: {error}"),
+            )
+        })?;
+        if reply.results.len() != orders {
+            let found = reply.results.len();
+            let detail = format!("a batch of {orders} orders has {found} results");
+            return Err(Fault::refusal("batch reply", detail));
+        }
+        // The order with a problem is the reason why the others were not placed.
+        let mut failed = None;
+        for BatchResult { status, problem } in reply.results {
+            if status != "placed" && (failed.is_none() || problem.is_some()) {
+                failed = Some(problem.map_or(status, |problem| problem.code));
+            }
+        }
+        if let Some(code) = failed {
+            let detail = format!("a batch was not placed: {code}");
+            return Err(Fault::refusal(format!("batch {code}"), detail));
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http::StatusCode;
+    use http_body_util::BodyExt;
+
+    use super::*;
+
+    fn batch(body: &str, orders: usize) -> Result<(), Fault> {
+        let (status, index) = (StatusCode::OK, 0);
+        Reply { status, index, body: body.into() }.all_placed(orders)
+    }
+
+    #[test]
+    fn batch_succeeds_only_as_a_whole() {
+        let placed = r#"{"status":"placed","replayed":false,"order":{"id":1}}"#;
+        let skipped = r#"{"status":"not_applied","replayed":false}"#;
+        let refused = r#"{"status":"refused","replayed":false,"problem":{"type":"t","title":"t",
+            "status":409,"detail":"d","code":"out_of_stock","retryable":false}}"#;
+        let of = |results: &[&str]| format!("{{\"results\":[{}]}}", results.join(","));
+        assert_eq!(batch(&of(&[placed, placed]), 2), Ok(()));
+        let fault = batch(&of(&[skipped, refused, skipped]), 3).expect_err("is not placed");
+        assert_eq!((fault.code.as_ref(), fault.is_outage), ("batch out_of_stock", false));
+        assert_eq!(batch(&of(&[placed]), 2).expect_err("is too short").code, "batch reply");
+        assert_eq!(batch("{}", 2).expect_err("is no reply").code, "batch reply");
+    }
+
+    #[test]
+    fn failures_have_status_and_code() {
+        let fault = |status, body: &str| {
+            let status = StatusCode::from_u16(status).expect("a status");
+            Reply { status, index: 0, body: body.into() }.fault()
+        };
+        let problem = r#"{"type":"t","title":"t","status":409,"detail":"none left",
+            "code":"out_of_stock","retryable":false}"#;
+        let refused = fault(409, problem);
+        assert_eq!((refused.code.as_ref(), refused.is_outage), ("409 out_of_stock", false));
+        assert_eq!(refused.detail, "none left");
+        let broken = fault(502, "<html>");
+        assert_eq!((broken.code.as_ref(), broken.is_outage), ("502", true));
+    }
+
+    /// The hand-written requests decode into the types of the API.
+    #[tokio::test]
+    async fn requests_match_the_api() {
+        let address = SocketAddr::from(([127, 0, 0, 1], 9));
+        let store = Store::unchecked(address, Duration::from_secs(1));
+        let (mut one, mut other) = (store.session(0), store.session(0));
+        let operation = |kind| Operation { kind, items: &[7, 8], number: 3 };
+        let key = |request: &Request<Full<Bytes>>| {
+            request.headers()[api::header::IDEMPOTENCY_KEY].to_str().expect("text").to_owned()
+        };
+        let bought = one.request(&operation(Kind::Buy));
+        assert_eq!((bought.method(), bought.uri().path()), (&Method::POST, "/v1/orders"));
+        assert!(pygmy_client::is_key(&key(&bought)));
+        let again = other.request(&operation(Kind::Buy));
+        assert_ne!(key(&bought), key(&again), "each session has its own keys");
+        let body = body_of(bought).await;
+        let order: api::NewOrder = serde_json::from_slice(&body).expect("an order");
+        assert_eq!((order.lines[0].item, order.lines[0].quantity), (7, 1));
+
+        let put = one.request(&operation(Kind::Put));
+        assert_eq!((put.method(), put.uri().path()), (&Method::PUT, "/v1/items/7"));
+        let item: api::PutItem = serde_json::from_slice(&body_of(put).await).expect("an item");
+        assert_eq!(item.stock, Some(STOCK));
+
+        let batch = body_of(one.request(&operation(Kind::Batch))).await;
+        let batch: serde_json::Value = serde_json::from_slice(&batch).expect("a batch");
+        assert_eq!(batch["orders"][1]["lines"][0]["item"], 8);
+        assert_ne!(batch["orders"][0]["idempotency_key"], batch["orders"][1]["idempotency_key"]);
+
+        one.index = 42;
+        let read = one.request(&operation(Kind::GetSession));
+        assert_eq!(read.uri(), "/v1/items/7?consistency=session&min_index=42");
+    }
+
+    async fn body_of(request: Request<Full<Bytes>>) -> Bytes {
+        request.into_body().collect().await.expect("a body in memory").to_bytes()
+    }
+}

@@ -1,0 +1,334 @@
+//! Import, export and backup. Files are streamed, because they may be larger than the memory.
+
+use std::{io, time::Duration};
+
+use bytes::Bytes;
+use futures_util::{Stream, TryStreamExt};
+use reqwest::{
+    StatusCode, Url,
+    header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE, HeaderValue},
+};
+
+use crate::{
+    Client, ClientError, Failure, add_query,
+    api::{Import, ImportReport, WriteOutcome, header},
+    decode, is_key,
+    send::{Reply, Verdict, judge, read_body},
+};
+
+/// The longest transfer of a file, from the first byte to the last: a day.
+const FILE_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
+
+/// The media type of a backup.
+const BACKUP_MEDIA_TYPE: &str = "application/octet-stream";
+
+/// The format of an imported or exported file.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum FileFormat {
+    /// Comma-separated values, with a header line.
+    #[default]
+    Csv,
+    /// A JSON object on each line.
+    Ndjson,
+}
+
+impl FileFormat {
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Csv => "csv",
+            Self::Ndjson => "ndjson",
+        }
+    }
+
+    /// The media type.
+    pub fn media_type(self) -> &'static str {
+        match self {
+            Self::Csv => "text/csv",
+            Self::Ndjson => "application/x-ndjson",
+        }
+    }
+}
+
+/// The exported records.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Exported {
+    /// The items, in a form that an import accepts.
+    #[default]
+    Items,
+    /// The orders.
+    Orders,
+}
+
+impl Exported {
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Items => "items",
+            Self::Orders => "orders",
+        }
+    }
+}
+
+/// The options of an import.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct ImportOptions {
+    /// The format of the file.
+    pub format: FileFormat,
+    /// Return the result that the import would have, and change nothing.
+    pub dry_run: bool,
+    /// Set the stock of existing items, too, to that of the file.
+    pub set_stock: bool,
+}
+
+/// The options of [`Client::import_file`]: those of [`ImportOptions`], and those that later
+/// versions added.
+///
+/// ```
+/// use pygmy_client::{ImportFile, ImportOptions};
+/// let options = ImportFile::from(ImportOptions::default()).map("Artikel=title").length(2048);
+/// ```
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ImportFile {
+    /// The options of the first release.
+    pub options: ImportOptions,
+    /// The length of the file in bytes. With it, the store can check the file before it stores the
+    /// first row.
+    pub length: Option<u64>,
+    /// The fields of columns with names of their own, as `COLUMN=FIELD`, separated by commas.
+    pub map: Option<String>,
+    /// The encoding of the text, such as `windows-1252`.
+    pub encoding: Option<String>,
+    /// The mark before decimals: `point` or `comma`.
+    pub decimal: Option<String>,
+}
+
+impl From<ImportOptions> for ImportFile {
+    fn from(options: ImportOptions) -> Self {
+        Self { options, ..Self::default() }
+    }
+}
+
+impl ImportFile {
+    /// Sets the length of the file.
+    #[must_use]
+    pub fn length(self, length: u64) -> Self {
+        Self { length: Some(length), ..self }
+    }
+
+    /// Sets the fields of columns.
+    #[must_use]
+    pub fn map(self, map: impl Into<String>) -> Self {
+        Self { map: Some(map.into()), ..self }
+    }
+
+    /// Sets the encoding.
+    #[must_use]
+    pub fn encoding(self, encoding: impl Into<String>) -> Self {
+        Self { encoding: Some(encoding.into()), ..self }
+    }
+
+    /// Sets the mark before decimals.
+    #[must_use]
+    pub fn decimal(self, decimal: impl Into<String>) -> Self {
+        Self { decimal: Some(decimal.into()), ..self }
+    }
+}
+
+impl Client {
+    /// Creates or replaces items from a file. It is not retried: after an error a part of the rows
+    /// may have been imported, and another import of the same file continues. With the same key it
+    /// repeats the known results.
+    pub async fn import(
+        &self,
+        file: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
+        options: ImportOptions,
+        key: &str,
+    ) -> Result<Import, ClientError> {
+        match self.import_file(file, &ImportFile::from(options), key).await {
+            Ok(report) => Ok(report.into()),
+            // An error within the file: the rows before it were imported.
+            Err(ClientError::Refused(problem))
+                if problem.outcome == Some(WriteOutcome::Unknown) =>
+            {
+                Err(self.unknown(key, Failure::Problem(problem)))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// [`Client::import`] with all options. If the store refuses a part of the file, the error is
+    /// [`ClientError::Refused`], and its detail names the rows that are stored.
+    pub async fn import_file(
+        &self,
+        file: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
+        file_options: &ImportFile,
+        key: &str,
+    ) -> Result<ImportReport, ClientError> {
+        let options = file_options.options;
+        if !is_key(key) {
+            return Err(ClientError::Key);
+        }
+        self.check_cluster().await?;
+        let mut url = self.path(&["v1", "import"]);
+        add_query(&mut url, "dry_run", options.dry_run.then_some(true));
+        add_query(&mut url, "stock", options.set_stock.then_some("set"));
+        add_query(&mut url, "map", file_options.map.as_ref());
+        add_query(&mut url, "encoding", file_options.encoding.as_ref());
+        add_query(&mut url, "decimal", file_options.decimal.as_ref());
+        let mut request = self
+            .http
+            .post(url.clone())
+            .timeout(FILE_TIMEOUT)
+            .header(ACCEPT, HeaderValue::from_static("application/json"))
+            .header(CONTENT_TYPE, HeaderValue::from_static(options.format.media_type()))
+            .header(header::IDEMPOTENCY_KEY, key)
+            .body(reqwest::Body::wrap_stream(file));
+        if let Some(length) = file_options.length {
+            request = request.header(CONTENT_LENGTH, length);
+        }
+        let unknown = |last| self.unknown(key, last);
+        let response = match request.send().await {
+            Ok(response) => response,
+            Err(error) if error.is_connect() => {
+                return Err(self.unavailable(Failure::Transport(error)));
+            }
+            Err(error) => return Err(unknown(Failure::Transport(error))),
+        };
+        self.update_session(response.headers());
+        let status = response.status();
+        let body = read_body(response).await.map_err(unknown)?;
+        if status.is_success() {
+            return decode(&url, &Reply { status, etag: None, body }, Some(key));
+        }
+        Err(self.error_of(&url, judge(status, None, None, &body, true), unknown))
+    }
+
+    fn unknown(&self, key: &str, last: Failure) -> ClientError {
+        let (url, key) = (self.url().to_owned(), key.to_owned());
+        ClientError::OutcomeUnknown { url, key, attempts: 1, waited_ms: 0, last }
+    }
+
+    /// All items or all orders as of one log index, in chunks. After an error the file is
+    /// incomplete.
+    pub async fn export(
+        &self,
+        what: Exported,
+        format: FileFormat,
+    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
+        self.export_between(what, format, None, None).await
+    }
+
+    /// [`Client::export`] of the orders that were placed at `from` or later, and before `to`: times
+    /// in RFC 3339, or dates like `2026-12-18`.
+    pub async fn export_between(
+        &self,
+        what: Exported,
+        format: FileFormat,
+        from: Option<&str>,
+        to: Option<&str>,
+    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
+        let mut url = self.path(&["v1", "export"]);
+        add_query(&mut url, "what", Some(what.as_str()));
+        add_query(&mut url, "format", Some(format.as_str()));
+        add_query(&mut url, "from", from);
+        add_query(&mut url, "to", to);
+        let response = self.download(url, format.media_type()).await?;
+        Ok(self.chunks(response))
+    }
+
+    /// [`Client::export`] as a table for spreadsheets: CSV with a byte order mark, amounts in place
+    /// of cents, and `'` before texts that a spreadsheet would change. `decimal` is the mark before
+    /// decimals: `point` or `comma`. `from` and `to` select orders, as in
+    /// [`Client::export_between`].
+    pub async fn export_for_spreadsheet(
+        &self,
+        what: Exported,
+        decimal: &str,
+        from: Option<&str>,
+        to: Option<&str>,
+    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
+        let mut url = self.path(&["v1", "export"]);
+        add_query(&mut url, "what", Some(what.as_str()));
+        add_query(&mut url, "for", Some("spreadsheet"));
+        add_query(&mut url, "decimal", Some(decimal));
+        add_query(&mut url, "from", from);
+        add_query(&mut url, "to", to);
+        let response = self.download(url, FileFormat::Csv.media_type()).await?;
+        Ok(self.chunks(response))
+    }
+
+    /// A backup of the whole store as of one log index, in chunks. After an error it is incomplete;
+    /// `pygmy backup --check` verifies the file.
+    pub async fn backup(
+        &self,
+    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
+        let response = self.download(self.path(&["v1", "backup"]), BACKUP_MEDIA_TYPE).await?;
+        Ok(self.chunks(response))
+    }
+
+    /// [`Client::backup`] of the state that one replica has. It needs no quorum, and may lack the
+    /// newest writes.
+    pub async fn stale_backup(
+        &self,
+    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
+        let mut url = self.path(&["v1", "backup"]);
+        url.set_query(Some("consistency=stale"));
+        Ok(self.chunks(self.download(url, BACKUP_MEDIA_TYPE).await?))
+    }
+
+    async fn download(
+        &self,
+        url: Url,
+        accept: &'static str,
+    ) -> Result<reqwest::Response, ClientError> {
+        self.check_cluster().await?;
+        let request = self
+            .http
+            .get(url.clone())
+            .timeout(FILE_TIMEOUT)
+            .header(ACCEPT, HeaderValue::from_static(accept));
+        let unavailable = |error| self.unavailable(Failure::Transport(error));
+        let response = request.send().await.map_err(unavailable)?;
+        self.update_session(response.headers());
+        let status = response.status();
+        if status != StatusCode::OK {
+            let body = read_body(response).await.map_err(|failure| self.unavailable(failure))?;
+            let verdict = judge(status, None, None, &body, false);
+            return Err(self.error_of(&url, verdict, |last| self.unavailable(last)));
+        }
+        Ok(response)
+    }
+
+    fn chunks(
+        &self,
+        response: reqwest::Response,
+    ) -> impl Stream<Item = Result<Bytes, ClientError>> + use<> {
+        let store = self.clone();
+        response.bytes_stream().map_err(move |error| store.unavailable(Failure::Transport(error)))
+    }
+
+    fn unavailable(&self, last: Failure) -> ClientError {
+        ClientError::Unavailable { url: self.url().to_owned(), attempts: 1, waited_ms: 0, last }
+    }
+
+    fn error_of(
+        &self,
+        url: &Url,
+        verdict: Verdict,
+        unknown: impl Fn(Failure) -> ClientError,
+    ) -> ClientError {
+        match verdict {
+            Verdict::Refused(problem) => ClientError::Refused(problem),
+            Verdict::Retry(last, _) => self.unavailable(last),
+            Verdict::RetryUnknown(last, _) | Verdict::Failed(last) => unknown(last),
+            Verdict::NotAStore(last) => ClientError::Unexpected { url: url.to_string(), last },
+            Verdict::Done(reply) => {
+                let status = reply.status.as_u16();
+                let last = Failure::Status { status, body: String::new() };
+                ClientError::Unexpected { url: url.to_string(), last }
+            }
+        }
+    }
+}

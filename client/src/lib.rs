@@ -1,0 +1,396 @@
+//! A typed client of the REST API.
+//!
+//! It retries calls until a deadline, a write always with the idempotency key of its first attempt.
+//! It stores the newest log index of all replies, so that session reads include the client's own
+//! writes on any replica. A write that may have been applied returns
+//! [`ClientError::OutcomeUnknown`] with its key: a retry with this key returns the result.
+//!
+//! ```no_run
+//! use pygmy_client::api::{NewOrder, NewOrderLine};
+//! use pygmy_client::{Client, ClientError};
+//!
+//! # async fn example() -> Result<(), ClientError> {
+//! let store = Client::new("http://127.0.0.1:8080")?;
+//! let order = NewOrder {
+//!     lines: vec![NewOrderLine { item: 5, quantity: 1, expected_price_cents: None }],
+//!     customer: Some("ada".into()),
+//!     reference: None,
+//! };
+//! match store.place_order(&order).await {
+//!     Ok(order) => println!("order {} for {} cents", order.id, order.total_cents),
+//!     Err(ClientError::Refused(problem)) => println!("{} ({})", problem.detail, problem.code),
+//!     // With the same key, a retry returns the result of the first attempt.
+//!     Err(ClientError::OutcomeUnknown { key, .. }) => {
+//!         store.place_order_with_key(&order, &key).await?;
+//!     }
+//!     Err(error) => return Err(error),
+//! }
+//! # Ok(())
+//! # }
+//! ```
+
+pub mod api;
+pub mod event_stream;
+#[cfg(any(test, feature = "mock"))]
+#[doc(hidden)]
+pub mod mock;
+
+mod addresses;
+mod cluster;
+mod error;
+mod events;
+mod files;
+mod follow;
+mod items;
+mod legacy;
+mod orders;
+mod reservations;
+mod send;
+#[cfg(test)]
+mod tests;
+
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use reqwest::{
+    Method, Url,
+    header::{HeaderMap, HeaderValue, IF_MATCH, IF_NONE_MATCH},
+};
+use serde::{Serialize, de::DeserializeOwned};
+
+use self::{
+    addresses::Addresses,
+    api::{Cluster, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, Problem, WriteOutcome, header},
+    send::{Call, Reply},
+};
+pub use self::{
+    cluster::{PolicyInForce, Readiness},
+    error::{ClientError, Failure},
+    files::{Exported, FileFormat, ImportFile, ImportOptions},
+    follow::{ChangeQuery, Follow},
+    items::{ItemFilter, ItemQuery, LedgerQuery},
+    legacy::{Lookup, Purchase, SearchReply},
+    orders::{OrderFilter, OrderQuery},
+    reservations::{ReservationFilter, ReservationQuery},
+    send::Timeouts,
+};
+
+/// Timeout of a request for the cluster's status, which names the leader.
+const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Idle connections to one address.
+const IDLE_CONNECTIONS_MAX: usize = 64;
+/// Idle time after which a connection is closed; shorter than that of the server.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// A client of a store. Cheap to clone; clones share the connections and the session.
+#[derive(Debug, Clone)]
+pub struct Client {
+    http: reqwest::Client,
+    addresses: Arc<Addresses>,
+    timeouts: Timeouts,
+    consistency: Consistency,
+    /// The newest log index of all replies.
+    session: Arc<AtomicU64>,
+}
+
+/// The condition under which an item or the policy is changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Precondition {
+    /// No condition.
+    None,
+    /// The item does not exist.
+    Absent,
+    /// The item or the policy has this version.
+    Version(u64),
+}
+
+impl Client {
+    /// Creates a client with the default timeouts. `url` may leave out `http://`, and may be
+    /// several addresses of one store, separated by commas. Then the client goes to the next
+    /// address when one is unreachable, and sends writes to the leader.
+    pub fn new(url: &str) -> Result<Self, ClientError> {
+        Self::with_timeouts(url, Timeouts::default())
+    }
+
+    /// [`Client::new`] with other timeouts.
+    pub fn with_timeouts(url: &str, timeouts: Timeouts) -> Result<Self, ClientError> {
+        let refuse = |reason: String| ClientError::Address { url: url.into(), reason };
+        let addresses = Arc::new(Addresses::parse(url)?);
+        let http = reqwest::Client::builder()
+            .no_proxy()
+            .redirect(reqwest::redirect::Policy::none())
+            .connect_timeout(timeouts.connect)
+            .timeout(timeouts.attempt)
+            .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
+            .pool_idle_timeout(IDLE_TIMEOUT)
+            .tcp_nodelay(true)
+            .user_agent(concat!("pygmy/", env!("CARGO_PKG_VERSION")))
+            .build()
+            .map_err(|error| refuse(error.to_string()))?;
+        Ok(Self {
+            http,
+            addresses,
+            timeouts,
+            consistency: Consistency::default(),
+            session: Arc::default(),
+        })
+    }
+
+    /// The same client with another consistency level for reads. The session is shared.
+    #[must_use]
+    pub fn with_consistency(mut self, consistency: Consistency) -> Self {
+        self.consistency = consistency;
+        self
+    }
+
+    /// The store's address; the first of several.
+    pub fn url(&self) -> &str {
+        self.addresses.text()
+    }
+
+    /// The newest log index of all replies, which session reads reflect at least.
+    pub fn session_index(&self) -> u64 {
+        self.session.load(Ordering::Relaxed)
+    }
+
+    /// Generates a unique idempotency key: 128 random bits.
+    pub fn new_key() -> String {
+        format!("{:032x}", rand::random::<u128>())
+    }
+
+    fn path(&self, segments: &[&str]) -> Url {
+        self.path_at(self.addresses.choose(false), segments)
+    }
+
+    /// A path at one of several addresses.
+    fn path_at(&self, address: usize, segments: &[&str]) -> Url {
+        let mut url = self.addresses.url(address).clone();
+        url.path_segments_mut()
+            .expect("an http URL has a path, and new() accepts no other")
+            .pop_if_empty()
+            .extend(segments);
+        url
+    }
+
+    /// The headers that set the consistency level of a read.
+    fn read_headers(&self) -> HeaderMap {
+        let mut headers = HeaderMap::new();
+        headers.insert(header::CONSISTENCY, HeaderValue::from_static(self.consistency.as_str()));
+        if self.consistency == Consistency::Session {
+            headers.insert(header::MIN_INDEX, self.session_index().into());
+        }
+        headers
+    }
+
+    async fn read<T: DeserializeOwned>(&self, url: Url) -> Result<T, ClientError> {
+        let headers = self.read_headers();
+        let call = Call { method: Method::GET, url: url.clone(), headers, body: None, key: None };
+        decode(&url, &self.send(call).await?, None)
+    }
+
+    /// A read with the default consistency level of its endpoint, at least at the session's index.
+    async fn read_default<T: DeserializeOwned>(&self, url: Url) -> Result<T, ClientError> {
+        let mut headers = HeaderMap::new();
+        if self.session_index() > 0 {
+            headers.insert(header::MIN_INDEX, self.session_index().into());
+        }
+        let call = Call { method: Method::GET, url: url.clone(), headers, body: None, key: None };
+        decode(&url, &self.send(call).await?, None)
+    }
+
+    async fn write<T: DeserializeOwned>(
+        &self,
+        method: Method,
+        url: Url,
+        body: &impl Serialize,
+        condition: Precondition,
+        key: &str,
+    ) -> Result<T, ClientError> {
+        self.send_write(method, url, body, condition_headers(condition), key).await
+    }
+
+    /// A write without a body.
+    async fn write_without_body<T: DeserializeOwned>(
+        &self,
+        method: Method,
+        url: Url,
+        key: &str,
+    ) -> Result<T, ClientError> {
+        let headers = HeaderMap::new();
+        let call = Call { method, url: url.clone(), headers, body: None, key: Some(key.into()) };
+        decode(&url, &self.send(call).await?, Some(key))
+    }
+
+    async fn send_write<T: DeserializeOwned>(
+        &self,
+        method: Method,
+        url: Url,
+        body: &impl Serialize,
+        headers: HeaderMap,
+        key: &str,
+    ) -> Result<T, ClientError> {
+        let body = serde_json::to_vec(body).expect("the types of the API are JSON objects");
+        let call =
+            Call { method, url: url.clone(), headers, body: Some(body), key: Some(key.into()) };
+        decode(&url, &self.send(call).await?, Some(key))
+    }
+
+    async fn send(&self, call: Call) -> Result<Reply, ClientError> {
+        if call.key.as_deref().is_some_and(|key| !is_key(key)) {
+            return Err(ClientError::Key);
+        }
+        self.check_cluster().await?;
+        if call.key.is_some() && self.addresses.begin_refresh() {
+            self.find_leader().await;
+        }
+        let in_session = call.headers.contains_key(header::MIN_INDEX);
+        let on_reply = |headers: &HeaderMap| self.update_session(headers);
+        let sent = send::send(&self.http, &self.timeouts, &self.addresses, call, on_reply).await;
+        if let Err(ClientError::Refused(problem)) = &sent
+            && in_session
+            && problem.code == "index_ahead"
+        {
+            // The store was restored from a backup, and its log is shorter now. The caller gets
+            // this error, and the next read begins a new session.
+            self.session.store(0, Ordering::Relaxed);
+        }
+        sent
+    }
+
+    /// Refuses addresses of different clusters: after a restore the old and the new cluster may run
+    /// side by side, and a call could go to either. An address that does not reply within
+    /// [`STATUS_TIMEOUT`] is not checked.
+    async fn check_cluster(&self) -> Result<(), ClientError> {
+        if !self.addresses.is_check_due() {
+            return Ok(());
+        }
+        let addresses = 0..self.addresses.count();
+        let reports = join_all(addresses.map(|address| async move {
+            let body = self.cluster_at(address).await.ok()?;
+            let report: Cluster = serde_json::from_slice(&body).ok()?;
+            let url = self.addresses.url(address).origin().ascii_serialization();
+            (!report.cluster_id.is_empty()).then_some((report.cluster_id, url))
+        }));
+        let mut clusters = BTreeMap::<String, Vec<String>>::new();
+        for (id, url) in reports.await.into_iter().flatten() {
+            clusters.entry(id).or_default().push(url);
+        }
+        if clusters.len() <= 1 {
+            self.addresses.set_checked();
+            return Ok(());
+        }
+        let named = clusters.iter().map(|(id, urls)| format!("{id} at {}", urls.join(", ")));
+        let detail = format!(
+            "the addresses belong to several clusters: {}; nothing was sent. Use only addresses \
+             of one cluster",
+            named.collect::<Vec<_>>().join("; ")
+        );
+        Err(ClientError::Refused(Box::new(Problem {
+            kind: "about:blank#wrong_state".into(),
+            title: "Wrong state".into(),
+            status: 409,
+            detail,
+            instance: None,
+            code: "wrong_state".into(),
+            outcome: Some(WriteOutcome::NotApplied),
+            retryable: false,
+            item: None,
+            line: None,
+            requested: None,
+            available: None,
+            current_version: None,
+            state: None,
+            oldest_after: None,
+            errors: Vec::new(),
+        })))
+    }
+
+    async fn cluster_at(&self, address: usize) -> reqwest::Result<Bytes> {
+        let url = self.path_at(address, &["v1", "cluster"]);
+        self.http.get(url).timeout(STATUS_TIMEOUT).send().await?.bytes().await
+    }
+
+    /// Requests the name of the leader. If that fails, writes go to another member, which forwards
+    /// them to the leader.
+    async fn find_leader(&self) {
+        let address = self.addresses.choose(false);
+        let reply = self.cluster_at(address).await;
+        match reply.map(|body| serde_json::from_slice(&body)) {
+            Ok(Ok(cluster)) => self.addresses.set_leader(&cluster),
+            // Not a store: the call itself fails with the reason.
+            Ok(Err(_)) => {}
+            Err(_) => self.addresses.leave(address),
+        }
+    }
+
+    /// Moves the session to the log index of a reply.
+    fn update_session(&self, headers: &HeaderMap) {
+        let index = headers.get(header::INDEX).and_then(|value| value.to_str().ok()?.parse().ok());
+        if let Some(index) = index {
+            self.session.fetch_max(index, Ordering::Relaxed);
+        }
+    }
+}
+
+/// Whether a string can be an idempotency key.
+#[doc(hidden)]
+pub fn is_key(text: &str) -> bool {
+    (1..=IDEMPOTENCY_KEY_BYTES_MAX).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
+fn condition_headers(condition: Precondition) -> HeaderMap {
+    let mut headers = HeaderMap::new();
+    match condition {
+        Precondition::None => {}
+        Precondition::Absent => {
+            headers.insert(IF_NONE_MATCH, HeaderValue::from_static("*"));
+        }
+        Precondition::Version(version) => {
+            let etag = HeaderValue::try_from(format!("\"{version}\""))
+                .expect("digits in quotes are a header value");
+            headers.insert(IF_MATCH, etag);
+        }
+    }
+    headers
+}
+
+fn add_query(url: &mut Url, name: &str, value: Option<impl ToString>) {
+    if let Some(value) = value {
+        url.query_pairs_mut().append_pair(name, &value.to_string());
+    }
+}
+
+/// Decodes the body of a successful reply. A write whose reply cannot be decoded may have been
+/// applied.
+fn decode<T: DeserializeOwned>(
+    url: &Url,
+    reply: &Reply,
+    key: Option<&str>,
+) -> Result<T, ClientError> {
+    serde_json::from_slice(&reply.body).map_err(|error| {
+        let last = Failure::Body(format!(
+            "status {} with a reply that cannot be decoded: {error}",
+            reply.status.as_u16()
+        ));
+        match key {
+            None => ClientError::Unexpected { url: url.to_string(), last },
+            Some(key) => ClientError::OutcomeUnknown {
+                url: url.origin().ascii_serialization(),
+                key: key.into(),
+                attempts: 1,
+                waited_ms: 0,
+                last,
+            },
+        }
+    })
+}

@@ -1,0 +1,265 @@
+//! Orders.
+
+use reqwest::{
+    Method, Url,
+    header::{HeaderMap, HeaderValue},
+};
+
+use crate::{
+    Client, ClientError, Precondition, add_query,
+    api::{
+        CancelOrder, EraseCustomer, ErasedCustomer, NewOrder, NewOrderBatch, NewOrderBatchBody,
+        NewOrderBody, Order, OrderBatch, OrderBatchDetails, OrderDetails, OrderDetailsPage,
+        OrderPage, PatchOrder, ReturnOrder, header,
+    },
+};
+
+/// The orders that [`Client::orders`] lists.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OrderQuery {
+    /// Only orders with a line of this item.
+    pub item: Option<u64>,
+    /// Only orders of this customer.
+    pub customer: Option<String>,
+    /// Only orders with this status: `placed` or `cancelled`.
+    pub status: Option<String>,
+    /// Only orders placed at this time or later, in RFC 3339.
+    pub from: Option<String>,
+    /// Only orders placed before this time, in RFC 3339.
+    pub to: Option<String>,
+    /// Rows of the page, 1 to 1000; 100 by default.
+    pub limit: Option<usize>,
+    /// The `next_cursor` of the previous page.
+    pub cursor: Option<String>,
+}
+
+/// The orders that [`Client::orders_details`] lists: [`OrderQuery`] with all filters.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct OrderFilter {
+    /// The filters of the first release, and the page. Its times can also be dates, like
+    /// `2026-12-18`.
+    pub query: OrderQuery,
+    /// Only orders with exactly this reference.
+    pub reference: Option<String>,
+    /// Only orders with exactly this label.
+    pub label: Option<String>,
+    /// The newest orders first.
+    pub newest_first: bool,
+}
+
+impl OrderFilter {
+    /// The orders with a reference, newest first.
+    pub fn of_reference(reference: impl Into<String>) -> Self {
+        Self { reference: Some(reference.into()), newest_first: true, ..Self::default() }
+    }
+}
+
+impl From<OrderQuery> for OrderFilter {
+    fn from(query: OrderQuery) -> Self {
+        Self { query, ..Self::default() }
+    }
+}
+
+impl Client {
+    /// Places an order. All attempts share one generated idempotency key.
+    pub async fn place_order(&self, order: &NewOrder) -> Result<Order, ClientError> {
+        self.place_order_with_key(order, &Self::new_key()).await
+    }
+
+    /// [`Client::place_order`] with the caller's own idempotency key, under which at most one order
+    /// is placed.
+    pub async fn place_order_with_key(
+        &self,
+        order: &NewOrder,
+        key: &str,
+    ) -> Result<Order, ClientError> {
+        self.place_order_details(&order.clone().into(), key).await.map(Order::from)
+    }
+
+    /// [`Client::place_order_with_key`] with all fields.
+    pub async fn place_order_details(
+        &self,
+        order: &NewOrderBody,
+        key: &str,
+    ) -> Result<OrderDetails, ClientError> {
+        self.write(Method::POST, self.path(&["v1", "orders"]), order, Precondition::None, key).await
+    }
+
+    /// Places several orders with one request. `Ok` means that each order has a result, not that it
+    /// was placed. The idempotency key is generated, unless the orders have their own.
+    pub async fn place_orders(&self, batch: &NewOrderBatch) -> Result<OrderBatch, ClientError> {
+        self.place_orders_with_key(batch, &Self::new_key()).await
+    }
+
+    /// [`Client::place_orders`] with the caller's own idempotency key for the batch. It is ignored
+    /// if the orders have their own, which make retries safe as well.
+    pub async fn place_orders_with_key(
+        &self,
+        batch: &NewOrderBatch,
+        key: &str,
+    ) -> Result<OrderBatch, ClientError> {
+        self.place_orders_details(&batch.clone().into(), key).await.map(OrderBatch::from)
+    }
+
+    /// [`Client::place_orders_with_key`] with all fields.
+    pub async fn place_orders_details(
+        &self,
+        batch: &NewOrderBatchBody,
+        key: &str,
+    ) -> Result<OrderBatchDetails, ClientError> {
+        let mut headers = HeaderMap::new();
+        if batch.orders.iter().any(|order| order.idempotency_key.is_some()) {
+            headers.insert(header::KEY_MADE, HeaderValue::from_static("true"));
+        }
+        let url = self.path(&["v1", "orders", "batch"]);
+        self.send_write(Method::POST, url, batch, headers, key).await
+    }
+
+    /// Cancels an order, which returns its units to the stock.
+    pub async fn cancel_order(&self, id: u64, cancel: &CancelOrder) -> Result<Order, ClientError> {
+        self.cancel_order_with_key(id, cancel, &Self::new_key()).await
+    }
+
+    /// [`Client::cancel_order`] with the caller's own idempotency key.
+    pub async fn cancel_order_with_key(
+        &self,
+        id: u64,
+        cancel: &CancelOrder,
+        key: &str,
+    ) -> Result<Order, ClientError> {
+        self.cancel_order_details(id, cancel, key).await.map(Order::from)
+    }
+
+    /// [`Client::cancel_order_with_key`] with all fields.
+    pub async fn cancel_order_details(
+        &self,
+        id: u64,
+        cancel: &CancelOrder,
+        key: &str,
+    ) -> Result<OrderDetails, ClientError> {
+        let url = self.path(&["v1", "orders", &id.to_string(), "cancel"]);
+        self.write(Method::POST, url, cancel, Precondition::None, key).await
+    }
+
+    /// Changes the label or the metadata of an order.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::api::{PatchOrder, ReturnOrder, ReturnedLine};
+    /// store.patch_order(7, &PatchOrder::default().label("shipped")).await?;
+    /// // One unit of item 5 came back, and can be sold again.
+    /// let returned = ReturnOrder::new([ReturnedLine::new(5, 1)], true);
+    /// let order = store.return_order(7, &returned).await?;
+    /// println!("refund {:?} cents", order.refunded_cents);
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn patch_order(
+        &self,
+        id: u64,
+        patch: &PatchOrder,
+    ) -> Result<OrderDetails, ClientError> {
+        self.patch_order_with_key(id, patch, &Self::new_key()).await
+    }
+
+    /// [`Client::patch_order`] with the caller's own idempotency key.
+    pub async fn patch_order_with_key(
+        &self,
+        id: u64,
+        patch: &PatchOrder,
+        key: &str,
+    ) -> Result<OrderDetails, ClientError> {
+        let url = self.path(&["v1", "orders", &id.to_string()]);
+        self.write(Method::PATCH, url, patch, Precondition::None, key).await
+    }
+
+    /// Records units that a customer has returned.
+    pub async fn return_order(
+        &self,
+        id: u64,
+        returned: &ReturnOrder,
+    ) -> Result<OrderDetails, ClientError> {
+        self.return_order_with_key(id, returned, &Self::new_key()).await
+    }
+
+    /// [`Client::return_order`] with the caller's own idempotency key.
+    pub async fn return_order_with_key(
+        &self,
+        id: u64,
+        returned: &ReturnOrder,
+        key: &str,
+    ) -> Result<OrderDetails, ClientError> {
+        let url = self.path(&["v1", "orders", &id.to_string(), "return"]);
+        self.write(Method::POST, url, returned, Precondition::None, key).await
+    }
+
+    /// Erases a customer's personal data from all orders and reservations. The cursor of the
+    /// request is where to begin; the reply counts all changed records.
+    pub async fn erase_customer(
+        &self,
+        erase: &EraseCustomer,
+    ) -> Result<ErasedCustomer, ClientError> {
+        let (mut part, mut all) = (erase.clone(), ErasedCustomer::default());
+        loop {
+            let url = self.path(&["v1", "customers", "erase"]);
+            let key = Self::new_key();
+            let erased: ErasedCustomer =
+                self.write(Method::POST, url, &part, Precondition::None, &key).await?;
+            all.orders += erased.orders;
+            all.reservations += erased.reservations;
+            match erased.next_cursor {
+                Some(cursor) => part.cursor = Some(cursor),
+                None => return Ok(all),
+            }
+        }
+    }
+
+    /// One order.
+    pub async fn order(&self, id: u64) -> Result<Order, ClientError> {
+        self.order_details(id).await.map(Order::from)
+    }
+
+    /// [`Client::order`] with all fields.
+    pub async fn order_details(&self, id: u64) -> Result<OrderDetails, ClientError> {
+        self.read(self.path(&["v1", "orders", &id.to_string()])).await
+    }
+
+    /// A page of orders. It may have fewer rows than its limit, or none, and still have a next one:
+    /// the store reads a bounded part of the history for each page.
+    pub async fn orders(&self, query: &OrderQuery) -> Result<OrderPage, ClientError> {
+        self.read(self.orders_url(query)).await
+    }
+
+    /// [`Client::orders`] with all filters, and all fields of the orders.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::OrderFilter;
+    /// let found = store.orders_details(&OrderFilter::of_reference("web-17")).await?.orders;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn orders_details(
+        &self,
+        filter: &OrderFilter,
+    ) -> Result<OrderDetailsPage, ClientError> {
+        let mut url = self.orders_url(&filter.query);
+        add_query(&mut url, "reference", filter.reference.as_deref());
+        add_query(&mut url, "label", filter.label.as_deref());
+        add_query(&mut url, "sort", filter.newest_first.then_some("-id"));
+        self.read(url).await
+    }
+
+    fn orders_url(&self, query: &OrderQuery) -> Url {
+        let mut url = self.path(&["v1", "orders"]);
+        add_query(&mut url, "item", query.item);
+        add_query(&mut url, "customer", query.customer.as_deref());
+        add_query(&mut url, "status", query.status.as_deref());
+        add_query(&mut url, "from", query.from.as_deref());
+        add_query(&mut url, "to", query.to.as_deref());
+        add_query(&mut url, "limit", query.limit);
+        add_query(&mut url, "cursor", query.cursor.as_deref());
+        url
+    }
+}

@@ -1,0 +1,140 @@
+//! The environment of the replication: a runtime, a place for blocking work, a clock.
+
+use std::{
+    fmt,
+    future::Future,
+    time::{Duration, Instant},
+};
+
+use openraft::AsyncRuntime;
+
+/// The environment of the replication: a runtime, a place for blocking work, a clock.
+///
+/// It is the only difference between production and simulation. Everything in this crate is generic
+/// over it, so that the same log store, state machine and node run in both.
+pub trait Environment: fmt::Debug + Send + Sync + 'static {
+    /// The runtime of openraft and of this crate's tasks.
+    type Runtime: AsyncRuntime;
+
+    /// Runs blocking work, such as disk I/O, off the async threads.
+    fn blocking<T: Send + 'static>(
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> impl Future<Output = T> + Send;
+
+    /// Runs the log writer on a thread of its own, where the environment has threads.
+    ///
+    /// The writer does nothing but wait for a disk, and every write waits for the writer. Passing
+    /// each write to a thread pool and back would cost more than the rest of its work.
+    fn spawn_writer(writer: impl Future<Output = ()> + Send + 'static);
+
+    /// Like [`blocking`](Self::blocking), within [`spawn_writer`](Self::spawn_writer) only.
+    fn blocking_in_writer<T: Send + 'static>(
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> impl Future<Output = T> + Send;
+
+    /// Throttles background work, so that requests get CPU and disk. The work calls the returned
+    /// function at regular points, within [`blocking`](Self::blocking).
+    fn throttle(throttle: Throttle) -> impl FnMut() + Send + 'static;
+
+    /// The wall clock in milliseconds since the Unix epoch, for log time.
+    fn clock_ms() -> u64;
+
+    /// Random bytes, for ids.
+    fn random_bytes() -> [u8; 16];
+}
+
+/// How long background work pauses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Throttle {
+    /// The length of a pause, as a multiple of the work before it.
+    pub ratio: u32,
+    /// The most time for all pauses together. Pauses shrink as it is used up.
+    pub total_max: Duration,
+}
+
+impl Throttle {
+    /// The length of the next pause.
+    fn pause_after(self, work: Duration, paused: Duration) -> Duration {
+        let left = self.total_max.saturating_sub(paused);
+        let share = left.div_duration_f64(self.total_max);
+        work.mul_f64(f64::from(self.ratio) * share).min(PAUSE_MAX).min(left)
+    }
+}
+
+/// The longest single pause.
+const PAUSE_MAX: Duration = Duration::from_millis(200);
+
+/// The production environment: tokio, its blocking threads, the system's clock.
+#[derive(Debug, Clone, Copy)]
+pub struct Tokio;
+
+impl Environment for Tokio {
+    type Runtime = openraft_rt_tokio::TokioRuntime;
+
+    async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+        match tokio::task::spawn_blocking(work).await {
+            Ok(value) => value,
+            Err(error) => match error.try_into_panic() {
+                Ok(panic) => std::panic::resume_unwind(panic),
+                // The runtime is shutting down and is about to drop this task too.
+                Err(_) => std::future::pending().await,
+            },
+        }
+    }
+
+    fn spawn_writer(writer: impl Future<Output = ()> + Send + 'static) {
+        let runtime = tokio::runtime::Handle::current();
+        // A blocking task, because the runtime waits for it when it shuts down.
+        drop(tokio::task::spawn_blocking(move || runtime.block_on(writer)));
+    }
+
+    async fn blocking_in_writer<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+        work()
+    }
+
+    fn throttle(throttle: Throttle) -> impl FnMut() + Send + 'static {
+        let (mut working_since, mut paused) = (Instant::now(), Duration::ZERO);
+        move || {
+            let pause = throttle.pause_after(working_since.elapsed(), paused);
+            paused += pause;
+            std::thread::sleep(pause);
+            working_since = Instant::now();
+        }
+    }
+
+    fn clock_ms() -> u64 {
+        let since_epoch = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
+        since_epoch.map_or(0, |d| u64::try_from(d.as_millis()).unwrap_or(u64::MAX))
+    }
+
+    fn random_bytes() -> [u8; 16] {
+        rand::random()
+    }
+}
+
+/// A random number that identifies something for a limited time.
+pub(crate) fn random_id<E: Environment>() -> u64 {
+    let bytes = E::random_bytes();
+    bytes.iter().take(8).fold(0, |id, byte| id << 8 | u64::from(*byte))
+}
+
+/// Whole milliseconds of a duration.
+pub(crate) fn millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pauses_shrink_as_their_budget_is_used() {
+        let (ms, s) = (Duration::from_millis, Duration::from_secs);
+        let unlimited = Throttle { ratio: 8, total_max: Duration::MAX };
+        assert_eq!(unlimited.pause_after(ms(10), s(1000)), ms(80));
+        assert_eq!(unlimited.pause_after(s(1), s(0)), PAUSE_MAX);
+        let bounded = Throttle { ratio: 4, total_max: s(16) };
+        let pauses = [0, 8, 16, 20].map(|paused| bounded.pause_after(ms(10), s(paused)));
+        assert_eq!(pauses, [40, 20, 0, 0].map(ms));
+    }
+}

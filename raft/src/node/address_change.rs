@@ -1,0 +1,147 @@
+//! Members that move to other addresses with their data.
+//!
+//! A member whose configured addresses differ from those in the membership announces them to all
+//! others. A receiver accepts them if the announcing process answers at the new address, and no
+//! other process at the old one: a copy of a data directory must not replace a running member. It
+//! uses the address at once, and the leader records it in the membership.
+
+use std::{collections::BTreeMap, sync::Weak, time::Duration};
+
+use futures_util::future::{join, join_all};
+use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use pygmy_storage::level::Level;
+
+use super::Node;
+use crate::{
+    environment::Environment,
+    member::{Member, NodeId},
+    network::{
+        Transport,
+        call::call,
+        wire::{Announcement, PeerRequest, PeerResponse},
+    },
+    types::TypeConfig,
+};
+
+/// The feature level from which every member knows announcements.
+const ANNOUNCED_SINCE: Level = Level::new(4);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
+const RECORD_TIMEOUT: Duration = Duration::from_secs(1);
+/// Longer than the receiver needs to probe and to record.
+const ANNOUNCE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Runs until the node is dropped or stops.
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+    loop {
+        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
+        let Some(node) = node.upgrade() else { return };
+        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
+            return;
+        }
+        node.transport.refresh(node.members().into_iter().map(|(id, m, _)| (id, m.peer)));
+        if let Some(recorded) = node.member(node.id()) {
+            node.announce_if_moved(&recorded).await;
+        }
+    }
+}
+
+impl<E: Environment, T: Transport> Node<E, T> {
+    fn member(&self, id: NodeId) -> Option<Member> {
+        self.raft.server_metrics().borrow_watched().membership_config.get_node(&id).cloned()
+    }
+
+    /// Announces the configured addresses if a membership has other ones for this node.
+    pub(super) async fn announce_if_moved(&self, recorded: &Member) {
+        let Member { name, api, peer, .. } = &self.settings.member;
+        if (api, peer) == (&recorded.api, &recorded.peer) {
+            return;
+        }
+        let own = Announcement { api: api.clone(), peer: peer.clone(), process: self.process };
+        if let Err(reason) = self.announce(&own).await {
+            self.warnings.note(format!(
+                "the cluster has the addresses {} and {} for {name}, but its configuration has \
+                 {api} and {peer}. They cannot be changed: {reason}",
+                recorded.api, recorded.peer
+            ));
+        }
+    }
+
+    async fn announce(&self, own: &Announcement) -> Result<(), String> {
+        if self.level() < ANNOUNCED_SINCE {
+            return Err(format!(
+                "that needs feature level {ANNOUNCED_SINCE}. Change the configuration back"
+            ));
+        }
+        let others = self.members().into_iter().filter(|(id, ..)| *id != self.id());
+        let replies = join_all(others.map(|(id, member, _)| self.announce_to(id, member, own)));
+        let replies = replies.await;
+        if !replies.is_empty() && replies.iter().all(Option::is_none) {
+            return Err("no other member answers; check [[cluster.members]]".to_owned());
+        }
+        replies.into_iter().flatten().collect::<Result<(), String>>()?;
+        self.record_addresses(self.id(), own).await;
+        Ok(())
+    }
+
+    /// The reply of one member, if it answers. It may have moved, too, so its configured address
+    /// is tried first.
+    async fn announce_to(
+        &self,
+        id: NodeId,
+        member: Member,
+        own: &Announcement,
+    ) -> Option<Result<(), String>> {
+        let configured = self.settings.bootstrap.iter().find(|(_, m)| m.name == member.name);
+        let configured = configured.map(|(_, m)| &m.peer).filter(|peer| **peer != member.peer);
+        let (transport, request) = (self.transport.direct(), PeerRequest::<E>::Moved(own.clone()));
+        for address in configured.into_iter().chain([&member.peer]) {
+            let reply = call(transport, &self.credentials, id, address, &request, ANNOUNCE_TIMEOUT);
+            if let Ok(PeerResponse::Moved(accepted)) = reply.await {
+                return Some(accepted);
+            }
+        }
+        None
+    }
+
+    /// Handles the announcement of another member.
+    pub(super) async fn accept_move(&self, id: NodeId, new: Announcement) -> Result<(), String> {
+        let old = self.member(id).ok_or_else(|| format!("node {id} is not a member"))?;
+        let (at_old, at_new) =
+            join(self.process_at(id, &old.peer), self.process_at(id, &new.peer)).await;
+        if at_old.is_some_and(|process| process != new.process) {
+            return Err(format!("{} is up at {}; stop one of the two", old.name, old.peer));
+        }
+        if at_new != Some(new.process) {
+            return Err(format!("{} cannot reach it at {}", self.name(), new.peer));
+        }
+        self.transport.announce(id, &new.peer);
+        self.record_addresses(id, &new).await;
+        Ok(())
+    }
+
+    /// The random number of the process that answers for a member at an address.
+    async fn process_at(&self, id: NodeId, address: &str) -> Option<u64> {
+        let (transport, request) = (self.transport.direct(), PeerRequest::<E>::GetProcess(()));
+        match call(transport, &self.credentials, id, address, &request, PROBE_TIMEOUT).await {
+            Ok(PeerResponse::GetProcess(process)) => Some(process),
+            Ok(_) | Err(_) => None,
+        }
+    }
+
+    /// On the leader: records addresses in the membership. After a failure the member announces
+    /// them again.
+    async fn record_addresses(&self, id: NodeId, new: &Announcement) {
+        let Ok(_change) = self.membership_change.try_lock() else { return };
+        let Some(old) = self.member(id).filter(|_| self.is_leader()) else { return };
+        let member = Member { api: new.api.clone(), peer: new.peer.clone(), ..old.clone() };
+        if member == old {
+            return;
+        }
+        let change = ChangeMembers::SetNodes(BTreeMap::from([(id, member)]));
+        let recorded = self.raft.change_membership(change, true);
+        if let Ok(Ok(_)) = TypeConfig::<E>::timeout(RECORD_TIMEOUT, recorded).await {
+            tracing::info!(member = old.name, api = new.api, peer = new.peer, "a member has moved");
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! Periodic background work: checkpoints, snapshots, log purges, and the leader's own writes (the
+//! initial policy, ticks of log time, restocking).
+
+use std::{
+    sync::{PoisonError, Weak},
+    time::Duration,
+};
+
+use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use pygmy_storage::command::{Command, Policy};
+
+use super::Node;
+use crate::{
+    environment::Environment,
+    network::Transport,
+    proposal::{Proposed, WriteError},
+    state_machine::StateMachine,
+    types::TypeConfig,
+};
+
+/// The interval of checks for due work.
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// The most entries of one purge. It blocks the log writer for a few milliseconds; a purge of a
+/// million entries would block it for 250 ms.
+const PURGE_ENTRIES_MAX: u64 = 20_000;
+/// The time after which an unfinished snapshot is requested again: there may have been no disk
+/// space for it.
+const SNAPSHOT_RETRY: Duration = Duration::from_secs(60);
+/// The timeout of the leader's own writes.
+const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Shown while `key_limit` shortens the retention of idempotency keys.
+const KEYS_REMOVED_EARLY: &str = "idempotency keys are removed before key_retention_hours, because \
+    more than key_limit are in use; raise key_limit with `pygmy policy set`";
+
+/// Runs until the node is dropped or its Raft core has stopped.
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+    let mut keys_logged = false;
+    loop {
+        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
+        let Some(node) = node.upgrade() else { return };
+        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
+            return;
+        }
+        node.drive_checkpoint().await;
+        node.drive_snapshot().await;
+        if node.is_leader() {
+            node.set_initial_policy().await;
+            node.leave_joint_consensus().await;
+            node.tick().await;
+            node.restock().await;
+            node.check_key_retention(&mut keys_logged);
+        }
+    }
+}
+
+impl<E: Environment, T: Transport> Node<E, T> {
+    async fn drive_checkpoint(&self) {
+        let driven = self
+            .raft
+            .with_state_machine(|machine: &mut StateMachine<E>| {
+                let driven = machine.drive_checkpoint();
+                Box::pin(async move { driven })
+            })
+            .await;
+        if let Ok(Err(error)) = driven {
+            // The log still has all entries. But a disk that fails for the state cannot be trusted
+            // with the log either.
+            tracing::error!(%error, "a checkpoint failed; this node must stop");
+            self.shut_down_core().await;
+        }
+    }
+
+    /// Builds a snapshot after enough new entries, by number or by bytes, and purges the log up to
+    /// some distance below it. openraft's own policy is off, because it can purge entries that are
+    /// not applied yet.
+    async fn drive_snapshot(&self) {
+        let status = self.status();
+        let applied = status.applied_index.unwrap_or(0);
+        let snapshot = status.snapshot_index.unwrap_or(0);
+        if self.snapshot_is_due(applied, snapshot) {
+            if let Err(error) = self.raft.trigger().snapshot().await {
+                tracing::warn!(%error, "the Raft core stopped before a snapshot");
+            }
+            return;
+        }
+        // Purge only entries that both a synced snapshot and a synced checkpoint cover, and keep
+        // the newest of these for lagging followers.
+        let covered = snapshot.min(self.read_views.checkpointed().saturating_sub(1));
+        let limit = self.settings.log_limit_bytes;
+        let upto = covered
+            .saturating_sub(self.settings.keep_log_entries)
+            .max(self.log.index_before(limit / 4).min(covered));
+        let purged = status.purged_index.unwrap_or(0);
+        // Purge in steps, because each purge writes a record. The steps are short, because a purge
+        // blocks the log writer.
+        let step = (self.settings.snapshot_entries / 8).clamp(1, PURGE_ENTRIES_MAX);
+        let bytes = self.log.bytes_after(purged).saturating_sub(self.log.bytes_after(upto));
+        if (upto >= purged + step || (upto > purged && bytes >= limit / 16))
+            && let Err(error) =
+                self.raft.trigger().purge_log(upto.min(purged + PURGE_ENTRIES_MAX)).await
+        {
+            tracing::warn!(%error, "the Raft core stopped before a purge");
+        }
+    }
+
+    /// Whether a snapshot is due. If so, records the request.
+    fn snapshot_is_due(&self, applied: u64, snapshot: u64) -> bool {
+        let now = TypeConfig::<E>::now();
+        let mut last = self.snapshot_requested.lock().unwrap_or_else(PoisonError::into_inner);
+        let requested = match *last {
+            Some((index, at)) if now - at < SNAPSHOT_RETRY => index.max(snapshot),
+            _ => snapshot,
+        };
+        let due = applied.saturating_sub(requested) >= self.settings.snapshot_entries
+            || (applied > requested
+                && self.log.bytes_after(requested) >= self.settings.log_limit_bytes / 2);
+        if due {
+            *last = Some((applied, now));
+        }
+        due
+    }
+
+    /// Sets the initial feature level and policy of a new cluster.
+    async fn set_initial_policy(&self) {
+        if self.view().state.policy_is_set() {
+            return;
+        }
+        self.set_initial_level().await;
+        let policy = self.settings.policy.clone();
+        let proposed = Proposed { key: None, command: Command::SetPolicy(policy.clone()) };
+        let mut set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
+        if matches!(set, Err(WriteError::LevelTooLow(_))) {
+            tracing::warn!(
+                "a member of an earlier version does not know the currency of the policy; set it \
+                 after the upgrade with `pygmy policy set`"
+            );
+            let policy = Policy { currency: None, ..policy };
+            let proposed = Proposed { key: None, command: Command::SetPolicy(policy) };
+            set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
+        }
+        // After a failure the policy is still not set, so the next check retries this.
+        if let Err(error) = set {
+            tracing::debug!(%error, "setting the initial policy failed; retrying");
+        }
+    }
+
+    /// Advances log time when a reservation is due to expire and no other entry advances it.
+    async fn tick(&self) {
+        let view = self.view();
+        let Some(expires_ms) = view.state.next_expiry_ms() else { return };
+        if self.log_time_ms().is_none_or(|now| now < expires_ms) {
+            return;
+        }
+        let proposed = Proposed { key: None, command: Command::Tick };
+        // After a failure the reservation is still held, so the next check retries this.
+        if let Err(error) = self.propose(&proposed, OWN_WRITE_TIMEOUT).await {
+            tracing::debug!(%error, "advancing log time failed; retrying");
+        }
+    }
+
+    /// Warns while `key_limit` shortens the retention of idempotency keys: then a late retry is
+    /// applied a second time.
+    fn check_key_retention(&self, is_logged: &mut bool) {
+        let Some(kept_ms) = self.view().state.shortened_key_retention_ms() else { return };
+        if !std::mem::replace(is_logged, true) {
+            tracing::warn!(kept_s = kept_ms / 1000, "{KEYS_REMOVED_EARLY}");
+        }
+        self.warnings.show(KEYS_REMOVED_EARLY.to_owned());
+    }
+
+    /// Restocks sold-out items at the interval of the policy.
+    async fn restock(&self) {
+        let view = self.view();
+        let Some(interval_ms) = view.state.policy().restock_interval_ms else { return };
+        let now = TypeConfig::<E>::now();
+        {
+            let mut last = self.restocked.lock().unwrap_or_else(PoisonError::into_inner);
+            let restocked_at = *last.get_or_insert(now);
+            if now - restocked_at < Duration::from_millis(interval_ms) {
+                return;
+            }
+            *last = Some(now);
+        }
+        if !view.state.has_sold_out() || view.state.maintenance() {
+            return;
+        }
+        let proposed = Proposed { key: None, command: Command::Restock };
+        match self.propose(&proposed, OWN_WRITE_TIMEOUT).await {
+            Ok(reply) => tracing::info!(outcome = ?reply.applied.outcome, "restocked"),
+            Err(error) => {
+                tracing::warn!(%error, "restocking failed; retrying after the next interval");
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! Executes the [`MemberChange`]s of an operator on the leader, by joint consensus.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use futures_util::future::join_all;
+use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use pygmy_storage::level::Level;
+
+use super::Node;
+use crate::{
+    environment::Environment,
+    member_change::{Action, ChangeError, MemberChange, Observed},
+    network::{
+        Transport,
+        call::call,
+        wire::{LeaderStatus, PeerRequest, PeerResponse},
+    },
+    proposal::WriteError,
+    types::TypeConfig,
+};
+
+/// The feature level from which every member can execute changes.
+const CHANGES_SINCE: Level = Level::new(4);
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+/// The timeout of one change on the leader. It bounds how long other changes wait.
+const EXECUTE_TIMEOUT: Duration = Duration::from_secs(10);
+const LEAVE_JOINT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The membership is unchanged, and the request must be sent to the next leader.
+const RETRY: ChangeError = ChangeError::Write(WriteError::NoLeader);
+
+impl<E: Environment, T: Transport> Node<E, T> {
+    /// Changes a member through the leader, and waits until the change is committed.
+    ///
+    /// Errors: see [`ChangeError`].
+    pub async fn change_member(
+        &self,
+        change: &MemberChange,
+        timeout: Duration,
+    ) -> Result<(), ChangeError> {
+        let until = TypeConfig::<E>::now() + timeout;
+        loop {
+            let left = until - TypeConfig::<E>::now().min(until);
+            let attempt = TypeConfig::<E>::timeout(left, self.send_change(change)).await;
+            let result = attempt.unwrap_or(Err(WriteError::Timeout.into()));
+            if result != Err(RETRY) || TypeConfig::<E>::now() + 2 * RETRY_INTERVAL >= until {
+                return result;
+            }
+            TypeConfig::<E>::sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    async fn send_change(&self, change: &MemberChange) -> Result<(), ChangeError> {
+        // Before its recovery, this node may not know the feature level.
+        let (id, leader) = self.leader().filter(|_| self.has_recovered()).ok_or(RETRY)?;
+        if self.level() < CHANGES_SINCE {
+            return Err(ChangeError::Refused(format!(
+                "it needs feature level {CHANGES_SINCE}; finish the upgrade with `pygmy cluster \
+                 raise-level`"
+            )));
+        }
+        if id == self.id() {
+            return self.execute_change(change).await;
+        }
+        let request = PeerRequest::<E>::Change(change.clone());
+        let Self { transport, credentials, .. } = self;
+        match call(transport, credentials, id, &leader.peer, &request, EXECUTE_TIMEOUT).await {
+            Ok(PeerResponse::Change(result)) => result,
+            Err(error) if error.not_delivered() => Err(RETRY),
+            Ok(_) | Err(_) => Err(WriteError::LeadershipLost.into()),
+        }
+    }
+
+    /// On the leader: checks and executes a change.
+    pub(super) async fn execute_change(&self, change: &MemberChange) -> Result<(), ChangeError> {
+        let executed = TypeConfig::<E>::timeout(EXECUTE_TIMEOUT, self.execute(change)).await;
+        executed.unwrap_or(Err(WriteError::Timeout.into()))
+    }
+
+    async fn execute(&self, change: &MemberChange) -> Result<(), ChangeError> {
+        let _change = self.membership_change.lock().await;
+        let status = self.acknowledged_status().await.map_err(|_| RETRY)?;
+        let membership = self.raft.server_metrics().borrow_watched().membership_config.clone();
+        if !status.membership_committed || membership.membership().get_joint_config().len() > 1 {
+            return Err(RETRY);
+        }
+        let members = self.observe(&status).await;
+        let target = change.check(&members)?;
+        let (ids, leads) = (BTreeSet::from([target.id]), target.id == self.id());
+        let members = match (change.action, target.voter) {
+            (Action::Promote, true) | (Action::Demote, false) => return Ok(()),
+            (Action::Transfer, _) if leads => return Ok(()),
+            (Action::Transfer, _) => {
+                self.transfer_leadership_to(&[target.id]).await;
+                return if self.leader_id() == Some(target.id) { Ok(()) } else { Err(RETRY) };
+            }
+            // The next leader makes the change, so that a leader is always a voter.
+            (Action::Remove | Action::Demote, _) if leads => {
+                let up: Vec<_> = members.iter().filter(|m| m.up).map(|m| m.id).collect();
+                self.transfer_leadership_to(&up).await;
+                return Err(RETRY);
+            }
+            (Action::Promote, false) => ChangeMembers::AddVoterIds(ids),
+            (Action::Remove | Action::Demote, true) => ChangeMembers::RemoveVoters(ids),
+            (Action::Remove, false) => ChangeMembers::RemoveNodes(ids),
+        };
+        if change.action == Action::Remove {
+            // The ids of the first members were never reserved, and a later one could get this id.
+            self.reserve_node_id(target.id).await?;
+        }
+        let (member, action) = (&target.member.name, change.action);
+        tracing::info!(member, id = target.id, ?action, force = change.force, "changing a member");
+        let changed = self.raft.change_membership(members, action != Action::Remove).await;
+        changed.map(drop).map_err(|error| {
+            tracing::warn!(member, %error, "the change of a member was interrupted");
+            WriteError::LeadershipLost.into()
+        })
+    }
+
+    /// Calls each member. The status alone shows a stopped one as up for the failure window, and a
+    /// change that counts on it would block the cluster.
+    async fn observe(&self, status: &LeaderStatus) -> Vec<Observed> {
+        let members = status.members.clone().into_iter().map(|m| async move {
+            let up = m.id == self.id()
+                || !m.has_lost_entries && self.is_reachable(m.id, &m.member).await;
+            let lag = status.last_index.saturating_sub(m.matched_index.unwrap_or(0));
+            Observed { id: m.id, member: m.member, voter: m.voter, up, lag }
+        });
+        join_all(members).await
+    }
+
+    /// On the leader: completes a change that was interrupted between its two entries. Until then,
+    /// each write needs a majority of the old and of the new voters.
+    pub(super) async fn leave_joint_consensus(&self) {
+        let Ok(_change) = self.membership_change.try_lock() else { return };
+        let membership = self.raft.server_metrics().borrow_watched().membership_config.clone();
+        let [old, new] = membership.membership().get_joint_config().as_slice() else { return };
+        // The log does not tell a removal from a demotion, so a former voter stays as a learner,
+        // unless a new voter has replaced it.
+        let retain = new.is_subset(old);
+        let change = ChangeMembers::AddVoterIds(BTreeSet::new());
+        let left = self.raft.change_membership(change, retain);
+        // After a failure the next check retries this.
+        if let Ok(Ok(_)) = TypeConfig::<E>::timeout(LEAVE_JOINT_TIMEOUT, left).await {
+            tracing::info!(voters = ?new, "completed an interrupted membership change");
+        }
+    }
+}

@@ -1,0 +1,389 @@
+//! What readers see of the state machine.
+//!
+//! Read views are created lazily: each one makes later writes copy the data that it shares
+//! (copy-on-write), and dropping it costs time, too. For a follower that applies a batch of orders,
+//! both together were an eighth of its work. So a view is created when a reader asks for one, and a
+//! batch of entries without readers creates none.
+
+use std::sync::{
+    Arc, Mutex, MutexGuard,
+    atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering},
+};
+
+use arc_swap::{ArcSwap, ArcSwapOption};
+use pygmy_storage::{
+    Error,
+    apply_state::ApplyState,
+    codec::{self, Record},
+    history::History,
+    level::Level,
+    query::View,
+    search::Index,
+    state::{Packed, State},
+};
+
+use crate::{
+    types::alias::{LogId, StoredMembership},
+    watermark::Watermark,
+};
+
+/// A new view is created after this many changes even without a reader: the old one keeps all the
+/// data that they replaced.
+const CHANGES_WITHOUT_VIEW_MAX: u64 = 4_096;
+
+/// The state that entries are applied to, with its history and Raft metadata.
+#[derive(Debug)]
+pub(crate) struct Head {
+    pub(crate) apply_state: ApplyState,
+    pub(crate) history: Arc<History>,
+    pub(crate) membership: StoredMembership,
+    pub(crate) last_applied: Option<LogId>,
+    /// The state's count of changes when the newest view was created.
+    changes_at_view: u64,
+}
+
+impl Head {
+    /// Continues from a stored state and its history. Takes time in proportion to the idempotency
+    /// records.
+    pub(crate) fn new(view: View) -> pygmy_storage::Result<Self> {
+        let (last_applied, membership) = decode_raft(view.state.raft())?;
+        let (apply_state, history) = (ApplyState::new(view.state), view.history);
+        Ok(Self { apply_state, history, membership, last_applied, changes_at_view: 0 })
+    }
+
+    /// The index of the next entry.
+    pub(crate) fn next(&self) -> u64 {
+        next_index(self.apply_state.state())
+    }
+
+    /// The number of changes since the newest view was created.
+    fn changes_since_view(&self) -> u64 {
+        self.apply_state.state().change_count() - self.changes_at_view
+    }
+
+    pub(crate) fn view(&mut self) -> Arc<View> {
+        self.apply_state.set_raft(encode_raft(self.last_applied, &self.membership));
+        self.changes_at_view = self.apply_state.state().change_count();
+        Arc::new(View { state: self.apply_state.state().clone(), history: self.history.clone() })
+    }
+}
+
+/// The read views of a state machine, and its watermarks. Shared with readers.
+#[derive(Debug)]
+pub struct ReadViews {
+    /// Locked while one entry is applied.
+    head: Mutex<Head>,
+    /// The newest view. It lags behind `head` while there are no readers.
+    view: ArcSwap<View>,
+    /// Whether a reader used the newest view while it was current. Then the next batch of entries
+    /// creates the next view, because there are enough readers.
+    requested: AtomicBool,
+    /// The number of applied entries, which is the index of the next one.
+    applied: Watermark,
+    checkpointed: Watermark,
+    /// The cluster's feature level, as a number.
+    level: AtomicU8,
+    log_time_ms: AtomicU64,
+    /// The search index over items. It lags behind the state, and is missing at first.
+    index: ArcSwapOption<Index>,
+    /// Whether a search used the index since the last call of `take_index_requested`.
+    index_requested: AtomicBool,
+}
+
+impl ReadViews {
+    pub(crate) fn new(mut head: Head) -> Self {
+        let next = head.next();
+        let state = head.apply_state.state();
+        let (level, log_time_ms) = (state.level().number(), state.log_time_ms());
+        Self {
+            view: ArcSwap::new(head.view()),
+            head: Mutex::new(head),
+            requested: AtomicBool::new(false),
+            applied: Watermark::new(next),
+            checkpointed: Watermark::new(next),
+            level: AtomicU8::new(level),
+            log_time_ms: AtomicU64::new(log_time_ms),
+            index: ArcSwapOption::empty(),
+            index_requested: AtomicBool::new(false),
+        }
+    }
+
+    /// The newest state. Creates a view if there is none since the last batch of entries; that may
+    /// wait for one entry that is being applied.
+    pub fn view(&self) -> Arc<View> {
+        let view = self.view.load_full();
+        if next_index(&view.state) >= self.applied.get() {
+            if !self.requested.load(Ordering::Relaxed) {
+                self.requested.store(true, Ordering::Relaxed);
+            }
+            return view;
+        }
+        // After a panic in an apply there is no valid state, and the node stops. Until then readers
+        // get the last view, but `at_index` does not return it.
+        let Ok(mut head) = self.head.lock() else { return view };
+        let newest = self.view.load_full();
+        if next_index(&newest.state) == head.next() {
+            return newest;
+        }
+        self.refresh_view(&mut head)
+    }
+
+    fn refresh_view(&self, head: &mut Head) -> Arc<View> {
+        let view = head.view();
+        self.view.store(view.clone());
+        view
+    }
+
+    /// Locks the state for applying an entry.
+    ///
+    /// Errors: an earlier apply panicked and left the state incomplete.
+    pub(crate) fn head(&self) -> std::io::Result<MutexGuard<'_, Head>> {
+        self.head.lock().map_err(|_| std::io::Error::other("an entry could not be applied"))
+    }
+
+    /// Publishes a batch of applied entries: updates the watermarks and wakes their waiters.
+    pub(crate) fn publish(&self) -> std::io::Result<()> {
+        let mut head = self.head()?;
+        if self.requested.swap(false, Ordering::Relaxed)
+            || head.changes_since_view() >= CHANGES_WITHOUT_VIEW_MAX
+        {
+            self.refresh_view(&mut head);
+        }
+        let next = head.next();
+        self.publish_counters(head.apply_state.state());
+        drop(head);
+        self.applied.set(next);
+        Ok(())
+    }
+
+    /// Whether the packed history still has erased data.
+    pub(crate) fn has_erased_data(&self) -> std::io::Result<bool> {
+        Ok(self.head()?.history.has_erased_data())
+    }
+
+    fn publish_counters(&self, state: &State) {
+        self.level.store(state.level().number(), Ordering::Release);
+        self.log_time_ms.store(state.log_time_ms(), Ordering::Release);
+    }
+
+    /// The log time of the newest entry.
+    pub(crate) fn log_time_ms(&self) -> u64 {
+        self.log_time_ms.load(Ordering::Acquire)
+    }
+
+    /// The feature level of the cluster.
+    pub(crate) fn level(&self) -> Level {
+        Level::new(self.level.load(Ordering::Acquire))
+    }
+
+    /// Evicts rows that a checkpoint has packed, up to the index `covers`, from memory.
+    pub(crate) fn evict_packed(&self, packed: Packed, covers: u64) -> std::io::Result<()> {
+        let mut head = self.head()?;
+        head.apply_state.evict_packed(packed);
+        self.refresh_view(&mut head);
+        drop(head);
+        self.checkpointed.set(covers);
+        Ok(())
+    }
+
+    /// Replaces the state with that of a snapshot.
+    pub(crate) fn replace(&self, head: Head) -> std::io::Result<()> {
+        let mut current = self.head()?;
+        let next = head.next();
+        let replaced = std::mem::replace(&mut *current, head);
+        self.refresh_view(&mut current);
+        self.publish_counters(current.apply_state.state());
+        drop(current);
+        // Dropping a whole state takes long: not while readers wait for the lock.
+        drop(replaced);
+        self.applied.set(next);
+        self.checkpointed.set(next);
+        Ok(())
+    }
+
+    /// The index of the next entry.
+    pub(crate) fn next(&self) -> u64 {
+        self.applied.get()
+    }
+
+    /// The index of the newest applied entry; `None` before the first.
+    pub fn applied(&self) -> Option<u64> {
+        self.applied.get().checked_sub(1)
+    }
+
+    /// The index of the first entry that no checkpoint contains.
+    pub fn checkpointed(&self) -> u64 {
+        self.checkpointed.get()
+    }
+
+    /// Waits until the entry at `index` is applied, and returns a state that contains it. Never
+    /// returns if the node stops before that.
+    pub async fn at_index(&self, index: u64) -> Arc<View> {
+        self.applied.wait_past(index).await;
+        let view = self.view();
+        if next_index(&view.state) <= index {
+            std::future::pending::<()>().await;
+        }
+        view
+    }
+
+    /// Waits until an entry after `index` is applied.
+    pub async fn wait_past(&self, index: u64) {
+        self.applied.wait_past(index.saturating_add(1)).await;
+    }
+
+    /// The search index. Use it with views that are created after this call.
+    pub fn search_index(&self) -> Option<Arc<Index>> {
+        self.index_requested.store(true, Ordering::Relaxed);
+        self.index.load_full()
+    }
+
+    /// Whether the search index was used since the last call.
+    pub(crate) fn take_index_requested(&self) -> bool {
+        self.index_requested.swap(false, Ordering::Relaxed)
+    }
+
+    /// Updates the search index to the current state. Returns whether it was out of date. For one
+    /// caller at a time, and not on an async thread: the first index of a large catalog takes
+    /// seconds.
+    pub(crate) fn update_search_index(&self) -> bool {
+        let before = self.index.load_full();
+        let advanced = Index::advance(before.as_deref(), &self.view().state);
+        let is_new = advanced.is_some();
+        if let Some(index) = advanced {
+            self.index.store(Some(Arc::new(index)));
+        }
+        is_new
+    }
+}
+
+fn next_index(state: &State) -> u64 {
+    state.applied().map_or(0, |index| index + 1)
+}
+
+/// Encodes the Raft metadata that is stored with a state: the last applied entry and the
+/// membership.
+///
+/// In the form of the first feature level the first byte is 0 or 1, the tag of an `Option`. In
+/// later forms it is the number of the level.
+pub(crate) fn encode_raft(last_applied: Option<LogId>, membership: &StoredMembership) -> Arc<[u8]> {
+    let Record { level, mut bytes } = Record::of(&(last_applied, membership));
+    if level > Level::FIRST {
+        bytes.insert(0, level.number());
+    }
+    bytes.into()
+}
+
+/// Decodes the form of [`encode_raft`].
+pub(crate) fn decode_raft(bytes: &[u8]) -> Result<(Option<LogId>, StoredMembership), Error> {
+    let what = "last applied and membership";
+    match bytes {
+        [] => Ok((None, StoredMembership::default())),
+        [0 | 1, ..] => codec::decode(bytes, what),
+        [level, body @ ..] => codec::decode_form(Level::LATEST.allow(*level, what)?, body, what),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::panic::{AssertUnwindSafe, catch_unwind};
+
+    use futures_util::FutureExt;
+    use pygmy_storage::{
+        apply::{self, Effects},
+        command::{Command, Policy, Proposal},
+        store::StateStore,
+        volume::MemoryVolume,
+    };
+
+    use super::*;
+
+    fn read_views() -> ReadViews {
+        let (_, view, _) = StateStore::open(Arc::new(MemoryVolume::default())).unwrap();
+        ReadViews::new(Head::new(view).unwrap())
+    }
+
+    /// Applies entries that each change something, and publishes them as one batch.
+    fn apply_batch(read_views: &ReadViews, entries: u64) {
+        let command = Command::SetPolicy(Policy::default());
+        let proposal = Proposal { stamp_ms: 1, key: None, command };
+        for _ in 0..entries {
+            let mut head = read_views.head().unwrap();
+            let index = head.next();
+            apply::apply(&mut head.apply_state, index, &proposal, &mut Effects::default());
+        }
+        read_views.publish().unwrap();
+    }
+
+    #[test]
+    fn view_contains_all_applied_entries() {
+        let read_views = read_views();
+        assert_eq!((read_views.applied(), read_views.view().state.applied()), (None, None));
+        for entries in [1, 3, 1, 2] {
+            apply_batch(&read_views, entries);
+            let newest = read_views.applied();
+            assert_eq!(read_views.view().state.applied(), newest);
+            // Without new entries it is the same view.
+            assert!(Arc::ptr_eq(&read_views.view(), &read_views.view()));
+        }
+        assert_eq!(read_views.applied(), Some(6));
+    }
+
+    #[test]
+    fn views_are_created_lazily_or_after_many_changes() {
+        let read_views = read_views();
+        let created = || read_views.view.load().state.applied();
+        apply_batch(&read_views, 1);
+        apply_batch(&read_views, 1);
+        assert_eq!(created(), None, "a view without a reader");
+        read_views.view();
+        apply_batch(&read_views, CHANGES_WITHOUT_VIEW_MAX - 1);
+        assert_eq!(created(), Some(1), "one read requests one view only");
+        apply_batch(&read_views, 1);
+        let newest = read_views.applied();
+        assert_eq!(created(), newest, "the last view would keep too much replaced data");
+        // The current view was read, so the next batch creates the next one.
+        read_views.view();
+        apply_batch(&read_views, 1);
+        let newest = read_views.applied();
+        assert_eq!(created(), newest);
+        apply_batch(&read_views, 1);
+        assert_eq!(created(), newest, "a view without a reader");
+    }
+
+    #[test]
+    fn views_never_go_back_during_apply() {
+        let read_views = read_views();
+        std::thread::scope(|scope| {
+            for _ in 0..2 {
+                scope.spawn(|| {
+                    let mut seen = None;
+                    while seen < Some(20_000) {
+                        let applied = read_views.applied();
+                        let now = read_views.view().state.applied();
+                        assert!(now >= applied, "{now:?} was shown when {applied:?} was applied");
+                        assert!(now >= seen, "{now:?} was shown after {seen:?}");
+                        seen = now;
+                    }
+                });
+            }
+            while read_views.applied() < Some(20_000) {
+                apply_batch(&read_views, 7);
+            }
+        });
+    }
+
+    #[test]
+    fn waiter_gets_no_old_view_after_panic() {
+        let read_views = read_views();
+        apply_batch(&read_views, 1);
+        apply_batch(&read_views, 1);
+        let panicked = catch_unwind(AssertUnwindSafe(|| {
+            let _head = read_views.head().unwrap();
+            panic!("in apply");
+        }));
+        assert!(panicked.is_err() && read_views.publish().is_err());
+        assert_eq!(read_views.applied(), Some(1));
+        assert!(read_views.at_index(1).now_or_never().is_none());
+    }
+}

@@ -1,0 +1,88 @@
+#!/usr/bin/env bash
+# Runs the programs of examples/ as a shop does, against three nodes and a facade, while the leader
+# is killed and started again. scripts/shop_examples.py has the customers, and compares the store
+# with what they bought.
+#
+#   scripts/shop-examples-check.sh                    Rust, Python and TypeScript; half a minute
+#   scripts/shop-examples-check.sh python typescript  only these
+#
+# Needs curl and python3, and for TypeScript node and npm. The compiler is installed below target/.
+# The servers listen on free ports of loopback, store their data in a temporary directory, and stop
+# with this script. PYGMY_BIN names another binary and skips its build.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+# Customers of each language.
+readonly CUSTOMERS=34
+
+say() { printf 'shop-examples-check: %s\n' "$*"; }
+die() {
+    say "$*" >&2
+    exit 1
+}
+
+for command in curl python3; do
+    command -v "$command" >/dev/null ||
+        die "$command is missing; on Debian: apt-get install $command"
+done
+# shellcheck source=scripts/throwaway-cluster.sh
+source scripts/throwaway-cluster.sh
+# shellcheck source=scripts/typescript.sh
+source scripts/typescript.sh
+readonly OUT="$TARGET/shop-examples"
+
+# The command of an example in each language; % is its name.
+declare -rA COMMANDS=(
+    [rust]="$TARGET/debug/examples/%"
+    [python]="python3 -u examples/%/%.py"
+    [typescript]="node $OUT/%.js"
+)
+
+build() {
+    case $1 in
+        # With the features of `cargo test --workspace`, which has built them before in .ci/run.
+        rust) cargo build --workspace --example checkout --example feed ;;
+        python) ;;
+        typescript)
+            install_typescript "$OUT" && cp examples/*/*.ts "$OUT/" &&
+                (cd "$OUT" && compile_typescript ./*.ts)
+            ;;
+    esac
+}
+
+# Waits until the store has an order with this number. Fails if the customers have ended.
+await_order() {
+    until curl --silent --fail --output /dev/null "$URL/v1/orders/$1"; do
+        kill -0 "${PIDS[shop]}" 2>/dev/null || return 1
+        sleep 0.1
+    done
+}
+
+languages=("$@")
+((${#languages[@]} > 0)) || languages=(rust python typescript)
+programs=()
+for language in "${languages[@]}"; do
+    [[ -v COMMANDS[$language] ]] ||
+        die "unknown language $language; choose from ${!COMMANDS[*]}"
+    build "$language" || die "cannot build the examples in $language; see the error above"
+    programs+=("$language=${COMMANDS[$language]}")
+done
+
+cluster
+python3 scripts/shop_examples.py "$URL" "$DIR" "$CUSTOMERS" "${programs[@]}" &
+PIDS[shop]=$!
+orders=$((CUSTOMERS * ${#languages[@]}))
+if await_order $((orders / 4)); then
+    kill_leader
+    say "$KILLED, the leader, was killed"
+    await_order $((orders / 2)) || true
+    start_node "$KILLED"
+    say "$KILLED was started again"
+fi
+if ! wait "${PIDS[shop]}"; then
+    tail -n 10 "$DIR"/*.log >&2
+    die "the programs failed; see the error and the ends of the logs above"
+fi
+unset "PIDS[shop]"
+all_alive

@@ -1,0 +1,228 @@
+"""Buys from a store with the programs of examples/; for scripts/shop-examples-check.sh.
+
+    shop_examples.py URL DIRECTORY CUSTOMERS LANGUAGE=COMMAND...
+
+In a command, % is the name of the program. While customers buy, replies to them are lost, and the
+consumers of the change feed are killed and started again. These are errors: a customer without an
+order or with two, a stock that does not match the orders, and a consumer that missed an order or
+handled it twice.
+"""
+
+import itertools
+import json
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+import urllib.error
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+# Customers of a language who buy at the same time.
+PARALLEL = 2
+TIMEOUT_S = 60
+# Of this number of replies to customers, one is lost.
+LOST_REPLY = 4
+# Item 1 costs more than the customers have seen, and item 5 sells out.
+CART = ["1:1:2000", "5:2:999"]
+# A customer can be quicker than this program.
+LATE_CUSTOMERS_MAX = 20
+# A position in the change feed that the store does not reach.
+PAST_THE_END = 1_000_000
+started = []
+
+
+def expect(holds, what):
+    """Fails unless the condition holds."""
+    if not holds:
+        raise SystemExit(f"shop-examples-check: not true: {what}")
+
+
+def call(url, method="GET"):
+    """Returns the reply of the store."""
+    with urllib.request.urlopen(urllib.request.Request(url, method=method), timeout=10) as reply:
+        return json.load(reply)
+
+
+def start(command, log):
+    """Starts a program that ends with this one. Its output is added to the log."""
+    with open(log, "ab") as output:
+        started.append(subprocess.Popen(command, stdout=output, stderr=output))
+    return started[-1]
+
+
+class LossyProxy(BaseHTTPRequestHandler):
+    """Forwards writes to a store, and loses some of the replies."""
+
+    replies = itertools.count()
+
+    def do_POST(self):
+        """Forwards a write. A lost reply is a closed connection."""
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        headers = {name: self.headers[name] for name in ("Content-Type", "Idempotency-Key")}
+        request = urllib.request.Request(self.server.store + self.path, body, headers)
+        try:
+            reply = urllib.request.urlopen(request, timeout=TIMEOUT_S)
+        except urllib.error.HTTPError as error:
+            reply = error
+        with reply:
+            body = reply.read()
+        if next(self.replies) % LOST_REPLY > 0:
+            self.send_response(reply.status)
+            self.send_header("Content-Length", str(len(body)))
+            self.send_header("Retry-After", reply.headers.get("Retry-After", "0"))
+            self.end_headers()
+            self.wfile.write(body)
+
+    def log_message(self, format, *args):
+        """Logs nothing."""
+
+    @classmethod
+    def start(cls, store):
+        """Starts a proxy of the store, and returns its address."""
+        server = ThreadingHTTPServer(("127.0.0.1", 0), cls)
+        server.store = store
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        return f"http://127.0.0.1:{server.server_port}"
+
+
+class Consumer:
+    """A consumer of the change feed."""
+
+    def __init__(self, command, name, stores):
+        self.file, self.log = f"{name}.json", f"{name}.log"
+        self.command = [*command, self.file, *stores]
+        self.start()
+
+    def start(self):
+        """Starts the program, which continues where it was killed."""
+        self.program = start(self.command, self.log)
+
+    def kill(self):
+        """Kills the program."""
+        self.program.kill()
+        self.program.wait()
+
+    def await_orders(self, orders):
+        """Waits until the program has handled these orders. It must have no others."""
+        deadline = time.monotonic() + TIMEOUT_S
+        while not os.path.exists(self.file) or self.state()["to_ship"] != orders:
+            expect(time.monotonic() < deadline, f"{self.file} has each order once")
+            time.sleep(0.05)
+
+    def state(self):
+        """Returns the state that the program has stored."""
+        with open(self.file, encoding="utf-8") as file:
+            return json.load(file)
+
+    def begins(self):
+        """Returns how often the program has read all orders."""
+        with open(self.log, encoding="utf-8") as file:
+            return file.read().count("Reading all orders.")
+
+
+def buy(url, command, log, customer):
+    """Lets a customer buy the cart."""
+    program = start([*command, url, customer, *CART], log)
+    expect(program.wait(TIMEOUT_S) == 0, f"{customer} can buy")
+
+
+def is_released(url, customer):
+    """Releases the reservation of a customer, if it is held."""
+    held = call(f"{url}/v1/reservations?status=held&customer={customer}")["reservations"]
+    try:
+        return bool([call(f"{url}/v1/reservations/{one['id']}", "DELETE") for one in held])
+    except urllib.error.HTTPError:
+        # The customer has paid meanwhile.
+        return False
+
+
+def buy_late(url, proxy, command, log, name):
+    """Lets customers buy until the reservation of one has ended during the payment."""
+    for number in range(LATE_CUSTOMERS_MAX):
+        customer = f"{name}-late-{number}"
+        program = start([*command, proxy, customer, *CART], log)
+        released = False
+        while not released and program.poll() is None:
+            released = is_released(url, customer)
+        expect(program.wait(TIMEOUT_S) == 0, f"{customer} can buy")
+        yield customer
+        if released:
+            return
+    expect(False, "a reservation ended during the payment")
+
+
+def stocks(url):
+    """Returns the units of each item."""
+    return {item["id"]: item["stock"] for item in call(f"{url}/v1/items")["items"]}
+
+
+def check(url, customers, before):
+    """Compares the store with the customers. Returns the numbers of the orders."""
+    orders = call(f"{url}/v1/orders?limit=1000")["orders"]
+    expect(sorted(order["customer"] for order in orders) == sorted(customers), "one order each")
+    sold = dict.fromkeys(before, 0)
+    for line in (line for order in orders for line in order["lines"]):
+        sold[line["item"]] += line["quantity"]
+    after = {item: before[item] - sold[item] for item in before}
+    expect(stocks(url) == after, f"the stock fits the orders: {after}")
+    held = call(f"{url}/v1/reservations?status=held")["reservations"]
+    expect(held == [], f"no reservation is left: {held}")
+    return [order["id"] for order in orders]
+
+
+def main(url, directory, count, *programs):
+    """Buys, and checks the orders."""
+    cluster = call(f"{url}/v1/cluster")
+    leader = next(one["api"] for one in cluster["members"] if one["name"] == cluster["leader"])
+    before = stocks(url)
+    commands, consumers = {}, []
+    for program in programs:
+        name, command = program.split("=", 1)
+        commands[name] = command.replace("%", "checkout").split()
+        follow = command.replace("%", "feed").split()
+        consumers.append(Consumer(follow, f"{directory}/{name}", [f"http://{leader}", url]))
+    for consumer in consumers:
+        consumer.await_orders([])
+
+    proxy, log = LossyProxy.start(url), f"{directory}/customers.log"
+    customers = [(name, f"{name}-{number}") for number in range(int(count)) for name in commands]
+    pool = ThreadPoolExecutor(PARALLEL * len(commands))
+    try:
+        bought = [pool.submit(buy, proxy, commands[name], log, one) for name, one in customers]
+        for number, one in enumerate(as_completed(bought)):
+            one.result()
+            if number == len(bought) // 2:
+                for consumer in consumers:
+                    consumer.kill()
+                    consumer.start()
+    finally:
+        pool.shutdown(wait=False, cancel_futures=True)
+    customers = [customer for _, customer in customers]
+    for name, command in commands.items():
+        customers += buy_late(url, proxy, command, log, name)
+
+    orders = check(url, customers, before)
+    for consumer in consumers:
+        consumer.await_orders(orders)
+        expect(consumer.begins() == 1, f"{consumer.log} shows one start")
+        # As after the restore of an older backup.
+        consumer.kill()
+        state = {**consumer.state(), "position": PAST_THE_END, "to_ship": [0]}
+        with open(consumer.file, "w", encoding="utf-8") as file:
+            json.dump(state, file)
+        consumer.start()
+        consumer.await_orders(orders)
+    print(f"shop-examples-check: {len(orders)} customers have one order each")
+
+
+# Without a handler, the programs would outlive this one.
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+try:
+    main(*sys.argv[1:])
+finally:
+    for child in started:
+        child.kill()

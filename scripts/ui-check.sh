@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# Uses the web pages in Chromium, against three nodes and a facade: scripts/ui/scenario.mjs.
+#
+#   scripts/ui-check.sh             takes about a minute after the build
+#   scripts/ui-check.sh --record    also writes the pictures docs/ui-*.png
+#
+# Needs node, npm, python3, and chromium-headless-shell or chromium; --record needs pngquant, and
+# uses the font Inter if it is installed. The servers listen on free ports of loopback, store their
+# data in a temporary directory, and stop with this script. PYGMY_BIN names another binary and skips
+# the build.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+readonly PACKAGES=(playwright-core@1.64.1 axe-core@4.14.1)
+
+say() { printf 'ui-check: %s\n' "$*"; }
+die() {
+    say "$*" >&2
+    exit 1
+}
+
+[[ $* == "" || $* == --record ]] || die "usage: scripts/ui-check.sh [--record]"
+for command in npm python3 ${1:+pngquant}; do
+    command -v "$command" >/dev/null ||
+        die "$command is missing; on Debian: apt-get install $command"
+done
+browser=$(command -v chromium-headless-shell || command -v chromium) ||
+    die "Chromium is missing; on Debian: apt-get install chromium-headless-shell"
+# shellcheck source=scripts/throwaway-cluster.sh
+source scripts/throwaway-cluster.sh
+
+readonly WORK="$TARGET/ui-check"
+mkdir -p "$WORK"
+printf '{"private": true}\n' >"$WORK/package.json"
+npm install --prefix "$WORK" --silent --no-audit --no-fund --prefer-offline "${PACKAGES[@]}" ||
+    die "npm cannot install ${PACKAGES[*]}"
+
+cluster
+# This shell owns the processes, so the scenario prints the nodes to kill and to start.
+passed=
+while read -r word rest; do
+    case $word in
+    @kill)
+        { kill -KILL "${PIDS[$rest]}" && wait "${PIDS[$rest]}"; } 2>/dev/null || true
+        unset "PIDS[$rest]"
+        ;;
+    @start) start_node "$rest" ;;
+    @passed) passed=1 ;;
+    *) say "$word $rest" ;;
+    esac
+done < <(node scripts/ui/scenario.mjs "$URL" "$browser" "$WORK" "$@")
+all_alive
+[[ -n $passed ]] || die "failed; $WORK/failure.png shows the page"
+say "passed in $SECONDS s"

@@ -1,0 +1,141 @@
+// The browser of the scenario, and the actions and checks that its steps share.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { createRequire } from "node:module";
+import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+export const [origin, executablePath, work, isRecording] = process.argv.slice(2);
+const require = createRequire(resolve(work, "package.json"));
+const { chromium } = require("playwright-core");
+const axe = require("axe-core");
+
+/** Only a failing check waits this long. */
+const TIMEOUT_MS = 60_000;
+const DESKTOP = { width: 1180, height: 800 };
+const NARROW = { width: 320, height: 700 };
+
+export const browser = await chromium.launch({
+  executablePath,
+  args: ["--disable-gpu", "--disable-lcd-text"],
+});
+/** Errors of scripts, and violations of the content security policy, in any window. */
+export const faults = [];
+
+export async function newWindow() {
+  const page = await browser.newPage({ viewport: DESKTOP, locale: "en-GB", timezoneId: "UTC" });
+  page.setDefaultTimeout(TIMEOUT_MS);
+  page.on("pageerror", (error) => faults.push(error.stack));
+  page.on("console", (message) => {
+    const isFault =
+      message.type() === "error" && !message.text().startsWith("Failed to load resource");
+    if (isFault) faults.push(message.text());
+  });
+  return page;
+}
+
+export async function until(what, condition) {
+  const deadline = Date.now() + TIMEOUT_MS;
+  while (!(await condition())) {
+    assert(Date.now() < deadline, `timed out: ${what}`);
+    await sleep(50);
+  }
+}
+
+/** A request beside the browser, retried through elections. */
+export async function api(method, path, body) {
+  const headers = { "Content-Type": "application/json", "Idempotency-Key": randomUUID() };
+  let response, text;
+  await until(`${method} ${path}`, async () => {
+    response = await fetch(origin + path, { method, headers, body: JSON.stringify(body) });
+    text = await response.text();
+    return response.status < 500;
+  });
+  assert(response.ok, text);
+  return JSON.parse(text);
+}
+
+export const open = (page, path) => page.goto(`${origin}/ui/#${path}`);
+export const see = (page, selector, hasText) =>
+  page.locator(selector, { hasText }).first().waitFor();
+export const press = (scope, name) => scope.getByRole("button", { name }).first().press("Enter");
+
+/**
+ * Waits for the expected result of a write. On a busy machine any write can time out or meet an
+ * election; it is then retried with the page's own buttons.
+ */
+export async function settle(page, expected) {
+  await until(expected, () =>
+    page.evaluate((expected) => {
+      const results = [...document.querySelectorAll(".notice, .note")];
+      if (results.some((result) => result.textContent.includes(expected))) return true;
+      const isRetry = (button) => /^(Retry safely|(Check|Import) again)$/.test(button.textContent);
+      [...document.querySelectorAll("button")].find(isRetry)?.click();
+      document.querySelector("dialog[open]:has(.note) .primary")?.click();
+      return false;
+    }, expected),
+  );
+}
+
+/** Opens the form of a write, fills in fields by their labels, and sends it. */
+export async function act(page, name, values, expected) {
+  await press(page, name);
+  const dialog = page.locator("dialog[open]");
+  for (const [label, value] of Object.entries(values)) await dialog.getByLabel(label).fill(value);
+  await dialog.locator(".primary").press("Enter");
+  await settle(page, expected);
+}
+
+export async function drop(page, name, bytes) {
+  const dataTransfer = await page.evaluateHandle(
+    ([name, bytes]) => {
+      const transfer = new DataTransfer();
+      transfer.items.add(new File([new Uint8Array(bytes)], name));
+      return transfer;
+    },
+    [name, [...bytes]],
+  );
+  await page.dispatchEvent("h1", "drop", { dataTransfer });
+}
+
+/** Checks accessibility, and then contrast and width in a dark, narrow window. */
+export async function audit(page) {
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
+  const violations = (rules) =>
+    page.evaluate(async (rules) => {
+      const options = { ...rules, preload: false, resultTypes: ["violations"] };
+      const { violations } = await window.axe.run(options);
+      return violations.map(
+        ({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`,
+      );
+    }, rules);
+  // A live update during a run can cause a finding. A defect is found by each run.
+  const expectNone = async (rules) => {
+    let found = await violations(rules);
+    for (let run = 0; found.length && run < 3; run++) found = await violations(rules);
+    assert.deepEqual(found, []);
+  };
+  await expectNone({});
+  await page.emulateMedia({ colorScheme: "dark" });
+  await page.setViewportSize(NARROW);
+  await expectNone({ runOnly: ["color-contrast", "scrollable-region-focusable"] });
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), NARROW.width);
+  await page.emulateMedia({ colorScheme: "light" });
+  await page.setViewportSize(DESKTOP);
+}
+
+export async function picture(page, name, colorScheme = "light") {
+  if (!isRecording) return;
+  await page.emulateMedia({ colorScheme });
+  await page.evaluate(() => {
+    document.querySelector(".notice.good button")?.click();
+    document.activeElement.blur();
+  });
+  const input = await page.screenshot({ fullPage: true, caret: "initial" });
+  execFileSync("pngquant", ["--force", "--nofs", "--output", `docs/ui-${name}.png`, "128", "-"], {
+    input,
+  });
+  await page.emulateMedia({ colorScheme: "light" });
+}

@@ -1,0 +1,51 @@
+//! Arguments for a cluster on this machine.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+/// The directories below `config/` that describe a cluster.
+pub(in crate::cli) const PROFILES: [&str; 2] = ["cluster", "seed"];
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Local {
+    /// Directory of the cluster, with config/ and run/ [default: the current one if it has a
+    /// cluster's configuration, else pygmy-cluster]
+    #[arg(long)]
+    pub(in crate::cli) dir: Option<PathBuf>,
+    /// Name the targets of `make` in messages
+    #[arg(long, hide = true)]
+    pub(in crate::cli) make: bool,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Up {
+    /// Load the built-in sample items
+    #[arg(long, conflicts_with = "catalog")]
+    pub(in crate::cli) example: bool,
+    /// Load this catalog; existing items stay unchanged
+    #[arg(long, value_name = "FILE")]
+    pub(in crate::cli) catalog: Option<PathBuf>,
+    /// Three nodes, or with "seed" the five of the legacy system
+    #[arg(long, default_value = PROFILES[0], value_parser = PROFILES)]
+    pub(in crate::cli) profile: String,
+    #[command(flatten)]
+    pub(in crate::cli) local: Local,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Down {
+    /// Also delete the data and the logs in run/
+    #[arg(long)]
+    pub(in crate::cli) delete: bool,
+    #[command(flatten)]
+    pub(in crate::cli) local: Local,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct LocalProcess {
+    /// Name of a node, or "facade"
+    pub(in crate::cli) name: String,
+    #[command(flatten)]
+    pub(in crate::cli) local: Local,
+}

@@ -1,0 +1,232 @@
+//! `pygmy up`, `down`, `status`, `kill` and `start`: a cluster in the background of this machine.
+//! The targets of `make` for clusters call these commands.
+
+mod process;
+mod profile;
+
+use std::{fs, time::Duration};
+
+use futures_util::future::join_all;
+use rustix::process::Signal;
+
+use self::{
+    process::{POLL_INTERVAL, Process, STOP_TIMEOUT},
+    profile::{Directory, SAMPLE_ITEMS},
+};
+use super::{
+    CommandError, CommandOutput,
+    args::{Down, FileForm, Local, LocalProcess, PROFILES, Up, Wait},
+    load, members, no, print, wait,
+};
+use crate::{
+    client::{Client, Timeouts},
+    partial_file::cannot,
+};
+
+const START_TIMEOUT_S: u64 = 60;
+const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl Local {
+    fn directory(&self) -> Directory {
+        Directory::new(self.dir.clone())
+    }
+
+    /// A command as the user types it: with `make`, or with this program and the same directory.
+    fn command(&self, verb: &str, name: &str) -> String {
+        match (self.make, verb) {
+            (true, "kill") => format!("make node-kill NODE={name}"),
+            (true, "start") => format!("make node-up NODE={name}"),
+            (true, _) => format!("make cluster-{verb}"),
+            (false, _) => {
+                let dir = self.dir.as_ref().map(|dir| format!(" --dir {dir:?}"));
+                format!("{} {verb} {name}", program()).trim_end().to_owned()
+                    + &dir.unwrap_or_default()
+            }
+        }
+    }
+
+    fn nothing_runs(&self) -> String {
+        format!("nothing is running; {} starts it", self.command("up", ""))
+    }
+}
+
+fn program() -> String {
+    std::env::args_os().next().map_or("pygmy".into(), |name| name.to_string_lossy().into_owned())
+}
+
+/// Shows progress. The command continues if its output is closed.
+fn say(line: impl AsRef<str>) {
+    let _ = print(line.as_ref());
+}
+
+fn client(process: &Process) -> Result<Client, CommandError> {
+    Ok(Client::with_timeouts(&process.url()?, Timeouts::within(STATUS_TIMEOUT))?)
+}
+
+pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
+    let (local, directory) = (&args.local, args.local.directory());
+    let _lock = directory.lock()?;
+    let file = if args.example { Some(directory.provide(SAMPLE_ITEMS)?) } else { args.catalog };
+    let catalog = match file {
+        Some(file) => Some(load::read(&file, &FileForm::default()).await?),
+        None => None,
+    };
+    let profile = PROFILES.into_iter().find(|name| *name == args.profile).unwrap_or(PROFILES[0]);
+    directory.provide(&format!("config/{profile}"))?;
+    let processes = directory.processes(profile)?;
+    let url = start_and_wait(local, &processes, false).await?;
+    let (store, program) = (Client::new(&url)?, program());
+    match catalog {
+        Some(catalog) => say(load::store(catalog, &store, false).await?.text),
+        None => say(format!("{} --example loads sample items", local.command("up", ""))),
+    }
+    let mut output = members::report(&store.cluster_status().await?);
+    output.text += &format!("\n\nThe store is at {url}, the nodes at:\n");
+    for node in processes.iter().filter(|process| !process.is_facade()) {
+        output.text += &format!("  {}  {}\n", node.name, node.url()?);
+    }
+    output.text += &format!(
+        "\nTry:\n  {url}/ui/ in a browser\n  curl {url}/v1/items\n  {program} shop\n  {}; \
+         {program} buy 5; {}",
+        local.command("kill", "leader"),
+        local.command("status", ""),
+    );
+    Ok(CommandOutput::ok(output.text))
+}
+
+pub(super) async fn start(args: LocalProcess) -> Result<CommandOutput, CommandError> {
+    let directory = args.local.directory();
+    let process = directory.find(&args.name)?;
+    let _lock = directory.lock()?;
+    start_and_wait(&args.local, &[process], true).await?;
+    Ok(CommandOutput::ok(""))
+}
+
+/// Starts the processes that are not running. Waits until the last one answers, or with `ready`
+/// until it is ready, and returns its URL.
+async fn start_and_wait(
+    local: &Local,
+    processes: &[Process],
+    ready: bool,
+) -> Result<String, CommandError> {
+    let last = processes.last().ok_or_else(|| no("the profile has no processes".into()))?;
+    let down = local.command("down", "");
+    if let Some(other) = local.directory().running()?.filter(|p| p.profile != last.profile) {
+        return Err(no(format!(
+            "the profile {:?} is running, and both use the facade's address. Stop it first: {down}",
+            other.profile
+        )));
+    }
+    processes.iter().filter(|p| !p.is_running()).try_for_each(Process::check_addresses)?;
+    let mut started = Vec::new();
+    for process in processes {
+        let (name, log) = (&process.name, process.log());
+        if let Some(pid) = process.pid() {
+            say(format!("{name} is running (pid {pid})"));
+            continue;
+        }
+        let child = process.start().map_err(|e| cannot("start", &process.directory(), &e))?;
+        say(format!("{name} started (pid {}), log in {}", child.id(), log.display()));
+        started.push((process, child));
+    }
+    let first_ended = async {
+        loop {
+            for (process, child) in &mut started {
+                if let Ok(Some(_)) = child.try_wait() {
+                    return *process;
+                }
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    };
+    let url = last.url()?;
+    let answers = async {
+        let wait =
+            |url, ready, quiet| wait::wait(Wait { url, timeout: START_TIMEOUT_S, ready, quiet });
+        say(wait(url.clone(), ready, false).await?.text);
+        // A majority answers without a node that is about to fail.
+        for process in processes {
+            wait(process.url()?, true, true).await?;
+        }
+        Ok(url)
+    };
+    tokio::select! {
+        url = answers => url,
+        ended = first_ended => Err(no(format!(
+            "{} ended during its start. The end of {}:\n\n{}\nFix the problem and run the same \
+             command again. Other processes keep running; {down} stops them.",
+            ended.name,
+            ended.log().display(),
+            ended.end_of_log()
+        ))),
+    }
+}
+
+pub(super) async fn down(args: Down) -> Result<CommandOutput, CommandError> {
+    let directory = args.local.directory();
+    let all = directory.all()?;
+    let _lock = (!all.is_empty()).then(|| directory.lock()).transpose()?;
+    let (facades, nodes): (Vec<_>, Vec<_>) =
+        all.iter().filter(|p| p.is_running()).partition(|p| p.is_facade());
+    if facades.is_empty() && nodes.is_empty() {
+        say("nothing was running");
+    }
+    // The facade first, so that it sends no requests to nodes that are shutting down.
+    for group in [facades, nodes] {
+        join_all(group.into_iter().map(stop)).await.into_iter().collect::<Result<(), _>>()?;
+    }
+    for path in all.iter().map(Process::directory).filter(|path| args.delete && path.exists()) {
+        fs::remove_dir_all(&path).map_err(|error| cannot("delete", &path, &error))?;
+        say(format!("deleted {}", path.display()));
+    }
+    Ok(CommandOutput::ok(""))
+}
+
+async fn stop(process: &Process) -> Result<(), CommandError> {
+    let (name, log) = (&process.name, process.log());
+    say(format!("stopping {name}"));
+    if process.end(Signal::TERM).await {
+        return Ok(());
+    }
+    say(format!("killing {name}, which did not end in {STOP_TIMEOUT:?}; see {}", log.display()));
+    kill_now(process).await
+}
+
+async fn kill_now(process: &Process) -> Result<(), CommandError> {
+    match process.end(Signal::KILL).await {
+        true => Ok(()),
+        false => Err(no(format!("{} ignores SIGKILL; it probably waits for a disk", process.name))),
+    }
+}
+
+pub(super) async fn kill(args: LocalProcess) -> Result<CommandOutput, CommandError> {
+    let LocalProcess { mut name, local } = args;
+    let directory = local.directory();
+    let running = directory.running()?.ok_or_else(|| no(local.nothing_runs()))?;
+    let _lock = directory.lock()?;
+    if name == "leader" {
+        let leader = client(&running)?.cluster_status().await?.leader;
+        name = leader.ok_or_else(|| no("the cluster has no leader now; try again".into()))?;
+    }
+    let (process, start) = (directory.find(&name)?, local.command("start", &name));
+    let pid =
+        process.pid().ok_or_else(|| no(format!("{name} is not running; {start} starts it")))?;
+    kill_now(&process).await?;
+    Ok(CommandOutput::ok(format!("killed {name} (pid {pid}); {start} starts it again")))
+}
+
+pub(super) async fn status(local: Local) -> Result<CommandOutput, CommandError> {
+    let directory = local.directory();
+    let Some(running) = directory.running()? else {
+        return Ok(CommandOutput::ok(local.nothing_runs()));
+    };
+    say(format!("profile {}", running.profile));
+    for process in directory.processes(running.profile)? {
+        let name = &process.name;
+        say(match process.pid() {
+            Some(pid) => format!("  {name:10} pid {:8} {}", pid.to_string(), process.url()?),
+            None => format!("  {name:10} not running  {} starts it", local.command("start", name)),
+        });
+    }
+    Ok(members::report(&client(&running)?.cluster_status().await?))
+}

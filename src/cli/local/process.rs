@@ -1,0 +1,158 @@
+//! A node or facade in the background, with its data, log and pid file in `run/<name>/`.
+
+use std::{
+    fs::{self, File},
+    io,
+    net::TcpListener,
+    os::unix::process::CommandExt,
+    path::PathBuf,
+    process::{Child, Command, Stdio},
+    time::{Duration, Instant},
+};
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::{
+    cli::{CommandError, no},
+    partial_file::cannot,
+};
+
+pub(super) const FACADE: &str = "facade";
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// How long a process may take to end after a signal.
+pub(super) const STOP_TIMEOUT: Duration = Duration::from_secs(15);
+/// A longer log is rotated at the next start.
+const LOG_BYTES_MAX: u64 = 16 << 20;
+const LOG_LINES_SHOWN: usize = 15;
+
+/// A configured process. It has the name of its configuration file.
+#[derive(Clone)]
+pub(super) struct Process {
+    pub(super) root: PathBuf,
+    pub(super) profile: &'static str,
+    pub(super) name: String,
+}
+
+impl Process {
+    pub(super) fn is_facade(&self) -> bool {
+        self.name == FACADE
+    }
+
+    pub(super) fn directory(&self) -> PathBuf {
+        self.root.strip_prefix(".").unwrap_or(&self.root).join("run").join(&self.name)
+    }
+
+    pub(super) fn log(&self) -> PathBuf {
+        self.directory().join("log")
+    }
+
+    fn config(&self) -> String {
+        format!("config/{}/{}.toml", self.profile, self.name)
+    }
+
+    fn arguments(&self) -> [String; 3] {
+        [if self.is_facade() { "facade" } else { "serve" }.into(), "--config".into(), self.config()]
+    }
+
+    /// The `listen` addresses in its file, that of the REST interface first.
+    fn addresses(&self) -> Result<Vec<String>, CommandError> {
+        let path = self.root.join(self.config());
+        let table = fs::read_to_string(&path)
+            .and_then(|text| text.parse::<toml::Table>().map_err(io::Error::other))
+            .map_err(|error| cannot("read", &path, &error))?;
+        let listen = |section| Some(table.get(section)?.get("listen")?.as_str()?.to_owned());
+        Ok(["facade", "api", "peer"].into_iter().filter_map(listen).collect())
+    }
+
+    pub(super) fn url(&self) -> Result<String, CommandError> {
+        let url = self.addresses()?.first().map(|address| format!("http://{address}"));
+        url.ok_or_else(|| no(format!("{} has no key listen; add it", self.config())))
+    }
+
+    /// Its pid, if it runs. The command line and the working directory must match, because another
+    /// process may have the recorded pid by now.
+    pub(super) fn pid(&self) -> Option<Pid> {
+        let pid: u32 =
+            fs::read_to_string(self.directory().join("pid")).ok()?.trim().parse().ok()?;
+        let command_line = fs::read_to_string(format!("/proc/{pid}/cmdline")).ok()?;
+        let matches = command_line.ends_with(&format!("\0{}\0", self.arguments().join("\0")))
+            && fs::read_link(format!("/proc/{pid}/cwd")).ok()? == self.root.canonicalize().ok()?;
+        Pid::from_raw(pid.try_into().ok()?).filter(|_| matches)
+    }
+
+    pub(super) fn is_running(&self) -> bool {
+        self.pid().is_some()
+    }
+
+    /// Fails if one of its addresses is in use.
+    pub(super) fn check_addresses(&self) -> Result<(), CommandError> {
+        let in_use = |address: &String| {
+            TcpListener::bind(address).is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse)
+        };
+        match self.addresses()?.into_iter().find(in_use) {
+            None => Ok(()),
+            Some(address) => Err(no(format!(
+                "cannot start {}: another program uses {address}. Stop that program (`ss -ltnp` \
+                 shows it), or change {}",
+                self.name,
+                self.root.join(self.config()).display()
+            ))),
+        }
+    }
+
+    pub(super) fn start(&self) -> io::Result<Child> {
+        fs::create_dir_all(self.directory())?;
+        if fs::metadata(self.log()).is_ok_and(|log| log.len() > LOG_BYTES_MAX) {
+            fs::rename(self.log(), self.log().with_extension("old"))?;
+        }
+        let log = File::options().append(true).create(true).open(self.log())?;
+        let mut child = Command::new(std::env::current_exe()?)
+            .args(self.arguments())
+            .current_dir(&self.root)
+            // Outside the group of this process, it receives no Ctrl-C of the terminal.
+            .process_group(0)
+            .stdin(Stdio::null())
+            .stdout(log.try_clone()?)
+            .stderr(log)
+            .spawn()?;
+        if let Err(error) = fs::write(self.directory().join("pid"), format!("{}\n", child.id())) {
+            // No command could stop it later.
+            child.kill()?;
+            return Err(error);
+        }
+        Ok(child)
+    }
+
+    /// Sends a signal, and returns whether the process has ended within [`STOP_TIMEOUT`].
+    pub(super) async fn end(&self, signal: Signal) -> bool {
+        let Some(pid) = self.pid() else { return true };
+        // The wait shows a failure.
+        let _ = kill_process(pid, signal);
+        let began = Instant::now();
+        while has_live_thread(pid) {
+            if began.elapsed() > STOP_TIMEOUT {
+                return false;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        // A file that stays is harmless: see `pid`.
+        let _ = fs::remove_file(self.directory().join("pid"));
+        true
+    }
+
+    /// The last lines of its log, indented.
+    pub(super) fn end_of_log(&self) -> String {
+        let log = fs::read(self.log()).unwrap_or_default();
+        let log = String::from_utf8_lossy(&log);
+        let skipped = log.lines().count().saturating_sub(LOG_LINES_SHOWN);
+        log.lines().skip(skipped).map(|line| format!("    {line}\n")).collect()
+    }
+}
+
+/// Whether a thread of a process is no zombie. The last one closes the listeners and releases the
+/// lock of the data directory, after the command line has disappeared.
+fn has_live_thread(pid: Pid) -> bool {
+    let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
+    let mut states = threads.filter_map(|task| fs::read_to_string(task.path().join("status")).ok());
+    states.any(|status| !status.contains("State:\tZ"))
+}

@@ -1,0 +1,117 @@
+//! `pygmy cluster`: shows and changes the members.
+
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::{ChangeMember, Reading},
+    show,
+};
+use crate::{
+    api::{ClusterStatus, Member, MemberAction, MemberChange},
+    client::ClientError,
+};
+
+pub(super) async fn change(
+    action: MemberAction,
+    args: ChangeMember,
+) -> Result<CommandOutput, CommandError> {
+    let mut change = MemberChange::new(action, args.member);
+    change.force = args.force;
+    let changed = args.reading.remote.client()?.change_member(&change).await;
+    // The usual advice is about items and idempotency keys.
+    let cluster = changed.map_err(|error| match error {
+        ClientError::Refused(problem) if problem.status == 404 => {
+            CommandError { message: problem.detail, exit: Exit::No }
+        }
+        ClientError::OutcomeUnknown { last, .. } => CommandError {
+            message: format!("the change may have been made ({last}); run the command again"),
+            exit: Exit::Unknown,
+        },
+        other => other.into(),
+    })?;
+    Ok(match args.reading.json {
+        true => CommandOutput::json(&cluster, Exit::Ok),
+        false => CommandOutput::ok(members(&cluster)),
+    })
+}
+
+pub(super) async fn status(args: Reading) -> Result<CommandOutput, CommandError> {
+    let cluster = args.remote.client()?.cluster_status().await?;
+    let output = report(&cluster);
+    Ok(if args.json { CommandOutput::json(&cluster, output.exit) } else { output })
+}
+
+/// The members, and what an operator should do.
+pub(super) fn report(cluster: &ClusterStatus) -> CommandOutput {
+    let exit = if cluster.leader.is_some() { Exit::Ok } else { Exit::Unavailable };
+    let down: Vec<&str> = cluster.members.iter().filter(|m| !m.up).map(|m| &*m.name).collect();
+    let mut notes = Vec::new();
+    if cluster.leader.is_none() {
+        let voters = || cluster.members.iter().filter(|m| m.kind == "voter");
+        let (down, all) = (voters().filter(|m| !m.up).count(), voters().count());
+        let cause = match down * 2 >= all {
+            true => format!("{down} of {all} members are down; a majority must be up."),
+            false => "A majority of the members is up, so an election is in progress, or their \
+                      disks do not complete writes. If this lasts, read the logs of the members."
+                .to_owned(),
+        };
+        notes.push(format!("No leader, so writes and linearizable reads wait. {cause}"));
+    } else if !down.is_empty() {
+        notes.push(format!("Down: {}. Restart, replace or remove each of them.", down.join(", ")));
+    }
+    if cluster.maintenance {
+        notes.push(
+            "Maintenance is on: the cluster refuses writes until `pygmy maintenance off`.".into(),
+        );
+    }
+    let note = (!notes.is_empty()).then(|| notes.join("\n"));
+    CommandOutput { text: members(cluster), note, exit }
+}
+
+/// A table of the members.
+fn members(cluster: &ClusterStatus) -> String {
+    let shown =
+        |number: Option<u64>| number.map_or_else(|| "-".into(), |number| number.to_string());
+    let row = |member: &Member| {
+        let leads = cluster.leader.as_deref() == Some(member.name.as_str()) && member.up;
+        vec![
+            member.name.clone(),
+            member.id.to_string(),
+            if leads { "leader".into() } else { member.kind.clone() },
+            if member.up { "up".into() } else { "DOWN".into() },
+            member.roles.join(", "),
+            member.api.clone(),
+            member.peer.clone(),
+            shown(member.applied_index),
+            shown(member.lag),
+            member.last_heard_ms.map_or_else(|| "-".into(), |age| format!("{age} ms")),
+            member.version.clone().unwrap_or_else(|| "-".into()),
+        ]
+    };
+    let table = show::table(
+        &[
+            "member",
+            "#id",
+            "raft role",
+            "state",
+            "roles",
+            "api",
+            "peer",
+            "#applied",
+            "#lag",
+            "#last heard",
+            "version",
+        ],
+        cluster.members.iter().map(row),
+    );
+    let ClusterStatus { cluster_id, term, level, available_level, .. } = cluster;
+    let more = match available_level > level {
+        true => format!(
+            "\nAll members support feature level {available_level}. The leader raises the cluster \
+             to it after the configured time, or now with `pygmy cluster raise-level`."
+        ),
+        false => String::new(),
+    };
+    let warnings: String =
+        cluster.warnings.iter().map(|warning| format!("\nWARNING: {warning}.")).collect();
+    format!("{table}\ncluster {cluster_id}, term {term}, feature level {level}{more}{warnings}")
+}

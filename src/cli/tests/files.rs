@@ -1,0 +1,103 @@
+//! `pygmy import` and `pygmy export`
+
+use std::fs;
+
+use super::*;
+
+#[tokio::test]
+async fn import_sends_length_and_shows_report() {
+    let mock = Mock::start(|_| {
+        MockReply::json(
+            200,
+            json!({
+                "dry_run": true, "rows": 3, "created": 1, "replaced": 0, "unchanged": 2,
+                "refused": 0, "problems": [], "problems_left_out": 0, "stock_kept": 2,
+                "repeated": 1, "repeated_items": ["7"], "notes": ["Read as windows-1252."],
+                "preview": [{"id": 7, "title": "Tee", "topic": "Drinks", "price_cents": 950}],
+            }),
+        )
+    })
+    .await;
+    let mut file = tempfile::NamedTempFile::new().unwrap();
+    file.write_all(b"Nr;Name\n7;Tee\n").unwrap();
+    let path = file.path().to_str().unwrap();
+    let line = [
+        "import",
+        path,
+        "--dry-run",
+        "--map",
+        "Nr=id",
+        "--map",
+        "Name=title",
+        "--decimal",
+        "comma",
+    ];
+    let ran = pygmy(&mock.url, &line).await;
+    assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
+    assert!(ran.out.starts_with("3 rows: 1 would be created"), "{}", ran.out);
+    assert!(ran.out.contains("Tee") && ran.out.contains("9.50"), "{}", ran.out);
+    for words in ["Read as windows-1252.", "The stock of 2 items differs", "already (7)"] {
+        assert!(ran.error.contains(words), "{words}: {}", ran.error);
+    }
+    let seen = mock.seen();
+    let target = "POST /v1/import?dry_run=true&map=Nr%3Did%2CName%3Dtitle&decimal=comma";
+    assert_eq!(seen[0].line, target);
+    assert_eq!(seen[0].headers["content-length"], "14");
+}
+
+#[tokio::test]
+async fn interrupted_import_names_stored_rows() {
+    let mock = Mock::start(|_| MockReply::problem(413, "too_large", Some("unknown"), false)).await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let ran = pygmy(&mock.url, &["import", file.path().to_str().unwrap()]).await;
+    assert_eq!((ran.exit, ran.error.as_str()), (Exit::Usage, "this is too_large"));
+}
+
+#[tokio::test]
+async fn export_replaces_file_once_it_is_complete() {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("items.csv");
+    let path = file.to_str().unwrap();
+    fs::write(&file, "old").unwrap();
+    let mock = Mock::start(|_| MockReply::problem(503, "overloaded", None, true)).await;
+    let ran = pygmy(&mock.url, &["export", "-o", path]).await;
+    assert_eq!(ran.exit, Exit::Unavailable, "{}", ran.error);
+    assert_eq!(fs::read_to_string(&file).unwrap(), "old");
+
+    let link = directory.path().join("link.csv");
+    std::os::unix::fs::symlink(&file, &link).unwrap();
+    let mock = Mock::start(|_| MockReply::text(200, "id,title\n")).await;
+    let ran = pygmy(&mock.url, &["export", "-o", link.to_str().unwrap()]).await;
+    assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
+    assert_eq!(fs::read_to_string(&file).unwrap(), "id,title\n");
+    assert!(link.is_symlink());
+    assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 2, "a temporary file is left");
+}
+
+#[tokio::test]
+async fn export_has_format_of_its_name() {
+    let mock = Mock::start(|_| MockReply::text(200, "")).await;
+    let directory = tempfile::tempdir().unwrap();
+    for (name, more, query) in [
+        ("a.json", &[][..], "what=items&format=ndjson"),
+        ("a.CSV", &[][..], "what=items&format=csv"),
+        ("a.xlsx", &["--format", "csv"][..], "what=items&format=csv"),
+        ("a.csv", &["--for", "spreadsheet"][..], "what=items&for=spreadsheet&decimal=point"),
+    ] {
+        let path = directory.path().join(name);
+        let line = [&["export", "-o", path.to_str().unwrap()][..], more].concat();
+        let ran = pygmy(&mock.url, &line).await;
+        assert_eq!(ran.exit, Exit::Ok, "{name}: {}", ran.error);
+        let seen = mock.seen();
+        assert_eq!(seen.last().unwrap().line, format!("GET /v1/export?{query}"), "{name}");
+    }
+    let requests = mock.seen().len();
+    let path = directory.path().join("b.xlsx");
+    let ran = pygmy(&mock.url, &["export", "-o", path.to_str().unwrap()]).await;
+    assert_eq!(ran.exit, Exit::Usage);
+    assert!(ran.error.contains("no export has the ending .xlsx"), "{}", ran.error);
+    let ran = pygmy(&mock.url, &["export", "--decimal", "comma"]).await;
+    assert_eq!(ran.exit, Exit::Usage);
+    assert!(ran.error.contains("--for spreadsheet"), "{}", ran.error);
+    assert_eq!(mock.seen().len(), requests);
+}

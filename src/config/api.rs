@@ -1,0 +1,121 @@
+//! `[api]`: the REST interface of a node.
+
+use std::{net::SocketAddr, time::Duration};
+
+use super::{MemberConfig, SHUTDOWN_DELAY, limits, reader::Reader};
+use crate::{
+    api::BATCH_ORDERS_MAX,
+    http::{
+        node::Settings,
+        origin::Origins,
+        rate_limit::{self, RateLimit},
+        serve::Limits,
+    },
+};
+
+/// `[api]` of a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ApiSection {
+    /// Address and port of the REST interface.
+    pub listen: SocketAddr,
+    /// Allow an address that other machines can reach.
+    pub insecure: bool,
+    /// Maximum number of open connections. One more gets a 503 and is closed.
+    pub max_connections: usize,
+    /// Time limit for the headers of a request.
+    pub header_timeout_ms: u64,
+    /// Time limit for the reply to a request; after it, the reply is a 504.
+    pub request_timeout_ms: u64,
+    /// On shutdown, the time between the failure of `/readyz` and the close of the port. It applies
+    /// only if `/readyz` is polled.
+    pub shutdown_delay_ms: u64,
+    /// Maximum size of a request body.
+    pub body_limit_bytes: usize,
+    /// Maximum number of requests in flight; more get a 503 `overloaded`.
+    pub max_in_flight: usize,
+    /// Maximum number of orders in a batch.
+    pub max_batch_orders: usize,
+    /// Serve `GET /buy/{n}/` of the legacy API.
+    pub legacy_get_buy: bool,
+    /// Rate limit of each client; `None` if there is no limit.
+    pub rate_limit: Option<rate_limit::Settings>,
+    /// Origins whose web pages may use the interface, in the form of the `Origin` header.
+    pub allowed_origins: Vec<String>,
+    /// Maximum number of live change feeds; more get a 503 `overloaded`.
+    pub max_feeds: usize,
+    /// Interval of comments on a live feed without changes.
+    pub feed_comment_s: u64,
+    /// Maximum size of an import.
+    pub import_limit_bytes: u64,
+    /// Maximum number of concurrent imports; more get a 503 `overloaded`.
+    pub max_imports: usize,
+}
+
+impl ApiSection {
+    pub(super) fn read(mut reader: Reader<'_>) -> Self {
+        let (default, limits) = (Settings::default(), Limits::default());
+        let insecure = reader.switch("insecure", false).value;
+        let section = Self {
+            listen: reader.listen("listen", None, insecure).value,
+            insecure,
+            max_connections: reader.size("max_connections", limits.max_connections, 1..=1_000_000),
+            header_timeout_ms: reader
+                .millis("header_timeout_ms", limits.header_timeout, 1..=600_000)
+                .value,
+            request_timeout_ms: reader
+                .millis("request_timeout_ms", default.request_timeout, 1..=600_000)
+                .value,
+            shutdown_delay_ms: reader
+                .millis("shutdown_delay_ms", SHUTDOWN_DELAY, 0..=600_000)
+                .value,
+            body_limit_bytes: reader.size(
+                "body_limit_bytes",
+                default.body_limit_bytes,
+                1..=67_108_864,
+            ),
+            max_in_flight: reader.size("max_in_flight", default.max_in_flight, 1..=1_000_000),
+            max_batch_orders: reader.size(
+                "max_batch_orders",
+                default.max_batch_orders,
+                1..=BATCH_ORDERS_MAX as u64,
+            ),
+            legacy_get_buy: reader.switch("legacy_get_buy", default.legacy_get_buy).value,
+            rate_limit: reader.rate_limit(),
+            allowed_origins: reader.allowed_origins(),
+            max_feeds: reader.size("max_feeds", default.max_feeds, 0..=1_000_000),
+            // Clients and facades close a feed that is silent for more than 30 s.
+            feed_comment_s: reader
+                .seconds("feed_comment_s", default.feed_comment_interval, 1..=15)
+                .value,
+            import_limit_bytes: reader
+                .number("import_limit_bytes", default.import_limit_bytes, 1..=1 << 40)
+                .value,
+            max_imports: reader.size("max_imports", default.max_imports, 0..=64),
+        };
+        reader.finish();
+        section
+    }
+
+    /// Settings of the REST interface in a cluster with these members.
+    pub(crate) fn settings(&self, members: &[MemberConfig]) -> Settings {
+        let members = members.iter().map(|member| member.api.as_str());
+        Settings {
+            request_timeout: Duration::from_millis(self.request_timeout_ms),
+            body_limit_bytes: self.body_limit_bytes,
+            max_in_flight: self.max_in_flight,
+            max_batch_orders: self.max_batch_orders,
+            legacy_get_buy: self.legacy_get_buy,
+            rate_limit: self.rate_limit.clone().map(RateLimit::new),
+            origins: Origins::new(self.allowed_origins.clone(), members),
+            max_feeds: self.max_feeds,
+            feed_comment_interval: Duration::from_secs(self.feed_comment_s),
+            import_limit_bytes: self.import_limit_bytes,
+            max_imports: self.max_imports,
+        }
+    }
+
+    /// Limits of the listener.
+    pub(crate) fn limits(&self) -> Limits {
+        limits(self.max_connections, self.header_timeout_ms, self.rate_limit.is_some())
+    }
+}

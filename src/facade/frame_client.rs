@@ -1,0 +1,204 @@
+//! Requests to a member as frames on one shared connection, or by HTTP if it does not support them.
+
+use std::{
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use http::{
+    HeaderValue, Request, StatusCode, Uri,
+    header::{CONNECTION, UPGRADE, VIA},
+};
+use http_body_util::Full;
+use hyper_util::rt::TokioIo;
+use pygmy_raft::network::link::{Answer, Link, Writes};
+use tokio::time::Instant;
+
+use super::{
+    Core,
+    replica::{InFlight, Replica},
+    upstream::{self, ReplyBody, UpstreamError, UpstreamReply, UpstreamRequest, granted_ms},
+};
+use crate::{
+    api::header,
+    http::{frames, is_write},
+};
+
+/// How long a member counts as one that does not support frames.
+const UNSUPPORTED_TTL: Duration = Duration::from_secs(10);
+
+/// The connection for frames to one member.
+#[derive(Debug, Default)]
+pub(super) struct FrameClient {
+    state: Mutex<State>,
+    /// Held while a connection is opened; other requests wait for it.
+    connecting: tokio::sync::Mutex<()>,
+    /// The number of failed attempts to connect.
+    failures: AtomicU64,
+}
+
+#[derive(Debug, Default, Clone)]
+enum State {
+    #[default]
+    Unknown,
+    Connected(Arc<Link>),
+    /// The member did not support frames at this time.
+    Unsupported(Instant),
+}
+
+impl FrameClient {
+    /// The open connection, or `Some(None)` if the member does not support frames. `None` if
+    /// neither is known.
+    fn current(&self) -> Option<Option<Arc<Link>>> {
+        // No code panics while it holds the lock.
+        match &*self.state.lock().unwrap_or_else(PoisonError::into_inner) {
+            State::Connected(link) if link.is_open() => Some(Some(Arc::clone(link))),
+            State::Unsupported(since) if since.elapsed() < UNSUPPORTED_TTL => Some(None),
+            State::Unknown | State::Connected(_) | State::Unsupported(_) => None,
+        }
+    }
+
+    fn set(&self, state: State) {
+        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = state;
+    }
+
+    /// The connection, opened if necessary; `None` if the member does not support frames.
+    ///
+    /// Errors: the member is unreachable.
+    async fn connection(
+        &self,
+        core: &Core,
+        address: &str,
+    ) -> Result<Option<Arc<Link>>, UpstreamError> {
+        if let Some(current) = self.current() {
+            return Ok(current);
+        }
+        let failures = self.failures.load(Ordering::Relaxed);
+        let _connecting = self.connecting.lock().await;
+        if let Some(current) = self.current() {
+            return Ok(current);
+        }
+        // The attempt that this request waited for has failed: it does not wait for another one.
+        if self.failures.load(Ordering::Relaxed) != failures {
+            return Err(UpstreamError::NotSent);
+        }
+        match connect(core, address).await {
+            Ok(link) => {
+                let link = link.map(Arc::new);
+                self.set(match &link {
+                    Some(link) => State::Connected(Arc::clone(link)),
+                    None => State::Unsupported(Instant::now()),
+                });
+                Ok(link)
+            }
+            Err(error) => {
+                self.failures.fetch_add(1, Ordering::Relaxed);
+                Err(error)
+            }
+        }
+    }
+}
+
+/// Opens a connection. No request has been sent yet, so every error is [`UpstreamError::NotSent`].
+async fn connect(core: &Core, address: &str) -> Result<Option<Link>, UpstreamError> {
+    let Ok(uri) = format!("http://{address}{}", frames::PATH).parse::<Uri>() else {
+        return Err(UpstreamError::NotSent);
+    };
+    let mut request = Request::new(Full::default());
+    *request.uri_mut() = uri;
+    request.headers_mut().insert(CONNECTION, HeaderValue::from_static("upgrade"));
+    request.headers_mut().insert(UPGRADE, HeaderValue::from_static(frames::PROTOCOL));
+    // With this header a facade detects that one of its seeds is itself.
+    request.headers_mut().insert(VIA, core.via.clone());
+    let failed = |error: &(dyn std::error::Error + 'static)| {
+        tracing::debug!(address, error, "cannot open a connection for frames");
+        UpstreamError::NotSent
+    };
+    let response = core.client.request(request).await.map_err(|error| failed(&error))?;
+    if response.status() != StatusCode::SWITCHING_PROTOCOLS {
+        return Ok(None);
+    }
+    let stream = hyper::upgrade::on(response).await.map_err(|error| failed(&error))?;
+    Ok(Some(Link::new(TokioIo::new(stream), frames::REPLY_BYTES_MAX, Writes::Coalesced)))
+}
+
+/// Sends a request to a member: as a frame if the member supports it and the body is short enough,
+/// or else by [`upstream::send`], with the same arguments. A reply in a frame is always buffered.
+pub(super) async fn send(
+    core: &Core,
+    replica: &Replica,
+    request: &UpstreamRequest,
+    timeout: Duration,
+    in_flight: Option<InFlight>,
+) -> Result<UpstreamReply, UpstreamError> {
+    let by_http =
+        |in_flight| upstream::send(&core.client, &replica.address, request, timeout, in_flight);
+    let is_write = is_write(&request.method, request.target.split('?').next().unwrap_or_default());
+    let body_max = if is_write { frames::WRITE_BODY_MAX } else { frames::REQUEST_BODY_MAX };
+    if request.body.len() > body_max {
+        return by_http(in_flight).await;
+    }
+    let deadline = Instant::now() + timeout;
+    let mut sent = None;
+    let call = async {
+        let mut frame = None;
+        loop {
+            let Some(link) = replica.frames.connection(core, &replica.address).await? else {
+                return Ok(None);
+            };
+            // Connecting has used up a part of the timeout: the member is granted the rest.
+            let left = || deadline.saturating_duration_since(Instant::now());
+            match link.send(frame.take().unwrap_or_else(|| encode(request, left()))) {
+                Ok(answer) => {
+                    sent = Some((link, Instant::now()));
+                    return Ok(Some(answer.await));
+                }
+                // The connection has just closed, and nothing was sent.
+                Err(unsent) => frame = Some(unsent),
+            }
+        }
+    };
+    match tokio::time::timeout(timeout, call).await {
+        Ok(Ok(Some(Some(Answer::Reply(frame))))) => match frames::decode_reply(&frame.into()) {
+            Some((status, headers, body)) => {
+                Ok(UpstreamReply { status, headers, body: ReplyBody::Buffered(body) })
+            }
+            None => Err(UpstreamError::Disconnected),
+        },
+        Ok(Ok(Some(Some(Answer::Refusal(reason))))) => {
+            let reason = String::from_utf8_lossy(&reason);
+            tracing::debug!(
+                address = replica.address,
+                target = request.target,
+                %reason,
+                "request refused as a frame"
+            );
+            // The member is healthy: only its reply is too long for a frame. Reads can be repeated,
+            // and writes with an idempotency key.
+            match is_write && !request.headers.contains_key(header::IDEMPOTENCY_KEY) {
+                true => Err(UpstreamError::Disconnected),
+                false => by_http(in_flight).await,
+            }
+        }
+        Ok(Ok(Some(None))) => Err(UpstreamError::Disconnected),
+        Ok(Ok(None)) => by_http(in_flight).await,
+        Ok(Err(error)) => Err(error),
+        Err(_) => match sent {
+            Some((link, sent_at)) => {
+                // A silent connection may be dead: the next request opens a new one.
+                link.close_if_silent_since(sent_at);
+                Err(UpstreamError::TimedOut)
+            }
+            None => Err(UpstreamError::NotSent),
+        },
+    }
+}
+
+fn encode(request: &UpstreamRequest, timeout: Duration) -> Vec<u8> {
+    let granted = HeaderValue::from(granted_ms(timeout));
+    let last = (&header::TIMEOUT_MS, &granted);
+    frames::encode_request(&request.method, &request.target, &request.headers, last, &request.body)
+}

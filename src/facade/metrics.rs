@@ -1,0 +1,24 @@
+//! `GET /metrics` of a facade.
+
+use std::sync::{Arc, atomic::Ordering};
+
+use axum::response::Response;
+
+use super::Core;
+use crate::http::metrics::Scrape;
+
+pub(super) async fn answer(core: &Arc<Core>) -> Response {
+    let shared = Arc::clone(core);
+    core.metrics.scrape(move |scrape| collect(&shared, scrape)).await
+}
+
+fn collect(core: &Core, scrape: &Scrape) {
+    let in_flight = core.settings.max_in_flight.saturating_sub(core.requests.available_permits());
+    scrape.gauge("pygmy_http_requests_in_flight", "Admitted requests.", in_flight as f64);
+    let hits = core.cache_hits.load(Ordering::Relaxed) as f64;
+    scrape.counter("pygmy_facade_cache_hits_total", "Reads answered from the cache.", hits);
+    let view = core.members.view();
+    let healthy = view.members.iter().map(|m| ([&*m.replica.address], m.is_healthy().into()));
+    let help = "1 if this facade sends requests to a replica.";
+    scrape.gauges("pygmy_facade_replica_healthy", help, ["address"], healthy);
+}

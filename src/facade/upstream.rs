@@ -1,0 +1,425 @@
+//! One HTTP exchange with one member.
+//!
+//! Owns the rules of a proxy for headers (RFC 9110, section 7.6), and what a failed exchange says
+//! about the replica and about the outcome of a write. Of a body only the code and the outcome of a
+//! problem document are read.
+
+use std::time::Duration;
+
+use axum::{body::Body, response::Response};
+use bytes::Bytes;
+use http::{
+    HeaderMap, HeaderValue, Method, Request, StatusCode, Uri,
+    header::{self as std_header, HeaderName},
+    request::Parts,
+};
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Body as _;
+use hyper_util::{
+    client::legacy::{Client, connect::HttpConnector},
+    rt::{TokioExecutor, TokioTimer},
+};
+use serde::Deserialize;
+
+use super::replica::InFlight;
+use crate::{
+    api::{WriteOutcome, header},
+    http::{event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody},
+};
+
+/// Replies up to this length are buffered before the client gets them, so that a reply that fails
+/// halfway can be requested from another replica. Longer ones, and those of unknown length, are
+/// streamed.
+const BUFFERED_BYTES_MAX: u64 = 1024 * 1024;
+
+/// The longest pause within a reply. Live feeds send a comment every 15 seconds: this is more than
+/// two of them.
+const READ_TIMEOUT: Duration = Duration::from_secs(35);
+
+/// How long an idle connection to a member is kept. Well below the idle timeout of the servers, so
+/// that the facade closes it first and no request meets a connection that is being closed.
+const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Spare capacity for the headers that the facade adds to a request.
+const ADDED_HEADERS: usize = 4;
+
+/// The longest reply to a request whose body is streamed.
+const STREAM_REPLY_BYTES_MAX: usize = 1024 * 1024;
+
+/// A request to a member.
+#[derive(Debug, Clone)]
+pub(super) struct UpstreamRequest {
+    pub(super) method: Method,
+    /// Path and query.
+    pub(super) target: String,
+    pub(super) headers: HeaderMap,
+    pub(super) body: Bytes,
+}
+
+/// The reply of a member.
+#[derive(Debug)]
+pub(super) struct UpstreamReply {
+    pub(super) status: StatusCode,
+    pub(super) headers: HeaderMap,
+    pub(super) body: ReplyBody,
+}
+
+#[derive(Debug)]
+pub(super) enum ReplyBody {
+    Buffered(Bytes),
+    Stream(Body),
+}
+
+/// Why there is no reply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum UpstreamError {
+    /// No connection: the member has not received the request.
+    NotSent,
+    /// The connection failed. The member may have processed the request.
+    Disconnected,
+    /// No reply in time. The member may have processed the request.
+    TimedOut,
+}
+
+impl UpstreamRequest {
+    /// The request of a client as it is forwarded to a member. `via` names this facade.
+    pub(super) fn forward(parts: Parts, body: Bytes, via: &HeaderValue) -> Self {
+        let mut headers = forwarded_headers(&parts.headers, via);
+        // The facade reads and caches replies, except live feeds, so it compresses them itself.
+        if headers.contains_key(std_header::ACCEPT_ENCODING) && !event_stream::is_wanted(&headers) {
+            headers.remove(std_header::ACCEPT_ENCODING);
+        }
+        if let Some(id) = request_id::current() {
+            headers.insert(header::REQUEST_ID, id.header_value());
+        }
+        let target = parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
+        Self { method: parts.method, target, headers, body }
+    }
+}
+
+/// The client for all exchanges with members, except streamed bodies.
+pub(super) type HttpClient = Client<HttpConnector, Full<Bytes>>;
+
+/// Keeps at most `idle_max` idle connections to each member.
+///
+/// This is hyper's client and not reqwest, which the rest of the program uses: requests are
+/// forwarded unread, and what reqwest adds for redirects, proxies and cookies was half of the cost
+/// of forwarding one.
+pub(super) fn client(connect_timeout: Duration, idle_max: usize) -> HttpClient {
+    let mut connector = HttpConnector::new();
+    connector.set_connect_timeout(Some(connect_timeout));
+    connector.set_nodelay(true);
+    Client::builder(TokioExecutor::new())
+        .timer(TokioTimer::new())
+        .pool_timer(TokioTimer::new())
+        .pool_idle_timeout(POOL_IDLE_TIMEOUT)
+        .pool_max_idle_per_host(idle_max)
+        .build(connector)
+}
+
+/// The client for streamed request bodies.
+pub(super) type StreamClient = Client<HttpConnector, Body>;
+
+/// How long a member may leave data and keepalive probes unacknowledged while a body is streamed.
+const STREAM_SILENCE_MAX: Duration = Duration::from_secs(15);
+
+/// Opens a connection for each request: a streamed body cannot be sent again after a pooled
+/// connection turned out to be closed.
+pub(super) fn stream_client(connect_timeout: Duration) -> StreamClient {
+    let mut connector = HttpConnector::new();
+    connector.set_connect_timeout(Some(connect_timeout));
+    connector.set_nodelay(true);
+    // The whole request has no deadline: keepalive probes detect an unreachable member.
+    connector.set_keepalive(Some(STREAM_SILENCE_MAX / 3));
+    connector.set_keepalive_interval(Some(STREAM_SILENCE_MAX / 3));
+    connector.set_keepalive_retries(Some(2));
+    #[cfg(target_os = "linux")]
+    connector.set_tcp_user_timeout(Some(STREAM_SILENCE_MAX));
+    Client::builder(TokioExecutor::new()).pool_max_idle_per_host(0).build(connector)
+}
+
+/// The part of a timeout, as a divisor, that is reserved for the way of the reply: the member is
+/// granted the rest. A member that replies "no leader, not applied" in time leaves the outcome
+/// certain; an exchange that times out does not.
+const REPLY_RESERVE_PART: u32 = 8;
+
+/// The shortest reserve, if the member is granted at least as much: on a busy machine a reply may
+/// be delivered late, however short the timeout is.
+pub(super) const REPLY_RESERVE_MIN: Duration = Duration::from_millis(250);
+
+/// Sends a request to the member at `address`. Short replies are complete within `timeout`; of long
+/// ones the header section is. `in_flight` ends with the last byte of the reply.
+pub(super) async fn send(
+    client: &HttpClient,
+    address: &str,
+    request: &UpstreamRequest,
+    timeout: Duration,
+    in_flight: Option<InFlight>,
+) -> Result<UpstreamReply, UpstreamError> {
+    let http_request = http_request(address, request, Full::new(request.body.clone()), timeout)?;
+    let exchange = async {
+        let response = client.request(http_request).await.map_err(|error| client_error(&error))?;
+        let (head, body) = response.into_parts();
+        let headers = end_to_end(&head.headers, &[]);
+        // The length of a reply to HEAD is that of a body which is not sent.
+        let is_short = request.method == Method::HEAD
+            || body.size_hint().exact().is_some_and(|length| length <= BUFFERED_BYTES_MAX);
+        let body = if is_short {
+            let read = body.collect().await.map_err(|error| disconnected(&error))?;
+            ReplyBody::Buffered(read.to_bytes())
+        } else {
+            let body = TimedBody::new(body, READ_TIMEOUT);
+            ReplyBody::Stream(Body::new(body.map_frame(move |frame| {
+                let _until_the_stream_ends = &in_flight;
+                frame
+            })))
+        };
+        Ok(UpstreamReply { status: head.status, headers, body })
+    };
+    tokio::time::timeout(timeout, exchange).await.unwrap_or(Err(UpstreamError::TimedOut))
+}
+
+/// Sends a request and streams `body` in place of its own. `timeout` is granted to the member for
+/// each step; the whole takes as long as the body. The reply is buffered.
+pub(super) async fn send_stream(
+    client: &StreamClient,
+    address: &str,
+    request: &UpstreamRequest,
+    body: Body,
+    timeout: Duration,
+) -> Result<UpstreamReply, UpstreamError> {
+    let request = http_request(address, request, body, timeout)?;
+    let response = client.request(request).await.map_err(|error| client_error(&error))?;
+    let (head, body) = response.into_parts();
+    let headers = end_to_end(&head.headers, &[]);
+    let read = Limited::new(TimedBody::new(body, READ_TIMEOUT), STREAM_REPLY_BYTES_MAX).collect();
+    let read = read.await.map_err(|error| disconnected(&*error))?;
+    Ok(UpstreamReply { status: head.status, headers, body: ReplyBody::Buffered(read.to_bytes()) })
+}
+
+/// The part of a timeout that the member is granted, in milliseconds: all but the reserve for its
+/// reply.
+pub(super) fn granted_ms(timeout: Duration) -> u64 {
+    let reserve = (timeout / REPLY_RESERVE_PART).max(REPLY_RESERVE_MIN.min(timeout / 2));
+    u64::try_from((timeout - reserve).as_millis()).unwrap_or(u64::MAX)
+}
+
+fn http_request<B>(
+    address: &str,
+    request: &UpstreamRequest,
+    body: B,
+    timeout: Duration,
+) -> Result<Request<B>, UpstreamError> {
+    let mut headers = request.headers.clone();
+    headers.insert(header::TIMEOUT_MS, HeaderValue::from(granted_ms(timeout)));
+    let Ok(uri) = format!("http://{address}{}", request.target).parse::<Uri>() else {
+        tracing::debug!(address, target = request.target, "invalid address of a member");
+        return Err(UpstreamError::NotSent);
+    };
+    let mut http_request = Request::new(body);
+    *http_request.method_mut() = request.method.clone();
+    *http_request.uri_mut() = uri;
+    *http_request.headers_mut() = headers;
+    Ok(http_request)
+}
+
+fn client_error(error: &hyper_util::client::legacy::Error) -> UpstreamError {
+    match error.is_connect() {
+        true => {
+            tracing::debug!(error = error as &dyn std::error::Error, "cannot connect to a member");
+            UpstreamError::NotSent
+        }
+        false => disconnected(error),
+    }
+}
+
+fn disconnected(error: &(dyn std::error::Error + 'static)) -> UpstreamError {
+    tracing::debug!(error, "exchange with a member failed");
+    UpstreamError::Disconnected
+}
+
+/// The code and the outcome of an error reply, as far as it has them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct ReplyProblem {
+    pub(super) code: Option<Code>,
+    pub(super) outcome: Option<WriteOutcome>,
+}
+
+impl UpstreamReply {
+    /// The log index that the reply reflects.
+    pub(super) fn index(&self) -> Option<u64> {
+        self.headers.get(header::INDEX)?.to_str().ok()?.parse().ok()
+    }
+
+    /// The body, unless it is streamed.
+    pub(super) fn buffered(&self) -> Option<&Bytes> {
+        match &self.body {
+            ReplyBody::Buffered(bytes) => Some(bytes),
+            ReplyBody::Stream(_) => None,
+        }
+    }
+
+    /// The code and the outcome, from the headers or the problem document.
+    pub(super) fn problem(&self) -> ReplyProblem {
+        #[derive(Deserialize, Default)]
+        struct Document {
+            code: Option<String>,
+            outcome: Option<WriteOutcome>,
+        }
+        let text = |name| self.headers.get(name).and_then(|value| value.to_str().ok());
+        // Any other body has neither.
+        let document: Document =
+            self.buffered().and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
+        ReplyProblem {
+            code: text(header::CODE).or(document.code.as_deref()).and_then(Code::parse),
+            outcome: text(header::OUTCOME).and_then(parse_outcome).or(document.outcome),
+        }
+    }
+
+    /// Whether the request named an index beyond the end of the store's log.
+    pub(super) fn is_index_ahead(&self) -> bool {
+        self.status == Code::IndexAhead.status() && self.problem().code == Some(Code::IndexAhead)
+    }
+
+    /// The reply for the client.
+    pub(super) fn into_response(self, method: &Method) -> Response {
+        let mut headers = self.headers;
+        let body = match self.body {
+            ReplyBody::Buffered(bytes) => {
+                // hyper sets the length of a body, and cannot know that of a reply to HEAD.
+                if *method != Method::HEAD {
+                    headers.remove(std_header::CONTENT_LENGTH);
+                }
+                Body::from(bytes)
+            }
+            ReplyBody::Stream(body) => body,
+        };
+        let mut response = Response::new(body);
+        *response.status_mut() = self.status;
+        *response.headers_mut() = headers;
+        response
+    }
+}
+
+fn parse_outcome(text: &str) -> Option<WriteOutcome> {
+    match text {
+        "applied" => Some(WriteOutcome::Applied),
+        "not_applied" => Some(WriteOutcome::NotApplied),
+        "unknown" => Some(WriteOutcome::Unknown),
+        _ => None,
+    }
+}
+
+/// The headers of a client's request as they are forwarded to a member.
+fn forwarded_headers(from: &HeaderMap, via: &HeaderValue) -> HeaderMap {
+    // The facade has read the body and connects to another host. It also enforces the client's rate
+    // limit: a member that trusts the facade's address would count the request again. The same
+    // holds for the check of the origin, below.
+    static NOT_FORWARDED: [HeaderName; 5] = [
+        std_header::HOST,
+        std_header::CONTENT_LENGTH,
+        std_header::EXPECT,
+        std_header::FORWARDED,
+        HeaderName::from_static("x-forwarded-for"),
+    ];
+    let mut headers = end_to_end(from, &NOT_FORWARDED);
+    for name in &DECIDED_BY {
+        headers.remove(name);
+    }
+    headers.append(std_header::VIA, via.clone());
+    headers
+}
+
+/// The end-to-end headers (RFC 9110, section 7.6.1) without `others`.
+fn end_to_end(headers: &HeaderMap, others: &[HeaderName]) -> HeaderMap {
+    static HOP_BY_HOP: [HeaderName; 9] = [
+        std_header::CONNECTION,
+        HeaderName::from_static("keep-alive"),
+        HeaderName::from_static("proxy-connection"),
+        std_header::PROXY_AUTHENTICATE,
+        std_header::PROXY_AUTHORIZATION,
+        std_header::TE,
+        std_header::TRAILER,
+        std_header::TRANSFER_ENCODING,
+        std_header::UPGRADE,
+    ];
+    let named: Vec<HeaderName> = headers
+        .get_all(std_header::CONNECTION)
+        .iter()
+        .filter_map(|value| value.to_str().ok())
+        .flat_map(|value| value.split(','))
+        .filter_map(|name| name.trim().parse().ok())
+        .collect();
+    let mut kept = HeaderMap::with_capacity(headers.len() + ADDED_HEADERS);
+    for (name, value) in headers {
+        if ![&HOP_BY_HOP, others, &named].iter().any(|removed| removed.contains(name)) {
+            kept.append(name, value.clone());
+        }
+    }
+    kept
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn headers(pairs: &[(&'static str, &'static str)]) -> HeaderMap {
+        pairs
+            .iter()
+            .map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value)))
+            .collect()
+    }
+
+    #[test]
+    fn hop_by_hop_headers_are_not_forwarded() {
+        let from = headers(&[
+            ("connection", "close, x-mine"),
+            ("x-mine", "1"),
+            ("keep-alive", "timeout=5"),
+            ("transfer-encoding", "chunked"),
+            ("host", "shop"),
+            ("content-length", "5"),
+            ("idempotency-key", "k"),
+            ("accept", "text/csv"),
+            ("x-forwarded-for", "192.0.2.1"),
+            ("forwarded", "for=192.0.2.1"),
+            ("origin", "http://127.0.0.1:8080"),
+            ("referer", "http://127.0.0.1:8080/docs"),
+            ("sec-fetch-site", "same-origin"),
+            ("accept-language", "en"),
+        ]);
+        let to = forwarded_headers(&from, &HeaderValue::from_static("1.1 f"));
+        assert_eq!(
+            to,
+            headers(&[("idempotency-key", "k"), ("accept", "text/csv"), ("via", "1.1 f")])
+        );
+    }
+
+    #[test]
+    fn member_timeout_leaves_time_for_reply() {
+        let granted = |ms| granted_ms(Duration::from_millis(ms));
+        assert_eq!([0, 1, 100, 500, 600].map(granted), [0, 0, 50, 250, 350]);
+        assert_eq!([2000, 10_000].map(granted), [1750, 8750]);
+    }
+
+    #[test]
+    fn problem_is_read_from_headers_or_document() {
+        let reply = |pairs: &[(&'static str, &'static str)], body: &'static str| UpstreamReply {
+            status: StatusCode::SERVICE_UNAVAILABLE,
+            headers: headers(pairs),
+            body: ReplyBody::Buffered(Bytes::from_static(body.as_bytes())),
+        };
+        let document = r#"{"code":"leadership_lost","outcome":"unknown","status":503}"#;
+        assert_eq!(
+            reply(&[], document).problem(),
+            ReplyProblem { code: Some(Code::LeadershipLost), outcome: Some(WriteOutcome::Unknown) }
+        );
+        let by_header = [("pygmy-code", "no_leader"), ("pygmy-outcome", "not_applied")];
+        assert_eq!(
+            reply(&by_header, r#"{"Result": "0"}"#).problem(),
+            ReplyProblem { code: Some(Code::NoLeader), outcome: Some(WriteOutcome::NotApplied) }
+        );
+        assert_eq!(reply(&[], "<html>").problem(), ReplyProblem { code: None, outcome: None });
+        assert_eq!(reply(&[], "[1]").problem(), ReplyProblem { code: None, outcome: None });
+    }
+}

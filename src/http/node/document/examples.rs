@@ -1,0 +1,67 @@
+//! Examples of requests. They fill the forms of `/docs`, so that "Try it out" succeeds at the first
+//! click in a store with the items of `config/catalog.csv`.
+
+use serde_json::{Value, json};
+
+/// The example of a path parameter.
+pub(super) fn path_parameter(operation_id: &str, name: &Value) -> Value {
+    match (operation_id, name.as_str().unwrap_or_default()) {
+        // A new item, so that a click replaces none.
+        ("put_item", "id") => json!(1000),
+        (_, "topic") => json!("Misc"),
+        ("ui_file", "file") => json!("style.css"),
+        (_, "file") => json!("swagger-ui.css"),
+        // The legacy API has strings only.
+        (_, "n") => json!("1"),
+        (_, _) => json!(1),
+    }
+}
+
+/// The example of a request body with this media type.
+pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
+    Some(match operation_id {
+        "create_item" => {
+            json!({ "title": "Raft in Rhymes", "topic": "Misc", "price_cents": 1250, "stock": 40 })
+        }
+        // Without the stock, because programs that are written after this example would undo sales.
+        "put_item" => json!({ "title": "Raft in Rhymes", "topic": "Misc", "price_cents": 1250 }),
+        "patch_item" => json!({ "price_cents": 1495 }),
+        "change_stock" => json!({ "delta": 20, "reason": "received" }),
+        "import_items" if media_type == "text/csv" => {
+            json!("id,title,topic,price_cents,stock\n1000,Raft in Rhymes,Misc,1250,40\n")
+        }
+        "import_items" => {
+            let row = json!({ "id": 1000, "title": "Raft in Rhymes", "topic": "Misc",
+                "price_cents": 1250, "stock": 40 });
+            json!(format!("{row}\n"))
+        }
+        "place_order" => json!({
+            "lines": [{ "item": 1, "quantity": 1 }], "customer": "ada", "reference": "web-17",
+        }),
+        "place_orders" => json!({
+            "atomic": true,
+            "orders": [
+                { "lines": [{ "item": 1, "quantity": 1 }] },
+                { "lines": [{ "item": 2, "quantity": 1 }], "customer": "ada" },
+            ],
+        }),
+        "patch_order" => json!({ "label": "shipped" }),
+        "return_order" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true }),
+        "cancel_order" => json!({ "reason": "sent back" }),
+        "erase_customer" => json!({ "customer": "ada" }),
+        "reserve" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "ttl_seconds": 900 }),
+        "confirm_reservation" => json!({ "shipping_cents": 490 }),
+        "extend_reservation" => json!({ "ttl_seconds": 1800 }),
+        "put_policy" => json!({
+            "key_retention_hours": 24, "key_limit": 1_000_000, "restock_quantity": 50,
+            "restock_interval_s": null, "change_history": 1_000_000, "price_history": 100,
+            "reservation_limit": 100_000, "reservation_history": 100_000,
+            "reservation_ttl_max_s": 86_400,
+        }),
+        "put_currency" => json!({ "currency": "EUR" }),
+        "set_maintenance" => json!({ "on": false }),
+        "raise_level" => json!({}),
+        "change_member" => json!({ "action": "promote", "member": "1" }),
+        _ => return None,
+    })
+}

@@ -1,0 +1,286 @@
+//! The node as the handlers use it: the state that they share, reads, and writes.
+
+use std::{
+    ops::Deref,
+    pin::pin,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use axum::response::{IntoResponse, Response};
+use http::{HeaderMap, HeaderValue, StatusCode};
+use pygmy_raft::{node::Freshness, proposal::Reply};
+use pygmy_storage::{
+    command::{Command, KeyClaim, Rejection},
+    ids::LogIndex,
+    query::View,
+};
+use serde::Serialize;
+use tokio::sync::{Semaphore, watch};
+
+use super::{
+    Node, Settings,
+    errors::{not_applied, read_error, rejection, write_error},
+    feed::Feeds,
+    metrics_history::sample_orders,
+    render::json_reply,
+    request_headers::{idempotency_key, timeout},
+};
+use crate::{
+    api::header,
+    http::{
+        metrics::{History, RequestMetrics},
+        problem::{ApiError, Code},
+    },
+};
+
+/// Concurrent exports. Each keeps a view in memory until its client has read everything.
+const EXPORTS_MAX: usize = 4;
+/// Concurrent backups. Each costs CPU time, and disk space for a file as large as the state.
+pub(super) const BACKUPS_MAX: usize = 2;
+/// Concurrent full checks. Each reads all data.
+const VERIFICATIONS_MAX: usize = 1;
+
+/// The state that the handlers share. Clones refer to the same state.
+#[derive(Clone)]
+pub(super) struct Api(Arc<Shared>);
+
+/// See [`Api`]. Each semaphore bounds one kind of work. A request that gets no permit is refused
+/// with `overloaded`; nothing waits for one.
+pub(super) struct Shared {
+    pub(super) node: Arc<Node>,
+    pub(super) settings: Settings,
+    /// The node's name, for the header `Pygmy-Node`.
+    pub(super) name: HeaderValue,
+    pub(super) metrics: RequestMetrics,
+    pub(super) order_history: History<1>,
+    pub(super) feeds: Arc<Feeds>,
+    pub(super) in_flight: Semaphore,
+    pub(super) imports: Semaphore,
+    pub(super) exports: Arc<Semaphore>,
+    pub(super) backups: Arc<Semaphore>,
+    pub(super) verifications: Semaphore,
+}
+
+impl Deref for Api {
+    type Target = Shared;
+
+    fn deref(&self) -> &Shared {
+        &self.0
+    }
+}
+
+impl Api {
+    /// Must be called within a tokio runtime. `draining` ends the live feeds.
+    pub(super) fn new(
+        node: Arc<Node>,
+        settings: Settings,
+        metrics: RequestMetrics,
+        draining: watch::Receiver<bool>,
+    ) -> Self {
+        // The configuration accepts only names that are valid header values.
+        let name = HeaderValue::from_str(node.name())
+            .unwrap_or_else(|_| HeaderValue::from_static("unnamed"));
+        let feeds = Feeds::new(
+            Arc::clone(&node),
+            settings.max_feeds,
+            settings.feed_comment_interval,
+            draining,
+        );
+        Self(Arc::new(Shared {
+            name,
+            metrics,
+            order_history: sample_orders(&node),
+            feeds,
+            in_flight: Semaphore::new(settings.max_in_flight),
+            imports: Semaphore::new(settings.max_imports),
+            exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
+            backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
+            verifications: Semaphore::new(VERIFICATIONS_MAX),
+            settings,
+            node,
+        }))
+    }
+}
+
+/// A view to answer a read from. Replies that it makes carry the headers that describe the view.
+pub(super) struct ReadReply {
+    pub(super) view: Arc<View>,
+    staleness_ms: Option<u64>,
+}
+
+impl ReadReply {
+    /// A JSON reply.
+    pub(super) fn json(&self, body: &impl Serialize) -> Response {
+        self.with_headers(json_reply(StatusCode::OK, body))
+    }
+
+    /// Adds the headers that describe the view.
+    pub(super) fn with_headers(&self, mut response: Response) -> Response {
+        let headers = response.headers_mut();
+        headers.insert(header::INDEX, HeaderValue::from(self.view.index()));
+        if let Some(staleness_ms) = self.staleness_ms {
+            headers.insert(header::STALENESS_MS, HeaderValue::from(staleness_ms));
+        }
+        response
+    }
+
+    /// An error that follows from the view, such as a missing item.
+    pub(super) fn error(&self, error: ApiError) -> Response {
+        self.with_headers(error.into_response())
+    }
+}
+
+/// Reads.
+impl Api {
+    /// Returns a view with the requested freshness, within the configured request timeout.
+    pub(super) async fn read(&self, freshness: Freshness) -> Result<ReadReply, ApiError> {
+        self.read_until(freshness, Instant::now() + self.settings.request_timeout).await
+    }
+
+    /// Returns a view with the requested freshness, or an error at the deadline.
+    pub(super) async fn read_until(
+        &self,
+        freshness: Freshness,
+        deadline: Instant,
+    ) -> Result<ReadReply, ApiError> {
+        // Taken before the view, which can only be newer: the reported staleness is an upper bound.
+        let staleness = self.node.staleness();
+        let view = match freshness {
+            Freshness::AtIndex(index) => self.read_at(index, deadline).await?,
+            Freshness::Linearizable | Freshness::Stale(_) => self
+                .node
+                .read(freshness, remaining(deadline))
+                .await
+                .map_err(|error| read_error(&error, freshness))?,
+        };
+        let staleness_ms = match freshness {
+            Freshness::Stale(_) => {
+                let staleness = staleness.or_else(|| self.node.staleness());
+                let millis = staleness.map(|s| s.as_millis());
+                millis.map(|ms| u64::try_from(ms).unwrap_or(u64::MAX))
+            }
+            Freshness::Linearizable | Freshness::AtIndex(_) => None,
+        };
+        Ok(ReadReply { view, staleness_ms })
+    }
+
+    /// Returns a view that includes an index which the client names.
+    ///
+    /// A replica that has not applied the index also asks for the read index. No member has ever
+    /// shown an index above that one, so a greater index does not exist: the request is refused
+    /// instead of waiting for it.
+    pub(super) async fn read_at(
+        &self,
+        index: LogIndex,
+        deadline: Instant,
+    ) -> Result<Arc<View>, ApiError> {
+        let timeout = remaining(deadline);
+        let at_index = Freshness::AtIndex(index);
+        let mut reached = pin!(self.node.read(at_index, timeout));
+        let confirmed = tokio::select! {
+            biased;
+            reached = &mut reached => {
+                return reached.map_err(|error| read_error(&error, at_index));
+            }
+            confirmed = self.node.read(Freshness::Linearizable, timeout) => confirmed,
+        };
+        match confirmed {
+            Ok(view) if view.index() < index => {
+                let last = view.index();
+                let detail = format!(
+                    "The log ends at index {last}; the request names index {index}, which does not \
+                     exist in this store. Read again without an index, and continue from the \
+                     Pygmy-Index of that reply."
+                );
+                Err(ApiError::new(Code::IndexAhead, detail).index(last))
+            }
+            Ok(view) => Ok(view),
+            // Without a leader the replica may still learn that the index is committed.
+            Err(_) => reached.await.map_err(|error| read_error(&error, at_index)),
+        }
+    }
+}
+
+/// Writes.
+impl Api {
+    /// Writes one command under the request's idempotency key.
+    pub(super) async fn write(
+        &self,
+        headers: &HeaderMap,
+        command: Command,
+    ) -> Result<Reply, ApiError> {
+        let key = idempotency_key(headers).map_err(not_applied)?;
+        let claim = key.map(|key| KeyClaim::new(&key, &command));
+        self.write_claimed(headers, claim, command).await
+    }
+
+    /// Writes one command under this claim, within the timeout that the request asks for.
+    pub(super) async fn write_claimed(
+        &self,
+        headers: &HeaderMap,
+        claim: Option<KeyClaim>,
+        command: Command,
+    ) -> Result<Reply, ApiError> {
+        let timeout = self.timeout(headers).map_err(not_applied)?;
+        self.write_within(claim, command, timeout).await
+    }
+
+    /// Writes one command and waits for its outcome. Every write of a single command comes here.
+    pub(super) async fn write_within(
+        &self,
+        claim: Option<KeyClaim>,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Reply, ApiError> {
+        self.refuse_in_maintenance(claim.as_ref(), &command)?;
+        let written = self.node.write(claim, command, timeout).await;
+        written.map_err(|error| write_error(&error))
+    }
+
+    /// Writes several commands, each with its claim, as separate log entries that are in flight
+    /// together.
+    pub(super) async fn write_many(
+        &self,
+        headers: &HeaderMap,
+        commands: Vec<(Option<KeyClaim>, Command)>,
+    ) -> Result<Vec<Reply>, ApiError> {
+        let timeout = self.timeout(headers).map_err(not_applied)?;
+        for (claim, command) in &commands {
+            self.refuse_in_maintenance(claim.as_ref(), command)?;
+        }
+        let written = self.node.write_many(commands, timeout).await;
+        written.map_err(|error| write_error(&error))
+    }
+
+    /// The timeout of a write: the configured one, or the request's if that is shorter.
+    pub(super) fn timeout(&self, headers: &HeaderMap) -> Result<Duration, ApiError> {
+        timeout(headers, self.settings.request_timeout)
+    }
+
+    /// Refuses new writes during maintenance without a log entry. A request with a key may repeat
+    /// an earlier one, whose reply is in the log's state only: applying the entry decides.
+    fn refuse_in_maintenance(
+        &self,
+        claim: Option<&KeyClaim>,
+        command: &Command,
+    ) -> Result<(), ApiError> {
+        let has_key = claim.is_some()
+            || match command {
+                Command::PlaceOrders(batch) => batch.orders.iter().any(|one| one.key.is_some()),
+                _ => false,
+            };
+        match has_key
+            || command.is_allowed_in_maintenance()
+            || !self.node.view().state.maintenance()
+        {
+            true => Ok(()),
+            false => Err(rejection(&Rejection::Maintenance)),
+        }
+    }
+}
+
+/// The time left until a deadline.
+pub(super) fn remaining(deadline: Instant) -> Duration {
+    deadline.saturating_duration_since(Instant::now())
+}

@@ -1,0 +1,97 @@
+// One item: its stock, reservations, ledger and prices.
+
+import { find, get, list } from "./api.js";
+import { chart } from "./chart.js";
+import { button, card, facts, h, heading, link, patch, stats, table } from "./dom.js";
+import { money, number, signed, time } from "./format.js";
+import { follow } from "./live.js";
+import { reservationsOf, reserve } from "./reservations.js";
+import { buy } from "./shop.js";
+import { stockActions } from "./stock.js";
+
+const PAGE_ROWS = 50;
+
+/** Adds the stock after each row, backwards from the present. Owed units count as negative. */
+function withBalance(item, rows) {
+  let balance = item.available + item.reserved - (item.backordered ?? 0);
+  return rows.map((row) => {
+    // The ledger was read after the item, and can be ahead of it.
+    if (row.index > item.version) return row;
+    const after = balance;
+    balance -= row.delta;
+    return { ...row, balance: after };
+  });
+}
+
+/** A chart of a value that holds until its next change. */
+function steps(name, changes, format) {
+  const points = changes.map(([at, value]) => [Date.parse(at), value]);
+  const last = points.at(-1);
+  if (last) points.push([Math.max(Date.now(), last[0]), last[1]]);
+  return card(`${name} over time`, chart([{ name, points }], { format, isStepped: true }));
+}
+
+const ledgerTable = (rows) =>
+  table("Ledger", rows, [
+    ["Time", (row) => time(row.at)],
+    ["Reason", (row) => row.reason],
+    ["Order", (row) => row.order && link(`/orders/${row.order}`, `Order ${row.order}`)],
+    ["Reference", (row) => row.reference],
+    ["Change", (row) => signed(row.delta), "right"],
+    ["Stock", (row) => ("balance" in row ? number(row.balance) : null), "right"],
+  ]);
+
+export function page({ id, signal }) {
+  const view = h("div.stack");
+  const path = `/v1/items/${id}`;
+  let wanted = PAGE_ROWS;
+  const showMore = () => {
+    wanted += PAGE_ROWS;
+    refresh();
+  };
+
+  const refresh = follow(signal, async (signal) => {
+    const item = await find(path, signal);
+    if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
+    const [ledger, history, { currency }, reservations] = await Promise.all([
+      list(`${path}/ledger`, "rows", {}, wanted, signal),
+      get(`${path}/prices`, {}, signal),
+      get("/v1/policy/currency", {}, signal),
+      reservationsOf(item, signal),
+    ]);
+    const rows = withBalance(item, ledger.rows);
+    const amount = (cents) => money(cents, currency);
+    const balances = rows
+      .filter((row) => "balance" in row)
+      .map((row) => [row.at, row.balance])
+      .reverse();
+    const prices = history.prices.map((price) => [price.from, price.price_cents]);
+    patch(
+      view,
+      heading(
+        item.title,
+        [item.topic, `Item ${id}`, item.sku].filter(Boolean).join(" · "),
+        button("Reserve", () => reserve(item)),
+        button("Buy", () => buy(item, currency), { primary: true }),
+      ),
+      stats({
+        Price: amount(item.price_cents),
+        "Lowest in 30 days": amount(history.lowest_30_days_cents),
+        "In stock": number(item.stock),
+        Reserved: number(item.reserved),
+        Available: number(item.available),
+        Backordered: item.backordered,
+      }),
+      h("div.columns", steps("Stock", balances, number), steps("Price", prices, amount)),
+      reservations,
+      item.metadata && card("Metadata", facts(item.metadata)),
+      card(
+        "Ledger",
+        h("div.row", stockActions(item, currency)),
+        ledgerTable(rows),
+        ledger.hasMore && button("Show more", showMore),
+      ),
+    );
+  });
+  return view;
+}

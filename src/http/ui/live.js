@@ -1,0 +1,69 @@
+// Keeps a page up to date, and says so when it is not.
+
+import { get } from "./api.js";
+import { h, patch } from "./dom.js";
+
+/** The shortest time between two updates that changes of the store cause. */
+const THROTTLE_MS = 400;
+const RETRY_MS = 500;
+/** Short, because a server that shuts down waits for its requests. */
+const LONG_POLL_MS = 1000;
+/** After this many long polls without a change, a read checks that the store has a quorum. */
+const IDLE_POLLS_MAX = 10;
+
+/** Shows why the page is not up to date, or with null that it is. */
+export function showConnection(problem) {
+  const isInvalid = [400, 422].includes(problem?.status);
+  const prefix = isInvalid ? "" : "This page is not up to date, and keeps trying. ";
+  patch(
+    document.querySelector("#connection"),
+    problem && h("p.note.warn", prefix, problem.message),
+  );
+}
+
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+/**
+ * Calls `step` with pauses until the page is left. Returns a function that aborts the current step
+ * and starts the next one at once, so that a slow reply never replaces a newer one.
+ */
+export function poll(page, pauseMs, step) {
+  let current;
+  async function restart() {
+    current?.abort();
+    current = new AbortController();
+    const signal = AbortSignal.any([page, current.signal]);
+    // A hidden tab holds no connection: a browser has only six for each server.
+    while (!signal.aborted && !document.hidden) {
+      try {
+        await step(signal);
+        if (!signal.aborted) showConnection(null);
+        await sleep(pauseMs);
+      } catch (problem) {
+        if (!signal.aborted) showConnection(problem);
+        await sleep(RETRY_MS);
+      }
+    }
+  }
+  document.addEventListener("visibilitychange", restart, { signal: page });
+  document.addEventListener("written", restart, { signal: page });
+  queueMicrotask(restart);
+  return restart;
+}
+
+/**
+ * Like `poll`, but calls `load` after changes of the store. It uses a long poll, because a live
+ * feed would deliver each of thousands of changes a second.
+ */
+export function follow(page, load) {
+  return poll(page, THROTTLE_MS, async (signal) => {
+    // The position is read first, so that no change during `load` is missed.
+    const { next_after: after } = await get("/v1/changes", {}, signal);
+    await load(signal);
+    showConnection(null);
+    for (let polls = 0; polls < IDLE_POLLS_MAX; polls++) {
+      const next = await get("/v1/changes", { after, limit: 1, wait_ms: LONG_POLL_MS }, signal);
+      if (next.next_after !== after) break;
+    }
+  });
+}

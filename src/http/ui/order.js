@@ -1,0 +1,144 @@
+// One order with its history, and its cancellation and returns.
+
+import { find, prepare } from "./api.js";
+import { ask, units } from "./dialog.js";
+import {
+  badge,
+  button,
+  card,
+  checkbox,
+  facts,
+  field,
+  h,
+  heading,
+  link,
+  patch,
+  table,
+} from "./dom.js";
+import { money, number, time } from "./format.js";
+import { follow } from "./live.js";
+
+const kept = (line) => line.quantity - (line.returned ?? 0);
+
+export function status(order) {
+  if (order.status === "cancelled") return badge("Cancelled", "bad");
+  if (!order.returns?.length) return badge("Placed", "good");
+  return badge(order.lines.some(kept) ? "Partly returned" : "Returned", "warn");
+}
+
+function cancel({ id }) {
+  ask({
+    action: "Cancel order",
+    subject: `number ${id}`,
+    hint: "Its units return to the stock. This cannot be undone.",
+    fields: field("Reason (optional)", "reason"),
+    request: (values) => prepare("POST", `/v1/orders/${id}/cancel`, values),
+    done: () => `Order ${id} is cancelled.`,
+  });
+}
+
+function returnUnits(order, line) {
+  ask({
+    action: "Return",
+    subject: line.title,
+    hint: "The store records the refund, and does not pay it.",
+    fields: [
+      units("Quantity", "quantity", { max: kept(line) }),
+      field("Reason (optional)", "reason"),
+      checkbox("Put the units back into the stock", "restock", true),
+    ],
+    request: ({ quantity, reason, restock }) =>
+      prepare("POST", `/v1/orders/${order.id}/return`, {
+        lines: [{ item: BigInt(line.item), quantity: Number(quantity) }],
+        restock: Boolean(restock),
+        reason,
+      }),
+    done: ({ refunded_cents = 0, currency }) =>
+      `The return is recorded. All refunds of the order: ${money(refunded_cents, currency)}.`,
+  });
+}
+
+function timeline(order) {
+  const event = (at, title, ...details) =>
+    h(
+      "li",
+      h("strong", title),
+      " ",
+      h("span.muted", time(at)),
+      h("p", details.filter(Boolean).join(" · ")),
+    );
+  const describe = ({ item, quantity }) =>
+    `${quantity} × ${order.lines.find((line) => line.item === item).title}`;
+  return h(
+    "ol.timeline",
+    event(order.placed_at, "Placed", order.reservation && `From reservation ${order.reservation}`),
+    order.returns?.map((one) =>
+      event(
+        one.returned_at,
+        "Returned",
+        ...one.lines.map(describe),
+        one.restock ? "restocked" : "written off",
+        `refund ${money(one.refund_cents, order.currency)}`,
+        one.reason,
+      ),
+    ),
+    order.cancelled_at && event(order.cancelled_at, "Cancelled", order.cancel_reason),
+  );
+}
+
+function render(order) {
+  const amount = (cents) => money(cents, order.currency);
+  const unlessZero = (cents) => (cents ? amount(cents) : null);
+  const total = (line) => line.total_cents ?? BigInt(line.quantity) * BigInt(line.unit_price_cents);
+  const isOpen = order.status === "placed";
+  const action = (line) =>
+    isOpen &&
+    kept(line) > 0 &&
+    button("Return", () => returnUnits(order, line), { about: line.title });
+  return [
+    heading(
+      `Order ${order.id}`,
+      status(order),
+      isOpen && button("Cancel order", () => cancel(order)),
+    ),
+    card(
+      "Lines",
+      table("Lines", order.lines, [
+        ["Item", (line) => link(`/items/${line.item}`, line.title), "wide"],
+        ["Quantity", (line) => number(line.quantity), "right"],
+        ["Returned", (line) => line.returned, "right"],
+        ["Price", (line) => amount(line.unit_price_cents), "right"],
+        ["Discount", (line) => unlessZero(line.discount_cents), "right"],
+        ["Total", (line) => amount(total(line)), "right"],
+        ["Actions", action, "right"],
+      ]),
+    ),
+    h(
+      "div.columns",
+      card("History", timeline(order)),
+      card(
+        "Details",
+        facts({
+          Customer: order.customer,
+          Reference: order.reference,
+          Label: order.label,
+          Discount: unlessZero(order.discount_cents),
+          Shipping: unlessZero(order.shipping_cents),
+          [order.tax_included ? "Included tax" : "Tax"]: unlessZero(order.tax_cents),
+          Total: amount(order.total_cents),
+          Refunded: unlessZero(order.refunded_cents),
+        }),
+      ),
+    ),
+    order.metadata && card("Metadata", facts(order.metadata)),
+  ];
+}
+
+export function page({ id, signal }) {
+  const view = h("div.stack");
+  follow(signal, async (signal) => {
+    const order = await find(`/v1/orders/${id}`, signal);
+    patch(view, order ? render(order) : heading(`Order ${id}`, "This order does not exist."));
+  });
+  return view;
+}

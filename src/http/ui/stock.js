@@ -1,0 +1,120 @@
+// The stock page: deliveries, counts, write-offs, prices, import and export.
+
+import { prepare, url } from "./api.js";
+import { availability, catalog } from "./catalog.js";
+import { ask, units } from "./dialog.js";
+import {
+  button,
+  card,
+  field,
+  filters,
+  h,
+  heading,
+  link,
+  patch,
+  select,
+  table,
+  valuesOf,
+} from "./dom.js";
+import { AMOUNT, count, money, number, toCents } from "./format.js";
+import { importer } from "./import.js";
+
+const MOVEMENTS = [
+  {
+    action: "Receive",
+    label: "Received units",
+    min: 1,
+    body: (n) => ({ delta: n, reason: "received" }),
+  },
+  { action: "Count", label: "Counted units", min: 0, body: (n) => ({ set: n, reason: "count" }) },
+  {
+    action: "Write off",
+    label: "Damaged units",
+    min: 1,
+    body: (n) => ({ delta: -n, reason: "damaged" }),
+  },
+];
+
+/** The forms of an export, with their parameters. */
+const EXPORTS = {
+  "Spreadsheet (1.50)": { format: "csv", for: "spreadsheet" },
+  "Spreadsheet (1,50)": { format: "csv", for: "spreadsheet", decimal: "comma" },
+  "Exact CSV": { format: "csv" },
+  NDJSON: { format: "ndjson" },
+};
+
+function move(item, { action, label, min, body }) {
+  ask({
+    action,
+    subject: item.title,
+    hint: `${number(item.stock)} in stock, ${number(item.reserved)} reserved`,
+    fields: [
+      units(label, "quantity", { min, value: null }),
+      field("Reference (optional)", "reference"),
+    ],
+    request: ({ quantity, reference }) =>
+      prepare("POST", `/v1/items/${item.id}/stock`, { ...body(Number(quantity)), reference }),
+    done: ({ title, stock }) => `“${title}” has ${count(stock, "unit")} in stock.`,
+  });
+}
+
+function setPrice(item, currency) {
+  ask({
+    action: "Set price",
+    subject: item.title,
+    hint: `It costs ${money(item.price_cents, currency)} now.`,
+    fields: field("New price", "price", {
+      required: true,
+      inputmode: "decimal",
+      pattern: AMOUNT,
+      title: "An amount such as 12.50",
+    }),
+    request: ({ price }) =>
+      prepare("PATCH", `/v1/items/${item.id}`, { price_cents: toCents(price) }),
+    done: ({ title, price_cents }) => `“${title}” costs ${money(price_cents, currency)}.`,
+  });
+}
+
+export function stockActions(item, currency) {
+  const about = item.title;
+  return [
+    MOVEMENTS.map((movement) => button(movement.action, () => move(item, movement), { about })),
+    button("Set price", () => setPrice(item, currency), { about }),
+  ];
+}
+
+function exporter() {
+  const names = Object.fromEntries(Object.keys(EXPORTS).map((name) => [name, name]));
+  const links = h("div.row");
+  const download = (what) => {
+    const href = url("/v1/export", { what, ...EXPORTS[valuesOf(form).kind] });
+    return h("a.button", { href, download: true }, `Export ${what}`);
+  };
+  const update = () => patch(links, download("items"), download("orders"));
+  const form = filters(update, select("Format", "kind", names));
+  update();
+  return card("Export", form, links);
+}
+
+const render = (items, currency) =>
+  h(
+    "div.card",
+    table("Items", items, [
+      ["Item", (item) => link(`/items/${item.id}`, item.title), "wide"],
+      ["Price", (item) => money(item.price_cents, currency), "right"],
+      ["Stock", (item) => number(item.stock), "right"],
+      ["Reserved", (item) => number(item.reserved), "right"],
+      ["Status", availability],
+      ["Actions", (item) => h("div.row.end", stockActions(item, currency)), "right"],
+    ]),
+  );
+
+export function page(context) {
+  const { chooser, preview } = importer(context.signal);
+  return [
+    heading("Stock", "Deliveries, counts, prices and files."),
+    h("div.columns", chooser, exporter()),
+    preview,
+    catalog("/stock", context, render),
+  ];
+}

@@ -1,0 +1,85 @@
+// Sends a write and reports its outcome: applied, refused, or unknown with a safe retry.
+
+import { button, h, patch } from "./dom.js";
+
+/** The statuses of refusals that the store records under the idempotency key. */
+const RECORDED = [404, 409, 412];
+
+const notices = document.querySelector("#notices");
+/** The writes in flight or with an unknown outcome. Their keys exist only in this page. */
+const unsettled = new Set();
+
+addEventListener("beforeunload", (event) => {
+  if (unsettled.size) event.preventDefault();
+});
+
+/**
+ * `attempt.send` is from `prepare`, `attempt.name` names the write, and `attempt.done` describes
+ * its reply. Returns the text of a refusal, which the caller shows.
+ */
+export async function write(attempt) {
+  unsettled.add(attempt);
+  try {
+    notify("good", attempt.done(await attempt.send()));
+    document.dispatchEvent(new Event("written"));
+  } catch (problem) {
+    if (problem.outcome === "applied") {
+      notify("good", `${attempt.name}: done. ${problem.message}`);
+    } else if (isRefused(attempt, problem)) {
+      unsettled.delete(attempt);
+      return `${problem.message} Nothing was changed.`;
+    } else {
+      return offerRetry(attempt, problem);
+    }
+  }
+  unsettled.delete(attempt);
+}
+
+/** A retry that did not reach the log says nothing about the earlier attempt. */
+function isRefused(attempt, problem) {
+  return (
+    problem.outcome === "not_applied" && (!attempt.isRetry || RECORDED.includes(problem.status))
+  );
+}
+
+function offerRetry(attempt, problem) {
+  const notice = h("div.notice.warn", { role: "alert" });
+  const retry = async () => {
+    patch(notice, h("p", `${attempt.name}: retrying…`));
+    attempt.isRetry = true;
+    const refusal = await write(attempt);
+    notice.remove();
+    if (refusal) notify("bad", `${attempt.name}: ${refusal}`);
+  };
+  const dismiss = () => {
+    unsettled.delete(attempt);
+    notice.remove();
+  };
+  patch(
+    notice,
+    h(
+      "p",
+      h("strong", `The outcome is ${attempt.isRetry ? "still " : ""}unknown. `),
+      `“${attempt.name}” may or may not have happened (${problem.title ?? "No reply"}). `,
+      "Do not enter it again: a retry from here applies it at most once, and shows the result.",
+    ),
+    button("Retry safely", retry, { primary: true }),
+    button("Dismiss", dismiss),
+  );
+  notices.append(notice);
+  // After the dialog has closed and returned the focus.
+  setTimeout(() => notice.querySelector("button")?.focus());
+}
+
+/** Replaces the last success. Other notices stay until they are dismissed. */
+export function notify(tone, message) {
+  notices.querySelector(".good")?.remove();
+  const notice = h(
+    `div.notice.${tone}`,
+    h("p", message),
+    button("Dismiss", () => notice.remove()),
+  );
+  notices.append(notice);
+}
+
+addEventListener("hashchange", () => notices.querySelector(".good")?.remove());

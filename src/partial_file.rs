@@ -1,0 +1,78 @@
+//! A file that appears under its name after it is complete. Until then, a file that exists there
+//! stays as it is.
+
+use std::{
+    fs::{self, File, TryLockError},
+    io,
+    path::{Path, PathBuf},
+};
+
+/// Why a file was not written.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FileError {
+    /// The path cannot be that of a file.
+    #[error("{} is not the name of a file", .0.display())]
+    Name(PathBuf),
+    /// An operation failed.
+    #[error("{0}")]
+    Failed(String),
+}
+
+pub(crate) fn cannot(action: &str, file: &Path, error: &io::Error) -> FileError {
+    FileError::Failed(format!("cannot {action} {}: {error}", file.display()))
+}
+
+/// A temporary file in the directory of the final one. It is removed unless it is committed.
+pub(crate) struct Partial {
+    pub(crate) out: File,
+    pub(crate) path: PathBuf,
+    file: PathBuf,
+    committed: bool,
+}
+
+impl Partial {
+    /// `content` names what the file holds, for messages.
+    pub(crate) fn create(file: &Path, content: &str) -> Result<Self, FileError> {
+        let Some(name) = file.file_name() else {
+            return Err(FileError::Name(file.to_owned()));
+        };
+        let mut name = name.to_owned();
+        name.push(".partial");
+        let path = file.with_file_name(name);
+        // The file is truncated only after it is locked, because another process may write to it.
+        let out = File::options().write(true).create(true).truncate(false).open(&path);
+        let out = out.map_err(|error| cannot("write", &path, &error))?;
+        match out.try_lock() {
+            Ok(()) => {}
+            Err(TryLockError::WouldBlock) => {
+                let path = path.display();
+                return Err(FileError::Failed(format!(
+                    "another {content} is being written to {path}; wait until it is complete"
+                )));
+            }
+            Err(TryLockError::Error(error)) => return Err(cannot("lock", &path, &error)),
+        }
+        out.set_len(0).map_err(|error| cannot("write", &path, &error))?;
+        Ok(Self { out, path, file: file.to_owned(), committed: false })
+    }
+
+    /// Syncs the file and moves it to its final name.
+    pub(crate) fn commit(mut self) -> Result<(), FileError> {
+        self.out.sync_all().map_err(|error| cannot("sync", &self.path, &error))?;
+        fs::rename(&self.path, &self.file).map_err(|error| cannot("write", &self.file, &error))?;
+        self.committed = true;
+        let dir = self.file.parent().filter(|dir| !dir.as_os_str().is_empty());
+        let dir = dir.unwrap_or(Path::new("."));
+        let synced = File::open(dir).and_then(|dir| dir.sync_all());
+        synced.map_err(|error| cannot("sync", dir, &error))
+    }
+}
+
+impl Drop for Partial {
+    fn drop(&mut self) {
+        if !self.committed {
+            // Best effort: the next file with this name truncates it.
+            let _ = fs::remove_file(&self.path);
+        }
+    }
+}

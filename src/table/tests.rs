@@ -1,0 +1,515 @@
+//! Whole files, as spreadsheets and shops write them.
+
+use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+
+use super::{input::tests::gzip, xlsx::tests::workbook, *};
+
+const ROW_BYTES_MAX: usize = 64 * 1024;
+
+fn options() -> Options {
+    Options::new(false, 1 << 30, ROW_BYTES_MAX)
+}
+
+/// The rows and notes of a file that arrives in chunks of this size.
+fn read_chunks(
+    file: &[u8],
+    options: Options,
+    size: usize,
+) -> Result<(Vec<Row>, Vec<String>), Refusal> {
+    let mut sample = Sample::new(options, None);
+    let mut chunks = file.chunks(size);
+    let mut is_complete = false;
+    while !is_complete {
+        match chunks.next() {
+            Some(chunk) => is_complete = sample.push(chunk)?,
+            None => {
+                sample.end()?;
+                break;
+            }
+        }
+    }
+    let mut reader = sample.open()?;
+    let mut rows = Vec::new();
+    for chunk in chunks {
+        reader.push(chunk);
+        while let Some(row) = reader.next()? {
+            rows.push(row);
+        }
+    }
+    reader.end();
+    while let Some(row) = reader.next()? {
+        rows.push(row);
+    }
+    Ok((rows, reader.notes()))
+}
+
+fn read(file: &[u8], options: Options) -> Result<(Vec<Row>, Vec<String>), Refusal> {
+    read_chunks(file, options, file.len().max(1))
+}
+
+/// Each row as text: its line, and its values or its fault.
+fn shown(rows: &[Row]) -> Vec<String> {
+    let show = |row: &Row| {
+        let content = match &row.content {
+            Ok(Content::Json(json)) => String::from_utf8_lossy(json).into_owned(),
+            Ok(Content::Item(item)) => {
+                let number = |number: Option<u64>| number.map_or("-".into(), |n| n.to_string());
+                let text = |text: &Option<String>| text.clone().unwrap_or("-".into());
+                [
+                    number(item.id),
+                    text(&item.title),
+                    text(&item.topic),
+                    number(item.price_cents),
+                    number(item.stock),
+                    text(&item.sku),
+                ]
+                .join("|")
+            }
+            Err(fault) => format!("{}: {}", fault.column, fault.detail),
+        };
+        format!("{} {content}", row.line)
+    };
+    rows.iter().map(show).collect()
+}
+
+fn expect_rows(file: &[u8], expected: &[&str]) {
+    let (rows, _) = read(file, options())
+        .unwrap_or_else(|refusal| panic!("{}: {refusal:?}", String::from_utf8_lossy(file)));
+    let found = shown(&rows);
+    assert_eq!(found.len(), expected.len(), "{found:?}");
+    for (found, expected) in found.iter().zip(expected) {
+        // The end of a message can be left out.
+        let is_equal = found == expected
+            || expected.strip_suffix("...").is_some_and(|start| found.starts_with(start));
+        assert!(is_equal, "{found:?} instead of {expected:?}");
+    }
+}
+
+fn utf_16(text: &str) -> Vec<u8> {
+    "\u{feff}".encode_utf16().chain(text.encode_utf16()).flat_map(u16::to_le_bytes).collect()
+}
+
+#[test]
+fn files_of_spreadsheets_are_read() {
+    let two = ["2 101|Alpha|Misc|100|5|-", "3 102|Beta|Misc|200|5|-"];
+    expect_rows(
+        b"id,title,topic,price_cents,stock\r101,Alpha,Misc,100,5\r102,Beta,Misc,200,5\r",
+        &two,
+    );
+    expect_rows(
+        b"id,title,topic,price_cents,stock\n101,Alpha,Misc,100,5\r102,Beta,Misc,200,5\n",
+        &two,
+    );
+    expect_rows(
+        b"ItemNumber,Title,Topic,Cost,Stock\n101, \"Alpha\", \"Misc\", 1.00, 5\n102,\" B\",M,2,\n",
+        &["2 101|Alpha|Misc|100|5|-", "3 102| B|M|200|-|-"],
+    );
+    let german =
+        "ItemNumber;Title;Topic;Cost;Stock\r\n101;Café für Anfänger;Kochen;1.012,50;1.040\r\n";
+    let read_german = ["2 101|Café für Anfänger|Kochen|101250|1040|-"];
+    expect_rows(german.as_bytes(), &read_german);
+    expect_rows(format!("\u{feff}{german}").as_bytes(), &read_german);
+    expect_rows(&encoding_rs::WINDOWS_1252.encode(german).0, &read_german);
+    expect_rows(&utf_16(&german.replace(';', "\t")), &read_german);
+    expect_rows(&gzip(german.as_bytes()), &read_german);
+    expect_rows(
+        "Our prices,,,,\n,,,,\nTITLE,id,Category,Price (EUR),,SKU\n\
+         Tea,7,Drinks,\"9,90 €\",,00042\n,,,,,\n"
+            .as_bytes(),
+        &["4 7|Tea|Drinks|990|-|00042"],
+    );
+}
+
+#[test]
+fn exports_of_other_shops_are_read() {
+    expect_rows(
+        b"ID,Type,SKU,Name,Published,\"In stock?\",Stock,\"Sale price\",\"Regular price\",\
+          Categories,Parent\n\
+          44,simple,woo-mug,\"Blue mug\",1,1,25,,9.5,\"Kitchen > Mugs\",\n\
+          50,variable,shirt,Shirt,1,1,,,,Clothes,\n\
+          51,variation,shirt-s,\"Shirt - S\",1,1,3,,8.25,,shirt\n\
+          52,simple,'+5,'-5 % mug,1,1,3,,8,Kitchen,\n",
+        &[
+            "2 44|Blue mug|Kitchen > Mugs|950|25|woo-mug",
+            "4 51|Shirt - S|Clothes|825|3|shirt-s",
+            "5 52|-5 % mug|Kitchen|800|3|+5",
+        ],
+    );
+    // Without the numbers of the other shop, and with a product that is named by its own.
+    let file = b"ID,Type,SKU,Name,Stock,\"Sale price\",\"Regular price\",Categories,Parent\n\
+                 50,variable,,Shirt,,,,Clothes,\n\
+                 51,variation,shirt-s,\"Shirt - S\",,7,8.25,,id:50\n";
+    let map = ColumnMap::parse("ID=").unwrap();
+    let (rows, notes) = read(file, Options { map, ..options() }).unwrap();
+    assert_eq!(shown(&rows), ["3 -|Shirt - S|Clothes|825|-|shirt-s"]);
+    for (note, start) in notes.iter().zip(["1 products were", "1 products have", "1 rows have"]) {
+        assert!(note.starts_with(start), "{notes:?}");
+    }
+    assert_eq!(notes.len(), 3, "{notes:?}");
+    expect_rows(
+        b"Handle,Title,Body (HTML),Type,Option1 Name,Option1 Value,Variant SKU,\
+          Variant Inventory Qty,Variant Price,Image Src\n\
+          cap,Cap,\"<p>A\nhat</p>\",Hats,Title,Default Title,CAP,4,15.00,1.jpg\n\
+          cap,,,,,,,,,2.jpg\n\
+          shirt,Shirt,,Clothes,Size,S,SH-S,1,20.00,\n\
+          shirt,,,,,M,SH-M,2,21.00,\n",
+        &[
+            "2 -|Cap|Hats|1500|4|CAP",
+            "5 -|Shirt - S|Clothes|2000|1|SH-S",
+            "6 -|Shirt - M|Clothes|2100|2|SH-M",
+        ],
+    );
+    let map = ColumnMap::parse("Nr=id,Was=title,Wo=topic,VK=price,Notiz=").unwrap();
+    let (rows, notes) =
+        read(b"Nr;Was;Wo;VK;Notiz\n1;a;b;2,50;x\n", Options { map, ..options() }).unwrap();
+    assert_eq!(shown(&rows), ["2 1|a|b|250|-|-"]);
+    assert_eq!(notes, ["These columns were left out: Notiz."]);
+}
+
+#[test]
+fn unclear_rows_are_refused_with_cause() {
+    let head = "id,title,topic,price,stock\n";
+    let file = format!(
+        "{head}101,\"12\\\" ruler\",Misc,1.00,5\n102,\"Beta\"x,Misc,1.00,5\n\
+         103,\"Gamma,Misc,3.00,5\n104,\"Delta\",Misc,3.00,5\n105,\"Oak\nchair\",Misc,1,1\n\
+         1.23E+12,Zeta,Misc,1,1\n107,Eta,Misc\n108,Theta,Misc,1,1,extra\n109,Iota,Misc,n/a,1\n"
+    );
+    expect_rows(
+        file.as_bytes(),
+        &[
+            "2 : has text after a closing quote: \"ruler\\\",Misc,1.00,5\"...",
+            "3 : has text after a closing quote: \"x,Misc,1.00,5\"; a quote within a quoted \
+             cell is written twice",
+            "4 : a quote opens on line 4 and closes on line 5; one may be missing...",
+            "6 title: continues over 2 lines; a quote may be missing...",
+            "8 id: a spreadsheet has shortened the number to \"1.23E+12\"...",
+            "9 : has 3 fields instead of 5",
+            "10 : has 6 fields instead of 5",
+            "11 price: \"n/a\" is not a number",
+        ],
+    );
+    expect_rows(
+        b"sku,title,topic,price\n4.00638E+12,a,b,2\n",
+        &["2 sku: \"4.00638E+12\" is a long number..."],
+    );
+    expect_rows(
+        format!("{head}1,a,b,1.234,1\n").as_bytes(),
+        &["2 price: \"1.234\" can mean 1234 or 1.234..."],
+    );
+    expect_rows(
+        b"id;title;topic;price;;\n1;a;b;2;;\n2;a;b;2;;x\n",
+        &["2 1|a|b|200|-|-", "3 : has \"x\" in column 6, which has no name..."],
+    );
+    expect_rows(
+        b"id,title,topic,price\n1,a,b,2\n2,\xcf\xf0\xe8\xe2\xe5\xf2,b,2\n",
+        &["2 1|a|b|200|-|-", "3 : is not UTF-8; save the file as \"CSV UTF-8\"..."],
+    );
+}
+
+#[test]
+fn unclear_files_are_refused_with_cause() {
+    for (file, cause) in [
+        (
+            b"id,title,topic,price_cents,stock\n1,a,b,9,5\n2,a,b,12.50,5\n".to_vec(),
+            "On line 3, price_cents is \"12.50\", but the column is in cents",
+        ),
+        (b"id,title,topic,price_cents\n1,a,b,2.499\n".to_vec(), "in cents"),
+        (b"".to_vec(), "is empty"),
+        (b"PK\x03\x04 and more".to_vec(), "damaged or cut off"),
+        (b"\xd0\xcf\x11\xe0 and more".to_vec(), "old Excel workbook"),
+        (gzip(b"id,title")[..15].to_vec(), "gzip file is damaged"),
+        (utf_16("id,title,topic,price")[..21].to_vec(), "not valid UTF-16LE"),
+        (b"[{\"id\":1},".to_vec(), "cut off"),
+        (b"color,size\n1,2\n".to_vec(), "\"color\" is unknown"),
+        (b"<table><tr><td>id</td></tr></table>".to_vec(), "a web page or XML"),
+    ] {
+        let refusal = read(&file, options()).expect_err(cause);
+        assert!(refusal.detail.contains(cause), "{refusal:?}");
+    }
+    let refusal = read(b"id=5", Options { is_json: true, ..options() }).unwrap_err();
+    assert!(refusal.detail.contains("not JSON"), "{refusal:?}");
+}
+
+/// A table that is longer than a sample, and more rows.
+fn long_table(more: &str) -> String {
+    let rows: String = (100..4000).map(|id| format!("{id};Title;Topic;{},50\n", id % 90)).collect();
+    assert!(rows.len() > SAMPLE_BYTES);
+    format!("id;title;topic;price\n{rows}{more}")
+}
+
+#[test]
+fn numbers_after_sample_decide_like_those_in_it() {
+    let (rows, _) = read(long_table("1;a;b;1.234\n").as_bytes(), options()).unwrap();
+    assert_eq!(shown(&rows).last().unwrap(), "3902 1|a|b|123400|-|-");
+
+    // Both marks occur, so 1.234 is unclear. If it was read before, the file is refused.
+    let unclear = long_table("1;a;b;12.50\n2;a;b;1.234\n");
+    let (rows, _) = read(unclear.as_bytes(), options()).unwrap();
+    assert!(shown(&rows)[3901].contains("can mean 1234 or 1.234"), "{:?}", rows.last());
+    let misread = long_table("1;a;b;1.234\n2;a;b;12.50\n");
+    let refusal = read(misread.as_bytes(), options()).unwrap_err();
+    assert!(refusal.detail.contains("On line 3903, another mark"), "{refusal:?}");
+    assert!(refusal.detail.contains("\"1.234\" on line 3902"), "{refusal:?}");
+    let decimal = Some(DecimalMark::Point);
+    assert!(read(misread.as_bytes(), Options { decimal, ..options() }).is_ok());
+
+    // The first rows have no other number with a mark.
+    let file = format!("id;title;topic;price\n1;a;b;1.234\n{}", "2;a;b;5\n".repeat(6000));
+    let (rows, _) = read(format!("{file}3;a;b;9,90\n4;a;b;1.234\n").as_bytes(), options()).unwrap();
+    let rows = shown(&rows);
+    assert!(rows[0].contains("can mean"), "{}", rows[0]);
+    assert!(rows.last().unwrap().ends_with("4|a|b|123400|-|-"), "{:?}", rows.last());
+}
+
+#[test]
+fn result_does_not_depend_on_chunks() {
+    // What decides the first price, or the encoding, follows after the sample.
+    let rows = "2;a;b;5\n".repeat(6000);
+    let late_mark = format!("id;title;topic;price\n1;a;b;1.234\n{rows}3;a;b;9,90\n");
+    let (western, _, _) = encoding_rs::WINDOWS_1252.encode("4;Crème brûlée à la carte;b;5\n");
+    let late_accents = [late_mark.as_bytes(), &western[..]].concat();
+    let packed = gzip(late_mark.as_bytes());
+    for file in [late_mark.as_bytes(), &packed, &late_accents] {
+        let expected = read(file, options());
+        for size in [999, SAMPLE_BYTES, SAMPLE_BYTES + 1] {
+            assert_eq!(read_chunks(file, options(), size), expected, "chunks of {size} bytes");
+        }
+    }
+}
+
+#[test]
+fn amounts_in_json_are_refused_as_cents() {
+    let row = |price: &str| format!("{{\"id\":1,\"price_cents\":{price}}}");
+    let (lines, values) = ((row("9") + "\n").repeat(2000), (row("9") + ",").repeat(2000));
+    assert!(lines.len() > SAMPLE_BYTES);
+    for file in [
+        format!("{}\n{}\n", row("9"), row("12.50")),
+        format!("[{},{}]", row("9"), row("\"12.50\"")),
+        format!("{lines}{}", row("12.50")),
+        format!("[{values}{}]", row("1250.0")),
+    ] {
+        let refusal = read(file.as_bytes(), options()).unwrap_err();
+        assert!(refusal.detail.contains("but it is in cents"), "{refusal:?}");
+    }
+}
+
+#[test]
+fn metadata_and_backorder_limit_are_read() {
+    let file = "id;Metadata;backorder_limit\n1;\"{\"\"size\"\":\"\"M\"\"}\";5\n2;;\n3;red;1\n";
+    let (rows, _) = read(file.as_bytes(), options()).unwrap();
+    let values = |row: &Row| match &row.content {
+        Ok(Content::Item(item)) => (item.metadata.clone(), item.backorder_limit),
+        other => panic!("{other:?}"),
+    };
+    let metadata: Metadata = [("size", "M")].into_iter().collect();
+    assert_eq!(values(&rows[0]), (Some(metadata), Some(5)));
+    assert_eq!(values(&rows[1]), (None, None));
+    assert!(shown(&rows)[2].contains("Metadata: is not a JSON object of strings"), "{rows:?}");
+}
+
+#[test]
+fn end_of_cut_file_is_reported() {
+    let head = "id,title,topic,price,stock\n1,a,b,2,5\n";
+    let first = "2 1|a|b|200|5|-";
+    for (end, fault) in [
+        ("2,Long ti", "3 : has 2 fields instead of 5; the file ends here and may be cut off"),
+        ("2,\"Long ti", "3 : has a quote that opens a cell and never closes it; the file ends..."),
+        ("2,Long\n", "3 : has 2 fields instead of 5"),
+    ] {
+        expect_rows(format!("{head}{end}").as_bytes(), &[first, fault]);
+    }
+}
+
+#[test]
+fn client_decides_what_file_leaves_open() {
+    let file = b"id;title;topic;price\n1;\xe8;b;1.234\n";
+    for (decimal, cents) in [(DecimalMark::Comma, Some("123400")), (DecimalMark::Point, None)] {
+        let encoding = encoding("windows-1250");
+        let options = Options { decimal: Some(decimal), encoding, ..options() };
+        let (rows, notes) = read(file, options).unwrap();
+        match cents {
+            Some(cents) => assert_eq!(shown(&rows), [format!("2 1|č|b|{cents}|-|-")]),
+            None => assert!(shown(&rows)[0].contains("more than 2 decimal places"), "{rows:?}"),
+        }
+        assert!(notes.is_empty(), "{notes:?}");
+    }
+}
+
+#[test]
+fn json_is_read_by_its_content() {
+    let line = "{\"id\": 101}";
+    for file in [
+        format!("{line}\n\n  \r\n{line}\r\n"),
+        format!("\u{feff}{line}\r{line}"),
+        format!("[{line},\n{line}]"),
+    ] {
+        for is_json in [true, false] {
+            let (rows, _) = read(file.as_bytes(), Options { is_json, ..options() }).unwrap();
+            let texts: Vec<_> = shown(&rows).iter().map(|row| row[2..].to_owned()).collect();
+            assert_eq!(texts, [line, line], "{file:?}");
+        }
+    }
+    let (rows, _) = read(b"", Options { is_json: true, ..options() }).unwrap();
+    assert!(rows.is_empty());
+}
+
+#[test]
+fn workbook_is_read_with_its_types() {
+    let cell = |place: &str, value: &str| match value.parse::<f64>() {
+        Ok(_) => format!("<c r=\"{place}\"><v>{value}</v></c>"),
+        Err(_) => format!("<c r=\"{place}\" t=\"str\"><v>{value}</v></c>"),
+    };
+    let mut rows = String::new();
+    for (number, values) in [
+        (2, ["Artikelnummer", "Name", "Kategorie", "Preis", "Bestand"]),
+        (3, ["A-1", "1984", "Books", "1.5", "1000"]),
+        (5, ["A-2", "Tea", "Drinks", "12,50", ""]),
+        (6, ["A-3", "Mug", "Kitchen", "1.234", "1"]),
+    ] {
+        let cells = "ABCDE".chars().zip(values).filter(|(_, value)| !value.is_empty());
+        let cells: String =
+            cells.map(|(column, value)| cell(&format!("{column}{number}"), value)).collect();
+        rows += &format!("<row r=\"{number}\">{cells}</row>");
+    }
+    let notice = format!("<row r=\"1\">{}</row>", cell("A1", "Only for us"));
+    let file = workbook(&[("Notes", notice.as_str()), ("Items", rows.as_str())], ">");
+    let (found, notes) = read(&file, options()).unwrap();
+    assert_eq!(
+        shown(&found),
+        [
+            "3 -|1984|Books|150|1000|A-1",
+            "5 -|Tea|Drinks|1250|-|A-2",
+            "6 Preis: \"1.234\" has more than 2 decimal places",
+        ]
+    );
+    assert_eq!(
+        notes,
+        [
+            "Only the sheet Items was read. These were left out: Notes.",
+            "1 rows have no stock. A new item then has 0 units, and cannot be sold yet.",
+        ]
+    );
+}
+
+#[test]
+fn sheet_with_most_columns_is_read() {
+    let row = |number: u32, values: &[&str]| {
+        let cells = values.iter().zip('A'..);
+        let cells = cells.map(|(value, column)| {
+            format!("<c r=\"{column}{number}\" t=\"str\"><v>{value}</v></c>")
+        });
+        format!("<row r=\"{number}\">{}</row>", cells.collect::<String>())
+    };
+    let categories = row(1, &["ID", "Name"]) + &row(2, &["1", "Drinks"]);
+    let items =
+        row(1, &["ID", "Name", "Category", "Price"]) + &row(2, &["1", "Tea", "Drinks", "9"]);
+    let file = workbook(&[("Categories", categories.as_str()), ("Items", items.as_str())], ">");
+    let (rows, notes) = read(&file, options()).unwrap();
+    assert_eq!(shown(&rows), ["2 1|Tea|Drinks|900|-|-"]);
+    assert_eq!(notes, ["Only the sheet Items was read. These were left out: Categories."]);
+}
+
+/// How a table is written.
+#[derive(Debug)]
+struct Dialect {
+    separator: char,
+    line_break: &'static str,
+    is_quoted: bool,
+    padding: &'static str,
+    comma_decimals: bool,
+    groups: &'static str,
+    currency: &'static str,
+    title_rows: usize,
+    encoding: usize,
+    is_packed: bool,
+}
+
+impl Dialect {
+    fn random(random: &mut StdRng) -> Self {
+        fn one<T: Copy>(random: &mut StdRng, of: &[T]) -> T {
+            *of.choose(random).expect("there are choices")
+        }
+        let comma_decimals = random.random();
+        Self {
+            separator: one(random, &[',', ';', '\t', '|']),
+            line_break: one(random, &["\n", "\r\n", "\r"]),
+            is_quoted: random.random(),
+            padding: one(random, &["", " "]),
+            comma_decimals,
+            groups: one(random, &["", if comma_decimals { "." } else { "," }, "\u{a0}", "'"]),
+            currency: one(random, &["", " €", " EUR"]),
+            title_rows: one(random, &[0, 0, 2]),
+            encoding: random.random_range(0..4),
+            is_packed: random.random(),
+        }
+    }
+
+    fn amount(&self, cents: u64) -> String {
+        let (mut whole, part) = ((cents / 100).to_string(), cents % 100);
+        if whole.len() > 3 {
+            whole.insert_str(whole.len() - 3, self.groups);
+        }
+        let mark = if self.comma_decimals { ',' } else { '.' };
+        format!("{whole}{mark}{part:02}{}", self.currency)
+    }
+
+    fn write(&self, rows: &[[String; 5]]) -> Vec<u8> {
+        let mut text = format!("A title{}", self.line_break).repeat(self.title_rows);
+        for row in rows {
+            for (column, cell) in row.iter().enumerate() {
+                if column > 0 {
+                    text.push(self.separator);
+                }
+                text += self.padding;
+                let needs_quotes = cell.contains([self.separator, '"']) || cell.trim() != cell;
+                match self.is_quoted || needs_quotes {
+                    true => text += &format!("\"{}\"", cell.replace('"', "\"\"")),
+                    false => text += cell,
+                }
+                text += self.padding;
+            }
+            text += self.line_break;
+        }
+        let bytes = match self.encoding {
+            0 => text.into_bytes(),
+            1 => format!("\u{feff}{text}").into_bytes(),
+            2 => utf_16(&text),
+            _ => encoding_rs::WINDOWS_1252.encode(&text).0.into_owned(),
+        };
+        if self.is_packed { gzip(&bytes) } else { bytes }
+    }
+}
+
+/// The seed is in the message of a failure.
+#[test]
+fn table_reads_back_in_every_dialect() {
+    let titles = ["Tea", "5\" disk", "Äpfel, rot", "a;b", "Crème brûlée à la carte", "x|y", " z "];
+    for seed in 0..500 {
+        let mut random = StdRng::seed_from_u64(seed);
+        let dialect = Dialect::random(&mut random);
+        let header = ["id", "Title", "Topic", "price", "SKU"].map(str::to_owned);
+        let (mut rows, mut expected) = (vec![header], Vec::new());
+        for id in 1..=random.random_range(1..20_u64) {
+            let title = *titles.choose(&mut random).expect("there are titles");
+            let cents = random.random_range(0..10_000_000);
+            let sku = format!("S-{id}");
+            rows.push([
+                id.to_string(),
+                title.into(),
+                "Misc".into(),
+                dialect.amount(cents),
+                sku.clone(),
+            ]);
+            expected.push(format!("{id}|{title}|Misc|{cents}|-|{sku}"));
+        }
+        let file = dialect.write(&rows);
+        let size = random.random_range(1..=file.len());
+        let (found, _) = read_chunks(&file, options(), size)
+            .unwrap_or_else(|refusal| panic!("seed {seed}, {dialect:?}: {refusal:?}"));
+        let found: Vec<_> = shown(&found)
+            .iter()
+            .map(|row| row.split_once(' ').map_or("", |(_, item)| item).to_owned())
+            .collect();
+        assert_eq!(found, expected, "seed {seed}, {dialect:?}");
+    }
+}

@@ -1,0 +1,80 @@
+//! The state that log entries are applied to: a [`State`] and the index of the idempotency keys.
+//!
+//! Only `apply` reads the index, once for each entry. In a persistent map it would cost more than
+//! the rest of a sale. So it is no part of [`State`], of which readers get clones: it is changed in
+//! place, and rebuilt when the state is replaced.
+
+use std::sync::Arc;
+
+use crate::{
+    command::KeyHash,
+    idempotency::{KeyIndex, KeyRecord},
+    state::{Packed, State},
+};
+
+/// A state that log entries are applied to.
+#[derive(Debug, Default)]
+pub struct ApplyState {
+    pub(crate) state: State,
+    /// Has every key in `state.keys`.
+    index: KeyIndex,
+}
+
+impl ApplyState {
+    /// Continues from a state.
+    pub fn new(state: State) -> Self {
+        let index = KeyIndex::of(&state.keys);
+        Self { state, index }
+    }
+
+    /// The state.
+    pub fn state(&self) -> &State {
+        &self.state
+    }
+
+    /// See [`State::set_raft`].
+    pub fn set_raft(&mut self, bytes: Arc<[u8]>) {
+        self.state.raft = bytes;
+    }
+
+    /// See [`State::evict_packed`].
+    pub fn evict_packed(&mut self, packed: Packed) {
+        self.state.evict_packed(packed);
+    }
+
+    /// The record of a key.
+    pub(crate) fn key(&self, key: &KeyHash) -> Option<&KeyRecord> {
+        self.state.keys.get(self.index.get(key)?)
+    }
+
+    /// Whether any of these keys may have a record. Looks up all of them, found or not, so that the
+    /// CPU waits for several cache misses at a time.
+    pub(crate) fn may_have_any_key(&self, keys: impl Iterator<Item = KeyHash>) -> bool {
+        keys.filter(|key| self.index.get(key).is_some()).count() > 0
+    }
+
+    /// Adds an idempotency record.
+    pub(crate) fn push_key(&mut self, record: KeyRecord) {
+        let key = record.key;
+        let number = self.state.push_key(record);
+        self.index.insert(key, number, self.state.keys.base());
+    }
+
+    /// Adds idempotency records. Updates the index in a loop of its own, for the reason given at
+    /// [`ApplyState::may_have_any_key`].
+    pub(crate) fn push_keys(&mut self, records: Vec<KeyRecord>) {
+        let keys: Vec<KeyHash> = records.iter().map(|record| record.key).collect();
+        let first = self.state.keys.next();
+        for record in records {
+            self.state.push_key(record);
+        }
+        for (number, key) in (first..).zip(keys) {
+            self.index.insert(key, number, self.state.keys.base());
+        }
+    }
+
+    /// Whether the index finds exactly the records in the state.
+    pub fn key_index_is_consistent(&self) -> bool {
+        self.index.is_consistent_with(&self.state.keys)
+    }
+}

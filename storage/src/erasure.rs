@@ -1,0 +1,234 @@
+//! Erasure of a customer's personal data.
+//!
+//! Readers do not see erased data as soon as the command is applied: the state knows the fields
+//! that each order has lost. The packed chunks of the history still have the data until a
+//! checkpoint rewrites them with their summaries, a few at a time.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    blob,
+    chunk_index::{Indexed, Replaced, Summaries},
+    codec::{Packer, Record},
+    command::{Erase, ErasedOrder, Outcome},
+    engine::{Batch, Engine},
+    error::Result,
+    ids::{OrderId, ReservationId},
+    key::Key,
+    metadata::Metadata,
+    orders::Order,
+    query::{OrderFilter, View},
+    reservations::Reservation,
+    sequence::{CHUNK_ROWS, Chunk, SharedChunk},
+    state::State,
+    state_hash::{RecordKind, record_hash},
+};
+
+/// The most records of each kind that one command erases data from.
+const ERASED_PER_ENTRY: usize = 1000;
+/// The most chunks of orders that one checkpoint rewrites.
+const CHUNKS_REWRITTEN_MAX: usize = 16;
+
+/// The fields of orders and reservations that can have personal data.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PersonalFields {
+    /// The customer.
+    pub customer: bool,
+    /// The client's own reference.
+    pub reference: bool,
+    /// The shop's own strings.
+    pub metadata: bool,
+}
+
+impl PersonalFields {
+    /// The fields of both sets.
+    #[must_use]
+    pub fn with(self, other: Self) -> Self {
+        Self {
+            customer: self.customer || other.customer,
+            reference: self.reference || other.reference,
+            metadata: self.metadata || other.metadata,
+        }
+    }
+
+    /// Whether there is a field in the set.
+    pub fn any(self) -> bool {
+        self != Self::default()
+    }
+
+    /// Clears these fields of a record. Returns whether one of them had data.
+    fn clear(
+        self,
+        customer: &mut Option<Arc<str>>,
+        reference: &mut Option<Arc<str>>,
+        metadata: &mut Metadata,
+    ) -> bool {
+        let had_customer = self.customer && customer.take().is_some();
+        let had_reference = self.reference && reference.take().is_some();
+        let had_metadata = self.metadata && !std::mem::take(metadata).is_empty();
+        had_customer || had_reference || had_metadata
+    }
+}
+
+impl Order {
+    /// The order without these fields. `None` if none of them has data.
+    pub(crate) fn without(&self, fields: PersonalFields) -> Option<Self> {
+        let mut order = fields.any().then(|| self.clone())?;
+        let Self { customer, reference, metadata, .. } = &mut order;
+        fields.clear(customer, reference, metadata).then_some(order)
+    }
+}
+
+impl Reservation {
+    /// The reservation without these fields. `None` if none of them has data.
+    pub(crate) fn without(&self, fields: PersonalFields) -> Option<Self> {
+        let mut reservation = fields.any().then(|| self.clone())?;
+        let Self { customer, reference, metadata, .. } = &mut reservation;
+        fields.clear(customer, reference, metadata).then_some(reservation)
+    }
+}
+
+impl State {
+    /// A chunk of the packed history without the data that was erased from its orders. The same
+    /// one if it has none of that.
+    pub(crate) fn without_erased(&self, chunk: SharedChunk<Order>) -> SharedChunk<Order> {
+        let first = chunk.first + 1;
+        let mut erased = self.erased.range(first..first + chunk.rows.len() as u64).peekable();
+        if erased.peek().is_none() {
+            return chunk;
+        }
+        let (mut rows, mut has_changed) = (chunk.rows.clone(), false);
+        for (id, fields) in erased {
+            let row = usize::try_from(id - first).ok().and_then(|offset| rows.get_mut(offset));
+            if let Some(row) = row
+                && let Some(order) = row.without(*fields)
+            {
+                *row = Arc::new(order);
+                has_changed = true;
+            }
+        }
+        match has_changed {
+            true => Arc::new(Chunk { first: chunk.first, rows }),
+            false => chunk,
+        }
+    }
+
+    /// Whether data was erased from an order of this chunk.
+    pub(crate) fn has_erased(&self, chunk: u64) -> bool {
+        let first = chunk * CHUNK_ROWS + 1;
+        self.erased.range(first..first + CHUNK_ROWS).next().is_some()
+    }
+}
+
+impl View {
+    /// The orders of a chunk of the packed history, for a scan.
+    pub(crate) fn order_chunk(&self, number: u64) -> Result<SharedChunk<Order>> {
+        Ok(self.state.without_erased(self.history.order_chunk(number)?))
+    }
+
+    /// The command that erases a customer's data from the orders with numbers above `after`, and
+    /// from reservations and idempotency records. The command has a limited size and reads a
+    /// limited number of packed chunks: if there may be more, the next one continues after the
+    /// returned number.
+    pub fn plan_erasure(
+        &self,
+        customer: &str,
+        fields: PersonalFields,
+        after: Option<OrderId>,
+    ) -> Result<(Erase, Option<OrderId>)> {
+        let filter = OrderFilter { customer: Some(customer.to_owned()), ..OrderFilter::default() };
+        let page = self.orders(&filter, after, ERASED_PER_ENTRY)?;
+        let orders = page.rows.iter().map(|order| {
+            let before = self.state.erased.get(&order.id).copied().unwrap_or_default();
+            let hash = |order: &Order| record_hash(RecordKind::Order, order);
+            let erased = order.without(fields);
+            let hash_change = erased.map_or(0, |erased| hash(&erased).wrapping_sub(hash(order)));
+            ErasedOrder { order: order.id, before, hash_change }
+        });
+        let mut erase = Erase { fields, orders: orders.collect(), ..Erase::default() };
+        if page.next_after.is_some() {
+            return Ok((erase, page.next_after));
+        }
+        let is_theirs = |row: &Reservation| row.customer.as_deref() == Some(customer);
+        let reservations = self.state.reservations.iter().filter(|(_, row)| is_theirs(row));
+        let reservations: Vec<ReservationId> =
+            reservations.map(|(id, _)| *id).take(ERASED_PER_ENTRY + 1).collect();
+        let records = (self.state.keys.base()..).zip(self.state.keys.from(0));
+        let keys = records.filter(
+            |(_, record)| matches!(&record.outcome, Outcome::Reservation(row) if is_theirs(row)),
+        );
+        let keys: Vec<u64> = keys.map(|(number, _)| number).take(ERASED_PER_ENTRY + 1).collect();
+        // All orders are done. The next command finds only the other records.
+        let more = reservations.len().max(keys.len()) > ERASED_PER_ENTRY;
+        let next = more.then(|| self.state.order_count());
+        (erase.reservations, erase.keys) = (reservations, keys);
+        erase.reservations.truncate(ERASED_PER_ENTRY);
+        erase.keys.truncate(ERASED_PER_ENTRY);
+        Ok((erase, next))
+    }
+}
+
+/// The chunks of orders that still have erased data, according to the engine.
+pub(crate) fn unfinished(engine: &dyn Engine) -> Result<BTreeSet<u64>> {
+    let marks = blob::scan(engine, Key::ErasedData(0));
+    marks.map(|mark| mark.map(|(key, _)| key.number())).collect()
+}
+
+/// The chunks of orders that a checkpoint must rewrite, now or later.
+pub(crate) struct Rewrite<'a> {
+    pub(crate) state: &'a State,
+    pub(crate) summaries: &'a Summaries,
+    /// The summaries that the batch has already, by their places. Their chunks are rewritten later.
+    pub(crate) replaced: &'a [Replaced],
+    /// Whether the old chunks are no longer needed.
+    pub(crate) may_rewrite: bool,
+}
+
+impl Rewrite<'_> {
+    /// Adds the rewritten chunks to the batch of a checkpoint, and a mark for each that is left.
+    /// Returns the new summaries with their places, and the number of chunks that are left.
+    pub(crate) fn add(
+        &self,
+        engine: &dyn Engine,
+        batch: &mut Batch,
+        packer: &mut Packer,
+        chunks: &BTreeSet<u64>,
+    ) -> Result<(Vec<Replaced>, usize)> {
+        let mut summaries = Vec::new();
+        let (mut rewritten, mut left) = (0, 0);
+        for &number in chunks {
+            let place = usize::try_from(number).unwrap_or(usize::MAX);
+            let is_free = self.replaced.iter().all(|(other, _)| *other != place);
+            if !self.may_rewrite || !is_free || rewritten == CHUNKS_REWRITTEN_MAX {
+                blob::put(engine, batch, Key::ErasedData(number), &Record::of(&number))?;
+                left += 1;
+                continue;
+            }
+            rewritten += 1;
+            let chunk = self.chunk(engine, number)?;
+            blob::put(engine, batch, Order::chunk(number), &packer.pack(&chunk)?)?;
+            blob::delete(engine, batch, Key::ErasedData(number))?;
+            if let Some(before) = self.summaries.get(place) {
+                let summary = before.rebuilt(&chunk);
+                blob::put(engine, batch, Order::summary(number), &Record::of(&summary))?;
+                summaries.push((place, Arc::new(summary)));
+            }
+        }
+        Ok((summaries, left))
+    }
+
+    /// The orders of a chunk without erased data. Those in memory have none, and the chunk in the
+    /// engine may have fewer rows.
+    fn chunk(&self, engine: &dyn Engine, number: u64) -> Result<SharedChunk<Order>> {
+        let orders = &self.state.orders;
+        match number * CHUNK_ROWS >= orders.base() {
+            true => Ok(Arc::new(orders.chunk(number))),
+            false => {
+                let chunk = Chunk::read(engine, Order::chunk(number))?;
+                Ok(self.state.without_erased(Arc::new(chunk)))
+            }
+        }
+    }
+}

@@ -1,0 +1,309 @@
+//! Checks that read the whole history: changes, cancellations, orders and ledger rows.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::{
+    Check, Derived, Findings, ReportedChanges,
+    amendments::{expected_delta, expected_rows},
+    charged_total_of, total_of,
+};
+use crate::{
+    catalog::{LedgerRow, StockReason},
+    changes::{Change, ChangeAction, ChangeKind},
+    chunk_index::{Indexed, Summaries},
+    error::{Error, Result},
+    ids::{ItemId, LogIndex, OrderId},
+    orders::{OrderLine, UsedFields},
+    query::View,
+    sequence::{CHUNK_ROWS, Chunk, Sequence, SharedChunk},
+    state_hash::{RecordKind, record_hash},
+};
+
+/// Calls `add` for every row of a history that is never pruned: first the packed rows, then those
+/// in memory.
+fn each_row<T>(
+    sequence: &Sequence<Arc<T>>,
+    mut chunk: impl FnMut(u64) -> Result<SharedChunk<T>>,
+    mut add: impl FnMut(&Arc<T>),
+) -> Result<()> {
+    for number in 0..sequence.base() / CHUNK_ROWS {
+        chunk(number)?.rows.iter().for_each(&mut add);
+    }
+    sequence.from(0).for_each(add);
+    Ok(())
+}
+
+pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check> {
+    let mut findings = Findings::new();
+    let log = &view.state.changes;
+    let (mut count, mut index) = (0, log.complete_after());
+    let mut sums: Vec<u128> = Vec::new();
+    let mut add = |change: &Change| {
+        findings.expect(change.index >= index, || format!("{change:?} is out of order"));
+        index = change.index;
+        let hash = record_hash(RecordKind::Change, change);
+        derived.hash.changes = derived.hash.changes.wrapping_add(hash);
+        match sums.last_mut() {
+            Some(sum) if count % CHUNK_ROWS != 0 => *sum = sum.wrapping_add(hash),
+            Some(_) | None => sums.push(hash),
+        }
+        count += 1;
+        // Some changes of the index `complete_after` may have been pruned.
+        if change.index > log.complete_after() {
+            derived.changes.add(change);
+        }
+    };
+    for number in log.first_chunk()..log.rows.base() / CHUNK_ROWS {
+        let chunk = view.history.change_chunk(number)?;
+        let chunk = chunk.ok_or(Error::Gone { what: "the change history" })?;
+        chunk.rows.iter().for_each(&mut add);
+    }
+    log.rows.from(0).for_each(&mut add);
+    findings.expect(count == log.count(), || {
+        format!("{count} changes found, {} expected", log.count())
+    });
+    findings.expect(log.has_sums(&sums), || "the sums over the chunks are wrong".to_owned());
+    Ok(findings.into_check("changes: in order, sums", format!("{count} changes")))
+}
+
+impl ReportedChanges {
+    fn add(&mut self, change: &Change) {
+        match (change.kind, change.action) {
+            (ChangeKind::Item, _) => {
+                self.items.insert(change.id, *change);
+            }
+            (ChangeKind::Order, ChangeAction::Cancelled) => {
+                self.cancelled.insert(change.id, change.index);
+            }
+            (ChangeKind::Order, ChangeAction::Changed) => {
+                self.amended.insert(change.id, change.index);
+            }
+            (ChangeKind::Order, _) => self.placed.push((change.id, change.index)),
+            (ChangeKind::Reservation, _) => {
+                self.reservations.insert(change.id, *change);
+            }
+            (ChangeKind::Policy, _) => {}
+        }
+    }
+}
+
+pub(super) fn check_cancellations(view: &View, derived: &mut Derived) -> Result<Check> {
+    let mut findings = Findings::new();
+    let state = &view.state;
+    let complete_after = state.changes.complete_after();
+    let (mut rows, mut index) = (0, 0);
+    let read = |number| view.history.cancellation_chunk(number).map(Arc::new);
+    each_row(&state.cancellations, read, |cancellation| {
+        let order = cancellation.order;
+        findings.expect(cancellation.index >= index, || {
+            format!("the cancellation of order {order} is out of order")
+        });
+        index = cancellation.index;
+        findings.expect(state.cancelled.get(&order) == Some(&rows), || {
+            format!("the cancellation of order {order} is in row {rows}, but indexed elsewhere")
+        });
+        let reported = derived.changes.cancelled.remove(&order);
+        let expected = (index > complete_after).then_some(index);
+        findings.expect(reported == expected, || {
+            format!("order {order} was cancelled at {index}, the change history has {reported:?}")
+        });
+        let twice = derived.cancellations.insert(order, cancellation.clone()).is_some();
+        findings.expect(!twice, || format!("order {order} is cancelled twice"));
+        let hash = record_hash(RecordKind::Cancellation, cancellation);
+        derived.hash.cancellations = derived.hash.cancellations.wrapping_add(hash);
+        rows += 1;
+    })?;
+    findings.expect(rows == state.cancellations.next(), || {
+        format!("{rows} cancellations found, {} expected", state.cancellations.next())
+    });
+    findings.expect(rows == state.cancelled.len() as u64, || {
+        format!("{rows} cancellations found, {} indexed", state.cancelled.len())
+    });
+    for order in derived.changes.cancelled.keys() {
+        findings.expect(false, || {
+            format!("only the change history has a cancellation of order {order}")
+        });
+    }
+    Ok(findings.into_check("cancellations", format!("{rows} orders")))
+}
+
+pub(super) fn check_orders(
+    view: &View,
+    derived: &mut Derived,
+    summary_findings: &mut Findings,
+) -> Result<Check> {
+    let mut findings = Findings::new();
+    let state = &view.state;
+    let complete_after = state.changes.complete_after();
+    let mut reported = std::mem::take(&mut derived.changes.placed).into_iter();
+    let (mut expected, mut index) = (0, 0);
+    let mut fields = UsedFields::default();
+    let summaries = view.history.index().orders();
+    each_row(
+        &state.orders,
+        |number| {
+            let chunk = view.order_chunk(number)?;
+            // A summary is replaced after its chunk.
+            let is_exact = !state.has_erased(number);
+            check_summary(&chunk, &summaries, is_exact, summary_findings);
+            Ok(chunk)
+        },
+        |order| {
+            expected += 1;
+            let id = order.id;
+            findings.expect(id == expected, || format!("order {id} is in row {expected}"));
+            findings.expect(order.index >= index, || format!("order {id} is out of order"));
+            index = order.index;
+            let total = total_of(&order.lines);
+            for line in &order.lines {
+                findings.expect(line.quantity > 0, || format!("order {id} has an empty line"));
+                let tally = derived.tallies.entry(line.item).or_default();
+                tally.left -= i128::from(line.quantity);
+                if is_of_current_item(view, line.item, index) {
+                    tally.sold += i128::from(line.quantity);
+                }
+            }
+            findings.expect(total == u128::from(order.total_cents), || {
+                format!(
+                    "order {id} has the total {}, its lines add up to {total}",
+                    order.total_cents
+                )
+            });
+            if let Some(charged) = &order.charged {
+                let total = charged_total_of(&order.lines, charged);
+                findings.expect(total == Some(u128::from(charged.total_cents)), || {
+                    format!("the amounts of order {id} add up to {total:?}: {charged:?}")
+                });
+            }
+            fields.add(order);
+            if index > complete_after {
+                let reported = reported.next();
+                findings.expect(reported == Some((id, index)), || {
+                    format!("order {id} was placed at {index}, the change history has {reported:?}")
+                });
+            }
+            if let Some(cancellation) = derived.cancellations.get(&id) {
+                findings.expect(cancellation.index > index, || {
+                    format!("order {id} was cancelled before it was placed")
+                });
+                derived.cancelled.insert(id, order.clone());
+            }
+            if state.amendments.get(&id).is_some_and(|row| !row.returns.is_empty()) {
+                derived.returned.insert(id, order.clone());
+            }
+            if let Some(reservation) = order.reservation {
+                let twice = derived.confirmed.insert(reservation, order.clone()).is_some();
+                findings.expect(!twice, || format!("reservation {reservation} was sold twice"));
+            }
+            derived.hash.orders =
+                derived.hash.orders.wrapping_add(record_hash(RecordKind::Order, order));
+        },
+    )?;
+    findings.expect(expected == state.orders.next(), || {
+        format!("{expected} orders found, {} expected", state.orders.next())
+    });
+    findings
+        .expect(reported.next().is_none(), || "the change history has further orders".to_owned());
+    state.amendments.values().for_each(|amendment| fields.amend(amendment));
+    findings.expect(state.order_fields.include(fields), || {
+        format!("the orders have {fields:?}, the state has {:?}", state.order_fields)
+    });
+    for order in derived.cancellations.keys().filter(|id| !derived.cancelled.contains_key(id)) {
+        findings.expect(false, || format!("order {order} is cancelled, but does not exist"));
+    }
+    Ok(findings.into_check("orders: dense, totals", format!("{expected} orders")))
+}
+
+/// Whether a log index is not before the creation of the current item with this number.
+fn is_of_current_item(view: &View, item: ItemId, index: LogIndex) -> bool {
+    view.item(item).is_some_and(|item| item.created_index <= index)
+}
+
+pub(super) fn check_ledger(
+    view: &View,
+    derived: &mut Derived,
+    summary_findings: &mut Findings,
+) -> Result<Check> {
+    let mut findings = Findings::new();
+    let mut rows = 0;
+    // The rows of cancelled and returned units, and whether they were written off. Each must occur
+    // once.
+    let mut returned: BTreeSet<(OrderId, ItemId, LogIndex, bool)> = BTreeSet::new();
+    let summaries = view.history.index().ledger();
+    let read = |number| {
+        let chunk = view.history.ledger_chunk(number)?;
+        check_summary(&chunk, &summaries, true, summary_findings);
+        Ok(chunk)
+    };
+    each_row(&view.state.ledger, read, |row: &Arc<LedgerRow>| {
+        rows += 1;
+        let tally = derived.tallies.entry(row.item).or_default();
+        let delta = i128::from(row.delta);
+        tally.left += delta;
+        if is_of_current_item(view, row.item, row.index) {
+            match (row.reason, row.order) {
+                (StockReason::Cancelled, _) | (StockReason::Returned, Some(_)) => {
+                    tally.sold -= delta;
+                }
+                _ if delta >= 0 => tally.received += delta,
+                _ => tally.written_off -= delta,
+            }
+        }
+        findings.expect(row.reason != StockReason::Cancelled || row.order.is_some(), || {
+            format!("the row {row:?} has no order")
+        });
+        if let Some(order) = row.order {
+            let right = expected_delta(view, derived, row) == Some(delta);
+            let first = returned.insert((order, row.item, row.index, delta < 0));
+            findings.expect(right && first, || format!("the row {row:?} does not match its order"));
+        }
+        derived.hash.ledger =
+            derived.hash.ledger.wrapping_add(record_hash(RecordKind::Ledger, row));
+    })?;
+    findings.expect(rows == view.state.ledger.next(), || {
+        format!("{rows} rows found, {} expected", view.state.ledger.next())
+    });
+    for (id, order) in &derived.cancelled {
+        let Some(cancellation) = derived.cancellations.get(id) else { continue };
+        let amendment = view.state.amendments.get(id);
+        let is_left = |line: &&OrderLine| {
+            amendment.is_none_or(|amendment| amendment.returned(line.item) < line.quantity)
+                && is_of_current_item(view, line.item, order.index)
+        };
+        for line in order.lines.iter().filter(is_left) {
+            let row = (*id, line.item, cancellation.index, false);
+            findings.expect(returned.contains(&row), || {
+                format!(
+                    "order {id} is cancelled, but the units of item {} were not returned",
+                    line.item
+                )
+            });
+        }
+    }
+    for (id, order) in &derived.returned {
+        let Some(amendment) = view.state.amendments.get(id) else { continue };
+        for (item, one, written_off) in expected_rows(amendment) {
+            let row = (*id, item, one.index, written_off);
+            let is_right = returned.contains(&row) || !is_of_current_item(view, item, order.index);
+            findings.expect(is_right, || {
+                format!("the ledger lacks the return of item {item} of order {id}: {one:?}")
+            });
+        }
+    }
+    Ok(findings.into_check("ledger: complete", format!("{rows} rows")))
+}
+
+fn check_summary<T: Indexed>(
+    chunk: &Chunk<Arc<T>>,
+    summaries: &Summaries,
+    is_exact: bool,
+    findings: &mut Findings,
+) {
+    let number = usize::try_from(chunk.first / CHUNK_ROWS).unwrap_or(usize::MAX);
+    let right = summaries.get(number).is_some_and(|summary| match is_exact {
+        true => summary.is_of(chunk),
+        false => summary.covers(chunk),
+    });
+    findings
+        .expect(right, || format!("the summary of the chunk from row {} on is wrong", chunk.first));
+}

@@ -1,0 +1,421 @@
+//! Random sequences of commands: invariants hold after each one, and restarts and snapshots in
+//! between do not change the result.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use proptest::prelude::*;
+use pygmy_storage::{
+    catalog::{Item, StockReason},
+    changes::Changes,
+    charges::{Charges, LineCharge, OrderCharge},
+    command::{
+        AbsentFields, AmendOrder, ChangeStock, Command, ConfirmCharged, CreateItem, DeleteItem,
+        ImportStock, KeyClaim, Outcome, PatchItem, PlaceOrder, PlaceOrders, Policy, Precondition,
+        Proposal, PutItem, PutItems, PutItemsRow, Rejection, Reserve, ReturnUnits, StockChange,
+    },
+    currency::Currency,
+    erasure::PersonalFields,
+    level::Level,
+    metadata::{Metadata, MetadataPatch},
+    orders::Order,
+    query::{OrderFilter, View},
+    refunds::Sold,
+    search::Listing,
+    store,
+    volume::{DirVolume, MemoryVolume, Volume},
+};
+
+use super::{Machine, batch, cancel, fingerprint, order, plain_order, put, reserve};
+
+/// A random command and the event after it. The numbers are small, so that commands affect each
+/// other.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Step {
+    pub(super) kind: u8,
+    pub(super) item: u64,
+    pub(super) units: u64,
+    /// The number of another item, an order or a reservation, or a price, depending on the command.
+    pub(super) other: u64,
+    pub(super) key: Option<u8>,
+    pub(super) wait_ms: u64,
+    event: Event,
+}
+
+/// An event between two entries.
+#[derive(Debug, Clone, Copy)]
+enum Event {
+    Nothing,
+    Checkpoint,
+    /// The state is dropped, and the log is replayed from the last checkpoint.
+    Crash,
+    /// The state is replaced by a snapshot of itself.
+    Snapshot,
+}
+
+/// Number of values for the kind of a command.
+pub(super) const KINDS: u8 = 29;
+
+/// The kind that sets a policy.
+pub(super) const SETS_POLICY: u8 = 19;
+
+impl Step {
+    /// A step without an event after it.
+    pub(super) fn plain(kind: u8, item: u64, units: u64, other: u64) -> Self {
+        Self { kind, item, units, other, key: None, wait_ms: 0, event: Event::Nothing }
+    }
+}
+
+/// The command of a step for a machine in its current state.
+pub(super) fn command(m: &Machine, step: Step) -> Command {
+    let Step { item, units, other, .. } = step;
+    let precondition = match other % 5 {
+        0 => Precondition::Exists,
+        1 => m.view().item(item).map_or(Precondition::Absent, |i| Precondition::Version(i.version)),
+        _ => Precondition::None,
+    };
+    let sku = (other % 3 < 2).then(|| format!("SKU {}", units % 3));
+    let metadata: Metadata = [(format!("key {}", units % 3), "value")].into_iter().collect();
+    let row = |id, price_cents, stock| PutItemsRow {
+        id,
+        title: format!("Title {other}"),
+        topic: "Topic 1".to_owned(),
+        price_cents,
+        stock,
+        sku: sku.clone().filter(|_| id == item),
+        by_sku: sku.is_some() && id == item && units == 5,
+        metadata: (other % 4 == 0).then(|| metadata.clone()),
+        backorder_limit: (other % 7 == 0).then_some(units),
+        absent: AbsentFields { title: other % 5 == 0, topic: other % 6 == 0, price: other == 9 },
+    };
+    let state = m.state();
+    match step.kind {
+        0 => put(item, other, units * 3),
+        1 => {
+            let Command::PutItem(put) = put(item, other, units * 3) else { unreachable!() };
+            let metadata = (units % 2 == 0).then_some(metadata);
+            let backorder_limit = (other % 2 == 0).then_some(other % 5);
+            Command::PutItem(PutItem { sku, metadata, backorder_limit, ..put })
+        }
+        2 => Command::CreateItem(CreateItem {
+            title: "Created".to_owned(),
+            topic: "Topic 1".to_owned(),
+            price_cents: other,
+            stock: units,
+            sku,
+            metadata,
+            backorder_limit: other % 4,
+        }),
+        3 => Command::PatchItem(PatchItem {
+            id: item,
+            title: (units % 2 == 0).then(|| format!("Title {item}")),
+            topic: (units % 3 == 0).then(|| "Topic 2".to_owned()),
+            price_cents: (units % 4 < 3).then_some(other),
+            precondition,
+            sku: (other % 4 < 3).then_some(sku),
+            metadata: (units % 2 == 0).then(|| {
+                let value = (other % 2 == 0).then(|| "patched".to_owned());
+                (other > 2).then(|| MetadataPatch::from([(format!("key {}", other % 3), value)]))
+            }),
+            backorder_limit: (other % 5 == 0).then_some(units % 3),
+            stock: (other % 6 == 0).then_some(units),
+        }),
+        4 => Command::DeleteItem(DeleteItem { id: item, precondition }),
+        5 => Command::PutItems(PutItems {
+            rows: vec![
+                row(item, other, Some(units)),
+                row(item + 1, 5, None),
+                row(item, 7, Some(2)),
+            ],
+            stock: if units % 2 == 0 { ImportStock::OnlyNew } else { ImportStock::Set },
+        }),
+        6 => Command::ChangeStock(ChangeStock {
+            item,
+            change: match units % 2 {
+                0 => StockChange::Set(other),
+                _ => StockChange::Delta(i64::try_from(other).unwrap() - 8),
+            },
+            reason: StockReason::Correction,
+            reference: None,
+            precondition,
+        }),
+        7 => Command::Restock,
+        8 => {
+            let Command::PlaceOrder(mut order) = order(&[(item, units), (item, 1)]) else {
+                unreachable!()
+            };
+            order.lines[0].sku = sku;
+            Command::PlaceOrder(order)
+        }
+        9 | 10 => order(&[(item, units), (other, 1), (item, 1)]),
+        11 => Command::PlaceOrders(PlaceOrders {
+            orders: batch(&[(Some("a"), item, 1), (None, other, units)]).orders,
+        }),
+        12 | 13 if state.order_count() > 0 => {
+            cancel(&m.view(), other % state.order_count() + 1, Some("why"))
+        }
+        14 => reserve(&[(item, units), (other, 1)], units * 40),
+        15 => {
+            let Command::Reserve(reserve) = reserve(&[(item, units)], units * 40) else {
+                unreachable!()
+            };
+            Command::Reserve(Reserve { customer: Some(some_customer(other)), metadata, ..reserve })
+        }
+        16 => Command::ConfirmReservation { id: some_reservation(m, other) },
+        17 => Command::ReleaseReservation { id: some_reservation(m, other) },
+        18 => Command::SetMaintenance(units % 4 == 0 && !state.maintenance()),
+        SETS_POLICY => Command::SetPolicy(Policy {
+            key_retention_ms: other * 50,
+            key_limit: units * 4,
+            restock_quantity: units,
+            restock_interval_ms: None,
+            change_history: other * 10,
+            price_history: units,
+            reservation_limit: other,
+            reservation_history: units,
+            reservation_ttl_max_ms: 30 * other,
+            currency: None,
+        }),
+        20 => Command::ReserveNodeId { at_least: other },
+        21 if units == 1 => Command::RaiseLevel(Level::LATEST),
+        22 => Command::PlaceOrder(PlaceOrder {
+            charges: Some(charges(other, units)),
+            customer: Some(some_customer(other)),
+            metadata,
+            ..plain_order(&[(item, units), (other, 1), (item, 1)])
+        }),
+        23 => Command::ConfirmCharged(ConfirmCharged {
+            id: some_reservation(m, other),
+            items: vec![item],
+            charges: (units % 3 > 0).then(|| charges(other, units)),
+            expected_total_cents: (units % 4 == 0).then_some(other),
+        }),
+        24 => Command::SetCurrency(Currency::parse("EUR").filter(|_| units % 2 == 0)),
+        25 if state.order_count() > 0 => {
+            let order = some_order(m, other);
+            let label = (units % 2 == 0).then(|| format!("label {}", other % 2));
+            let value = (other % 2 == 0).then(|| "amended".to_owned());
+            let patch = MetadataPatch::from([(format!("key {}", other % 3), value)]);
+            Command::AmendOrder(AmendOrder {
+                order: order.id,
+                label: (units % 3 < 2).then_some(label),
+                metadata: (units > 2).then(|| (other > 2).then_some(patch)),
+                sold: order.metadata.clone(),
+            })
+        }
+        26 if state.order_count() > 0 => {
+            let order = some_order(m, other);
+            Command::ReturnUnits(ReturnUnits {
+                order: order.id,
+                lines: vec![(order.lines[0].item, units % 3 + 1)],
+                restock: units % 2 == 0,
+                refund_cents: (units == 5).then_some(other),
+                reason: None,
+                sold: Sold::of(&order),
+            })
+        }
+        27 => Command::ExtendReservation { id: some_reservation(m, other), ttl_ms: units * 60 },
+        28 => {
+            let (reference, metadata) = (units % 2 == 0, units % 3 == 0);
+            let fields = PersonalFields { customer: true, reference, metadata };
+            let planned = m.view().plan_erasure(&some_customer(other), fields, None);
+            Command::Erase(planned.unwrap().0)
+        }
+        _ => Command::Tick,
+    }
+}
+
+/// Amounts for an order. With some of them a discount is too high.
+fn charges(price_cents: u64, units: u64) -> Charges {
+    Charges {
+        lines: vec![LineCharge { unit_price_cents: Some(price_cents), discount_cents: units * 2 }],
+        order: OrderCharge {
+            discount_cents: price_cents,
+            shipping_cents: 5,
+            tax_cents: units,
+            tax_included: units.is_multiple_of(2),
+        },
+    }
+}
+
+fn some_customer(other: u64) -> String {
+    format!("customer {}", other % 2)
+}
+
+/// One of the orders.
+fn some_order(m: &Machine, other: u64) -> Arc<Order> {
+    let view = m.view();
+    view.order(other % view.state.order_count() + 1).unwrap().unwrap()
+}
+
+/// One of the newest reservations, or a number without one.
+fn some_reservation(m: &Machine, other: u64) -> u64 {
+    (m.state().reservation_count() + 1).saturating_sub(other % 8)
+}
+
+fn propose(m: &Machine, step: Step) -> Proposal {
+    let command = command(m, step);
+    let key = step.key.map(|key| KeyClaim::new(&format!("key {key}"), &command));
+    Proposal { stamp_ms: m.state().log_time_ms() + step.wait_ms, key, command }
+}
+
+fn steps() -> impl Strategy<Value = Vec<Step>> {
+    let event = prop_oneof![
+        12 => Just(Event::Nothing),
+        1 => Just(Event::Checkpoint),
+        1 => Just(Event::Crash),
+        1 => Just(Event::Snapshot),
+    ];
+    let wait_ms = prop_oneof![4 => 0..30u64, 1 => 30..1000u64];
+    let key = prop::option::weighted(0.4, 0..12u8);
+    let step = (0..KINDS, 1..6u64, 1..6u64, 0..20u64, key, wait_ms, event).prop_map(
+        |(kind, item, units, other, key, wait_ms, event)| Step {
+            kind,
+            item,
+            units,
+            other,
+            key,
+            wait_ms,
+            event,
+        },
+    );
+    prop::collection::vec(step, 1..120)
+}
+
+/// Checks the invariants that clients rely on, with data from reads.
+fn assert_invariants(m: &Machine) {
+    let view = m.view();
+    let mut held: BTreeMap<u64, u64> = BTreeMap::new();
+    for id in 1..=m.state().reservation_count() {
+        let Some(reservation) = view.reservation(id) else { continue };
+        if reservation.ended.is_none() {
+            assert!(reservation.expires_ms > view.state.log_time_ms(), "{reservation:?}");
+            for line in &reservation.lines {
+                *held.entry(line.item).or_default() += line.quantity;
+            }
+        }
+    }
+    for item in &view.items(None, None, 1000).rows {
+        assert!(item.is_consistent(), "{item:?}");
+        assert_eq!(item.reserved, held.remove(&item.id).unwrap_or(0), "{item:?}");
+        let prices = view.prices(item.id).unwrap();
+        assert_eq!(prices.prices.last().unwrap().price_cents, item.price_cents);
+        assert!(prices.lowest_30_days_cents.is_none_or(|lowest| lowest <= item.price_cents));
+        if let Some(sku) = &item.sku {
+            let listing = Listing { sku: Some(sku.to_string()), ..Listing::default() };
+            assert_eq!(view.listing(None, &listing, None, 2).rows, [Arc::clone(item)]);
+        }
+    }
+    assert!(held.is_empty(), "{held:?}");
+    for id in 1..=view.state.order_count() {
+        let order = view.order(id).unwrap().unwrap();
+        let total: u64 = order.lines.iter().map(|line| line.quantity * line.unit_price_cents).sum();
+        assert_eq!((order.id, order.total_cents), (id, total));
+    }
+}
+
+/// Checks that no command promises more units than the limit of an item allows. A count promises
+/// nothing, but it can find fewer units than are reserved.
+fn assert_backorders_keep_limit(before: &View, after: &View) {
+    for item in &after.items(None, None, 1000).rows {
+        let counts = |item: &Arc<Item>| (item.backordered(), item.sold + item.reserved);
+        let (earlier, promised) = before.item(item.id).map_or((0, 0), counts);
+        let (backordered, promises) = counts(item);
+        let limit = item.backorder_limit.unwrap_or(0);
+        let keeps_limit = backordered <= limit.max(earlier);
+        assert!(keeps_limit || promises <= promised, "{earlier} before {item:?}");
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 48,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn invariants_hold_and_recovery_gives_same_state(steps in steps()) {
+        // First without events. Records the outcomes.
+        let mut plain = Machine::memory();
+        let mut entries = Vec::new();
+        for step in &steps {
+            let proposal = propose(&plain, *step);
+            let before = plain.view();
+            let applied = plain.apply(&proposal);
+            assert_backorders_keep_limit(&before, &plain.view());
+            let expected = plain.state().maintenance()
+                || applied.outcome != Outcome::Rejected(Rejection::Maintenance);
+            prop_assert!(expected, "refused for maintenance, which is off");
+            entries.push((proposal, applied));
+            assert_invariants(&plain);
+        }
+        plain.assert_consistent();
+
+        // Then on each engine, with events between the entries.
+        let dir = tempfile::tempdir().unwrap();
+        let volumes: [Arc<dyn Volume>; 2] = [
+            Arc::new(MemoryVolume::new()),
+            Arc::new(DirVolume::open(dir.path(), 8 << 20).unwrap()),
+        ];
+        for volume in volumes {
+            let mut m = Machine::open(volume).0;
+            let mut events: Vec<Event> = steps.iter().map(|step| step.event).collect();
+            let mut next = 0;
+            while let Some((proposal, applied)) = entries.get(next) {
+                prop_assert_eq!(&m.apply(proposal), applied);
+                let event = std::mem::replace(&mut events[next], Event::Nothing);
+                next += 1;
+                match event {
+                    Event::Nothing => continue,
+                    Event::Checkpoint => m.checkpoint(),
+                    Event::Crash => {
+                        let volume = m.volume.clone();
+                        drop(m);
+                        m = Machine::open(volume).0;
+                        let applied = m.state().applied();
+                        next = applied.map_or(0, |index| usize::try_from(index).unwrap() + 1);
+                    }
+                    Event::Snapshot => {
+                        let built = store::build_snapshot(&*m.volume, &m.view(), &mut || {});
+                        let (file, _) = built.unwrap();
+                        m.install(&file);
+                    }
+                }
+                m.assert_consistent();
+            }
+            prop_assert_eq!(fingerprint(&m), fingerprint(&plain));
+            assert_same_answers(&m, &plain);
+        }
+    }
+}
+
+/// Checks that two machines return the same data, whether it is in memory or packed.
+fn assert_same_answers(one: &Machine, other: &Machine) {
+    let (one, other) = (one.view(), other.view());
+    assert_eq!(one.items(None, None, 1000), other.items(None, None, 1000));
+    assert!(one.topics().eq(other.topics()));
+    for id in 1..=one.state.order_count() {
+        assert_eq!(one.order(id).unwrap(), other.order(id).unwrap());
+        assert_eq!(one.state.order_status(id), other.state.order_status(id));
+        assert_eq!(one.cancellation(id).unwrap(), other.cancellation(id).unwrap());
+        assert_eq!(one.state.amendment(id), other.state.amendment(id));
+    }
+    for label in ["label 0", "label 1"] {
+        let filter = OrderFilter { label: Some(label.to_owned()), ..OrderFilter::default() };
+        let orders = one.orders(&filter, None, 1000).unwrap();
+        assert_eq!(orders, other.orders(&filter, None, 1000).unwrap());
+        let labelled = |order: &Arc<Order>| {
+            let amendment = one.state.amendment(order.id).unwrap();
+            amendment.label.as_deref() == Some(label)
+        };
+        assert!(orders.rows.iter().all(labelled));
+    }
+    for id in 1..=one.state.reservation_count() {
+        assert_eq!(one.reservation(id), other.reservation(id));
+    }
+    let after = match one.changes(0, 10).unwrap() {
+        Changes::Page(_) => 0,
+        Changes::Gone { oldest } => oldest,
+    };
+    assert_eq!(one.changes(after, 10_000).unwrap(), other.changes(after, 10_000).unwrap());
+}

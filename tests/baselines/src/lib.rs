@@ -1,0 +1,27 @@
+//! Compares Pygmy with baselines on the same machine: etcd and PostgreSQL, with the load generator
+//! of `pygmy bench`.
+//!
+//! Each store has three processes, and confirms a write after a majority has synced it to disk. A
+//! bare HTTP server shows the limit of the load generator itself.
+//!
+//! Only one system is under load at a time. The measurements of all systems are interleaved within
+//! each round, so that other load on the machine affects all of them. Ratios are computed within
+//! one round.
+
+pub mod chart;
+pub mod document;
+#[cfg(feature = "baselines")]
+mod etcd;
+mod hello;
+pub mod machine;
+mod phase;
+#[cfg(feature = "baselines")]
+mod postgres;
+mod process;
+mod pygmy_cluster;
+pub mod results;
+pub mod run;
+mod system;
+
+pub use phase::{PHASES, Phase, Route};
+pub use system::SystemName;

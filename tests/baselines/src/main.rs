@@ -1,0 +1,157 @@
+//! `pygmy-baselines`: parses the command line, measures, and writes a table and charts.
+
+use std::{path::PathBuf, process::ExitCode, time::Duration};
+
+use anyhow::{Result, bail};
+use clap::Parser;
+use pygmy_baselines::{
+    PHASES, SystemName, chart, document,
+    results::Results,
+    run::{RunSpec, measure},
+};
+use tokio::{
+    signal::unix::{SignalKind, signal},
+    task::LocalSet,
+};
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// The results of shorter runs are too inaccurate for a document.
+const DOCUMENT_ROUNDS_MIN: u32 = 3;
+const DOCUMENT_SECONDS_MIN: u64 = 5;
+
+/// Compare the speed of Pygmy with etcd and PostgreSQL on this machine
+#[derive(Debug, Parser)]
+#[command(version)]
+struct Cli {
+    /// The `pygmy` program to measure
+    #[arg(long, value_name = "PATH", default_value = "target/release/pygmy")]
+    bin: PathBuf,
+    /// Also measure these systems: etcd, postgres
+    // `--peers` is the released name.
+    #[arg(long, alias = "peers", value_enum, value_delimiter = ',')]
+    baselines: Vec<SystemName>,
+    /// Run only these phases
+    #[arg(long, value_delimiter = ',', value_parser = phase)]
+    phases: Vec<String>,
+    /// Number of rounds, each with all phases
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=1000))]
+    rounds: u32,
+    /// Seconds of each measurement
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=3600))]
+    seconds: u64,
+    /// Seconds of load before each measurement
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(0..=3600))]
+    warmup: u64,
+    /// Number of items to which the operations are distributed
+    #[arg(long, default_value_t = 10_000,
+        value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    items: u32,
+    /// Store the data in this directory on a disk [default: the directory for temporary files]
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+    /// Write the results to this file, as JSON lines
+    #[arg(long, value_name = "FILE", default_value = "target/bench.jsonl")]
+    out: PathBuf,
+    /// Write the table into this document, and the charts into its directory
+    #[arg(long, value_name = "FILE")]
+    document: Option<PathBuf>,
+    /// Read the results from this file instead of measuring
+    #[arg(long, value_name = "FILE",
+        conflicts_with_all = ["bin", "baselines", "phases", "rounds", "seconds"])]
+    from: Option<PathBuf>,
+}
+
+fn phase(text: &str) -> Result<String, String> {
+    if PHASES.iter().any(|phase| phase.name == text) {
+        return Ok(text.to_owned());
+    }
+    let names: Vec<_> = PHASES.iter().map(|phase| phase.name).collect();
+    Err(format!("unknown phase; the phases are {}", names.join(", ")))
+}
+
+// A single thread, because the load generator shares the machine with the measured system, and
+// because the kernel ends the processes with the thread that started them.
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> ExitCode {
+    let cli = Cli::parse();
+    let local = LocalSet::new();
+    let ended = tokio::select! {
+        ended = local.run_until(act(cli)) => ended,
+        // Dropping the systems ends their processes.
+        () = interrupted() => Err(anyhow::anyhow!("interrupted")),
+    };
+    match ended {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("pygmy-baselines: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+async fn interrupted() {
+    let Ok(mut terminated) = signal(SignalKind::terminate()) else {
+        return std::future::pending().await;
+    };
+    tokio::select! {
+        _ = tokio::signal::ctrl_c() => {}
+        _ = terminated.recv() => {}
+    }
+}
+
+async fn act(cli: Cli) -> Result<()> {
+    let results = match &cli.from {
+        Some(file) => Results::read(file)?,
+        None => measure(&spec(&cli)?).await?,
+    };
+    println!("\n{}", document::markdown(&results));
+    if cli.from.is_none() {
+        println!("The results are in {}.", cli.out.display());
+    }
+    let Some(file) = &cli.document else { return Ok(()) };
+    let settings = &results.settings;
+    if settings.rounds < DOCUMENT_ROUNDS_MIN || settings.seconds < DOCUMENT_SECONDS_MIN {
+        println!(
+            "{} is unchanged: a document needs at least {DOCUMENT_ROUNDS_MIN} rounds of \
+             {DOCUMENT_SECONDS_MIN} s.",
+            file.display()
+        );
+        return Ok(());
+    }
+    let charts = chart::write_all(file.parent().unwrap_or(file), &results)?;
+    document::update(file, &results, &charts)?;
+    println!("The table is in {}, and the charts are in the same directory.", file.display());
+    Ok(())
+}
+
+fn spec(cli: &Cli) -> Result<RunSpec> {
+    if let Some(name) = cli.baselines.iter().find(|name| !name.is_baseline()) {
+        bail!("--baselines {}: this system is always measured; use etcd or postgres", name.name());
+    }
+    Ok(RunSpec {
+        program: cli.bin.clone(),
+        baselines: cli.baselines.clone(),
+        phases: cli.phases.clone(),
+        rounds: cli.rounds,
+        length: Duration::from_secs(cli.seconds),
+        warm_up: Duration::from_secs(cli.warmup),
+        items: cli.items,
+        parent: cli.dir.clone(),
+        out: cli.out.clone(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn baselines_flag_keeps_released_name() {
+        for flag in ["--baselines", "--peers"] {
+            let cli = Cli::try_parse_from(["pygmy-baselines", flag, "etcd,postgres"]).unwrap();
+            assert_eq!(cli.baselines, [SystemName::Etcd, SystemName::Postgres], "{flag}");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! The phases of a round, which are the rows of the table.
+
+use pygmy_bench::Mix;
+
+use crate::system::SystemName;
+
+/// The route of operations to Pygmy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Route {
+    /// Directly to the nodes: reads to all nodes, writes to the leader.
+    Direct,
+    /// Directly to the nodes: reads and writes to all nodes.
+    AnyNode,
+    /// Through the facade.
+    Facade,
+}
+
+/// One row of the table.
+#[derive(Debug, Clone, Copy)]
+pub struct Phase {
+    /// The name in results and on the command line.
+    pub name: &'static str,
+    /// The name in the table.
+    pub title: &'static str,
+    /// The operations.
+    pub mix: Mix,
+    /// The number of clients. Each sends one operation at a time.
+    pub clients: u32,
+    /// The route of the operations to Pygmy. Ignored for other systems.
+    pub route: Route,
+    /// The measured systems.
+    pub systems: &'static [SystemName],
+}
+
+/// The number of orders in a batch.
+pub(crate) const BATCH: usize = 50;
+
+const STORES: &[SystemName] = &[SystemName::Pygmy, SystemName::Etcd, SystemName::Postgres];
+const PYGMY: &[SystemName] = &[SystemName::Pygmy];
+
+/// All phases in the order of the table.
+pub const PHASES: [Phase; 12] = [
+    phase("put-64", "put an item, 64 clients", Mix::Put, 64, Route::Direct, STORES),
+    phase("get-64", "linearizable read, 64 clients", Mix::Get, 64, Route::Direct, STORES),
+    phase("get-stale-64", "stale read, 64 clients", Mix::GetStale, 64, Route::Direct, STORES),
+    phase("buy-1", "buy a random item, 1 client", Mix::Buy, 1, Route::Direct, STORES),
+    phase("buy-64", "buy a random item, 64 clients", Mix::Buy, 64, Route::Direct, STORES),
+    phase("buy-256", "buy a random item, 256 clients", Mix::Buy, 256, Route::Direct, STORES),
+    phase("hot-64", "all buy the same item, 64 clients", Mix::Hot, 64, Route::Direct, STORES),
+    phase("any-node-buy-64", "buy at any node, 64 clients", Mix::Buy, 64, Route::AnyNode, PYGMY),
+    phase(
+        "facade-get-64",
+        "linearizable read through the facade, 64 clients",
+        Mix::Get,
+        64,
+        Route::Facade,
+        PYGMY,
+    ),
+    phase(
+        "facade-buy-64",
+        "buy through the facade, 64 clients",
+        Mix::Buy,
+        64,
+        Route::Facade,
+        PYGMY,
+    ),
+    phase(
+        "batch-16",
+        "atomic batches of 50 orders, 16 clients (orders/s)",
+        Mix::Batch,
+        16,
+        Route::Direct,
+        PYGMY,
+    ),
+    phase(
+        "hello-64",
+        "a bare HTTP server on one thread, 64 clients",
+        Mix::Get,
+        64,
+        Route::Direct,
+        &[SystemName::Hello],
+    ),
+];
+
+const fn phase(
+    name: &'static str,
+    title: &'static str,
+    mix: Mix,
+    clients: u32,
+    route: Route,
+    systems: &'static [SystemName],
+) -> Phase {
+    Phase { name, title, mix, clients, route, systems }
+}

@@ -1,0 +1,275 @@
+//! Measures all phases in each round, with interleaved systems.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    io::Write,
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use anyhow::{Context, Result, bail};
+use pygmy_bench::{End, Items, Mix, Outcome, Plan};
+
+use crate::{
+    machine::{Machine, Ticks},
+    phase::{BATCH, PHASES, Phase},
+    results::{Line, Measurement, Results, Settings},
+    system::{StartSettings, System, SystemName},
+};
+
+/// The timeout of one operation.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Between two measurements, so that the last system can finish pending work.
+const PAUSE: Duration = Duration::from_millis(500);
+/// Between two consecutive measurements of the same system. Otherwise a system is idle while others
+/// are measured, and each measurement must begin after the same idle time, independent of the order
+/// of the table. Longer than the interval between Pygmy's checkpoints.
+const PAUSE_OF_SYSTEM: Duration = Duration::from_secs(6);
+
+/// A measurement with at least this share of steal time is printed with a note.
+const STEAL_NOTED: f64 = 0.05;
+
+/// The systems and phases to measure, and the length of the measurements.
+#[derive(Debug, Clone)]
+pub struct RunSpec {
+    /// The `pygmy` program.
+    pub program: PathBuf,
+    /// Other stores to measure.
+    pub baselines: Vec<SystemName>,
+    /// The names of the phases. Empty for all.
+    pub phases: Vec<String>,
+    /// The number of rounds, each with all phases.
+    pub rounds: u32,
+    /// The length of each measurement.
+    pub length: Duration,
+    /// The length of the load before each measurement.
+    pub warm_up: Duration,
+    /// The number of items to which the operations are distributed.
+    pub items: u32,
+    /// The parent of the data directory. By default, the directory for temporary files.
+    pub parent: Option<PathBuf>,
+    /// The file of results.
+    pub out: PathBuf,
+}
+
+/// Starts the systems, measures them and stops them. Must run inside a `LocalSet`.
+pub async fn measure(spec: &RunSpec) -> Result<Results> {
+    let directory = directory(spec.parent.as_deref())?;
+    let machine = Machine::detect(directory.path())?;
+    let settings = StartSettings {
+        program: spec.program.clone(),
+        directory: directory.path().to_owned(),
+        timeout: TIMEOUT,
+    };
+    let mut systems = Systems::start(spec, &settings).await?;
+    let measured = systems.measure_all(spec, machine).await;
+    let stopped = systems.stop().await;
+    let results = measured?;
+    stopped?;
+    Ok(results)
+}
+
+/// Creates a data directory that other accounts may enter, because PostgreSQL refuses to run as
+/// root.
+fn directory(parent: Option<&Path>) -> Result<tempfile::TempDir> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix("pygmy-bench-").permissions(fs::Permissions::from_mode(0o755));
+    match parent {
+        Some(parent) => builder.tempdir_in(parent),
+        None => builder.tempdir(),
+    }
+    .context("cannot create a directory for the data")
+}
+
+/// The running systems.
+struct Systems {
+    running: BTreeMap<SystemName, System>,
+}
+
+impl Systems {
+    /// Starts all systems. A baseline that cannot start is skipped.
+    async fn start(spec: &RunSpec, settings: &StartSettings) -> Result<Self> {
+        let items = Items { count: spec.items };
+        let mut running = BTreeMap::new();
+        let own = [SystemName::Hello, SystemName::Pygmy];
+        for name in own.into_iter().chain(spec.baselines.clone()) {
+            let started = async {
+                let system = System::start(name, settings).await?;
+                system.prepare(items).await?;
+                anyhow::Ok(system)
+            };
+            match started.await {
+                Ok(system) => {
+                    eprintln!(
+                        "{} {} is running with {} items",
+                        name.title(),
+                        system.version(),
+                        spec.items
+                    );
+                    running.insert(name, system);
+                }
+                Err(error) if name == SystemName::Pygmy => return Err(error.context("Pygmy")),
+                Err(error) => eprintln!("{} is skipped: {error:#}", name.title()),
+            }
+        }
+        Ok(Self { running })
+    }
+
+    async fn measure_all(&mut self, spec: &RunSpec, machine: Machine) -> Result<Results> {
+        let phases: Vec<_> = PHASES
+            .iter()
+            .filter(|phase| {
+                spec.phases.is_empty() || spec.phases.iter().any(|name| name == phase.name)
+            })
+            .collect();
+        let settings = Settings {
+            rounds: spec.rounds,
+            seconds: spec.length.as_secs(),
+            warm_up_seconds: spec.warm_up.as_secs(),
+            items: spec.items,
+            versions: self
+                .running
+                .iter()
+                .map(|(name, system)| (name.name().to_owned(), system.version()))
+                .collect(),
+            machine,
+        };
+        if let Some(parent) = spec.out.parent() {
+            fs::create_dir_all(parent)
+                .with_context(|| format!("cannot create {}", parent.display()))?;
+        }
+        let out = File::create(&spec.out);
+        let mut out = out.with_context(|| format!("cannot create {}", spec.out.display()))?;
+        write_line(&mut out, &Line::Settings(settings.clone()))?;
+        let mut results = Results { settings, measurements: Vec::new() };
+        let mut skipped = Vec::new();
+        let mut last = None;
+        for round in 1..=spec.rounds {
+            for phase in &phases {
+                for name in self.interleaved(round, phase) {
+                    if skipped.contains(&(phase.name, name)) {
+                        continue;
+                    }
+                    let Some(system) = self.running.get(&name) else { continue };
+                    if last.replace(name) == Some(name) {
+                        tokio::time::sleep(PAUSE_OF_SYSTEM).await;
+                    }
+                    let before = Ticks::now();
+                    let outcome = system.measure(phase.route, &plan(spec, phase, round)).await;
+                    let steal_share = before.and_then(|before| Ticks::now()?.steal_share(before));
+                    match outcome {
+                        Ok(outcome) => {
+                            let mut one = measurement(round, phase, name, &outcome)?;
+                            one.stolen = steal_share;
+                            eprintln!("{}", summary_line(spec, &one, &outcome));
+                            write_line(&mut out, &Line::Measurement(one.clone()))?;
+                            results.measurements.push(one);
+                        }
+                        Err(error) => {
+                            eprintln!("{} {}: skipped: {error:#}", phase.name, name.title());
+                            skipped.push((phase.name, name));
+                        }
+                    }
+                    tokio::time::sleep(PAUSE).await;
+                }
+            }
+        }
+        Ok(results)
+    }
+
+    /// The systems of a phase. Their order rotates with each round.
+    fn interleaved(&self, round: u32, phase: &Phase) -> Vec<SystemName> {
+        let mut names: Vec<_> =
+            phase.systems.iter().copied().filter(|name| self.running.contains_key(name)).collect();
+        if !names.is_empty() {
+            let first = round as usize % names.len();
+            names.rotate_left(first);
+        }
+        names
+    }
+
+    async fn stop(self) -> Result<()> {
+        let mut result = Ok(());
+        for (name, system) in self.running {
+            let stopped = system.stop().await;
+            result = result.and(stopped.with_context(|| format!("cannot stop {}", name.title())));
+        }
+        result
+    }
+}
+
+fn plan(spec: &RunSpec, phase: &Phase, round: u32) -> Plan {
+    Plan {
+        mix: phase.mix,
+        items: Items { count: spec.items },
+        batch: BATCH,
+        clients: phase.clients,
+        rate: None,
+        warm_up: spec.warm_up,
+        length: spec.length,
+        seed: round.into(),
+    }
+}
+
+fn measurement(
+    round: u32,
+    phase: &Phase,
+    system: SystemName,
+    outcome: &Outcome,
+) -> Result<Measurement> {
+    if let End::Gone { silent, last } = &outcome.end {
+        let last = last.as_ref().map_or("no reply", |fault| &fault.detail);
+        bail!(
+            "{} became unreachable during {}: no reply in the last {:.1} s ({last})",
+            system.title(),
+            phase.name,
+            silent.as_secs_f64()
+        );
+    }
+    let total = outcome.total();
+    let micros = |quantile| {
+        let micros = total.quantile(quantile).as_micros();
+        (total.latencies() > 0).then(|| u64::try_from(micros).unwrap_or(u64::MAX))
+    };
+    let orders = outcome.orders_per_second().filter(|_| phase.mix == Mix::Batch);
+    Ok(Measurement {
+        round,
+        phase: phase.name.to_owned(),
+        system: system.name().to_owned(),
+        per_second: orders.unwrap_or_else(|| outcome.per_second()),
+        p50_us: micros(0.5),
+        p99_us: micros(0.99),
+        errors: total.failed(),
+        stolen: None,
+        figures: outcome.json(),
+    })
+}
+
+fn summary_line(spec: &RunSpec, one: &Measurement, outcome: &Outcome) -> String {
+    let millis = |micros: Option<u64>| micros.unwrap_or(0) as f64 / 1e3;
+    let generator = outcome.processor_per_operation().unwrap_or_default();
+    let mut text = format!(
+        "{} of {}  {:14} {:9} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
+        one.round,
+        spec.rounds,
+        one.phase,
+        one.system,
+        one.per_second,
+        millis(one.p50_us),
+        millis(one.p99_us),
+        generator.as_secs_f64() * 1e6,
+    );
+    if let Some(share) = one.stolen.filter(|share| *share >= STEAL_NOTED) {
+        text += &format!("  {:.0} % steal time", share * 100.0);
+    }
+    for (code, count) in outcome.total().errors() {
+        text += &format!("  {count} failed: {code}");
+    }
+    text
+}
+
+fn write_line(out: &mut File, line: &Line) -> Result<()> {
+    writeln!(out, "{}", serde_json::to_string(line)?).context("cannot write the results")
+}

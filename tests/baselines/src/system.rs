@@ -1,0 +1,156 @@
+//! The measured systems and their common operations.
+
+use std::{path::PathBuf, time::Duration};
+
+use anyhow::{Result, bail};
+use clap::ValueEnum;
+use pygmy_bench::{Fault, Items, Outcome, Plan, Target, prepare, run};
+
+#[cfg(feature = "baselines")]
+use crate::{etcd::Etcd, postgres::Postgres};
+use crate::{hello::Hello, phase::Route, pygmy_cluster::PygmyCluster};
+
+/// A system to measure.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub enum SystemName {
+    /// Pygmy, three nodes
+    Pygmy,
+    /// etcd, three members with default settings
+    Etcd,
+    /// PostgreSQL, a primary and two standbys, one of which must sync each commit
+    Postgres,
+    /// A bare HTTP server on one thread
+    Hello,
+}
+
+impl SystemName {
+    /// Whether this is another store, with which Pygmy is compared.
+    pub fn is_baseline(self) -> bool {
+        matches!(self, Self::Etcd | Self::Postgres)
+    }
+
+    /// The name in results.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Pygmy => "pygmy",
+            Self::Etcd => "etcd",
+            Self::Postgres => "postgres",
+            Self::Hello => "hello",
+        }
+    }
+
+    /// The name in documents.
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::Pygmy => "Pygmy",
+            Self::Etcd => "etcd",
+            Self::Postgres => "PostgreSQL",
+            Self::Hello => "bare HTTP server",
+        }
+    }
+}
+
+/// The settings with which all systems are started.
+#[derive(Debug, Clone)]
+pub(crate) struct StartSettings {
+    /// The `pygmy` program.
+    pub(crate) program: PathBuf,
+    /// The directory for the data of all systems.
+    pub(crate) directory: PathBuf,
+    /// The timeout of one operation.
+    pub(crate) timeout: Duration,
+}
+
+/// A running system.
+pub(crate) enum System {
+    Pygmy(Box<PygmyCluster>),
+    Hello(Hello),
+    #[cfg(feature = "baselines")]
+    Etcd(Box<Etcd>),
+    #[cfg(feature = "baselines")]
+    Postgres(Box<Postgres>),
+}
+
+impl System {
+    pub(crate) async fn start(name: SystemName, settings: &StartSettings) -> Result<Self> {
+        let StartSettings { program, directory, timeout } = settings;
+        let directory = directory.join(name.name());
+        std::fs::create_dir_all(&directory)?;
+        match name {
+            SystemName::Pygmy => {
+                let cluster = PygmyCluster::start(program, &directory, *timeout).await?;
+                Ok(Self::Pygmy(Box::new(cluster)))
+            }
+            SystemName::Hello => Ok(Self::Hello(Hello::start(*timeout)?)),
+            #[cfg(feature = "baselines")]
+            SystemName::Etcd => Ok(Self::Etcd(Box::new(Etcd::start(&directory, *timeout).await?))),
+            #[cfg(feature = "baselines")]
+            SystemName::Postgres => {
+                Ok(Self::Postgres(Box::new(Postgres::start(&directory, *timeout).await?)))
+            }
+            #[cfg(not(feature = "baselines"))]
+            SystemName::Etcd | SystemName::Postgres => bail!(
+                "this program was built without its client; run `cargo build --release --package \
+                 pygmy-baselines --features baselines`"
+            ),
+        }
+    }
+
+    /// The version that the system reports.
+    pub(crate) fn version(&self) -> String {
+        match self {
+            Self::Pygmy(_) | Self::Hello(_) => env!("CARGO_PKG_VERSION").to_owned(),
+            #[cfg(feature = "baselines")]
+            Self::Etcd(etcd) => etcd.version.clone(),
+            #[cfg(feature = "baselines")]
+            Self::Postgres(postgres) => postgres.version.clone(),
+        }
+    }
+
+    pub(crate) async fn prepare(&self, items: Items) -> Result<()> {
+        let prepared = match self {
+            Self::Pygmy(pygmy) => prepare(&pygmy.direct, items, |_| {}).await,
+            Self::Hello(_) => Ok(()),
+            #[cfg(feature = "baselines")]
+            Self::Etcd(etcd) => prepare(&etcd.target, items, |_| {}).await,
+            #[cfg(feature = "baselines")]
+            Self::Postgres(postgres) => prepare(&postgres.target, items, |_| {}).await,
+        };
+        prepared.map_err(|Fault { code, detail, .. }| {
+            anyhow::anyhow!("cannot create the items: {detail} ({code})")
+        })
+    }
+
+    pub(crate) async fn measure(&self, route: Route, plan: &Plan) -> Result<Outcome> {
+        match self {
+            Self::Pygmy(pygmy) => match route {
+                Route::Direct => measure(&pygmy.direct, plan).await,
+                Route::AnyNode => measure(&pygmy.any_node, plan).await,
+                Route::Facade => measure(&pygmy.through_facade, plan).await,
+            },
+            Self::Hello(hello) => measure(&hello.target, plan).await,
+            #[cfg(feature = "baselines")]
+            Self::Etcd(etcd) => measure(&etcd.target, plan).await,
+            #[cfg(feature = "baselines")]
+            Self::Postgres(postgres) => measure(&postgres.target, plan).await,
+        }
+    }
+
+    pub(crate) async fn stop(self) -> Result<()> {
+        match self {
+            Self::Pygmy(pygmy) => pygmy.stop().await,
+            Self::Hello(_) => Ok(()),
+            #[cfg(feature = "baselines")]
+            Self::Etcd(etcd) => etcd.stop().await,
+            #[cfg(feature = "baselines")]
+            Self::Postgres(postgres) => postgres.stop().await,
+        }
+    }
+}
+
+async fn measure<T: Target>(target: &T, plan: &Plan) -> Result<Outcome> {
+    if let Err((kind, Fault { code, detail, .. })) = plan.check(target).await {
+        bail!("the first {} failed: {detail} ({code})", kind.name());
+    }
+    Ok(run(target, plan, |_| {}, std::future::pending()).await?)
+}

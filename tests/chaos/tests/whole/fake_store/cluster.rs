@@ -1,0 +1,48 @@
+//! The status of the cluster and the verification of a node.
+
+use axum::{Router, extract::State, http::StatusCode, response::Response, routing::get};
+use pygmy_client::api::{Cluster, HashAt, Member, Verification};
+
+use super::{NODES, Node, state::respond};
+
+pub(super) fn router() -> Router<Node> {
+    Router::new().route("/v1/cluster", get(status)).route("/v1/verify", get(verify))
+}
+
+async fn status(State(node): State<Node>) -> Response {
+    let index = node.store.lock().unwrap().index;
+    let member = |id: usize| Member {
+        name: format!("node{id}"),
+        id: id as u64,
+        roles: Vec::new(),
+        kind: "voter".into(),
+        api: String::new(),
+        peer: String::new(),
+        up: true,
+        last_heard_ms: None,
+        applied_index: Some(index),
+        lag: None,
+        version: None,
+    };
+    let cluster = Cluster {
+        cluster_id: "fake".into(),
+        leader: Some("node1".into()),
+        term: 1,
+        maintenance: false,
+        members: (1..=NODES).map(member).collect(),
+    };
+    respond(&node, StatusCode::OK, index, &cluster)
+}
+
+async fn verify(State(node): State<Node>) -> Response {
+    let index = node.store.lock().unwrap().index;
+    let verification = Verification {
+        node: node.name.clone(),
+        index,
+        ok: true,
+        state_hash: "0".into(),
+        hash_ring: vec![HashAt { index: 1, hash: "1".into() }],
+        checks: Vec::new(),
+    };
+    respond(&node, StatusCode::OK, index, &verification)
+}

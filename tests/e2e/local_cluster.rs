@@ -1,0 +1,108 @@
+//! `pygmy up` and its siblings, outside the source tree.
+
+use std::{
+    fs,
+    net::TcpListener,
+    process::{Command, Output},
+};
+
+use crate::harness::{
+    cluster::{Cluster, Spec},
+    process::{Process, pygmy_ok, successful},
+    until,
+};
+
+/// A directory whose profile has free ports. Dropping it stops its processes.
+struct Local(Cluster);
+
+impl Local {
+    fn new() -> Self {
+        let mut spec = Spec::three();
+        let names = spec.members.iter().map(|(name, _)| *name);
+        spec.data_dirs = names.map(|name| (name, format!("run/{name}/data").into())).collect();
+        let cluster = Cluster::prepare(spec);
+        let profile = cluster.directory().join("config/cluster");
+        fs::create_dir_all(&profile).unwrap();
+        for name in ["node1", "node2", "node3", "facade"] {
+            fs::copy(cluster.config(name), profile.join(format!("{name}.toml"))).unwrap();
+        }
+        Self(cluster)
+    }
+
+    fn run(&self, args: &[&str]) -> Output {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_pygmy"));
+        command.env_clear().args(args).arg("--dir").arg(self.0.directory()).output().unwrap()
+    }
+
+    fn ok(&self, args: &[&str], expected: &str) {
+        let output = successful(args, self.run(args));
+        assert!(output.contains(expected), "{output}");
+    }
+
+    fn fails(&self, args: &[&str], expected: &str) {
+        let output = self.run(args);
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && error.contains(expected), "{error}");
+    }
+}
+
+impl Drop for Local {
+    fn drop(&mut self) {
+        self.run(&["down"]);
+    }
+}
+
+#[tokio::test]
+async fn cluster_survives_kill_and_keeps_its_data_until_it_is_deleted() {
+    let local = Local::new();
+    let url = local.0.facade("");
+    local.ok(&["up", "--example"], "7 items created");
+    let screen = local.0.directory().join("screen");
+    let _watch = Process::start(["cluster", "status", "--watch", "--url", &url], &screen);
+    let shown = async |text: &str| {
+        until(text, async || fs::read_to_string(&screen).unwrap().contains(text).then_some(()))
+            .await
+    };
+    shown(" ok ").await;
+    local.ok(&["kill", "node2"], "start node2 --dir");
+    shown("Down: node2").await;
+    pygmy_ok(&["buy", "5", "--url", &url]).await;
+    assert!(String::from_utf8(local.run(&["status"]).stdout).unwrap().contains("not running"));
+    local.ok(&["start", "node2"], "is ready");
+    local.fails(&["kill", "node7"], "node1 node2 node3 facade");
+    local.fails(&["up", "--profile", "seed"], "Stop it first");
+    local.ok(&["down"], "stopping node3");
+    local.ok(&["up"], "The store is at");
+    pygmy_ok(&["order", "1", "--url", &url]).await;
+    local.ok(&["down", "--delete"], "deleted");
+    assert!(!local.0.directory().join("run/node1").exists());
+}
+
+#[test]
+fn failed_start_names_its_cause() {
+    let local = Local::new();
+    local.fails(&["up", "--catalog", "missing.csv"], "missing.csv");
+    let config = local.0.directory().join("config/cluster/node3.toml");
+    let text = fs::read_to_string(&config).unwrap();
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = taken.local_addr().unwrap().to_string();
+    fs::write(&config, text.replace(&local.0.member("node3").peer, &taken)).unwrap();
+    local.fails(&["up"], &format!("another program uses {taken}"));
+    local.ok(&["status"], "nothing is running");
+    fs::write(&config, text + "[raft]\nmisspelt = 1").unwrap();
+    local.fails(&["up"], "misspelt");
+}
+
+#[test]
+fn process_with_reused_pid_is_not_stopped() {
+    let local = Local::new();
+    let mut other =
+        Command::new("sleep").arg("60").current_dir(local.0.directory()).spawn().unwrap();
+    let run = local.0.directory().join("run/node1");
+    fs::create_dir_all(&run).unwrap();
+    fs::write(run.join("pid"), other.id().to_string()).unwrap();
+    local.ok(&["down"], "nothing was running");
+    assert!(other.try_wait().unwrap().is_none());
+    other.kill().unwrap();
+    other.wait().unwrap();
+}

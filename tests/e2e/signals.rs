@@ -1,0 +1,84 @@
+//! SIGTERM and SIGHUP in each phase of a server: joining, serving, shutting down.
+
+use std::time::{Duration, Instant};
+
+use crate::harness::{
+    cluster::{Cluster, Spec},
+    http::Http,
+    ports::free_port,
+    process::Process,
+    until,
+};
+
+/// Starts a single node with its data in `directory`. Returns its URL too.
+fn single(directory: &std::path::Path, further: &[&str]) -> (Process, String) {
+    let listen = format!("127.0.0.1:{}", free_port());
+    let data = directory.join("data");
+    let mut args = vec!["serve", "--single", "--data", data.to_str().unwrap(), "--listen", &listen];
+    args.extend(further);
+    (Process::start(args, &directory.join("log")), format!("http://{listen}"))
+}
+
+async fn await_status(http: &Http, url: &str, status: u16) -> crate::harness::http::Reply {
+    until(&format!("{url} answers {status}"), async || {
+        http.try_get(url).await.filter(|reply| reply.status == status)
+    })
+    .await
+}
+
+#[tokio::test]
+async fn joining_node_answers_health_and_stops_at_once() {
+    let mut cluster = Cluster::prepare(Spec::three());
+    cluster.start_node_with("node3", &["--join"]);
+    await_status(&cluster.http, &cluster.node("node3", "/livez"), 200).await;
+    let ready = cluster.http.get(&cluster.node("node3", "/readyz")).await;
+    assert_eq!((ready.status, ready.json()["code"].as_str()), (503, Some("recovering")));
+    cluster.await_log("node3", 0, "waiting").await;
+    let begun = Instant::now();
+    assert!(cluster.stop("node3").await.success());
+    assert!(begun.elapsed() < Duration::from_secs(5), "{:?}", begun.elapsed());
+}
+
+#[tokio::test]
+async fn readiness_fails_before_port_closes() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut process, url) = single(directory.path(), &["--set", "api.shutdown_delay_ms=600000"]);
+    let (http, readyz) = (Http::new(), format!("{url}/readyz"));
+    // Probes like a load balancer.
+    for _ in 0..4 {
+        await_status(&http, &readyz, 200).await;
+        tokio::time::sleep(Duration::from_millis(1100)).await;
+    }
+    process.terminate();
+    await_status(&Http::new(), &readyz, 503).await;
+    // Each request opens a new connection, so the port is still open.
+    for _ in 0..3 {
+        assert_eq!(Http::new().get(&format!("{url}/v1/items")).await.status, 200);
+    }
+    assert!(process.exit_status().is_none());
+    process.terminate();
+    assert!(process.wait().await.success());
+}
+
+#[tokio::test]
+async fn stop_without_load_balancer_has_no_delay() {
+    let directory = tempfile::tempdir().unwrap();
+    let (process, url) = single(directory.path(), &["--set", "api.shutdown_delay_ms=600000"]);
+    await_status(&Http::new(), &format!("{url}/readyz"), 200).await;
+    assert!(process.stop().await.success());
+}
+
+#[tokio::test]
+async fn hang_up_does_not_stop_server() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut process, url) = single(directory.path(), &[]);
+    await_status(&Http::new(), &format!("{url}/readyz"), 200).await;
+    process.hang_up();
+    until("the signal is logged", async || {
+        let log = std::fs::read_to_string(directory.path().join("log")).unwrap();
+        log.contains("SIGHUP").then_some(())
+    })
+    .await;
+    assert!(process.exit_status().is_none());
+    assert!(process.stop().await.success());
+}

@@ -1,0 +1,98 @@
+//! Imports of items in CSV and NDJSON: divided into chunks, and written again by an export.
+
+use std::{io, slice};
+
+use axum::body::Body;
+use bytes::Bytes;
+use futures_util::stream;
+use pygmy::{
+    api::{ItemFileRow, ItemRow},
+    http::node::{ParsedItems, parse_items, write_items},
+};
+use pygmy_storage::command::PutItemsRow;
+
+use crate::{block_on, split_case, with_case};
+
+/// The bytes of a chunk when a body is parsed for the second time.
+const CHUNK_BYTES: usize = 7;
+
+pub(crate) fn seeds() -> Vec<Vec<u8>> {
+    let mut row = ItemFileRow::from(ItemRow {
+        id: 7,
+        title: "A \"b\", c".to_owned(),
+        topic: "Ü".to_owned(),
+        price_cents: 1250,
+        stock: Some(3),
+    });
+    row.sku = Some("SKU-7".to_owned());
+    let csv = write_items(true, slice::from_ref(&row));
+    let row_without_id: &[u8] = b",x,y,5,,SKU-8,\"{\"\"colour\"\":\"\"red\"\"}\",2\n";
+    let mut without_id = row.clone();
+    without_id.id = None;
+    without_id.metadata = Some([("colour", "red")].into_iter().collect());
+    let legacy = "\u{feff}ItemNumber,Title,Topic,Cost,Stock\r\n7,x,y,12.50,3\r\n\r\n8,z,y,x,3";
+    vec![
+        with_case(0, write_items(false, &[row, without_id])),
+        with_case(1, [&csv[..], row_without_id].concat()),
+        with_case(1, legacy),
+        with_case(1, "sku,price_cents\nSKU-7,1250\n"),
+    ]
+}
+
+pub(crate) fn run(input: &[u8]) -> bool {
+    let Some((format, body)) = split_case(input, 2) else { return false };
+    // The library for workbooks may panic for a damaged one. An import catches that.
+    if body.starts_with(b"PK") {
+        return false;
+    }
+    let is_csv = format == 1;
+    let parsed = parse(is_csv, Body::from(Bytes::copy_from_slice(body)));
+    let chunks: Vec<io::Result<Bytes>> =
+        body.chunks(CHUNK_BYTES).map(|chunk| Ok(Bytes::copy_from_slice(chunk))).collect();
+    let in_chunks = parse(is_csv, Body::from_stream(stream::iter(chunks)));
+    assert_eq!(in_chunks, parsed, "the result depends on the chunks of the body");
+
+    let is_accepted = parsed.refusal.is_none() && !parsed.entries.is_empty();
+    let rows: Vec<PutItemsRow> = rows_of(parsed).filter_map(|row| exported(row, is_csv)).collect();
+    let file_rows: Vec<ItemFileRow> = rows.iter().map(file_row).collect();
+    let again = parse(is_csv, Body::from(write_items(is_csv, &file_rows)));
+    assert!(again.problems.is_empty() && again.refusal.is_none(), "{again:?}");
+    assert_eq!(rows_of(again).collect::<Vec<_>>(), rows);
+    is_accepted
+}
+
+fn parse(is_csv: bool, body: Body) -> ParsedItems {
+    block_on(parse_items(is_csv, body))
+}
+
+fn rows_of(parsed: ParsedItems) -> impl Iterator<Item = PutItemsRow> {
+    parsed.entries.into_iter().flatten().map(|(_, row)| row)
+}
+
+/// The row as an export has it, with all texts and the price. In CSV, it also has a number and a
+/// stock. A SKU like `1.2E+12` is refused there: a spreadsheet may have written it.
+fn exported(row: PutItemsRow, is_csv: bool) -> Option<PutItemsRow> {
+    let has_exponent = row.sku.as_deref().is_some_and(|sku| sku.contains("E+"));
+    let stock = row.stock.or(Some(0));
+    match is_csv {
+        _ if row.absent.any() => None,
+        true if row.by_sku || has_exponent => None,
+        true => Some(PutItemsRow { stock, ..row }),
+        false => Some(row),
+    }
+}
+
+fn file_row(row: &PutItemsRow) -> ItemFileRow {
+    let mut file_row = ItemFileRow::from(ItemRow {
+        id: row.id,
+        title: row.title.clone(),
+        topic: row.topic.clone(),
+        price_cents: row.price_cents,
+        stock: row.stock,
+    });
+    file_row.id = file_row.id.filter(|_| !row.by_sku);
+    file_row.sku = row.sku.clone();
+    file_row.metadata = row.metadata.as_ref().map(|metadata| metadata.entries().collect());
+    file_row.backorder_limit = row.backorder_limit;
+    file_row
+}
