@@ -88,7 +88,7 @@ impl Schedule {
         let mut partial = spawn_blocking(move || {
             // Left by a process that was killed.
             list(&directory, &own, ".partial")?.iter().try_for_each(fs::remove_file)?;
-            anyhow::Ok(Partial::create(&target, "backup")?)
+            anyhow::Ok(Partial::create_private(&target, "backup")?)
         })
         .await??;
         while let Some((chunk, rest)) = backup.next().await? {

@@ -3,9 +3,13 @@
 //! Only servers log; other subcommands print their output. [`init`] is called once, before the
 //! first event.
 
-use tracing_subscriber::EnvFilter;
+use std::{io::IsTerminal, sync::OnceLock};
+
+use tracing_subscriber::{EnvFilter, Registry, prelude::*, reload};
 
 use crate::config::{LogFormat, LogSection};
+
+static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
 
 /// Sets up the log of this process.
 ///
@@ -13,19 +17,31 @@ use crate::config::{LogFormat, LogSection};
 ///
 /// The filter is invalid, or the log is already set up.
 pub fn init(config: &LogSection) -> Result<(), String> {
-    let filter = EnvFilter::try_new(&config.filter)
-        .map_err(|error| format!("log.filter: {:?} is not a log filter: {error}", config.filter))?;
-    let lines = tracing_subscriber::fmt()
-        .with_env_filter(filter)
+    let (filter, handle) = reload::Layer::new(parse_filter(&config.filter)?);
+    let log = tracing_subscriber::registry().with(filter);
+    let lines = tracing_subscriber::fmt::layer()
         .with_writer(std::io::stderr)
         // Otherwise a line that cannot be written, for example because the disk is full, causes a
         // panic in the task that logs it.
         .log_internal_errors(false);
     match config.format {
-        LogFormat::Text => {
-            lines.with_ansi(std::io::IsTerminal::is_terminal(&std::io::stderr())).try_init()
+        LogFormat::Text => log.with(lines.with_ansi(std::io::stderr().is_terminal())).try_init(),
+        LogFormat::Json => {
+            log.with(lines.json().flatten_event(true).with_current_span(true)).try_init()
         }
-        LogFormat::Json => lines.json().flatten_event(true).with_current_span(true).try_init(),
     }
-    .map_err(|error| format!("the log is already set up: {error}"))
+    .map_err(|error| format!("the log is already set up: {error}"))?;
+    FILTER.get_or_init(|| handle);
+    Ok(())
+}
+
+/// Replaces the filter of the log that [`init`] has set up.
+pub(crate) fn set_filter(text: &str) -> Result<(), String> {
+    let Some(handle) = FILTER.get() else { return Ok(()) };
+    handle.reload(parse_filter(text)?).map_err(|error| format!("log.filter: {error}"))
+}
+
+fn parse_filter(text: &str) -> Result<EnvFilter, String> {
+    EnvFilter::try_new(text)
+        .map_err(|error| format!("log.filter: {text:?} is not a log filter: {error}"))
 }

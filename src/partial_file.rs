@@ -4,6 +4,7 @@
 use std::{
     fs::{self, File, TryLockError},
     io,
+    os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown},
     path::{Path, PathBuf},
 };
 
@@ -33,6 +34,25 @@ pub(crate) struct Partial {
 impl Partial {
     /// `content` names what the file holds, for messages.
     pub(crate) fn create(file: &Path, content: &str) -> Result<Self, FileError> {
+        Self::create_with_mode(file, content, 0o666)
+    }
+
+    /// [`Self::create`] for a file that only its owner may read.
+    pub(crate) fn create_private(file: &Path, content: &str) -> Result<Self, FileError> {
+        let partial = Self::create_with_mode(file, content, 0o600)?;
+        // For a file that an earlier version has left. File systems without modes refuse it.
+        let _ = partial.out.set_permissions(fs::Permissions::from_mode(0o600));
+        Ok(partial)
+    }
+
+    /// Takes the owner of the file that it replaces, so that a service can still read it.
+    pub(crate) fn keep_owner(&self) -> Result<(), FileError> {
+        let Ok(old) = fs::metadata(&self.file) else { return Ok(()) };
+        fchown(&self.out, Some(old.uid()), Some(old.gid()))
+            .map_err(|error| cannot("keep the owner of", &self.file, &error))
+    }
+
+    fn create_with_mode(file: &Path, content: &str, mode: u32) -> Result<Self, FileError> {
         let Some(name) = file.file_name() else {
             return Err(FileError::Name(file.to_owned()));
         };
@@ -40,7 +60,7 @@ impl Partial {
         name.push(".partial");
         let path = file.with_file_name(name);
         // The file is truncated only after it is locked, because another process may write to it.
-        let out = File::options().write(true).create(true).truncate(false).open(&path);
+        let out = File::options().write(true).create(true).truncate(false).mode(mode).open(&path);
         let out = out.map_err(|error| cannot("write", &path, &error))?;
         match out.try_lock() {
             Ok(()) => {}

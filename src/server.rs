@@ -25,7 +25,7 @@ use tokio::{
 };
 
 use crate::{
-    config::{FacadeConfig, NodeConfig},
+    config::{FacadeConfig, NodeConfig, Sources},
     facade::{self, Facade},
     http::{
         app::App,
@@ -34,7 +34,10 @@ use crate::{
         node::{self, app as api_app},
         serve::{self, Limits},
     },
-    open_files, scheduling,
+    open_files,
+    reload::Reloader,
+    scheduling,
+    tls::Tls,
 };
 
 /// Time limit for requests in flight during shutdown.
@@ -108,6 +111,7 @@ fn check_threads(count: usize, builder: fn() -> thread::Builder) -> anyhow::Resu
 /// for disk space.
 async fn start_node(
     config: NodeConfig,
+    tls: Option<Arc<Tls>>,
     cancelled: oneshot::Receiver<()>,
 ) -> anyhow::Result<Option<Arc<Node<Tokio, HttpTransport>>>> {
     let runtime = Handle::current();
@@ -117,7 +121,8 @@ async fn start_node(
         let volume = Arc::new(DirVolume::open(&config.node.data_dir, cache_bytes)?);
         let transport =
             HttpTransport::new().context("cannot create the client for other members")?;
-        let node = Node::<Tokio, _>::start(volume.clone(), config.settings(), transport);
+        let node =
+            Node::<Tokio, _>::start(volume.clone(), config.settings(), transport.with_tls(tls));
         tokio::select! {
             // The node must not be polled after a cancellation: its timers end with the runtime.
             biased;
@@ -146,11 +151,14 @@ async fn start_node(
 // Boxed, or each crate that awaits it would generate the code of the whole node again.
 #[inline(never)]
 pub fn serve_node(config: NodeConfig) -> BoxFuture<'static, anyhow::Result<()>> {
-    Box::pin(run_node(config))
+    Box::pin(run_node(config, None))
 }
 
-async fn run_node(config: NodeConfig) -> anyhow::Result<()> {
+/// [`serve_node`]. SIGHUP reloads the configuration from `sources`.
+pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
+    let reloader = Reloader::new(sources, [&config.api.tls, &config.peer.tls])?;
+    let [api_tls, peer_tls] = reloader.tls();
     let files = open_files::raise_limit();
     let files = open_files::for_node(files, config.api.max_connections, config.api.max_feeds);
     let api_listener = bind(config.api.listen, "api.listen").await?;
@@ -161,6 +169,8 @@ async fn run_node(config: NodeConfig) -> anyhow::Result<()> {
         data = %config.node.data_dir.display(),
         api = %config.api.listen,
         peer = %config.peer.listen,
+        api_tls = api_tls.is_some(),
+        peer_tls = peer_tls.is_some(),
         "starting"
     );
     if cfg!(feature = "sabotage") {
@@ -182,11 +192,12 @@ async fn run_node(config: NodeConfig) -> anyhow::Result<()> {
     let request_timeout = Duration::from_millis(config.api.request_timeout_ms);
     let lifecycle = Lifecycle::new(&config.node.name, request_timeout);
     let (app, frames) = with_frames(App::new(lifecycle.clone()));
-    let mut api = tokio::spawn(serve::serve(api_listener, app, limits, stopped(stopping), DRAIN));
+    let api = serve::serve_with(api_listener, api_tls, app, limits, stopped(stopping), DRAIN);
+    let mut api = tokio::spawn(api);
 
     let (cancel, cancelled) = oneshot::channel();
     let node = tokio::select! {
-        started = start_node(config.clone(), cancelled) => started?,
+        started = start_node(config.clone(), peer_tls.clone(), cancelled) => started?,
         signal = signals.next() => {
             tracing::info!(signal, "stopping during the start");
             None
@@ -201,14 +212,16 @@ async fn run_node(config: NodeConfig) -> anyhow::Result<()> {
         let _ = tokio::time::timeout(START_DRAIN, api).await;
         return Ok(());
     };
+    let _reloading = reloader.with_node(node.clone(), &config.cluster).start();
     drop(tokio::spawn(node.maintain_search_index()));
     if let Some(schedule) = config.storage.backup_schedule() {
         drop(tokio::spawn(schedule.run(node.clone())));
     }
 
     let (peer_stop, peer_stopping) = watch::channel(false);
-    let mut peers = tokio::spawn(serve::serve(
+    let mut peers = tokio::spawn(serve::serve_with(
         peer_listener,
+        peer_tls,
         peer_router(node.clone()),
         Limits { max_connections: files.members, essential: true, ..Limits::default() },
         stopped(peer_stopping),
@@ -268,8 +281,19 @@ async fn run_node(config: NodeConfig) -> anyhow::Result<()> {
 ///
 /// The facade cannot start, or its listener failed.
 pub async fn serve_facade(config: FacadeConfig) -> anyhow::Result<()> {
+    run_facade(config, None).await
+}
+
+/// [`serve_facade`]. SIGHUP reloads the configuration from `sources`.
+pub(crate) async fn run_facade(
+    config: FacadeConfig,
+    sources: Option<Sources>,
+) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
     let section = config.facade;
+    let reloader = Reloader::new(sources, [&section.tls, &section.nodes_tls])?;
+    let [tls, nodes_tls] = reloader.tls();
+    let _reloading = reloader.start();
     let files = open_files::raise_limit();
     let files = open_files::for_facade(files, section.max_connections, section.max_feeds);
     let listener = bind(section.listen, "facade.listen").await?;
@@ -278,6 +302,8 @@ pub async fn serve_facade(config: FacadeConfig) -> anyhow::Result<()> {
         version = env!("CARGO_PKG_VERSION"),
         listen = %section.listen,
         seeds = ?section.seeds,
+        tls = tls.is_some(),
+        nodes_tls = nodes_tls.is_some(),
         "starting"
     );
     let limits =
@@ -285,14 +311,14 @@ pub async fn serve_facade(config: FacadeConfig) -> anyhow::Result<()> {
     let settings = facade::Settings { max_feeds: files.feeds, ..section.settings() };
     let lifecycle = Lifecycle::new(&section.name, settings.deadline);
     let delay = Duration::from_millis(section.shutdown_delay_ms);
-    let facade = Facade::start(settings);
+    let facade = Facade::start_with(settings, nodes_tls);
     lifecycle.serve(facade.app());
     let (stopping, app) = (facade.clone(), App::new(lifecycle.clone()));
     let stop = async move {
         signals.stop_after_delay(&lifecycle, delay).await;
         stopping.begin_shutdown();
     };
-    let served = serve::serve(listener, app, limits, stop, DRAIN).await;
+    let served = serve::serve_with(listener, tls, app, limits, stop, DRAIN).await;
     facade.shutdown();
     tracing::info!("stopped");
     served.context("the listener failed")
@@ -315,8 +341,8 @@ struct StopSignals {
     terminate: Signal,
     interrupt: Signal,
     hang_up: Signal,
-    /// On a terminal, SIGHUP means that the terminal was closed. Otherwise log rotation sends it,
-    /// and is ignored because there is no log file to reopen.
+    /// On a terminal, SIGHUP means that the terminal was closed. Otherwise it requests a reload,
+    /// which the [`Reloader`] handles.
     on_terminal: bool,
 }
 
@@ -341,7 +367,6 @@ impl StopSignals {
                     if self.on_terminal {
                         return "SIGHUP";
                     }
-                    tracing::info!("ignoring SIGHUP: there is nothing to reload");
                 }
             }
         }

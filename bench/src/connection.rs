@@ -4,6 +4,7 @@ use std::{
     future::poll_fn,
     net::SocketAddr,
     pin::{Pin, pin},
+    sync::Arc,
     task::Poll,
 };
 
@@ -11,9 +12,12 @@ use bytes::Bytes;
 use http::{Request, StatusCode};
 use http_body_util::{BodyExt, Full};
 use hyper::{body::Incoming, client::conn::http1};
+use hyper_rustls::MaybeHttpsStream;
 use hyper_util::rt::TokioIo;
-use pygmy_client::api::header;
+use pygmy_client::{api::header, tls::explain};
+use rustls::{ClientConfig, pki_types::ServerName};
 use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
 
 use crate::target::Fault;
 
@@ -30,8 +34,16 @@ pub(super) struct Reply {
     pub(super) body: Vec<u8>,
 }
 
+/// The address of a server.
+#[derive(Debug)]
+pub(super) struct Endpoint {
+    pub(super) socket: SocketAddr,
+    /// With TLS: the configuration, and the name that the certificate must have.
+    pub(super) tls: Option<(Arc<ClientConfig>, ServerName<'static>)>,
+}
+
 type Sender = http1::SendRequest<Full<Bytes>>;
-type Driver = Pin<Box<http1::Connection<TokioIo<TcpStream>, Full<Bytes>>>>;
+type Driver = Pin<Box<http1::Connection<MaybeHttpsStream<TokioIo<TcpStream>>, Full<Bytes>>>>;
 
 /// A connection that is established for the first request, and again after it was closed.
 #[derive(Debug, Default)]
@@ -47,7 +59,7 @@ impl Connection {
     /// Sends a request and reads its reply. After a cancelled call the connection must be closed.
     pub(super) async fn exchange(
         &mut self,
-        address: SocketAddr,
+        address: &Endpoint,
         request: Request<Full<Bytes>>,
         needs_body: bool,
     ) -> Result<Reply, Fault> {
@@ -59,7 +71,8 @@ impl Connection {
             }
         }
         if self.open.is_none() {
-            self.open = Some(connect(address).await?);
+            // Boxed, so that the handshake does not enlarge the future of each request.
+            self.open = Some(Box::pin(connect(address)).await?);
         }
         let Some((sender, driver)) = &mut self.open else {
             return Err(no_connection("it was closed at once"));
@@ -86,12 +99,24 @@ impl Connection {
     }
 }
 
-async fn connect(address: SocketAddr) -> Result<(Sender, Driver), Fault> {
-    let stream =
-        TcpStream::connect(address).await.map_err(|error| no_connection(error.to_string()))?;
+async fn connect(address: &Endpoint) -> Result<(Sender, Driver), Fault> {
+    let stream = TcpStream::connect(address.socket)
+        .await
+        .map_err(|error| no_connection(error.to_string()))?;
     // This option only affects the speed, so that an error is ignored.
     let _ = stream.set_nodelay(true);
-    let made = http1::handshake(TokioIo::new(stream)).await;
+    let stream = TokioIo::new(stream);
+    let stream = match address.tls.clone() {
+        None => MaybeHttpsStream::Http(stream),
+        Some((config, name)) => {
+            let made = TlsConnector::from(config).connect(name, TokioIo::new(stream));
+            let stream = made.await.map_err(|error| {
+                no_connection(explain(&error).unwrap_or_else(|| error.to_string()))
+            })?;
+            MaybeHttpsStream::Https(TokioIo::new(stream))
+        }
+    };
+    let made = http1::handshake(stream).await;
     let (sender, driver) = made.map_err(|error| no_connection(innermost(&error)))?;
     Ok((sender, Box::pin(driver)))
 }

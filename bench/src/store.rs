@@ -8,18 +8,19 @@ use std::{
     fmt::Write as _,
     net::SocketAddr,
     rc::Rc,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, Uri, header, uri::PathAndQuery};
 use http_body_util::Full;
-use pygmy_client::{Client, ClientError, Failure, api};
+use pygmy_client::{Client, ClientError, Failure, Trust, api, tls::server_name};
 use serde::Deserialize;
 use tokio::task::JoinSet;
 
 use crate::{
-    connection::{Connection, Reply},
+    connection::{Connection, Endpoint, Reply},
     mix::{Kind, Operation},
     prepare::STOCK,
     target::{Fault, Session, Target},
@@ -47,7 +48,7 @@ pub struct Store {
 #[derive(Debug)]
 struct Members {
     names: Vec<String>,
-    addresses: Vec<SocketAddr>,
+    addresses: Vec<Endpoint>,
     /// The position of the leader, if it is known.
     leader: Cell<Option<usize>>,
 }
@@ -55,17 +56,22 @@ struct Members {
 impl Store {
     /// A store with one address for all requests.
     pub async fn at(url: &str, timeout: Duration) -> Result<Self, ClientError> {
-        let client = Client::new(url)?;
+        Self::at_client(&Client::new(url)?, timeout).await
+    }
+
+    /// [`Store::at`] with the address and the trusted authorities of a client.
+    pub async fn at_client(client: &Client, timeout: Duration) -> Result<Self, ClientError> {
         // Fails unless a store replies.
         client.cluster().await?;
-        let host = client.url().trim_start_matches("http://");
+        let trust = (client.scheme() == "https").then(|| client.trust());
+        let host = client.url().split_once("://").map_or("", |(_, rest)| rest);
         let host = host.split('/').next().unwrap_or(host).to_owned();
         let with_port = if host.rsplit(':').next().is_some_and(|port| port.parse::<u16>().is_ok()) {
             host
         } else {
-            format!("{host}:80")
+            format!("{host}:{}", if trust.is_some() { 443 } else { 80 })
         };
-        Self::new(&[(String::new(), with_port)], None, timeout).await
+        Self::new(&[(String::new(), with_port)], None, trust, timeout).await
     }
 
     /// A store whose nodes get the requests directly. The leader gets writes. Reads are spread over
@@ -75,6 +81,17 @@ impl Store {
     /// Errors: those of [`Client::cluster`], and [`ClientError::Unavailable`] if no node is up.
     pub async fn direct(url: &str, timeout: Duration) -> Result<Self, ClientError> {
         let client = Client::new(url)?;
+        Self::direct_client(&client, client.scheme(), timeout).await
+    }
+
+    /// [`Store::direct`] with the address and the trusted authorities of a client. `scheme` is
+    /// that of the nodes, `http` or `https`.
+    pub async fn direct_client(
+        client: &Client,
+        scheme: &str,
+        timeout: Duration,
+    ) -> Result<Self, ClientError> {
+        let trust = (scheme == "https").then(|| client.trust());
         let begun = Instant::now();
         let cluster = client.cluster().await?;
         let up = cluster.members.iter().filter(|member| member.up);
@@ -91,7 +108,7 @@ impl Store {
                 ),
             });
         }
-        let store = Self::new(&members, cluster.leader.as_deref(), timeout).await?;
+        let store = Self::new(&members, cluster.leader.as_deref(), trust, timeout).await?;
         let members = Rc::clone(&store.members);
         store.leader_task.borrow_mut().spawn_local(follow_leader(members));
         Ok(store)
@@ -107,6 +124,7 @@ impl Store {
     async fn new(
         members: &[(String, String)],
         leader: Option<&str>,
+        trust: Option<&Trust>,
         timeout: Duration,
     ) -> Result<Self, ClientError> {
         let (mut names, mut addresses) = (Vec::new(), Vec::new());
@@ -114,7 +132,15 @@ impl Store {
             let refuse = |reason: String| ClientError::Address { url: address.clone(), reason };
             let found = tokio::net::lookup_host(address).await;
             let mut found = found.map_err(|error| refuse(error.to_string()))?;
-            addresses.push(found.next().ok_or_else(|| refuse("has no address".into()))?);
+            let socket = found.next().ok_or_else(|| refuse("has no address".into()))?;
+            let tls = match trust {
+                Some(trust) => Some((
+                    Arc::new(trust.client_config().map_err(refuse)?),
+                    server_name(address).map_err(|error| refuse(error.to_string()))?,
+                )),
+                None => None,
+            };
+            addresses.push(Endpoint { socket, tls });
             names.push(name.clone());
         }
         let leader = names.iter().position(|name| Some(name.as_str()) == leader);
@@ -125,7 +151,8 @@ impl Store {
     /// Any HTTP server, to measure the load generator itself.
     pub fn unchecked(address: SocketAddr, timeout: Duration) -> Self {
         let (names, leader) = (vec![String::new()], Cell::new(None));
-        Self::of(Rc::new(Members { names, addresses: vec![address], leader }), timeout)
+        let addresses = vec![Endpoint { socket: address, tls: None }];
+        Self::of(Rc::new(Members { names, addresses, leader }), timeout)
     }
 
     fn of(members: Rc<Members>, timeout: Duration) -> Self {
@@ -146,7 +173,7 @@ async fn follow_leader(members: Rc<Members>) {
     for node in (0..members.addresses.len()).cycle() {
         tokio::time::sleep(LEADER_POLL_INTERVAL).await;
         let request = request(Method::GET, uri.clone(), None, Bytes::new());
-        let reply = connections[node].exchange(members.addresses[node], request, true);
+        let reply = connections[node].exchange(&members.addresses[node], request, true);
         let Ok(Ok(reply)) = tokio::time::timeout(LEADER_POLL_INTERVAL, reply).await else {
             continue;
         };
@@ -280,7 +307,7 @@ impl Session for StoreSession {
             _ => (leader.unwrap_or(0) + self.client as usize) % self.connections.len(),
         };
         let needs_body = operation.kind == Kind::Batch;
-        let address = self.members.addresses[node];
+        let address = &self.members.addresses[node];
         let reply = self.connections[node].exchange(address, request, needs_body);
         let Ok(reply) = tokio::time::timeout(self.timeout, reply).await else {
             // A late reply must not be read as that of the next request.

@@ -38,7 +38,12 @@ pub(super) struct Addresses {
 impl Addresses {
     /// Parses addresses that are separated by commas. Each may leave out `http://`.
     pub(super) fn parse(text: &str) -> Result<Self, ClientError> {
-        let all = text.split(',').map(|one| parse_one(one.trim())).collect::<Result<_, _>>()?;
+        let all: Vec<Url> =
+            text.split(',').map(|one| parse_one(one.trim())).collect::<Result<_, _>>()?;
+        if all.iter().any(|url| url.scheme() != all[0].scheme()) {
+            let reason = "all addresses or none must begin with https://".to_owned();
+            return Err(ClientError::Address { url: text.into(), reason });
+        }
         let (current, leader) = (AtomicUsize::new(0), AtomicUsize::new(NONE));
         let (refreshed, checked) = (Mutex::default(), Mutex::default());
         Ok(Self { all, current, leader, refreshed, checked, has_moved: AtomicBool::new(false) })
@@ -47,6 +52,11 @@ impl Addresses {
     /// The first address as a string.
     pub(super) fn text(&self) -> &str {
         self.all.first().map_or("", |url| url.as_str().trim_end_matches('/'))
+    }
+
+    /// The scheme of all addresses.
+    pub(super) fn scheme(&self) -> &str {
+        self.url(0).scheme()
     }
 
     /// The address for the next call.
@@ -69,7 +79,7 @@ impl Addresses {
     /// Replaces host and port of a request's URL by those of an address.
     pub(super) fn redirect(&self, address: usize, url: &mut Url) {
         let to = self.url(address);
-        // Neither can fail: both are http:// URLs with a host.
+        // Neither can fail: both URLs have a host and the same scheme.
         let _ = url.set_host(to.host_str());
         let _ = url.set_port(to.port());
     }
@@ -120,7 +130,7 @@ impl Addresses {
         let name = cluster.leader.as_ref();
         let member = name.and_then(|name| cluster.members.iter().find(|m| m.name == *name));
         let address = member.and_then(|member| {
-            let leader = parse_one(&member.api).ok()?;
+            let leader = parse_one(&format!("{}://{}", self.scheme(), member.api)).ok()?;
             self.all.iter().position(|url| url.origin() == leader.origin())
         });
         self.leader.store(address.unwrap_or(NONE), Ordering::Relaxed);
@@ -131,8 +141,8 @@ fn parse_one(text: &str) -> Result<Url, ClientError> {
     let refuse = |reason: String| ClientError::Address { url: text.into(), reason };
     let full = if text.contains("://") { text.to_owned() } else { format!("http://{text}") };
     let url = Url::parse(&full).map_err(|error| refuse(error.to_string()))?;
-    if url.scheme() != "http" || !url.has_host() {
-        return Err(refuse("a store speaks http://".into()));
+    if !matches!(url.scheme(), "http" | "https") || !url.has_host() {
+        return Err(refuse("a store speaks http:// or https://".into()));
     }
     Ok(url)
 }

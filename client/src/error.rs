@@ -132,6 +132,9 @@ impl std::error::Error for Failure {
 
 /// The innermost error, which names the cause ("Connection refused").
 fn root_cause(error: &reqwest::Error) -> String {
+    if let Some(reason) = crate::tls::explain(error) {
+        return reason;
+    }
     let mut cause: &dyn std::error::Error = error;
     while let Some(inner) = cause.source() {
         cause = inner;

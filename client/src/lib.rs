@@ -34,6 +34,8 @@ pub mod event_stream;
 #[cfg(any(test, feature = "mock"))]
 #[doc(hidden)]
 pub mod mock;
+#[doc(hidden)]
+pub mod tls;
 
 mod addresses;
 mod cluster;
@@ -81,6 +83,7 @@ pub use self::{
     orders::{OrderFilter, OrderQuery},
     reservations::{ReservationFilter, ReservationQuery},
     send::Timeouts,
+    tls::Trust,
 };
 
 /// Timeout of a request for the cluster's status, which names the leader.
@@ -96,6 +99,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 pub struct Client {
     http: reqwest::Client,
     addresses: Arc<Addresses>,
+    trust: Trust,
     timeouts: Timeouts,
     consistency: Consistency,
     /// The newest log index of all replies.
@@ -123,9 +127,17 @@ impl Client {
 
     /// [`Client::new`] with other timeouts.
     pub fn with_timeouts(url: &str, timeouts: Timeouts) -> Result<Self, ClientError> {
+        Self::with_trust(url, timeouts, Trust::default())
+    }
+
+    /// [`Client::with_timeouts`] with other certificate authorities for `https://`.
+    pub fn with_trust(url: &str, timeouts: Timeouts, trust: Trust) -> Result<Self, ClientError> {
         let refuse = |reason: String| ClientError::Address { url: url.into(), reason };
         let addresses = Arc::new(Addresses::parse(url)?);
+        // Loading the authorities of the system is slow, and fails if it has none.
+        let used = if addresses.scheme() == "https" { &trust } else { &Trust::none() };
         let http = reqwest::Client::builder()
+            .tls_backend_preconfigured(used.client_config().map_err(refuse)?)
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
             .connect_timeout(timeouts.connect)
@@ -139,6 +151,7 @@ impl Client {
         Ok(Self {
             http,
             addresses,
+            trust,
             timeouts,
             consistency: Consistency::default(),
             session: Arc::default(),
@@ -155,6 +168,16 @@ impl Client {
     /// The store's address; the first of several.
     pub fn url(&self) -> &str {
         self.addresses.text()
+    }
+
+    /// The scheme of the store's addresses: `http` or `https`.
+    pub fn scheme(&self) -> &str {
+        self.addresses.scheme()
+    }
+
+    /// The certificate authorities that the client trusts.
+    pub fn trust(&self) -> &Trust {
+        &self.trust
     }
 
     /// The newest log index of all replies, which session reads reflect at least.

@@ -405,7 +405,7 @@ async fn probes_report_readiness() {
 #[tokio::test]
 async fn invalid_addresses_and_keys_are_refused() {
     for (url, what) in [
-        ("https://x", "speaks http"),
+        ("https://x,y", "all addresses or none"),
         ("ftp://x", "speaks http"),
         ("http://", "empty host"),
         ("", ""),

@@ -11,7 +11,8 @@ use crate::member::{ClusterId, NodeId};
 pub struct Credentials {
     node_id: NodeId,
     cluster: RwLock<Option<ClusterId>>,
-    proof: SecretProof,
+    /// The proof that calls carry, and the further ones that are accepted.
+    proofs: RwLock<(SecretProof, Vec<SecretProof>)>,
     level: Level,
 }
 
@@ -24,7 +25,8 @@ impl Credentials {
         proof: SecretProof,
         level: Level,
     ) -> Arc<Self> {
-        Arc::new(Self { node_id, cluster: RwLock::new(cluster), proof, level })
+        let proofs = RwLock::new((proof, Vec::new()));
+        Arc::new(Self { node_id, cluster: RwLock::new(cluster), proofs, level })
     }
 
     /// The node id.
@@ -43,13 +45,23 @@ impl Credentials {
 
     /// The proof of the secret.
     pub fn proof(&self) -> SecretProof {
-        self.proof
+        self.proofs.read().unwrap_or_else(PoisonError::into_inner).0
+    }
+
+    /// Whether a caller's proof is valid. Hashes are compared in constant time.
+    pub(crate) fn accepts(&self, proof: SecretProof) -> bool {
+        let (sent, accepted) = &*self.proofs.read().unwrap_or_else(PoisonError::into_inner);
+        proof == *sent || accepted.contains(&proof)
+    }
+
+    pub(crate) fn set_proofs(&self, sent: SecretProof, accepted: Vec<SecretProof>) {
+        *self.proofs.write().unwrap_or_else(PoisonError::into_inner) = (sent, accepted);
     }
 
     /// The header of a call to a member.
     pub fn header(&self, target: NodeId) -> CallHeader {
-        let Self { node_id: from, proof, level, .. } = *self;
-        CallHeader { cluster: self.cluster(), from, target, proof, level }
+        let Self { node_id: from, level, .. } = *self;
+        CallHeader { cluster: self.cluster(), from, target, proof: self.proof(), level }
     }
 }
 

@@ -74,7 +74,7 @@ async fn take(args: &Backup) -> Result<(Summary, Option<String>), CommandError> 
         ))),
     };
     check_absent()?;
-    let partial = Partial::create(file, "backup")?;
+    let partial = Partial::create_private(file, "backup")?;
     let note = write(args, &partial.out, &partial.path).await?;
     let summary = check(&partial.path, file).await?;
     check_absent()?;

@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use tokio::task::LocalSet;
 
 use super::{CommandError, CommandOutput, Exit, args::Bench, print, show};
-use crate::bench::{
-    End, Fault, Items, Kind, OpenLoop, Outcome, Plan, Second, Store, Tally, prepare, run,
+use crate::{
+    bench::{End, Fault, Items, Kind, OpenLoop, Outcome, Plan, Second, Store, Tally, prepare, run},
+    client::{Client, Timeouts},
 };
 
 pub(super) async fn bench(args: Bench) -> Result<CommandOutput, CommandError> {
@@ -29,11 +30,12 @@ fn from_io(error: io::Error) -> CommandError {
 async fn measure(args: Bench) -> Result<CommandOutput, CommandError> {
     let plan = plan(&args);
     let timeout = Duration::from_secs(args.timeout);
+    let client = Client::with_trust(&args.url, Timeouts::default(), args.ca.trust()?)?;
     let store = if args.direct {
-        let store = Store::direct(&args.url, timeout).await?;
+        let store = Store::direct_client(&client, args.scheme.or(client.scheme()), timeout).await?;
         if args.spread_writes { store.spread_writes() } else { store }
     } else {
-        Store::at(&args.url, timeout).await?
+        Store::at_client(&client, timeout).await?
     };
     if !args.no_prepare {
         create_items(&store, &plan, &args.url).await?;

@@ -8,6 +8,7 @@ mod args;
 mod backup;
 mod batch;
 mod bench;
+mod certs;
 mod changes;
 mod files;
 mod layout;
@@ -276,6 +277,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
             ClusterCommand::Transfer(args) => members::change(MemberAction::Transfer, args).await,
             ClusterCommand::RaiseLevel(args) => policy::raise_level(args).await,
         },
+        Command::Certs(command) => certs::run(command),
         Command::Verify(args) => verify::verify(args).await,
         Command::Load(args) => load::load(args).await,
         Command::Import(args) => files::import(args).await,

@@ -24,7 +24,7 @@ pub(super) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {
         sources = sources.with_flag("--learner", "cluster.learner", "true");
     }
     let is_single = args.own.single;
-    let config = node_config(args.own, sources)?;
+    let (config, sources) = load_node(args.own, sources)?;
     if args.overrides.check {
         return Ok(CommandOutput::ok(format!(
             "the configuration of node {} is valid",
@@ -33,20 +33,37 @@ pub(super) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {
     }
     log_to(&config.log)?;
     if is_single {
-        let url = format!("http://{}", config.api.listen);
+        let scheme = if config.api.tls.is_some() { "https" } else { "http" };
+        let url = format!("{scheme}://{}", config.api.listen);
         tracing::info!(
             "starting a single node at {url}; try {url}/ui/ or `pygmy shop --url {url}`"
         );
     }
+    if sources.flags.iter().any(|(_, key, _)| key == "cluster.secret") {
+        tracing::warn!("--set shows the secret in the process list; use cluster.secret_file");
+    }
+    run_node(config, sources).await
+}
+
+/// Runs a node, after its log is set up.
+pub(super) async fn run_node(
+    config: NodeConfig,
+    sources: Sources,
+) -> Result<CommandOutput, CommandError> {
     let threads = Threads {
         count: config.threads(cpu_count()),
         batch_scheduling: config.node.batch_scheduling,
     };
-    ended(server::on_threads(threads, server::serve_node(config)).await)
+    ended(server::on_threads(threads, Box::pin(server::run_node(config, Some(sources)))).await)
 }
 
 /// Loads the configuration of a node.
-pub(super) fn node_config(own: Own, mut sources: Sources) -> Result<NodeConfig, CommandError> {
+pub(super) fn node_config(own: Own, sources: Sources) -> Result<NodeConfig, CommandError> {
+    Ok(load_node(own, sources)?.0)
+}
+
+/// The configuration of a node, and all its sources.
+fn load_node(own: Own, mut sources: Sources) -> Result<(NodeConfig, Sources), CommandError> {
     sources.file = own.config;
     if let Some(data) = &own.data {
         let Some(data) = data.to_str() else {
@@ -56,7 +73,8 @@ pub(super) fn node_config(own: Own, mut sources: Sources) -> Result<NodeConfig, 
         };
         sources = sources.with_flag("--data", "node.data_dir", data);
     }
-    Ok(if own.single { NodeConfig::load_single(&sources)? } else { NodeConfig::load(&sources)? })
+    let load = if own.single { NodeConfig::load_single } else { NodeConfig::load };
+    Ok((load(&sources)?, sources))
 }
 
 pub(super) async fn facade(args: Facade) -> Result<CommandOutput, CommandError> {
@@ -74,7 +92,7 @@ pub(super) async fn facade(args: Facade) -> Result<CommandOutput, CommandError> 
     }
     log_to(&config.log)?;
     let threads = Threads { count: cpu_count(), batch_scheduling: config.facade.batch_scheduling };
-    ended(server::on_threads(threads, server::serve_facade(config)).await)
+    ended(server::on_threads(threads, server::run_facade(config, Some(sources))).await)
 }
 
 fn cpu_count() -> usize {
@@ -90,7 +108,7 @@ pub(super) fn sources(set: &[(String, String)]) -> Sources {
     sources
 }
 
-fn log_to(config: &LogSection) -> Result<(), CommandError> {
+pub(super) fn log_to(config: &LogSection) -> Result<(), CommandError> {
     logging::init(config).map_err(|message| CommandError { message, exit: Exit::No })
 }
 

@@ -16,7 +16,7 @@ use serde::Serialize;
 use super::{CommandError, CommandOutput, Exit, args::Verify, show};
 use crate::{
     api::{Member, VerificationReport},
-    client::{Client, Timeouts},
+    client::{Client, ClientError, Timeouts},
 };
 
 /// Maximum number of rounds. Another round is needed if the members have no index in common, for
@@ -53,15 +53,27 @@ struct MemberReport {
 }
 
 pub(super) async fn verify(args: Verify) -> Result<CommandOutput, CommandError> {
-    let cluster = args.reading.remote.client()?.cluster().await?;
+    let store = args.reading.remote.client()?;
+    let cluster = store.cluster().await?;
     let (cluster_id, mut members) = (cluster.cluster_id, cluster.members);
     // A member that rejoined is also listed under its old id until it becomes a voter.
     let mut seen = BTreeSet::new();
     members.retain(|member| seen.insert((member.name.clone(), member.api.clone())));
     let limit = Duration::from_secs(args.member_timeout);
+    let timeouts = Timeouts { attempt: limit, total: limit, ..Timeouts::default() };
+    let scheme = args.scheme.or(store.scheme());
+    let client_of = |member: &Member| {
+        Client::with_trust(
+            &format!("{scheme}://{}", member.api),
+            timeouts.clone(),
+            store.trust().clone(),
+        )
+    };
     let mut rounds = 1;
     let report = loop {
-        let reports = join_all(members.iter().map(|member| ask(&cluster_id, member, limit))).await;
+        let reports =
+            join_all(members.iter().map(|member| ask(&cluster_id, member, client_of(member))))
+                .await;
         let report = compare(reports);
         // Only a missing common index needs another round. Any other problem is a result.
         let all_answered = report.members.iter().all(|member| member.verification.is_some());
@@ -78,8 +90,12 @@ pub(super) async fn verify(args: Verify) -> Result<CommandOutput, CommandError> 
     Ok(CommandOutput { text: format_report(&report), note: None, exit })
 }
 
-async fn ask(cluster_id: &str, member: &Member, limit: Duration) -> MemberReport {
-    let (verification, error) = match verification(cluster_id, member, limit).await {
+async fn ask(
+    cluster_id: &str,
+    member: &Member,
+    client: Result<Client, ClientError>,
+) -> MemberReport {
+    let (verification, error) = match verification(cluster_id, client).await {
         Ok(verification) => (Some(verification), None),
         Err(error) => (None, Some(error)),
     };
@@ -88,11 +104,9 @@ async fn ask(cluster_id: &str, member: &Member, limit: Duration) -> MemberReport
 
 async fn verification(
     cluster_id: &str,
-    member: &Member,
-    limit: Duration,
+    client: Result<Client, ClientError>,
 ) -> Result<VerificationReport, String> {
-    let timeouts = Timeouts { attempt: limit, total: limit, ..Timeouts::default() };
-    let client = Client::with_timeouts(&member.api, timeouts).map_err(|error| error.to_string())?;
+    let client = client.map_err(|error| error.to_string())?;
     // First, because the verification of a node of another cluster may never finish.
     let found = client.cluster().await.map_err(|error| error.to_string())?.cluster_id;
     if found != cluster_id {

@@ -20,7 +20,7 @@ pub(super) async fn wait(args: Wait) -> Result<CommandOutput, CommandError> {
     let attempt = ATTEMPT.min(limit);
     let timeouts =
         Timeouts { connect: attempt, attempt, total: attempt, nobody_there: Duration::ZERO };
-    let client = Client::with_timeouts(&args.url, timeouts)?;
+    let client = Client::with_trust(&args.url, timeouts, args.ca.trust()?)?;
     let progress = Progress::new(args.quiet);
     let start = Instant::now();
     loop {

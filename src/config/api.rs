@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, time::Duration};
 
-use super::{MemberConfig, SHUTDOWN_DELAY, limits, reader::Reader};
+use super::{MemberConfig, SHUTDOWN_DELAY, TlsFiles, limits, reader::Reader};
 use crate::{
     api::BATCH_ORDERS_MAX,
     http::{
@@ -20,6 +20,8 @@ pub struct ApiSection {
     pub listen: SocketAddr,
     /// Allow an address that other machines can reach.
     pub insecure: bool,
+    /// Certificate and key of the listener; `None` for plain HTTP.
+    pub tls: Option<TlsFiles>,
     /// Maximum number of open connections. One more gets a 503 and is closed.
     pub max_connections: usize,
     /// Time limit for the headers of a request.
@@ -55,9 +57,13 @@ impl ApiSection {
     pub(super) fn read(mut reader: Reader<'_>) -> Self {
         let (default, limits) = (Settings::default(), Limits::default());
         let insecure = reader.switch("insecure", false).value;
+        let tls = reader.listener_tls();
         let section = Self {
-            listen: reader.listen("listen", None, insecure).value,
+            listen: reader
+                .listen("listen", None, insecure || TlsFiles::is_required(tls.as_ref()))
+                .value,
             insecure,
+            tls,
             max_connections: reader.size("max_connections", limits.max_connections, 1..=1_000_000),
             header_timeout_ms: reader
                 .millis("header_timeout_ms", limits.header_timeout, 1..=600_000)

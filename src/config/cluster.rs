@@ -25,6 +25,8 @@ pub struct ClusterSection {
     pub name: String,
     /// Shared secret with which members authenticate each other.
     pub secret: Secret,
+    /// Further secrets that are accepted and never sent, while the secret is rotated.
+    pub accepted_secrets: Vec<Secret>,
     /// The leader reports a member as down after this time without a reply.
     pub failure_window_ms: u64,
     /// The leader raises the cluster's feature level after every member has supported the higher
@@ -62,6 +64,7 @@ impl ClusterSection {
         let default = Settings::default();
         let name = reader.name("name", None).value;
         let secret = read_secret(&mut reader);
+        let accepted_secrets = read_accepted_secrets(&mut reader);
         let window = reader.millis("failure_window_ms", default.failure_window, 1..=600_000);
         if window.value <= 2 * heartbeat.value {
             let what = format!(
@@ -87,6 +90,7 @@ impl ClusterSection {
         Self {
             name,
             secret,
+            accepted_secrets,
             failure_window_ms: window.value,
             raise_level_after_minutes: raise.value,
             join,
@@ -167,6 +171,25 @@ fn read_secret(reader: &mut Reader<'_>) -> Secret {
         reader.refuse(&entry.origin, key, what);
     }
     Secret::new(text)
+}
+
+/// Reads the file with one accepted secret on each line. It may be empty.
+fn read_accepted_secrets(reader: &mut Reader<'_>) -> Vec<Secret> {
+    let key = "accepted_secrets_file";
+    let Some(file) = reader.file_if_given(key) else { return Vec::new() };
+    let text = read_text(&file.value).unwrap_or_else(|problem| {
+        reader.refuse(&file.origin, key, format!("{:?} {problem}", file.value));
+        String::new()
+    });
+    for (number, bytes) in (1..).zip(text.lines().map(str::len)) {
+        if (1..SECRET_BYTES_MIN).contains(&bytes) {
+            let what = format!(
+                "line {number} has {bytes} bytes; a secret needs at least {SECRET_BYTES_MIN}"
+            );
+            reader.refuse(&file.origin, key, what);
+        }
+    }
+    text.lines().filter(|line| !line.is_empty()).map(Secret::new).collect()
 }
 
 /// An entry of `[[cluster.members]]` with the origins of its values, for checks across entries.

@@ -3,7 +3,8 @@
 use std::{net::SocketAddr, time::Duration};
 
 use super::{
-    ConfigError, LogSection, SHUTDOWN_DELAY, Sources, document::Document, limits, reader::Reader,
+    ConfigError, LogSection, SHUTDOWN_DELAY, Sources, TlsFiles, document::Document, limits,
+    reader::Reader,
 };
 use crate::{
     facade::Settings,
@@ -17,7 +18,7 @@ use crate::{
 /// Maximum number of seed addresses; one that answers is enough.
 const SEEDS_MAX: usize = 64;
 
-const SECTIONS: [&str; 2] = ["facade", "log"];
+pub(super) const SECTIONS: [&str; 2] = ["facade", "log"];
 
 /// Checked configuration of a facade.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,6 +38,10 @@ pub struct FacadeSection {
     pub listen: SocketAddr,
     /// Allow an address that other machines can reach.
     pub insecure: bool,
+    /// Certificate and key of the listener; `None` for plain HTTP.
+    pub tls: Option<TlsFiles>,
+    /// The authority of the nodes; `None` if they are reached by plain HTTP.
+    pub nodes_tls: Option<TlsFiles>,
     /// API addresses of some members, `host:port`. They name the other members.
     pub seeds: Vec<String>,
     /// Id of the only cluster to use; `None` uses the cluster of the seeds.
@@ -78,6 +83,7 @@ impl FacadeConfig {
         let mut document = Document::load(sources, &SECTIONS)?;
         let facade = FacadeSection::read(document.section("facade"));
         let log = LogSection::read(document.section("log"));
+        document.check_tls([&facade.tls, &facade.nodes_tls]);
         document.finish()?;
         Ok(Self { facade, log })
     }
@@ -87,8 +93,15 @@ impl FacadeSection {
     fn read(mut reader: Reader<'_>) -> Self {
         let (default, limits) = (Settings::default(), Limits::default());
         let insecure = reader.switch("insecure", false).value;
+        let (tls, nodes_tls) = (reader.listener_tls(), reader.nodes_tls());
         let name = reader.name("name", Some(&default.name)).value;
-        let listen = reader.listen("listen", Some("127.0.0.1:8080"), insecure).value;
+        let listen = reader
+            .listen(
+                "listen",
+                Some("127.0.0.1:8080"),
+                insecure || TlsFiles::is_required(tls.as_ref()),
+            )
+            .value;
         let seeds = reader.addresses("seeds", SEEDS_MAX);
         let cluster_id = reader.cluster_id("cluster_id");
         let deadline = reader.millis("deadline_ms", default.deadline, 1..=600_000);
@@ -121,6 +134,8 @@ impl FacadeSection {
             name,
             listen,
             insecure,
+            tls,
+            nodes_tls,
             seeds,
             cluster_id,
             deadline_ms: deadline.value,

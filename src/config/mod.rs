@@ -29,6 +29,8 @@ mod rate_limit;
 mod reader;
 mod secret;
 mod storage;
+mod tls;
+mod values;
 
 use std::time::Duration;
 
@@ -47,6 +49,7 @@ pub use self::{
     storage::StorageSection,
 };
 use crate::http::serve::Limits;
+pub use crate::tls::TlsFiles;
 
 /// The default log filter. It leaves out the warnings of openraft, which logs each retry of each
 /// call between nodes.

@@ -10,7 +10,7 @@ use pygmy_raft::node::Settings;
 
 use super::{
     ApiSection, ClusterSection, ConfigError, LogSection, MemberConfig, PolicySection, RaftSection,
-    Secret, Sources, StorageSection,
+    Secret, Sources, StorageSection, TlsFiles,
     document::{Document, Entry, Origin, Value},
     reader::{Reader, Setting},
 };
@@ -18,7 +18,8 @@ use super::{
 /// Above the number of CPUs of any machine.
 const THREADS_MAX: u64 = 1024;
 
-const SECTIONS: [&str; 8] = ["node", "api", "peer", "cluster", "raft", "storage", "policy", "log"];
+pub(super) const SECTIONS: [&str; 8] =
+    ["node", "api", "peer", "cluster", "raft", "storage", "policy", "log"];
 
 /// Checked configuration of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,6 +62,8 @@ pub struct PeerSection {
     pub listen: SocketAddr,
     /// Allow an address that other machines can reach.
     pub insecure: bool,
+    /// The files for mutual TLS; `None` for plain connections.
+    pub tls: Option<TlsFiles>,
 }
 
 impl NodeConfig {
@@ -150,12 +153,17 @@ impl NodeConfig {
     fn read(mut document: Document) -> Result<Self, ConfigError> {
         let (node, name) = NodeSection::read(document.section("node"));
         let api = ApiSection::read(document.section("api"));
-        let peer = PeerSection::read(document.section("peer"));
+        let mut peer = PeerSection::read(document.section("peer"));
         let (raft, heartbeat) = RaftSection::read(document.section("raft"));
         let cluster = ClusterSection::read(document.section("cluster"), &name, &heartbeat);
         let storage = StorageSection::read(document.section("storage"));
         let policy = PolicySection::read(document.section("policy"));
         let log = LogSection::read(document.section("log"));
+        let own = cluster.members.iter().find(|member| member.name == node.name);
+        if let (Some(tls), Some(own)) = (&mut peer.tls, own) {
+            tls.set_address(&own.peer);
+        }
+        document.check_tls([&api.tls, &peer.tls]);
         document.finish()?;
         Ok(Self { node, api, peer, cluster, raft, storage, policy, log })
     }
@@ -179,8 +187,10 @@ impl NodeSection {
 impl PeerSection {
     fn read(mut reader: Reader<'_>) -> Self {
         let insecure = reader.switch("insecure", false).value;
-        let listen = reader.listen("listen", None, insecure).value;
+        let tls = reader.member_tls();
+        let listen =
+            reader.listen("listen", None, insecure || TlsFiles::is_required(tls.as_ref())).value;
         reader.finish();
-        Self { listen, insecure }
+        Self { listen, insecure, tls }
     }
 }

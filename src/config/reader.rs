@@ -250,12 +250,12 @@ impl Reader<'_> {
         name
     }
 
-    /// An address to listen on. Only `insecure` allows one that other machines can reach.
+    /// An address to listen on. Only `may_be_public` allows one that other machines can reach.
     pub(super) fn listen(
         &mut self,
         key: &'static str,
         default: Option<&str>,
-        insecure: bool,
+        may_be_public: bool,
     ) -> Setting<SocketAddr> {
         let problems_before = self.problems.len();
         let text = self.text(key, default);
@@ -274,10 +274,11 @@ impl Reader<'_> {
             );
             return Setting { value: nowhere, origin: text.origin };
         };
-        if !value.ip().is_loopback() && !insecure {
+        if !value.ip().is_loopback() && !may_be_public {
             let what = format!(
                 "{value} can be reached from other machines, and this listener has neither TLS nor \
-                 authentication; listen on 127.0.0.1 or set {}.insecure = true",
+                 authentication; listen on 127.0.0.1 or set {0}.tls_cert_file or \
+                 {0}.insecure = true",
                 self.section
             );
             self.refuse(&text.origin, key, what);

@@ -183,6 +183,11 @@ async fn poll(client: HttpClient, via: HeaderValue, address: String) -> Finished
         let request = Request::get(uri).header(VIA, via).body(Full::default());
         let request = request.map_err(|_| PollError::Unreachable)?;
         let response = client.request(request).await.map_err(|_| PollError::Unreachable)?;
+        if response.status() == StatusCode::BAD_REQUEST {
+            static HINT: std::sync::Once = std::sync::Once::new();
+            let hint = "a member refuses requests; if it uses TLS, set facade.nodes_ca_file";
+            HINT.call_once(|| tracing::warn!(address, "{hint}"));
+        }
         if response.status() != StatusCode::OK {
             return Err(PollError::NoReport);
         }

@@ -11,6 +11,7 @@
 
 mod cache;
 mod cluster;
+mod connector;
 mod event_proxy;
 mod frame_client;
 mod health;
@@ -69,6 +70,7 @@ use crate::{
         rate_limit::Counted,
         ui,
     },
+    tls::Tls,
 };
 
 /// The budget for request bodies has space for at least this many of the longest ones. Otherwise
@@ -109,6 +111,11 @@ pub struct Facade {
 impl Facade {
     /// Starts the background tasks. Must be called within a tokio runtime.
     pub fn start(settings: Settings) -> Arc<Self> {
+        Self::start_with(settings, None)
+    }
+
+    /// [`Self::start`], with TLS to the members if it is given.
+    pub(crate) fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Self> {
         let backoff = Backoff { min: settings.probe_min, max: settings.probe_max };
         let writes_max = settings.max_in_flight.saturating_mul(3).div_ceil(4);
         let semaphore =
@@ -118,8 +125,8 @@ impl Facade {
         let via = format!("1.1 pygmy-facade-{:016x}", rand::random::<u64>());
         let (read_index, pending_reads) = ReadIndex::new();
         let core = Arc::new(Core {
-            client: upstream::client(settings.connect_timeout, settings.max_in_flight),
-            stream_client: upstream::stream_client(settings.connect_timeout),
+            client: upstream::client(settings.connect_timeout, settings.max_in_flight, tls.clone()),
+            stream_client: upstream::stream_client(settings.connect_timeout, tls),
             members: Members::new(&settings.seeds, backoff),
             cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
             cache_hits: AtomicU64::new(0),

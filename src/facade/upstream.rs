@@ -4,7 +4,7 @@
 //! about the replica and about the outcome of a write. Of a body only the code and the outcome of a
 //! problem document are read.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use axum::{body::Body, response::Response};
 use bytes::Bytes;
@@ -21,10 +21,11 @@ use hyper_util::{
 };
 use serde::Deserialize;
 
-use super::replica::InFlight;
+use super::{connector::Connector, replica::InFlight};
 use crate::{
     api::{WriteOutcome, header},
     http::{event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody},
+    tls::Tls,
 };
 
 /// Replies up to this length are buffered before the client gets them, so that a reply that fails
@@ -98,17 +99,22 @@ impl UpstreamRequest {
 }
 
 /// The client for all exchanges with members, except streamed bodies.
-pub(super) type HttpClient = Client<HttpConnector, Full<Bytes>>;
+pub(super) type HttpClient = Client<Connector, Full<Bytes>>;
 
 /// Keeps at most `idle_max` idle connections to each member.
 ///
 /// This is hyper's client and not reqwest, which the rest of the program uses: requests are
 /// forwarded unread, and what reqwest adds for redirects, proxies and cookies was half of the cost
 /// of forwarding one.
-pub(super) fn client(connect_timeout: Duration, idle_max: usize) -> HttpClient {
+pub(super) fn client(
+    connect_timeout: Duration,
+    idle_max: usize,
+    tls: Option<Arc<Tls>>,
+) -> HttpClient {
     let mut connector = HttpConnector::new();
     connector.set_connect_timeout(Some(connect_timeout));
     connector.set_nodelay(true);
+    let connector = Connector { tcp: connector, tls, handshake_timeout: connect_timeout };
     Client::builder(TokioExecutor::new())
         .timer(TokioTimer::new())
         .pool_timer(TokioTimer::new())
@@ -118,14 +124,14 @@ pub(super) fn client(connect_timeout: Duration, idle_max: usize) -> HttpClient {
 }
 
 /// The client for streamed request bodies.
-pub(super) type StreamClient = Client<HttpConnector, Body>;
+pub(super) type StreamClient = Client<Connector, Body>;
 
 /// How long a member may leave data and keepalive probes unacknowledged while a body is streamed.
 const STREAM_SILENCE_MAX: Duration = Duration::from_secs(15);
 
 /// Opens a connection for each request: a streamed body cannot be sent again after a pooled
 /// connection turned out to be closed.
-pub(super) fn stream_client(connect_timeout: Duration) -> StreamClient {
+pub(super) fn stream_client(connect_timeout: Duration, tls: Option<Arc<Tls>>) -> StreamClient {
     let mut connector = HttpConnector::new();
     connector.set_connect_timeout(Some(connect_timeout));
     connector.set_nodelay(true);
@@ -135,6 +141,7 @@ pub(super) fn stream_client(connect_timeout: Duration) -> StreamClient {
     connector.set_keepalive_retries(Some(2));
     #[cfg(target_os = "linux")]
     connector.set_tcp_user_timeout(Some(STREAM_SILENCE_MAX));
+    let connector = Connector { tcp: connector, tls, handshake_timeout: connect_timeout };
     Client::builder(TokioExecutor::new()).pool_max_idle_per_host(0).build(connector)
 }
 

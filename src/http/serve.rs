@@ -9,6 +9,7 @@ mod body;
 mod connection;
 mod io;
 mod spare;
+mod stream;
 #[cfg(test)]
 mod tests;
 mod watchdog;
@@ -31,6 +32,7 @@ use tokio::{
 pub(crate) use self::body::TimedBody;
 use self::spare::{SpareFiles, is_shortage};
 use super::app::App;
+use crate::tls::Tls;
 
 /// The shortest and the longest back-off after a failed accept.
 const ACCEPT_BACKOFF_MIN: Duration = Duration::from_millis(10);
@@ -114,8 +116,21 @@ pub async fn serve(
     stop: impl Future<Output = ()> + Send + 'static,
     drain: Duration,
 ) -> Result<()> {
+    serve_with(listener, None, app, limits, stop, drain).await
+}
+
+/// [`serve`], with TLS if it is given.
+pub(crate) async fn serve_with(
+    listener: TcpListener,
+    tls: Option<Arc<Tls>>,
+    app: impl Into<App>,
+    limits: Limits,
+    stop: impl Future<Output = ()> + Send + 'static,
+    drain: Duration,
+) -> Result<()> {
+    let is_plain = tls.is_none();
     let (stopping, stopped) = watch::channel(false);
-    let server = Arc::new(connection::Server::new(app.into(), limits, stopped));
+    let server = Arc::new(connection::Server::new(app.into(), limits, tls, stopped));
     let permits = Arc::new(Semaphore::new(max_permits(server.limits().max_connections)));
     let refusals = Arc::new(Semaphore::new(max_permits(server.limits().max_refusals)));
     let mut spare = SpareFiles::default();
@@ -151,7 +166,8 @@ pub async fn serve(
                     connections.spawn(Arc::clone(&server).run(stream, peer, permit));
                 } else if let Ok(permit) = Arc::clone(&refusals).try_acquire_owned() {
                     tokio::spawn(Arc::clone(&server).refuse(stream, peer, permit));
-                } else {
+                } else if is_plain {
+                    // With TLS a reply would need a handshake, so the connection is only closed.
                     connection::refuse_unread(stream);
                 }
             }

@@ -117,7 +117,7 @@ async fn bench_refuses_invalid_arguments() {
         ["--items", "0"],
         ["--batch", "1001"],
         ["--mix", "steal"],
-        ["--url", "https://127.0.0.1:1"],
+        ["--url", "ftp://127.0.0.1:1"],
     ] {
         let mut line = vec!["bench"];
         line.extend(invalid);

@@ -40,6 +40,8 @@ pub(crate) struct Http(Client);
 impl Http {
     pub(crate) fn new() -> Self {
         let client = Client::builder()
+            // Loads no authorities of the system.
+            .tls_certs_only([])
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
             .timeout(TIMEOUT)

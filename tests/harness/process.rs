@@ -23,6 +23,8 @@ const SABOTAGE: &str = "PYGMY_SABOTAGE";
 fn command<S: AsRef<OsStr>>(program: &str, args: impl IntoIterator<Item = S>) -> Command {
     let mut command = Command::new(program);
     command.args(args).stdin(Stdio::null());
+    // No certificate authorities of the system, as in an empty container.
+    command.env("SSL_CERT_FILE", "/dev/null").env_remove("SSL_CERT_DIR");
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("PYGMY_") && name != SABOTAGE {
             command.env_remove(name);

@@ -48,10 +48,23 @@ const KEEPALIVE: Duration = Duration::from_secs(1);
 /// The number of unanswered probes after which the connection is closed.
 const KEEPALIVE_PROBES: u32 = 3;
 
+/// Mutual TLS of the connections to peers.
+pub trait PeerTls: std::fmt::Debug + Send + Sync {
+    /// The configuration for the next connection; certificates change while a node runs.
+    fn config(&self) -> rustls::ClientConfig;
+
+    /// Whether to connect without TLS after this failure, because the peer has no TLS yet.
+    fn allows_plain_after(&self, error: &(dyn std::error::Error + 'static)) -> bool;
+
+    /// Logs and explains a failure to connect, if TLS is its cause.
+    fn report(&self, address: &str, error: &(dyn std::error::Error + 'static)) -> Option<String>;
+}
+
 /// Sends calls to peers over HTTP. Clones share connections.
 #[derive(Debug, Clone)]
 pub struct HttpTransport {
     client: reqwest::Client,
+    tls: Option<Arc<dyn PeerTls>>,
     links: Arc<Mutex<HashMap<(String, Lane), Slot>>>,
 }
 
@@ -91,7 +104,19 @@ impl Connection {
 impl HttpTransport {
     /// Errors: the HTTP client could not be set up.
     pub fn new() -> Result<Self, reqwest::Error> {
-        let client = reqwest::Client::builder()
+        // Without a list, reqwest loads the authorities of the system, and fails if it has none.
+        let client = Self::client_builder().tls_certs_only([]).build()?;
+        Ok(Self { client, tls: None, links: Arc::default() })
+    }
+
+    /// Uses TLS for all connections, if it is given.
+    #[must_use]
+    pub fn with_tls(self, tls: Option<Arc<impl PeerTls + 'static>>) -> Self {
+        Self { tls: tls.map(|tls| tls as _), ..self }
+    }
+
+    fn client_builder() -> reqwest::ClientBuilder {
+        reqwest::Client::builder()
             .no_proxy()
             .connect_timeout(CONNECT_TIMEOUT)
             .pool_max_idle_per_host(0)
@@ -103,8 +128,6 @@ impl HttpTransport {
             .tcp_keepalive_retries(KEEPALIVE_PROBES)
             .tcp_user_timeout(KEEPALIVE * (KEEPALIVE_PROBES + 1))
             .http1_only()
-            .build()?;
-        Ok(Self { client, links: Arc::default() })
     }
 
     /// The connection to an address. Connects if there is none.
@@ -145,24 +168,41 @@ impl HttpTransport {
     }
 
     async fn connect(&self, address: &str, header: &CallHeader) -> Result<Link, CallError> {
-        let mut request = self
-            .client
-            .get(format!("http://{address}{PATH}"))
-            .header(CONNECTION, "upgrade")
-            .header(UPGRADE, PROTOCOL)
-            .header(FROM, header.from)
-            .header(TARGET, header.target)
-            .header(PROOF, header.proof.to_hex())
-            .header(LEVEL, u16::from(header.level.number()));
-        if let Some(cluster) = header.cluster {
-            request = request.header(CLUSTER, cluster.to_string());
-        }
         // No part of a call has been sent yet, so after any error here it was not delivered.
-        let failed = |error: reqwest::Error| CallError::Unreachable {
-            address: address.to_owned(),
-            detail: describe(&error),
+        let failed = |error: reqwest::Error| {
+            let explained = self.tls.as_ref().and_then(|tls| tls.report(address, &error));
+            let detail = explained.unwrap_or_else(|| describe(&error));
+            CallError::Unreachable { address: address.to_owned(), detail }
         };
-        let response = request.send().await.map_err(failed)?;
+        let send = |client: &reqwest::Client, scheme: &str| {
+            let mut request = client
+                .get(format!("{scheme}://{address}{PATH}"))
+                .header(CONNECTION, "upgrade")
+                .header(UPGRADE, PROTOCOL)
+                .header(FROM, header.from)
+                .header(TARGET, header.target)
+                .header(PROOF, header.proof.to_hex())
+                .header(LEVEL, u16::from(header.level.number()));
+            if let Some(cluster) = header.cluster {
+                request = request.header(CLUSTER, cluster.to_string());
+            }
+            request.send()
+        };
+        let response = match &self.tls {
+            None => send(&self.client, "http").await,
+            Some(tls) => {
+                // The timeout includes the handshake, which is a second round trip.
+                let client = Self::client_builder().connect_timeout(2 * CONNECT_TIMEOUT);
+                let client = client.tls_backend_preconfigured(tls.config()).https_only(true);
+                match send(&client.build().map_err(failed)?, "https").await {
+                    Err(error) if tls.allows_plain_after(&error) => {
+                        send(&self.client, "http").await
+                    }
+                    sent => sent,
+                }
+            }
+        };
+        let response = response.map_err(failed)?;
         let status = response.status();
         if status == StatusCode::SWITCHING_PROTOCOLS {
             let stream = response.upgrade().await.map_err(failed)?;
@@ -171,6 +211,11 @@ impl HttpTransport {
         let bytes = response.bytes().await.map_err(failed)?;
         Err(match codec::unseal::<Refusal>(&bytes, "a refusal") {
             Ok(refusal) => CallError::Refused { address: address.to_owned(), refusal },
+            Err(_) if status == StatusCode::BAD_REQUEST && self.tls.is_none() => {
+                let detail = "it refuses plain HTTP; if it uses TLS, this node needs the \
+                              certificate of a member, too";
+                CallError::Unreachable { address: address.to_owned(), detail: detail.to_owned() }
+            }
             Err(_) => CallError::Unreachable {
                 address: address.to_owned(),
                 detail: format!("HTTP status {status}; is this a peer listener?"),

@@ -10,6 +10,7 @@ mod catch_up;
 pub(crate) mod client;
 pub(crate) mod commit_index;
 pub mod http;
+pub mod inquiry;
 pub mod link;
 pub mod listener;
 pub(crate) mod match_index;

@@ -9,7 +9,7 @@ use pygmy_storage::codec;
 
 use super::{Node, cluster_events::LeaderExit};
 use crate::{
-    credentials::CallHeader,
+    credentials::{CallHeader, SecretProof},
     environment::Environment,
     network::{
         OldVersion, Refusal, Transport, quorum,
@@ -76,9 +76,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
+    /// Whether this is the proof of the cluster's secret, or of another accepted one.
+    pub fn accepts_proof(&self, proof: SecretProof) -> bool {
+        self.credentials.accepts(proof)
+    }
+
+    /// Replaces the secret that this node proves in its calls, and the further ones that it
+    /// accepts. Each call is checked, so this also applies to open connections.
+    pub fn set_secrets<'a>(&self, sent: &str, accepted: impl IntoIterator<Item = &'a str>) {
+        let proof = |secret: &str| SecretProof::new(&self.settings.cluster_name, secret);
+        self.credentials.set_proofs(proof(sent), accepted.into_iter().map(proof).collect());
+    }
+
     /// Checks that a caller knows the cluster's secret.
     pub(crate) fn check_secret(&self, header: &CallHeader) -> Result<(), Refusal> {
-        if header.proof == self.credentials.proof() {
+        if self.accepts_proof(header.proof) {
             return Ok(());
         }
         self.log_refusal(header, &Refusal::WrongSecret);

@@ -4,6 +4,7 @@ mod catalog;
 mod local;
 mod operate;
 mod orders;
+mod tls;
 
 use std::time::Duration;
 
@@ -27,6 +28,7 @@ pub(super) use self::{
         Amounts, Buy, Cancel, Confirm, EraseCustomer, Extend, OrderBatch, Orders, PatchOrder,
         Reservations, Reserve, Return,
     },
+    tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
 };
 use super::CommandError;
 use crate::client::{Client, Timeouts, is_key};
@@ -248,6 +250,9 @@ Exits with 1 if the item does not exist, or if units of it are reserved.")]
     Maintenance(Maintenance),
     /// Show or change the members, or finish an upgrade
     Cluster(Cluster),
+    /// Create certificates for TLS
+    #[command(subcommand)]
+    Certs(CertsCommand),
     /// Verify every replica, and compare the replicas with each other
     #[command(after_help = "Example:
   pygmy verify && echo all replicas agree
@@ -351,6 +356,8 @@ pub(super) struct Remote {
     /// URL of the store: a facade, a node, or several nodes separated by commas
     #[arg(long, env = "PYGMY_URL", default_value = URL_DEFAULT)]
     pub(super) url: String,
+    #[command(flatten)]
+    ca: CaFile,
     /// Time limit for all attempts, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 15, value_parser = seconds())]
     pub(super) timeout: u64,
@@ -364,7 +371,8 @@ impl Remote {
         }
         // An empty variable counts as not set, as for the settings of servers.
         let is_unset = self.url.is_empty() && !self.given.url;
-        Ok(Client::with_timeouts(if is_unset { URL_DEFAULT } else { &self.url }, timeouts)?)
+        let url = if is_unset { URL_DEFAULT } else { &self.url };
+        Ok(Client::with_trust(url, timeouts, self.ca.trust()?)?)
     }
 }
 

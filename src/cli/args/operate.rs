@@ -6,7 +6,7 @@ use clap::{Args, Subcommand, value_parser};
 use clap_complete::Shell;
 use serde_json::Value;
 
-use super::{Reading, Writing, seconds};
+use super::{CaFile, MemberScheme, Reading, Writing, seconds};
 use crate::bench::Mix;
 
 /// The configuration of a node on this machine.
@@ -212,6 +212,8 @@ pub(in crate::cli) struct Verify {
     /// Time limit for the check of one member, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = seconds())]
     pub(in crate::cli) member_timeout: u64,
+    #[command(flatten)]
+    pub(in crate::cli) scheme: MemberScheme,
 }
 
 #[derive(Debug, Args)]
@@ -259,6 +261,8 @@ pub(in crate::cli) struct Wait {
     /// URL of the store: a facade or a node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
     pub(in crate::cli) url: String,
+    #[command(flatten)]
+    pub(in crate::cli) ca: CaFile,
     /// Time limit, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = seconds())]
     pub(in crate::cli) timeout: u64,
@@ -287,12 +291,16 @@ pub(in crate::cli) struct Bench {
     /// URL of the store: a facade or a node; with --direct any node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
     pub(in crate::cli) url: String,
+    #[command(flatten)]
+    pub(in crate::cli) ca: CaFile,
     /// Send requests directly to the nodes: writes to the leader, reads to all nodes
     #[arg(long)]
     pub(in crate::cli) direct: bool,
     /// With --direct: send writes to all nodes; followers forward them to the leader
     #[arg(long, requires = "direct")]
     pub(in crate::cli) spread_writes: bool,
+    #[command(flatten)]
+    pub(in crate::cli) scheme: MemberScheme,
     /// The mix of operations
     #[arg(long, value_enum, default_value = "buy")]
     pub(in crate::cli) mix: Mix,

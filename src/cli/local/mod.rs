@@ -141,8 +141,9 @@ async fn start_and_wait(
     };
     let url = last.url()?;
     let answers = async {
-        let wait =
-            |url, ready, quiet| wait::wait(Wait { url, timeout: START_TIMEOUT_S, ready, quiet });
+        let wait = |url, ready, quiet| {
+            wait::wait(Wait { ca: Default::default(), url, timeout: START_TIMEOUT_S, ready, quiet })
+        };
         say(wait(url.clone(), ready, false).await?.text);
         // A majority answers without a node that is about to fail.
         for process in processes {

@@ -278,7 +278,7 @@ async fn errors_name_next_step() {
     let ran = pygmy(&mock.url, &["delete-item", "5"]).await;
     assert_eq!(ran.error, "this is malformed\n  /topic: is malformed");
 
-    let ran = pygmy("https://elsewhere", &["items"]).await;
+    let ran = pygmy("ftp://elsewhere", &["items"]).await;
     assert_eq!(ran.exit, Exit::Usage);
     assert!(ran.error.contains("use one like http://127.0.0.1:8080"), "{}", ran.error);
 }

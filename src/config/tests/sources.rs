@@ -98,7 +98,7 @@ fn override_errors_name_variable_or_flag() {
             env("PYGMY_API_LISTEN", "0.0.0.0:80"),
             "environment variable PYGMY_API_LISTEN: api.listen: 0.0.0.0:80 can be reached from \
              other machines, and this listener has neither TLS nor authentication; listen on \
-             127.0.0.1 or set api.insecure = true",
+             127.0.0.1 or set api.tls_cert_file or api.insecure = true",
         ),
         (
             env("PYGMY_CLUSTER_MEMBERS", "node1"),

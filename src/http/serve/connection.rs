@@ -29,6 +29,7 @@ use super::{
     admission::{Admission, RequestAdmission},
     body::{ActiveBody, TimedBody},
     io::{Socket, raw_reply},
+    stream::{self, Offer, Stream},
     watchdog::{ActiveRequest, Activity, Verdict},
 };
 use crate::{
@@ -40,6 +41,7 @@ use crate::{
         problem::{ApiError, Code},
         request_id::RequestId,
     },
+    tls::Tls,
 };
 
 /// The smallest read buffer that hyper supports.
@@ -58,13 +60,19 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) struct Server {
     app: App,
     limits: Limits,
+    tls: Option<Arc<Tls>>,
     protocol: Builder<TokioExecutor>,
     stopped: watch::Receiver<bool>,
     admission: Arc<Admission>,
 }
 
 impl Server {
-    pub(super) fn new(app: App, limits: Limits, stopped: watch::Receiver<bool>) -> Self {
+    pub(super) fn new(
+        app: App,
+        limits: Limits,
+        tls: Option<Arc<Tls>>,
+        stopped: watch::Receiver<bool>,
+    ) -> Self {
         let mut protocol = Builder::new(TokioExecutor::new());
         // A header section above the limit is refused by this module, one above twice the limit by
         // hyper.
@@ -85,7 +93,7 @@ impl Server {
             .max_concurrent_streams(limits.http2_streams_max)
             .keep_alive_interval(Some(limits.idle_timeout.min(Duration::from_secs(20))))
             .keep_alive_timeout(Duration::from_secs(10));
-        Self { app, limits, protocol, stopped, admission: Admission::new() }
+        Self { app, limits, tls, protocol, stopped, admission: Admission::new() }
     }
 
     pub(super) fn admission(&self) -> &Admission {
@@ -94,6 +102,25 @@ impl Server {
 
     pub(super) fn limits(&self) -> &Limits {
         &self.limits
+    }
+
+    /// Completes the TLS handshake within `limit`, if the listener has TLS.
+    async fn secure(
+        &self,
+        tcp: TcpStream,
+        peer: SocketAddr,
+        offer: Offer,
+        limit: Duration,
+    ) -> Option<Stream> {
+        let Some(tls) = &self.tls else { return Some(Stream::Plain(tcp)) };
+        let admission = RequestAdmission::new(Arc::clone(&self.admission));
+        // Boxed, so that it does not enlarge the task of each connection.
+        let handshake = Box::pin(stream::handshake(tls, tcp, peer, offer, admission));
+        let mut stopped = self.stopped.clone();
+        tokio::select! {
+            stream = tokio::time::timeout(limit, handshake) => stream.ok().flatten(),
+            _ = stopped.wait_for(|stopped| *stopped) => None,
+        }
     }
 
     /// Serves one connection to its end. `permit` is held until the socket closes, also after an
@@ -108,6 +135,8 @@ impl Server {
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%peer, %error, "cannot set TCP_NODELAY");
         }
+        let secured = self.secure(stream, peer, Offer::All, self.limits.header_timeout);
+        let Some(stream) = secured.await else { return };
         let activity = Activity::new();
         let service = {
             let (server, activity) = (Arc::clone(&self), Arc::clone(&activity));
@@ -172,6 +201,8 @@ impl Server {
         peer: SocketAddr,
         permit: OwnedSemaphorePermit,
     ) {
+        let secured = self.secure(stream, peer, Offer::Http1, REFUSAL_HEAD_TIMEOUT);
+        let Some(stream) = secured.await else { return };
         let activity = Activity::new();
         let admission = RequestAdmission::new(Arc::clone(&self.admission));
         let socket = Socket::new(stream, Arc::clone(&activity), admission, permit);

@@ -15,12 +15,11 @@ use std::{
 use http::StatusCode;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
-    net::TcpStream,
     sync::OwnedSemaphorePermit,
     time::{Sleep, sleep},
 };
 
-use super::{admission::RequestAdmission, watchdog::Activity};
+use super::{admission::RequestAdmission, stream::Stream, watchdog::Activity};
 use crate::{
     api::WriteOutcome,
     http::{
@@ -36,7 +35,7 @@ const LINGER_BYTES_MAX: usize = 1024 * 1024;
 const LINGER_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) struct Socket {
-    stream: TcpStream,
+    stream: Stream,
     activity: Arc<Activity>,
     admission: RequestAdmission,
     refusal: Option<Refusal>,
@@ -55,7 +54,7 @@ struct Refusal {
 
 impl Socket {
     pub(super) fn new(
-        stream: TcpStream,
+        stream: Stream,
         activity: Arc<Activity>,
         admission: RequestAdmission,
         permit: OwnedSemaphorePermit,
@@ -161,7 +160,12 @@ impl AsyncWrite for Socket {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(cx)
+        let polled = Pin::new(&mut self.stream).poll_flush(cx);
+        match self.stream {
+            Stream::Plain(_) => polled,
+            // TLS buffers the end of a reply, so it is the flush that blocks.
+            Stream::Tls(_) => self.note_write(polled),
+        }
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Result<()>> {

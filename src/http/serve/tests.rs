@@ -239,7 +239,12 @@ async fn unread_http2_stream_closes_connection() {
     assert_eq!(unread.status(), 200);
     timeout(TIMEOUT, connection).await.expect("the connection ends").unwrap().ok();
     // A client that reads gets all chunks.
-    let client = reqwest::Client::builder().http2_prior_knowledge().no_proxy().build().unwrap();
+    let client = reqwest::Client::builder()
+        .tls_certs_only([])
+        .http2_prior_knowledge()
+        .no_proxy()
+        .build()
+        .unwrap();
     let reply = client.get(format!("http://{}/flood", server.address)).send().await.unwrap();
     assert_eq!(reply.bytes().await.unwrap().len(), 64 << 20);
 }
@@ -328,7 +333,12 @@ async fn stop_closes_requests_after_drain_timeout() {
 #[tokio::test]
 async fn http2_is_served_on_the_same_port() {
     let server = Running::start(long_limits(), LONG).await;
-    let client = reqwest::Client::builder().http2_prior_knowledge().no_proxy().build().unwrap();
+    let client = reqwest::Client::builder()
+        .tls_certs_only([])
+        .http2_prior_knowledge()
+        .no_proxy()
+        .build()
+        .unwrap();
     let reply = client.get(format!("http://{}/", server.address)).send().await.unwrap();
     assert_eq!(reply.version(), http::Version::HTTP_2);
     assert_eq!(reply.text().await.unwrap(), "hello");

@@ -3,7 +3,7 @@
 use std::{
     fs::{self, File, TryLockError},
     io::{self, Read, Write},
-    os::unix::fs::MetadataExt,
+    os::unix::fs::{DirBuilderExt, MetadataExt},
     path::{self, Path, PathBuf},
     sync::Arc,
 };
@@ -149,7 +149,9 @@ fn create_durably(dir: &Path) -> Result<Vec<PathBuf>> {
     let failed = |e| Error::io(format!("creating {}", dir.display()), e);
     let missing: Vec<&Path> =
         dir.ancestors().take_while(|dir| !dir.as_os_str().is_empty() && !dir.exists()).collect();
-    fs::create_dir_all(dir).map_err(failed)?;
+    dir.parent().map_or(Ok(()), fs::create_dir_all).map_err(failed)?;
+    // Orders have personal data. The parents may be shared with other programs.
+    fs::DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(failed)?;
     for created in &missing {
         let parent = created.parent().filter(|parent| !parent.as_os_str().is_empty());
         sync_dir(parent.unwrap_or(Path::new(".")))?;
