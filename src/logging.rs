@@ -3,10 +3,13 @@
 //! Only servers log; other subcommands print their output. [`init`] is called once, before the
 //! first event.
 
+mod stderr;
+
 use std::{io::IsTerminal, sync::OnceLock};
 
 use tracing_subscriber::{EnvFilter, Registry, prelude::*, reload};
 
+pub(crate) use self::stderr::write_above;
 use crate::config::{LogFormat, LogSection};
 
 static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
@@ -20,7 +23,7 @@ pub fn init(config: &LogSection) -> Result<(), String> {
     let (filter, handle) = reload::Layer::new(parse_filter(&config.filter)?);
     let log = tracing_subscriber::registry().with(filter);
     let lines = tracing_subscriber::fmt::layer()
-        .with_writer(std::io::stderr)
+        .with_writer(|| stderr::Stderr)
         // Otherwise a line that cannot be written, for example because the disk is full, causes a
         // panic in the task that logs it.
         .log_internal_errors(false);

@@ -11,6 +11,7 @@ mod bench;
 mod certs;
 mod changes;
 mod files;
+mod join;
 mod layout;
 mod load;
 mod local;
@@ -172,7 +173,12 @@ impl From<ClientError> for CommandError {
 /// default actions, so that a shell can see which signal ended the command. Servers handle signals
 /// themselves.
 pub fn interrupted(cli: &Cli) -> impl Future<Output = i32> + use<> {
-    let is_server = matches!(cli.command, Command::Serve(_) | Command::Facade(_));
+    let is_server = matches!(
+        cli.command,
+        Command::Serve(_)
+            | Command::Facade(_)
+            | Command::Cluster(args::Cluster { command: ClusterCommand::Join(_) })
+    );
     async move {
         let kinds = [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::hangup()];
         let caught = kinds.map(|kind| async move {
@@ -275,6 +281,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
             ClusterCommand::Promote(args) => members::change(MemberAction::Promote, args).await,
             ClusterCommand::Demote(args) => members::change(MemberAction::Demote, args).await,
             ClusterCommand::Transfer(args) => members::change(MemberAction::Transfer, args).await,
+            ClusterCommand::Join(command) => Box::pin(join::run(*command)).await,
             ClusterCommand::RaiseLevel(args) => policy::raise_level(args).await,
         },
         Command::Certs(command) => certs::run(command),

@@ -37,6 +37,7 @@ use std::time::Duration;
 pub use pygmy_raft::member::Role;
 
 use self::reader::Reader;
+pub(crate) use self::reader::is_address;
 pub use self::{
     api::ApiSection,
     cluster::{ClusterSection, MEMBERS_MAX, MemberConfig},

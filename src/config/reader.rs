@@ -470,7 +470,7 @@ fn described(value: &Value) -> String {
 }
 
 /// Whether `text` is `host:port` with a port other than 0.
-fn is_address(text: &str) -> bool {
+pub(crate) fn is_address(text: &str) -> bool {
     if let Ok(address) = text.parse::<SocketAddr>() {
         return address.port() != 0;
     }

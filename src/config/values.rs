@@ -1,4 +1,4 @@
-//! The values of all keys, for finding the changed ones in a reload.
+//! The values of keys before they are checked, for reloads and for edits of a file.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,11 @@ use super::{
 };
 
 impl Sources {
+    /// The value of `node.name`; empty if it is missing.
+    pub(crate) fn node_name(&self) -> Result<String, ConfigError> {
+        Ok(Document::load(self, &node::SECTIONS)?.section("node").text("name", None).value)
+    }
+
     /// The given values by `section.key`. They include secrets: compare them, and never show them.
     pub(crate) fn values(&self) -> Result<BTreeMap<String, String>, ConfigError> {
         let known = [&node::SECTIONS[..], &facade::SECTIONS[..]].concat();

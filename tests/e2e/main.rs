@@ -15,6 +15,7 @@ mod foreign_nodes;
 mod full_restart;
 mod graceful_shutdown;
 mod imports;
+mod join;
 mod lagging_follower;
 mod legacy_scenarios;
 mod linearizable_reads;

@@ -1,6 +1,7 @@
 //! The subcommands, their arguments and their help.
 
 mod catalog;
+mod join;
 mod local;
 mod operate;
 mod orders;
@@ -18,6 +19,7 @@ pub(super) use self::{
         CreateItem, DeleteItem, Export, FileForm, Import, Items, Ledger, Load, OptionalFields,
         PatchItem, PutItem, Search, Stock,
     },
+    join::{JoinCommand, NewMember, StartMember, UpdateMember},
     local::{Down, Local, LocalProcess, PROFILES, Up},
     operate::{
         Backup, Bench, ChangeMember, Cluster, ClusterCommand, Completions, Facade, Maintenance,

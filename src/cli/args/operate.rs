@@ -60,7 +60,7 @@ pub(in crate::cli) struct Overrides {
     pub(in crate::cli) check: bool,
 }
 
-fn parse_setting(text: &str) -> Result<(String, String), String> {
+pub(super) fn parse_setting(text: &str) -> Result<(String, String), String> {
     match text.split_once('=') {
         Some((key, value)) if key.contains('.') => Ok((key.trim().into(), value.into())),
         _ => Err("write it like section.key=value".into()),
@@ -152,11 +152,13 @@ Exits with 3 if the cluster has no leader.")]
   pygmy cluster raise-level
 Exits with 1 if a member does not support the level; then nothing was changed.")]
     RaiseLevel(RaiseLevel),
+    #[command(flatten)]
+    Join(Box<super::JoinCommand>),
     /// Remove a member for good; its process ends
     #[command(after_help = "Example, from five members to three:
   pygmy cluster remove node5 --force
   pygmy cluster remove node4
-Exits with 1 if the change is refused. `pygmy serve --join` adds or replaces a member.")]
+Exits with 1 if the change is refused. `pygmy cluster join` adds a member.")]
     Remove(ChangeMember),
     /// Make a learner a voter
     #[command(after_help = "Example:

@@ -98,6 +98,17 @@ impl DirVolume {
             .and_then(|()| self.created.iter().try_for_each(fs::remove_dir));
     }
 
+    /// Whether a node has stored data in a directory. Changes nothing.
+    pub fn has_data(root: &Path) -> bool {
+        [ENGINES, FILES].iter().any(|dir| names(&root.join(dir)).is_ok_and(|all| !all.is_empty()))
+    }
+
+    /// Whether a process uses a directory. Changes nothing.
+    pub fn is_locked(root: &Path) -> bool {
+        let lock = File::open(root.join(LOCK));
+        lock.is_ok_and(|lock| matches!(lock.try_lock(), Err(TryLockError::WouldBlock)))
+    }
+
     /// Creates or extends the reserve, as far as the disk allows.
     fn take_reserve(&self) -> Result<()> {
         let path = self.file_path(RESERVE);
