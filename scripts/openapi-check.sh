@@ -2,8 +2,12 @@
 # Tests the REST interface against its OpenAPI document: schemathesis generates valid and invalid
 # requests from the document, and checks every reply against it.
 #
-#   scripts/openapi-check.sh              three nodes and a facade, about three minutes
-#   CHECK_SECONDS=30 scripts/openapi-check.sh --include-path /v1/items
+#   scripts/openapi-check.sh              three nodes and a facade, about two minutes
+#   scripts/openapi-check.sh --include-path /v1/items
+#   CHECK_SEED=7 CHECK_SECONDS=600 scripts/openapi-check.sh       searches for new failures
+#
+# Without CHECK_SECONDS, the seed and the counts in openapi-check.toml determine the requests, and
+# the speed of the machine does not. Only the stateful phase also follows links in replies.
 #
 # Options are passed to schemathesis, which is installed in a virtual environment below target/. The
 # servers listen on free ports of loopback, store their data in a temporary directory, and stop with
@@ -12,9 +16,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-readonly SCHEMATHESIS=4.32.5
-readonly SEED=20190401
-readonly CHECK_SECONDS="${CHECK_SECONDS:-180}"
+readonly SEED="${CHECK_SEED:-20190401}"
 
 say() { printf 'openapi-check: %s\n' "$*"; }
 die() {
@@ -24,25 +26,17 @@ die() {
 
 # shellcheck source=scripts/throwaway-cluster.sh
 source scripts/throwaway-cluster.sh
-readonly VENV="$TARGET/schemathesis-$SCHEMATHESIS"
+# shellcheck source=scripts/venv.sh
+source scripts/venv.sh
 
-install() {
-    [[ -x $VENV/bin/schemathesis ]] && return
-    say "installing schemathesis $SCHEMATHESIS"
-    rm -rf "$VENV"
-    python3 -m venv "$VENV" ||
-        die "python3 -m venv failed; on Debian: apt-get install python3-venv"
-    "$VENV/bin/pip" install --quiet --disable-pip-version-check "schemathesis==$SCHEMATHESIS" ||
-        die "cannot install schemathesis; see the error above"
-}
-
-install
+venv openapi
 cluster
 
 found=0
-HYPOTHESIS_STORAGE_DIRECTORY="$DIR/hypothesis" PYTHONDONTWRITEBYTECODE=1 "$VENV/bin/schemathesis" \
-    --config-file scripts/openapi-check.toml run "$URL/openapi.json" \
-    --seed "$SEED" --max-time "$CHECK_SECONDS" --generation-database none "$@" |
+# The order of Python's sets, and so of the requests, depends on PYTHONHASHSEED.
+export PYTHONHASHSEED=0 PYTHONDONTWRITEBYTECODE=1 HYPOTHESIS_STORAGE_DIRECTORY="$DIR/hypothesis"
+"$VENV/bin/schemathesis" --config-file scripts/openapi-check.toml run "$URL/openapi.json" \
+    --seed "$SEED" ${CHECK_SECONDS:+--max-time "$CHECK_SECONDS"} --generation-database none "$@" |
     tee "$DIR/report" || found=$?
 # schemathesis does not count scenarios that ended with an internal error.
 if grep -qE '[0-9]+ (errored|errors?)\b' "$DIR/report"; then

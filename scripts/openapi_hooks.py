@@ -5,6 +5,12 @@ import json
 import re
 
 import schemathesis
+from schemathesis.engine.context import EngineContext
+
+# schemathesis reuses values of earlier replies, but their times and log indexes differ between
+# runs. No setting disables this in all phases. The hooks below supply numbers that exist instead.
+assert "extra_data_source" in vars(EngineContext)
+EngineContext.extra_data_source = None
 
 # Error codes that a request can cause, each with the parameters and headers that can cause it.
 FRESHNESS = ("min_index", "max_staleness_ms", "pygmy-min-index", "pygmy-max-staleness-ms")
@@ -20,6 +26,8 @@ WORDS_MAX = 5
 TIMEOUT_MS_MIN = 10_000
 # Minimum number of entries in the log of the tested store.
 LOG_LENGTH_MIN = 8
+# The limit of the target and the headers of a request together.
+HEADER_BYTES_MAX = 16 * 1024
 
 
 @schemathesis.hook
@@ -33,6 +41,17 @@ def map_body(context, body):
         if type(line.get("item")) is int and 0 <= line["item"] < 2**64:
             line["item"] = 1 + line["item"] % 9
     return body
+
+
+@schemathesis.hook
+def map_path_parameters(context, parameters):
+    """Maps two thirds of the numbers in paths to small ones, most of which exist."""
+    if not isinstance(parameters, dict):
+        return parameters
+    return {
+        name: 1 + value % 20 if type(value) is int and 20 < value < 2**63 and value % 3 else value
+        for name, value in parameters.items()
+    }
 
 
 def lines_of(body):
@@ -81,6 +100,10 @@ def filter_case(context, case):
     # Some parameters of an export depend on others.
     if case.operation.path == "/v1/export" and not can_export(query):
         return False
+    # A file has no JSON type to violate: each value is sent as text, and imports read JSON arrays.
+    is_other_type = case.body is None or isinstance(case.body, (list, dict, int, float))
+    if case.operation.path == "/v1/import" and is_other_type:
+        return False
     # During maintenance, all later writes would be refused.
     if case.operation.path == "/v1/cluster/maintenance" and case.body == {"on": True}:
         return False
@@ -110,6 +133,20 @@ def before_call(context, case, **kwargs):
     timeout = str((case.headers or {}).get("Pygmy-Timeout-Ms", ""))
     if re.fullmatch("[0-9]{1,5}", timeout, re.ASCII):
         case.headers["Pygmy-Timeout-Ms"] = str(max(int(timeout), TIMEOUT_MS_MIN))
+    # The examples cancel order 1 first.
+    if case.operation.path == "/v1/orders/{id}/return" and case.path_parameters == {"id": 1}:
+        case.path_parameters["id"] = 2
+    # The next step of a scenario depends on the reply, so a replica's lag must not decide it.
+    if case.meta and case.meta.phase.name == "stateful":
+        relax_staleness(case.query, "max_staleness_ms")
+        relax_staleness(case.headers, "Pygmy-Max-Staleness-Ms")
+
+
+def relax_staleness(values, name):
+    """Raises a valid limit of staleness to TIMEOUT_MS_MIN."""
+    value = values.get(name) if values else None
+    if type(value) in (int, str) and re.fullmatch("[0-9]{1,5}", str(value)):
+        values[name] = type(value)(max(int(value), TIMEOUT_MS_MIN))
 
 
 @schemathesis.serializer("application/x-ndjson")
@@ -181,9 +218,22 @@ def unavailable_needs_cause(context, response, case):
 
 
 @schemathesis.check
+def headers_too_large_needs_cause(context, response, case):
+    """Only a request above the limit gets a 431."""
+    if response.status_code != 431:
+        return
+    request = response.request
+    lines = [request.url, *(f"{name}: {value}" for name, value in request.headers.items())]
+    size = sum(len(line) + 2 for line in lines)
+    if size <= HEADER_BYTES_MAX:
+        raise AssertionError(f"431 for a header section of {size} bytes")
+
+
+@schemathesis.check
 def every_reply_has_common_headers(context, response, case):
-    """Every reply has these headers, even an error of the connection."""
-    for name in ("x-request-id", "pygmy-node"):
+    """Every reply has these headers. A 431 comes from the listener, which has no name."""
+    names = ["x-request-id"] if response.status_code == 431 else ["x-request-id", "pygmy-node"]
+    for name in names:
         if name not in response.headers:
             raise AssertionError(f"the reply has no {name}")
 

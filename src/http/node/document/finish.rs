@@ -14,7 +14,12 @@ const METHODS: [&str; 7] = ["get", "put", "post", "delete", "options", "head", "
 /// The headers of replies that many endpoints have: name, type and description.
 const HEADERS: [(&str, &str, &str); 8] = [
     ("X-Request-Id", "string", "The id of the request."),
-    ("Pygmy-Node", "string", "The name of the node or facade that replied."),
+    (
+        "Pygmy-Node",
+        "string",
+        "The name of the node or facade that replied. It is missing if the connection or the \
+         header section of the request was refused.",
+    ),
     (
         "Pygmy-Index",
         "integer",

@@ -96,7 +96,7 @@ impl Problems {
         skipped and reported; all others are stored when the reply arrives. Of several rows with \
         the same number the last one wins. Importing the same file again changes nothing, so an \
         interrupted import can be continued by sending the file again. A dry run compares each row \
-        with the store at the beginning of the import.",
+        with the store at the beginning of the import. A JSON array of rows is accepted as NDJSON.",
     params(openapi::Import, openapi::Write),
     request_body(content((String = "text/csv"), (String = "application/x-ndjson"))),
     responses(
