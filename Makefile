@@ -16,11 +16,13 @@ FROM ?= e829025
 SEEDS ?= 1000
 TARGET ?=
 INPUT ?=
+IMAGE ?= localhost/pygmy
 
 .DEFAULT_GOAL := help
 .PHONY: help build package test verify fix chaos sim fuzz power-cut bench endurance followers \
 	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
-	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up
+	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
+	image image-check
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -31,6 +33,8 @@ help:
 	@echo "make node-up NODE=node2                 start a process again"
 	@echo "make build                              build the release binary"
 	@echo "make package                            build a Debian package in target/package"
+	@echo "make image [IMAGE=localhost/pygmy]      build a container image; docs/containers.md"
+	@echo "make image-check                        check the image, compose file and manifests; as root"
 	@echo "make test                               run all tests"
 	@echo "make verify                             check format, lints, documents and tests; edits nothing"
 	@echo "make fix                                format, and apply the suggestions of the lints"
@@ -58,6 +62,12 @@ build:
 
 package:
 	scripts/package.sh
+
+image:
+	scripts/image.sh $(IMAGE)
+
+image-check:
+	scripts/image-check.sh
 
 test:
 	cargo test --workspace

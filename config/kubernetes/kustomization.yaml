@@ -1,0 +1,8 @@
+# Three nodes and two facades. Create the secret `pygmy` first; see docs/containers.md.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources: [nodes.yaml, facade.yaml, network.yaml]
+images:
+  - name: localhost/pygmy
+    newName: registry.example.com/pygmy
+    newTag: latest
