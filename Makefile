@@ -22,7 +22,7 @@ IMAGE ?= localhost/pygmy
 .PHONY: help build package test verify fix chaos sim fuzz power-cut bench endurance followers \
 	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
-	image image-check
+	image image-check guide-check
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -45,6 +45,7 @@ help:
 	@echo "make clients-check [ARGS='go python']   generate clients from the OpenAPI document, place orders"
 	@echo "make shop-examples-check [ARGS=python]  run the programs of examples/ while the leader is killed"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
+	@echo "make guide-check                        execute the commands of docs/operating.md"
 	@echo "make upgrade-check [FROM=e829025]       upgrade a cluster of that commit under load"
 	@echo "make power-cut [CUTS=20]                cut the power of real file systems under load; as root"
 	@echo "make sim [SEEDS=1000]                   simulate clusters with faults, one run for each seed"
@@ -116,6 +117,9 @@ shop-examples-check:
 
 ui-check:
 	scripts/ui-check.sh $(ARGS)
+
+guide-check:
+	scripts/guide-check.sh
 
 upgrade-check:
 	scripts/upgrade-check.sh $(FROM) $(ARGS)

@@ -46,6 +46,7 @@ while read -r word rest; do
         unset "PIDS[$rest]"
         ;;
     @start) start_node "$rest" ;;
+    @secure) PYGMY_API_REQUIRE_TOKEN=true start_node "$rest" ;;
     @passed) passed=1 ;;
     *) say "$word $rest" ;;
     esac

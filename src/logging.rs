@@ -45,6 +45,8 @@ pub(crate) fn set_filter(text: &str) -> Result<(), String> {
 }
 
 fn parse_filter(text: &str) -> Result<EnvFilter, String> {
-    EnvFilter::try_new(text)
+    // A lower level must not hide the audit log by accident. Of two directives for a target, the
+    // later one counts.
+    EnvFilter::try_new(format!("audit=info,{text}"))
         .map_err(|error| format!("log.filter: {text:?} is not a log filter: {error}"))
 }

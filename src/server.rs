@@ -29,14 +29,14 @@ use crate::{
     facade::{self, Facade},
     http::{
         app::App,
-        frames::with_frames,
+        frames::with_guarded_frames,
         lifecycle::Lifecycle,
         node::{self, app as api_app},
         serve::{self, Limits},
     },
     open_files,
     reload::Reloader,
-    scheduling,
+    restart, scheduling,
     tls::Tls,
 };
 
@@ -191,7 +191,7 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
     };
     let request_timeout = Duration::from_millis(config.api.request_timeout_ms);
     let lifecycle = Lifecycle::new(&config.node.name, request_timeout);
-    let (app, frames) = with_frames(App::new(lifecycle.clone()));
+    let (app, frames) = with_guarded_frames(App::new(lifecycle.clone()), config.api.require_token);
     let api = serve::serve_with(api_listener, api_tls, app, limits, stopped(stopping), DRAIN);
     let mut api = tokio::spawn(api);
 
@@ -213,6 +213,9 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
         return Ok(());
     };
     let _reloading = reloader.with_node(node.clone(), &config.cluster).start();
+    if let Some(prepare) = restart::hook() {
+        node.allow_restarts(prepare);
+    }
     drop(tokio::spawn(node.maintain_search_index()));
     if let Some(schedule) = config.storage.backup_schedule() {
         drop(tokio::spawn(schedule.run(node.clone())));
@@ -375,7 +378,11 @@ impl StopSignals {
     /// Waits for a signal, then fails `/readyz` and waits until load balancers have polled it. A
     /// second signal ends the delay.
     async fn stop_after_delay(&mut self, lifecycle: &Lifecycle, delay: Duration) {
-        let signal = self.next().await;
+        let signal = tokio::select! {
+            signal = self.next() => signal,
+            () = restart::requested() => "restart",
+        };
+        restart::forbid();
         let delay = if lifecycle.is_polled() { delay } else { Duration::ZERO };
         tracing::info!(signal, delay_ms = delay.as_millis(), "stopping");
         lifecycle.stop();

@@ -38,6 +38,7 @@ pub(super) struct Reply {
 #[derive(Debug)]
 pub(super) struct Endpoint {
     pub(super) socket: SocketAddr,
+    pub(super) token: Option<pygmy_client::Bearer>,
     /// With TLS: the configuration, and the name that the certificate must have.
     pub(super) tls: Option<(Arc<ClientConfig>, ServerName<'static>)>,
 }
@@ -60,9 +61,12 @@ impl Connection {
     pub(super) async fn exchange(
         &mut self,
         address: &Endpoint,
-        request: Request<Full<Bytes>>,
+        mut request: Request<Full<Bytes>>,
         needs_body: bool,
     ) -> Result<Reply, Fault> {
+        if let Some(token) = &address.token {
+            request.headers_mut().insert(http::header::AUTHORIZATION, token.header_value());
+        }
         if let Some((_, driver)) = &mut self.open {
             // It was not driven since the last reply, and the server may have closed it.
             let ended = poll_fn(|context| Poll::Ready(driver.as_mut().poll(context).is_ready()));

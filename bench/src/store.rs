@@ -15,7 +15,7 @@ use std::{
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, Uri, header, uri::PathAndQuery};
 use http_body_util::Full;
-use pygmy_client::{Client, ClientError, Failure, Trust, api, tls::server_name};
+use pygmy_client::{Bearer, Client, ClientError, Failure, Trust, api, tls::server_name};
 use serde::Deserialize;
 use tokio::task::JoinSet;
 
@@ -71,7 +71,7 @@ impl Store {
         } else {
             format!("{host}:{}", if trust.is_some() { 443 } else { 80 })
         };
-        Self::new(&[(String::new(), with_port)], None, trust, timeout).await
+        Self::new(&[(String::new(), with_port)], None, trust, client.token(), timeout).await
     }
 
     /// A store whose nodes get the requests directly. The leader gets writes. Reads are spread over
@@ -108,7 +108,8 @@ impl Store {
                 ),
             });
         }
-        let store = Self::new(&members, cluster.leader.as_deref(), trust, timeout).await?;
+        let store =
+            Self::new(&members, cluster.leader.as_deref(), trust, client.token(), timeout).await?;
         let members = Rc::clone(&store.members);
         store.leader_task.borrow_mut().spawn_local(follow_leader(members));
         Ok(store)
@@ -125,6 +126,7 @@ impl Store {
         members: &[(String, String)],
         leader: Option<&str>,
         trust: Option<&Trust>,
+        token: Option<&Bearer>,
         timeout: Duration,
     ) -> Result<Self, ClientError> {
         let (mut names, mut addresses) = (Vec::new(), Vec::new());
@@ -140,7 +142,7 @@ impl Store {
                 )),
                 None => None,
             };
-            addresses.push(Endpoint { socket, tls });
+            addresses.push(Endpoint { socket, tls, token: token.cloned() });
             names.push(name.clone());
         }
         let leader = names.iter().position(|name| Some(name.as_str()) == leader);
@@ -151,7 +153,7 @@ impl Store {
     /// Any HTTP server, to measure the load generator itself.
     pub fn unchecked(address: SocketAddr, timeout: Duration) -> Self {
         let (names, leader) = (vec![String::new()], Cell::new(None));
-        let addresses = vec![Endpoint { socket: address, tls: None }];
+        let addresses = vec![Endpoint { socket: address, tls: None, token: None }];
         Self::of(Rc::new(Members { names, addresses, leader }), timeout)
     }
 

@@ -180,6 +180,7 @@ impl Client {
         let mut request = self
             .http
             .post(url.clone())
+            .headers(self.credentials())
             .timeout(FILE_TIMEOUT)
             .header(ACCEPT, HeaderValue::from_static("application/json"))
             .header(CONTENT_TYPE, HeaderValue::from_static(options.format.media_type()))
@@ -287,6 +288,7 @@ impl Client {
         let request = self
             .http
             .get(url.clone())
+            .headers(self.credentials())
             .timeout(FILE_TIMEOUT)
             .header(ACCEPT, HeaderValue::from_static(accept));
         let unavailable = |error| self.unavailable(Failure::Transport(error));

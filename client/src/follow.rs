@@ -259,6 +259,7 @@ impl Feed {
         let mut request = client
             .http
             .get(url)
+            .headers(self.client.credentials())
             // A feed has no end. A lost connection is detected by its silence.
             .timeout(Duration::MAX)
             .header(ACCEPT, HeaderValue::from_static(CONTENT_TYPE_EVENTS))

@@ -50,6 +50,7 @@ mod reservations;
 mod send;
 #[cfg(test)]
 mod tests;
+mod tokens;
 
 use std::{
     collections::BTreeMap,
@@ -84,6 +85,7 @@ pub use self::{
     reservations::{ReservationFilter, ReservationQuery},
     send::Timeouts,
     tls::Trust,
+    tokens::Bearer,
 };
 
 /// Timeout of a request for the cluster's status, which names the leader.
@@ -102,6 +104,7 @@ pub struct Client {
     trust: Trust,
     timeouts: Timeouts,
     consistency: Consistency,
+    token: Option<Bearer>,
     /// The newest log index of all replies.
     session: Arc<AtomicU64>,
 }
@@ -154,6 +157,7 @@ impl Client {
             trust,
             timeouts,
             consistency: Consistency::default(),
+            token: None,
             session: Arc::default(),
         })
     }
@@ -267,7 +271,7 @@ impl Client {
         decode(&url, &self.send(call).await?, Some(key))
     }
 
-    async fn send(&self, call: Call) -> Result<Reply, ClientError> {
+    async fn send(&self, mut call: Call) -> Result<Reply, ClientError> {
         if call.key.as_deref().is_some_and(|key| !is_key(key)) {
             return Err(ClientError::Key);
         }
@@ -275,6 +279,7 @@ impl Client {
         if call.key.is_some() && self.addresses.begin_refresh() {
             self.find_leader().await;
         }
+        call.headers.extend(self.credentials());
         let in_session = call.headers.contains_key(header::MIN_INDEX);
         let on_reply = |headers: &HeaderMap| self.update_session(headers);
         let sent = send::send(&self.http, &self.timeouts, &self.addresses, call, on_reply).await;
@@ -339,7 +344,8 @@ impl Client {
 
     async fn cluster_at(&self, address: usize) -> reqwest::Result<Bytes> {
         let url = self.path_at(address, &["v1", "cluster"]);
-        self.http.get(url).timeout(STATUS_TIMEOUT).send().await?.bytes().await
+        let request = self.http.get(url).headers(self.credentials());
+        request.timeout(STATUS_TIMEOUT).send().await?.bytes().await
     }
 
     /// Requests the name of the leader. If that fails, writes go to another member, which forwards

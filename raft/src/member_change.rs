@@ -10,7 +10,7 @@ use crate::{
 /// The most entries that a member may lack when it becomes a voter or the leader.
 pub(crate) const PROMOTE_LAG_MAX: u64 = 1000;
 
-/// A request to change one member. It has no effect on a member that is in the requested state.
+/// A request to change one member. Except for a restart, a repetition has no effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberChange {
     /// The change.
@@ -32,6 +32,19 @@ pub enum Action {
     Demote,
     /// It becomes the leader.
     Transfer,
+    /// Its process changes, and the membership stays.
+    Control(Control),
+}
+
+/// A request to the process of a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Control {
+    /// It gives up leadership and fails its readiness check. It still votes.
+    Drain,
+    /// It ends a drain. Refused until the member has caught up.
+    Resume,
+    /// It stops gracefully and starts its program again.
+    Restart,
 }
 
 /// Why a member was not changed, or may not have been.
@@ -58,8 +71,30 @@ pub(crate) struct Observed {
     pub(crate) member: Member,
     pub(crate) voter: bool,
     pub(crate) up: bool,
+    /// Whether it is drained or restarting.
+    pub(crate) drained: bool,
     /// The number of entries that it lacks.
     pub(crate) lag: u64,
+}
+
+impl Control {
+    fn objection(self, target: &Observed, members: &[Observed]) -> Option<String> {
+        let name = &target.member.name;
+        if self == Self::Resume {
+            let lags = target.lag > PROMOTE_LAG_MAX;
+            return lags.then(|| format!("{name} is {} entries behind", target.lag));
+        }
+        // A drained member may stop at any time.
+        let voters = || members.iter().filter(|m| m.voter);
+        let left = voters().filter(|m| m.id != target.id && m.up && !m.drained).count();
+        let all = voters().count();
+        (target.voter && left * 2 <= all).then(|| {
+            format!(
+                "without {name}, only {left} of {all} voters are up and not drained, which is no \
+                 quorum"
+            )
+        })
+    }
 }
 
 impl MemberChange {
@@ -70,8 +105,17 @@ impl MemberChange {
         let refuse = |reason| Err(ChangeError::Refused(reason));
         let votes = match self.action {
             Action::Promote if target.voter => return Ok(target),
-            Action::Promote | Action::Transfer if !target.up => {
+            Action::Promote | Action::Transfer | Action::Control(_) if !target.up => {
                 return refuse(format!("{name} is down; start it first"));
+            }
+            Action::Control(control) => {
+                return match control.objection(target, members).filter(|_| !self.force) {
+                    Some(objection) => Err(ChangeError::NeedsForce(objection)),
+                    None => Ok(target),
+                };
+            }
+            Action::Transfer if target.drained => {
+                return refuse(format!("{name} is drained; resume it first"));
             }
             Action::Transfer if !target.voter => {
                 return refuse(format!("{name} is a learner; promote it first"));
@@ -146,6 +190,7 @@ mod tests {
     /// is a learner that is behind.
     fn cluster(kinds: &str) -> Vec<Observed> {
         let observed = |(id, kind): (NodeId, char)| Observed {
+            drained: false,
             id,
             member: Member { name: format!("n{id}"), ..Member::default() },
             voter: kind.eq_ignore_ascii_case(&'v'),

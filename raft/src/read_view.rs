@@ -20,6 +20,7 @@ use pygmy_storage::{
     query::View,
     search::Index,
     state::{Packed, State},
+    tokens::{Token, TokenHash, Tokens},
 };
 
 use crate::{
@@ -84,6 +85,8 @@ pub struct ReadViews {
     /// The cluster's feature level, as a number.
     level: AtomicU8,
     log_time_ms: AtomicU64,
+    /// The tokens of the newest state. Each request checks one, which must not create a view.
+    tokens: ArcSwap<Tokens>,
     /// The search index over items. It lags behind the state, and is missing at first.
     index: ArcSwapOption<Index>,
     /// Whether a search used the index since the last call of `take_index_requested`.
@@ -96,6 +99,7 @@ impl ReadViews {
         let state = head.apply_state.state();
         let (level, log_time_ms) = (state.level().number(), state.log_time_ms());
         Self {
+            tokens: ArcSwap::new(state.tokens().clone()),
             view: ArcSwap::new(head.view()),
             head: Mutex::new(head),
             requested: AtomicBool::new(false),
@@ -164,6 +168,14 @@ impl ReadViews {
     fn publish_counters(&self, state: &State) {
         self.level.store(state.level().number(), Ordering::Release);
         self.log_time_ms.store(state.log_time_ms(), Ordering::Release);
+        if !Arc::ptr_eq(&self.tokens.load(), state.tokens()) {
+            self.tokens.store(state.tokens().clone());
+        }
+    }
+
+    /// A token of the newest state.
+    pub fn token(&self, hash: &TokenHash) -> Option<Arc<Token>> {
+        self.tokens.load().get(hash).cloned()
     }
 
     /// The log time of the newest entry.

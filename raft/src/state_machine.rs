@@ -377,6 +377,7 @@ impl Head {
             | Outcome::Cancelled(_)
             | Outcome::Reservation(_)
             | Outcome::MaintenanceSet(_)
+            | Outcome::TokenChanged(())
             | Outcome::Ticked
             | Outcome::Level(_)
             | Outcome::Amended(_)

@@ -218,21 +218,84 @@ async function killedLeaderIsSeenAndReturns() {
   await see(page, "code", `"${leader}": 1`);
 }
 
-async function operatorTransfersAndBacksUp() {
+/** On a busy machine a member can be silent, which hides its button, or refuse a change. */
+function changeMember(label, expected) {
+  const attempt = ([label, expected]) => {
+    if (document.querySelector(".notice.good")?.textContent.includes(expected)) return true;
+    const form = document.querySelector("dialog[open] .primary");
+    const retry = document.querySelector(".notice.warn .primary");
+    (form ?? retry ?? document.querySelector(`td button[aria-label^="${label}"]`))?.click();
+    return false;
+  };
+  return until(label, () => page.evaluate(attempt, [label, expected]));
+}
+
+async function operatorTransfersDrainsAndBacksUp() {
   const term = Number(/Term(\d+)/.exec(await page.textContent(".stats"))[1]);
-  // On a busy machine a member can be silent, which hides its button, or refuse the transfer.
-  await until("the transfer", () =>
-    page.evaluate(() => {
-      if (document.querySelector(".notice.good")?.textContent.includes("transferred")) return true;
-      document.querySelector(".notice.warn button:last-child")?.click();
-      (
-        document.querySelector("dialog[open] .primary") ?? document.querySelector("td button")
-      )?.click();
-      return false;
-    }),
-  );
+  await changeMember("Make leader", "transferred");
   await until("a new term", async () => (await api("GET", "/v1/cluster")).term > term);
+  await changeMember("Drain: node2", "node2 is drained");
+  await member(page, "node2", "Drained");
+  await changeMember("Resume: node2", "node2 is resumed");
+  await member(page, "node2", "Follower|Leader");
   await until("the backup", () => download("Download a backup"));
+}
+
+async function tokenDecidesTheButtons() {
+  const tokens = {};
+  for (const scope of ["read", "order", "admin"]) {
+    // A retry needs a new name, because the secret of a lost reply is gone.
+    await until("a token", async () => {
+      const body = { name: `${scope}-${Date.now()}`, scopes: [scope] };
+      return (tokens[scope] = await api("POST", "/v1/tokens", body).catch(() => null));
+    });
+  }
+  const [, node] = (await api("GET", "/v1/cluster")).members;
+  const secured = `http://${node.api}`;
+  console.log(`@kill ${node.name}`);
+  console.log(`@secure ${node.name}`);
+  const status = async (path) => (await fetch(secured + path).catch(() => null))?.status;
+  await until("the restart", async () => (await status("/")) === 401);
+  await until("the recovery", async () => (await status("/clusterz")) === 200);
+  const signIn = async (secret) => {
+    await page.getByLabel("Token").fill(secret);
+    await press(page, "Sign in");
+  };
+  const hasButton = async (name) => (await page.getByRole("button", { name }).count()) > 0;
+
+  await page.goto(`${secured}/ui/#/items/1`);
+  await signIn("pygmy_wrong");
+  await see(page, ".note.bad", "token");
+  await audit(page);
+  for (const [scope, expected] of [
+    ["read", [false, false, false]],
+    ["order", [true, false, false]],
+    ["admin", [true, true, true]],
+  ]) {
+    await signIn(tokens[scope].secret);
+    await see(page, "#token", scope);
+    await page.goto(`${secured}/ui/#/items/1`);
+    await page.reload();
+    await see(page, "h2", "Ledger");
+    const offered = [await hasButton("Buy"), await hasButton("Receive")];
+    if (scope === "order") await act(page, "Buy", {}, "is placed");
+    await page.goto(`${secured}/ui/#/cluster`);
+    await see(page, "h2", "Members");
+    assert.deepEqual([...offered, await hasButton("Drain")], expected, scope);
+    if (scope !== "admin") await press(page, "Sign out");
+  }
+  await audit(page);
+  assert(await download("Download a backup"));
+  assert.deepEqual(await page.context().storageState(), { cookies: [], origins: [] });
+  const headers = { Authorization: `Bearer ${tokens.admin.secret}` };
+  await until("the revocation", async () => {
+    const url = `${secured}/v1/tokens/${tokens.admin.name}`;
+    return (await fetch(url, { method: "DELETE", headers })).status < 500;
+  });
+  await see(page, "h1", "Sign in");
+  console.log(`@kill ${node.name}`);
+  console.log(`@start ${node.name}`);
+  await until("the restart", async () => (await status("/")) === 200);
 }
 
 async function numbersShowTheLoad() {
@@ -283,9 +346,10 @@ try {
     droppedSpreadsheetIsImported,
     markupAndLargeIdsSurvive,
     killedLeaderIsSeenAndReturns,
-    operatorTransfersAndBacksUp,
+    operatorTransfersDrainsAndBacksUp,
     numbersShowTheLoad,
     nodeServesPagesWithPolicy,
+    tokenDecidesTheButtons,
     facadeServesPagesWithoutNodes,
   ]) {
     await step();

@@ -31,6 +31,7 @@ async fn measure(args: Bench) -> Result<CommandOutput, CommandError> {
     let plan = plan(&args);
     let timeout = Duration::from_secs(args.timeout);
     let client = Client::with_trust(&args.url, Timeouts::default(), args.ca.trust()?)?;
+    let client = client.with_token(args.token.read()?);
     let store = if args.direct {
         let store = Store::direct_client(&client, args.scheme.or(client.scheme()), timeout).await?;
         if args.spread_writes { store.spread_writes() } else { store }

@@ -16,9 +16,13 @@ pub(super) async fn change(
 ) -> Result<CommandOutput, CommandError> {
     let mut change = MemberChange::new(action, args.member);
     change.force = args.force;
-    let changed = args.reading.remote.client()?.change_member(&change).await;
-    // The usual advice is about items and idempotency keys.
-    let cluster = changed.map_err(|error| match error {
+    let cluster = args.reading.remote.client()?.change_member(&change).await;
+    Ok(changed(&cluster.map_err(admin_error)?, args.reading.json))
+}
+
+/// An error without the usual advice, which is about items and idempotency keys.
+pub(super) fn admin_error(error: ClientError) -> CommandError {
+    match error {
         ClientError::Refused(problem) if problem.status == 404 => {
             CommandError { message: problem.detail, exit: Exit::No }
         }
@@ -27,11 +31,15 @@ pub(super) async fn change(
             exit: Exit::Unknown,
         },
         other => other.into(),
-    })?;
-    Ok(match args.reading.json {
-        true => CommandOutput::json(&cluster, Exit::Ok),
-        false => CommandOutput::ok(members(&cluster)),
-    })
+    }
+}
+
+/// The output after a change.
+pub(super) fn changed(cluster: &ClusterStatus, json: bool) -> CommandOutput {
+    match json {
+        true => CommandOutput::json(cluster, Exit::Ok),
+        false => CommandOutput::ok(members(cluster)),
+    }
 }
 
 pub(super) async fn status(args: Reading) -> Result<CommandOutput, CommandError> {
@@ -71,13 +79,18 @@ pub(super) fn report(cluster: &ClusterStatus) -> CommandOutput {
 fn members(cluster: &ClusterStatus) -> String {
     let shown =
         |number: Option<u64>| number.map_or_else(|| "-".into(), |number| number.to_string());
+    let health = |member: &Member| cluster.health.iter().find(|health| health.id == member.id);
     let row = |member: &Member| {
         let leads = cluster.leader.as_deref() == Some(member.name.as_str()) && member.up;
         vec![
             member.name.clone(),
             member.id.to_string(),
             if leads { "leader".into() } else { member.kind.clone() },
-            if member.up { "up".into() } else { "DOWN".into() },
+            match (member.up, health(member).and_then(|health| health.drained)) {
+                (false, _) => "DOWN".into(),
+                (true, Some(true)) => "drained".into(),
+                (true, _) => "up".into(),
+            },
             member.roles.join(", "),
             member.api.clone(),
             member.peer.clone(),
@@ -113,5 +126,11 @@ fn members(cluster: &ClusterStatus) -> String {
     };
     let warnings: String =
         cluster.warnings.iter().map(|warning| format!("\nWARNING: {warning}.")).collect();
-    format!("{table}\ncluster {cluster_id}, term {term}, feature level {level}{more}{warnings}")
+    let backups = cluster.members.iter().filter_map(|m| Some((health(m)?.backup_age_s?, &m.name)));
+    let backup = backups.min().map_or_else(String::new, |(age_s, name)| {
+        let age = jiff::SignedDuration::from_secs(age_s.cast_signed());
+        format!("\nnewest backup: {age:#} ago, by {name}")
+    });
+    let summary = format!("cluster {cluster_id}, term {term}, feature level {level}");
+    format!("{table}\n{summary}{backup}{more}{warnings}")
 }

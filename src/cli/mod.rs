@@ -19,8 +19,10 @@ mod members;
 mod policy;
 mod read;
 mod restore;
+mod rolling_restart;
 mod serve;
 mod show;
+mod tokens;
 mod verify;
 mod wait;
 mod watch;
@@ -157,6 +159,9 @@ impl From<ClientError> for CommandError {
                         message += &format!("\n  {}: {}", field.pointer, field.detail);
                     }
                 }
+                if problem.code == "unauthenticated" {
+                    message += " `pygmy` reads it from --token-file or PYGMY_TOKEN.";
+                }
                 if problem.code == "not_found" {
                     message += " `pygmy items`, `pygmy orders` and `pygmy reservations` list what \
                                 exists.";
@@ -280,12 +285,16 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
             ClusterCommand::Remove(args) => members::change(MemberAction::Remove, args).await,
             ClusterCommand::Promote(args) => members::change(MemberAction::Promote, args).await,
             ClusterCommand::Demote(args) => members::change(MemberAction::Demote, args).await,
+            ClusterCommand::Drain(args) => members::change(MemberAction::Drain, args).await,
+            ClusterCommand::Resume(args) => members::change(MemberAction::Resume, args).await,
+            ClusterCommand::Restart(args) => rolling_restart::restart(args).await,
             ClusterCommand::Transfer(args) => members::change(MemberAction::Transfer, args).await,
             ClusterCommand::Join(command) => Box::pin(join::run(*command)).await,
             ClusterCommand::RaiseLevel(args) => policy::raise_level(args).await,
         },
         Command::Certs(command) => certs::run(command),
         Command::Verify(args) => verify::verify(args).await,
+        Command::Token(args) => tokens::run(args.command).await,
         Command::Load(args) => load::load(args).await,
         Command::Import(args) => files::import(args).await,
         Command::Export(args) => files::export(args).await,

@@ -1,6 +1,6 @@
 //! `pygmy serve` and `pygmy facade`: run a server.
 
-use std::num::NonZero;
+use std::{ffi::OsString, num::NonZero, path::Path};
 
 use super::{
     CommandError, CommandOutput, Exit,
@@ -8,8 +8,9 @@ use super::{
 };
 use crate::{
     config::{FacadeConfig, LogSection, NodeConfig, Sources},
-    logging,
+    logging, restart,
     server::{self, Threads},
+    traces,
 };
 
 pub(super) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {
@@ -42,19 +43,33 @@ pub(super) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {
     if sources.flags.iter().any(|(_, key, _)| key == "cluster.secret") {
         tracing::warn!("--set shows the secret in the process list; use cluster.secret_file");
     }
-    run_node(config, sources).await
+    run_node(config, sources, std::env::args_os().skip(1).collect()).await
 }
 
-/// Runs a node, after its log is set up.
-pub(super) async fn run_node(
+/// Runs a node as `pygmy serve --config` does, after its log is set up.
+pub(super) async fn run_file(
+    config: NodeConfig,
+    file: &Path,
+) -> Result<CommandOutput, CommandError> {
+    let arguments = vec!["serve".into(), "--config".into(), file.into()];
+    run_node(config, Sources::file(file).with_process_env(), arguments).await
+}
+
+/// `arguments` start the same node again.
+async fn run_node(
     config: NodeConfig,
     sources: Sources,
+    arguments: Vec<OsString>,
 ) -> Result<CommandOutput, CommandError> {
     let threads = Threads {
         count: config.threads(cpu_count()),
         batch_scheduling: config.node.batch_scheduling,
     };
-    ended(server::on_threads(threads, Box::pin(server::run_node(config, Some(sources)))).await)
+    let server = async {
+        let _traces = traces::init("pygmy-node", &config.node.name)?;
+        server::on_threads(threads, Box::pin(server::run_node(config, Some(sources)))).await
+    };
+    ended(restart::supervise(arguments, server).await)
 }
 
 /// Loads the configuration of a node.
@@ -92,7 +107,11 @@ pub(super) async fn facade(args: Facade) -> Result<CommandOutput, CommandError> 
     }
     log_to(&config.log)?;
     let threads = Threads { count: cpu_count(), batch_scheduling: config.facade.batch_scheduling };
-    ended(server::on_threads(threads, server::run_facade(config, Some(sources))).await)
+    let server = async {
+        let _traces = traces::init("pygmy-facade", &config.facade.name)?;
+        server::on_threads(threads, server::run_facade(config, Some(sources))).await
+    };
+    ended(server.await)
 }
 
 fn cpu_count() -> usize {

@@ -68,6 +68,7 @@ pub(super) async fn verify(args: Verify) -> Result<CommandOutput, CommandError> 
             timeouts.clone(),
             store.trust().clone(),
         )
+        .map(|client| client.with_token(store.token().cloned()))
     };
     let mut rounds = 1;
     let report = loop {

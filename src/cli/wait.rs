@@ -8,7 +8,7 @@ use std::{
 use indicatif::ProgressBar;
 
 use super::{CommandError, CommandOutput, Exit, args::Wait, print_error};
-use crate::client::{Client, ClientError, ItemQuery, Timeouts};
+use crate::client::{Client, ClientError, ItemQuery, Readiness, Timeouts};
 
 /// Time limit for one request. It is short, because the next request may succeed.
 const ATTEMPT: Duration = Duration::from_secs(2);
@@ -24,7 +24,8 @@ pub(super) async fn wait(args: Wait) -> Result<CommandOutput, CommandError> {
     let progress = Progress::new(args.quiet);
     let start = Instant::now();
     loop {
-        let result = if args.ready { ready(&client).await } else { linearizable(&client).await };
+        let result =
+            if args.ready { probed(client.ready().await) } else { linearizable(&client).await };
         let reason = match result {
             Ok(()) => {
                 progress.finish();
@@ -60,12 +61,16 @@ pub(super) async fn wait(args: Wait) -> Result<CommandOutput, CommandError> {
 async fn linearizable(client: &Client) -> Result<(), String> {
     match client.items(&ItemQuery { limit: Some(1), ..ItemQuery::default() }).await {
         Ok(_) => Ok(()),
+        // The health check makes the same read, and needs no token.
+        Err(ClientError::Refused(problem)) if problem.status == 401 => {
+            probed(client.cluster_ready().await)
+        }
         Err(error) => Err(reason(&error)),
     }
 }
 
-async fn ready(client: &Client) -> Result<(), String> {
-    match client.ready().await {
+fn probed(result: Result<Readiness, ClientError>) -> Result<(), String> {
+    match result {
         Ok(readiness) if readiness.ready => Ok(()),
         Ok(readiness) => Err(readiness.detail),
         Err(error) => Err(reason(&error)),

@@ -51,6 +51,8 @@ pub struct ApiSection {
     pub import_limit_bytes: u64,
     /// Maximum number of concurrent imports; more get a 503 `overloaded`.
     pub max_imports: usize,
+    /// Refuse requests without a token.
+    pub require_token: bool,
 }
 
 impl ApiSection {
@@ -58,10 +60,10 @@ impl ApiSection {
         let (default, limits) = (Settings::default(), Limits::default());
         let insecure = reader.switch("insecure", false).value;
         let tls = reader.listener_tls();
+        let require_token = reader.switch("require_token", default.require_token).value;
+        let guards = [super::reader::tls_guard(tls.as_ref()), ("require_token", require_token)];
         let section = Self {
-            listen: reader
-                .listen("listen", None, insecure || TlsFiles::is_required(tls.as_ref()))
-                .value,
+            listen: reader.listen("listen", None, insecure, &guards).value,
             insecure,
             tls,
             max_connections: reader.size("max_connections", limits.max_connections, 1..=1_000_000),
@@ -97,6 +99,7 @@ impl ApiSection {
                 .number("import_limit_bytes", default.import_limit_bytes, 1..=1 << 40)
                 .value,
             max_imports: reader.size("max_imports", default.max_imports, 0..=64),
+            require_token,
         };
         reader.finish();
         section
@@ -117,6 +120,7 @@ impl ApiSection {
             feed_comment_interval: Duration::from_secs(self.feed_comment_s),
             import_limit_bytes: self.import_limit_bytes,
             max_imports: self.max_imports,
+            require_token: self.require_token,
         }
     }
 

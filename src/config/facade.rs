@@ -7,6 +7,7 @@ use super::{
     reader::Reader,
 };
 use crate::{
+    client::Bearer,
     facade::Settings,
     http::{
         origin::Origins,
@@ -75,6 +76,8 @@ pub struct FacadeSection {
     pub max_feeds: usize,
     /// Run the worker threads under SCHED_BATCH, as with `batch_scheduling` in `[node]`.
     pub batch_scheduling: bool,
+    /// The facade's own token, from `token_file`. With it, clients need tokens, too.
+    pub token: Option<Bearer>,
 }
 
 impl FacadeConfig {
@@ -95,13 +98,12 @@ impl FacadeSection {
         let insecure = reader.switch("insecure", false).value;
         let (tls, nodes_tls) = (reader.listener_tls(), reader.nodes_tls());
         let name = reader.name("name", Some(&default.name)).value;
-        let listen = reader
-            .listen(
-                "listen",
-                Some("127.0.0.1:8080"),
-                insecure || TlsFiles::is_required(tls.as_ref()),
-            )
-            .value;
+        let token = reader.text_if_given("token_file").and_then(|file| {
+            let read = Bearer::read(file.value.as_ref());
+            read.map_err(|why| reader.refuse(&file.origin, "token_file", why.to_string())).ok()
+        });
+        let guards = [super::reader::tls_guard(tls.as_ref()), ("token_file", token.is_some())];
+        let listen = reader.listen("listen", Some("127.0.0.1:8080"), insecure, &guards).value;
         let seeds = reader.addresses("seeds", SEEDS_MAX);
         let cluster_id = reader.cluster_id("cluster_id");
         let deadline = reader.millis("deadline_ms", default.deadline, 1..=600_000);
@@ -152,6 +154,7 @@ impl FacadeSection {
             allowed_origins,
             max_feeds,
             batch_scheduling,
+            token,
         }
     }
 
@@ -162,6 +165,7 @@ impl FacadeSection {
             name: self.name.clone(),
             seeds: self.seeds.clone(),
             cluster_id: self.cluster_id.clone(),
+            authorization: self.token.as_ref().map(Bearer::header_value),
             deadline: Duration::from_millis(self.deadline_ms),
             attempt_timeout: Duration::from_millis(self.attempt_timeout_ms),
             cache_ttl: Duration::from_secs(self.cache_ttl_s),

@@ -188,8 +188,8 @@ impl PeerSection {
     fn read(mut reader: Reader<'_>) -> Self {
         let insecure = reader.switch("insecure", false).value;
         let tls = reader.member_tls();
-        let listen =
-            reader.listen("listen", None, insecure || TlsFiles::is_required(tls.as_ref())).value;
+        let guards = [super::reader::tls_guard(tls.as_ref())];
+        let listen = reader.listen("listen", None, insecure, &guards).value;
         reader.finish();
         Self { listen, insecure, tls }
     }

@@ -7,6 +7,7 @@ use std::{
 use pygmy_raft::member::ClusterId;
 use pygmy_storage::currency::Currency;
 
+use super::TlsFiles;
 use super::document::{Document, Entry, Origin, Table, Value};
 
 /// Maximum length of the name of a node, a cluster or a facade, which appears in headers and paths.
@@ -213,6 +214,15 @@ impl Reader<'_> {
         }
     }
 
+    /// A string without a default.
+    pub(super) fn text_if_given(&mut self, key: &'static str) -> Option<Setting<String>> {
+        if self.table.contains_key(key) {
+            return Some(self.text(key, None));
+        }
+        self.known.push(key);
+        None
+    }
+
     /// The path of a directory. A leading `~` means the home directory to a shell, but not here. So
     /// it is refused, unless there is a directory of that name.
     pub(super) fn directory(&mut self, key: &'static str) -> Setting<PathBuf> {
@@ -250,12 +260,14 @@ impl Reader<'_> {
         name
     }
 
-    /// An address to listen on. Only `may_be_public` allows one that other machines can reach.
+    /// An address to listen on. One that other machines can reach needs all `guards`, which are
+    /// keys with whether they are in force, or `insecure`.
     pub(super) fn listen(
         &mut self,
         key: &'static str,
         default: Option<&str>,
-        may_be_public: bool,
+        insecure: bool,
+        guards: &[(&str, bool)],
     ) -> Setting<SocketAddr> {
         let problems_before = self.problems.len();
         let text = self.text(key, default);
@@ -274,12 +286,14 @@ impl Reader<'_> {
             );
             return Setting { value: nowhere, origin: text.origin };
         };
-        if !value.ip().is_loopback() && !may_be_public {
+        let section = &self.section;
+        let missing = guards.iter().filter(|(_, is_in_force)| !is_in_force);
+        let missing: Vec<_> = missing.map(|(key, _)| format!("{section}.{key}")).collect();
+        if !value.ip().is_loopback() && !insecure && !missing.is_empty() {
             let what = format!(
-                "{value} can be reached from other machines, and this listener has neither TLS nor \
-                 authentication; listen on 127.0.0.1 or set {0}.tls_cert_file or \
-                 {0}.insecure = true",
-                self.section
+                "{value} can be reached from other machines, so it needs {}; or listen on \
+                 127.0.0.1, or set {section}.insecure = true",
+                missing.join(" and ")
             );
             self.refuse(&text.origin, key, what);
         }
@@ -467,6 +481,12 @@ fn described(value: &Value) -> String {
         Value::Raw(text) => format!("{text:?}"),
         other => other.type_name().into(),
     }
+}
+
+/// TLS as a guard for [`Reader::listen`].
+pub(super) fn tls_guard(tls: Option<&TlsFiles>) -> (&'static str, bool) {
+    let key = if tls.is_some() { "tls_optional = false" } else { "tls_cert_file" };
+    (key, TlsFiles::is_required(tls))
 }
 
 /// Whether `text` is `host:port` with a port other than 0.

@@ -5,7 +5,7 @@ use std::{path::PathBuf, time::Duration};
 use pygmy_raft::{node::Settings, state_machine::CheckpointPolicy};
 
 use super::reader::Reader;
-use crate::backup_schedule::Schedule;
+use crate::backup_schedule::{Location, Schedule, Target};
 
 /// `[storage]` of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,8 +23,10 @@ pub struct StorageSection {
     pub log_limit_mb: u64,
     /// Size of the page cache of the database.
     pub cache_mb: u64,
-    /// The directory of scheduled backups; without one there are none.
+    /// The directory of scheduled backups.
     pub backup_dir: Option<PathBuf>,
+    /// The bucket of scheduled backups, `s3://BUCKET/FOLDER`, in place of a directory.
+    pub backup_url: Option<String>,
     /// Interval of scheduled backups.
     pub backup_interval_s: u64,
     /// Number of scheduled backups that are kept.
@@ -35,7 +37,7 @@ impl StorageSection {
     pub(super) fn read(mut reader: Reader<'_>) -> Self {
         let default = Settings::default();
         let entries = 1..=1_000_000_000;
-        let section = Self {
+        let mut section = Self {
             checkpoint_interval_ms: reader
                 .millis("checkpoint_interval_ms", default.checkpoint.interval, 1..=3_600_000)
                 .value,
@@ -53,9 +55,19 @@ impl StorageSection {
                 .value,
             cache_mb: reader.number("cache_mb", 64, 1..=1_048_576).value,
             backup_dir: reader.directory_if_given("backup_dir"),
+            backup_url: None,
             backup_interval_s: reader.number("backup_interval_s", 3600, 1..=31_536_000).value,
             backup_keep: reader.size("backup_keep", 24, 1..=10_000),
         };
+        if let Some(url) = reader.text_if_given("backup_url") {
+            if Location::parse(&url.value).is_none() {
+                reader.refuse(&url.origin, "backup_url", "must look like \"s3://bucket/folder\"");
+            } else if section.backup_dir.is_some() {
+                let what = "is given together with storage.backup_dir; keep one of them";
+                reader.refuse(&url.origin, "backup_url", what);
+            }
+            section.backup_url = Some(url.value);
+        }
         reader.finish();
         section
     }
@@ -63,7 +75,11 @@ impl StorageSection {
     /// The schedule of backups, if there is one.
     pub(crate) fn backup_schedule(&self) -> Option<Schedule> {
         let (interval, keep) = (Duration::from_secs(self.backup_interval_s), self.backup_keep);
-        Some(Schedule { directory: self.backup_dir.clone()?, interval, keep })
+        let target = match &self.backup_url {
+            Some(url) => Target::Bucket(Location::parse(url)?),
+            None => Target::Directory(self.backup_dir.clone()?),
+        };
+        Some(Schedule { target, interval, keep })
     }
 
     /// Sets what this section configures.

@@ -10,7 +10,7 @@ use std::{
 
 use http::{
     HeaderValue, Request, StatusCode, Uri,
-    header::{CONNECTION, UPGRADE, VIA},
+    header::{CONNECTION, UPGRADE},
 };
 use http_body_util::Full;
 use hyper_util::rt::TokioIo;
@@ -111,8 +111,7 @@ async fn connect(core: &Core, address: &str) -> Result<Option<Link>, UpstreamErr
     *request.uri_mut() = uri;
     request.headers_mut().insert(CONNECTION, HeaderValue::from_static("upgrade"));
     request.headers_mut().insert(UPGRADE, HeaderValue::from_static(frames::PROTOCOL));
-    // With this header a facade detects that one of its seeds is itself.
-    request.headers_mut().insert(VIA, core.via.clone());
+    request.headers_mut().extend(core.own_headers());
     let failed = |error: &(dyn std::error::Error + 'static)| {
         tracing::debug!(address, error, "cannot open a connection for frames");
         UpstreamError::NotSent

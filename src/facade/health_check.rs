@@ -8,7 +8,7 @@
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use futures_util::{StreamExt, future::BoxFuture, stream::FuturesUnordered};
-use http::{HeaderValue, Request, StatusCode, Uri, header::VIA};
+use http::{HeaderMap, Request, StatusCode, Uri, header::VIA};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use tokio::time::{Instant, sleep_until};
 
@@ -19,7 +19,7 @@ use super::{
     upstream::HttpClient,
     view::{REPORT_TTL, Reports},
 };
-use crate::api::Cluster;
+use crate::api::ClusterStatus;
 
 /// The timeout of a poll.
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);
@@ -37,7 +37,7 @@ const LEADERLESS_INTERVAL: Duration = Duration::from_millis(50);
 const REPORT_BYTES_MAX: usize = 1024 * 1024;
 
 enum Finished {
-    Poll(String, Result<Cluster, PollError>),
+    Poll(String, Result<ClusterStatus, PollError>),
     Check(Arc<Replica>, bool),
 }
 
@@ -47,6 +47,8 @@ enum PollError {
     TimedOut,
     /// Something replied, but not with a report.
     NoReport,
+    /// The configuration of this facade does not fit the member. With the remedy.
+    Refused(&'static str),
 }
 
 /// Runs until the facade is dropped.
@@ -61,7 +63,7 @@ pub(super) async fn run(core: Arc<Core>) {
         if next_round <= Instant::now() {
             for address in targets(&core) {
                 if polled.insert(address.clone()) {
-                    pending.push(Box::pin(poll(core.client.clone(), core.via.clone(), address)));
+                    pending.push(Box::pin(poll(core.client.clone(), core.own_headers(), address)));
                 }
             }
             last_round = Instant::now();
@@ -126,13 +128,20 @@ fn apply(
     reports: &mut Reports,
     repeats: &Repeats,
     address: String,
-    result: Result<Cluster, PollError>,
+    result: Result<ClusterStatus, PollError>,
 ) {
     let old = core.members.view();
     match result {
         Ok(report) => {
             core.members.note_heard();
-            reports.insert(address.clone(), report, old.cluster_id.as_deref());
+            // Its health check fails until the drain ends.
+            if let Some(replica) = old.replica(&address)
+                && !replica.is_unavailable()
+                && is_drained(&report, &address)
+            {
+                core.members.note_failure(replica, Failure::Unavailable);
+            }
+            reports.insert(address.clone(), report.into(), old.cluster_id.as_deref());
             if let (Some(ours), Some(theirs)) = (&old.cluster_id, reports.cluster_of(&address))
                 && ours != theirs
                 && repeats.due(&format!("foreign {address}")).is_some()
@@ -146,6 +155,12 @@ fn apply(
                 PollError::Unreachable => Some(Failure::Unavailable),
                 PollError::TimedOut => Some(Failure::Ambiguous),
                 PollError::NoReport => None,
+                PollError::Refused(remedy) => {
+                    if repeats.due(remedy).is_some() {
+                        tracing::warn!(address, "a member refuses requests; {remedy}");
+                    }
+                    None
+                }
             };
             if let (Some(failure), Some(replica)) = (failure, old.replica(&address)) {
                 core.members.note_failure(replica, failure);
@@ -175,21 +190,27 @@ fn apply(
     }
 }
 
-async fn poll(client: HttpClient, via: HeaderValue, address: String) -> Finished {
+fn is_drained(report: &ClusterStatus, address: &str) -> bool {
+    let mut drained = report.health.iter().filter(|health| health.drained == Some(true));
+    drained.any(|health| report.members.iter().any(|m| m.id == health.id && m.api == address))
+}
+
+async fn poll(client: HttpClient, headers: HeaderMap, address: String) -> Finished {
     let exchange = async {
         let uri = format!("http://{address}/v1/cluster").parse::<Uri>();
         let uri = uri.map_err(|_| PollError::Unreachable)?;
-        // With this header a facade detects that one of its seeds is itself.
-        let request = Request::get(uri).header(VIA, via).body(Full::default());
-        let request = request.map_err(|_| PollError::Unreachable)?;
+        let mut request = Request::new(Full::default());
+        (*request.uri_mut(), *request.headers_mut()) = (uri, headers);
         let response = client.request(request).await.map_err(|_| PollError::Unreachable)?;
-        if response.status() == StatusCode::BAD_REQUEST {
-            static HINT: std::sync::Once = std::sync::Once::new();
-            let hint = "a member refuses requests; if it uses TLS, set facade.nodes_ca_file";
-            HINT.call_once(|| tracing::warn!(address, "{hint}"));
-        }
-        if response.status() != StatusCode::OK {
-            return Err(PollError::NoReport);
+        match response.status() {
+            StatusCode::OK => {}
+            StatusCode::BAD_REQUEST => {
+                return Err(PollError::Refused("if it uses TLS, set facade.nodes_ca_file"));
+            }
+            StatusCode::UNAUTHORIZED => {
+                return Err(PollError::Refused("name a valid token in facade.token_file"));
+            }
+            _ => return Err(PollError::NoReport),
         }
         let body = Limited::new(response.into_body(), REPORT_BYTES_MAX).collect().await;
         let body = body.map_err(|error| match error.is::<LengthLimitError>() {

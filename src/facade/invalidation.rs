@@ -8,7 +8,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use http::{HeaderMap, HeaderValue, Method, StatusCode};
+use http::{HeaderValue, Method, StatusCode};
 use tokio::time::{Instant, sleep};
 
 use super::{
@@ -201,7 +201,7 @@ async fn request(
     target: String,
     wait_ms: u64,
 ) -> Result<UpstreamReply, Stop> {
-    let mut headers = HeaderMap::new();
+    let mut headers = core.own_headers();
     let cluster = core.members.view().cluster_header().ok_or(Stop::ReplicaFailed)?;
     headers.insert(header::CLUSTER_ID, cluster);
     // The feed shows what this replica has applied, which takes no leader.

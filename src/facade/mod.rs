@@ -9,6 +9,7 @@
 //! different ones would sell from both. If its seeds belong to several clusters, it uses none until
 //! one is left or the configuration names one.
 
+mod authentication;
 mod cache;
 mod cluster;
 mod connector;
@@ -85,6 +86,7 @@ struct Core {
     members: Members,
     cache: Cache,
     cache_hits: AtomicU64,
+    tokens: authentication::KnownTokens,
     metrics: RequestMetrics,
     read_index: ReadIndex,
     /// Permits of requests in flight.
@@ -130,6 +132,7 @@ impl Facade {
             members: Members::new(&settings.seeds, backoff),
             cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
             cache_hits: AtomicU64::new(0),
+            tokens: authentication::KnownTokens::new(),
             metrics: RequestMetrics::new(paths()),
             read_index,
             requests: semaphore(settings.max_in_flight),
@@ -234,7 +237,11 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
         .rate_limit
         .as_ref()
         .and_then(|limit| limit.count(parts.uri.path(), &parts.headers, &parts.extensions));
-    let mut response = match counted.as_ref().and_then(Counted::refusal) {
+    let refusal = match counted.as_ref().and_then(Counted::refusal) {
+        None => authentication::check(core, &parts).await.err(),
+        limited => limited,
+    };
+    let mut response = match refusal {
         Some(error) => refuse(route, &parts.method, &parts.uri, error),
         None => dispatch(core, route, parts, body).await,
     };

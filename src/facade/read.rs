@@ -54,7 +54,7 @@ pub(super) async fn answer(
     is_feed: bool,
 ) -> Response {
     let consistency = requested_consistency(read, &parts.headers, &parts.uri);
-    let cacheable = cache_key(read, consistency, &parts);
+    let cacheable = cache_key(core, read, consistency, &parts);
     let accepts_gzip = gzip::accepted(parts.uri.path(), &parts.headers) == Some(true);
     if let Some((key, _)) = &cacheable
         && let Some(response) = from_cache(core, consistency, key, accepts_gzip).await
@@ -118,14 +118,15 @@ fn requested_consistency(read: Read, headers: &HeaderMap, uri: &Uri) -> Requeste
 
 /// The cache key of the reply and its scope, if the reply may be cached.
 fn cache_key(
+    core: &Core,
     read: Read,
     consistency: RequestedConsistency,
     parts: &Parts,
 ) -> Option<(String, Scope)> {
     let (uri, headers) = (&parts.uri, &parts.headers);
-    // The reply to an authenticated client is for that client only, and the reply to a conditional
-    // request may lack its body.
-    let is_special = headers.contains_key(AUTHORIZATION)
+    // Only a member can judge credentials that this facade has not checked. The reply to a
+    // conditional request may lack its body.
+    let is_special = headers.contains_key(AUTHORIZATION) && core.settings.authorization.is_none()
         || headers.get(ACCEPT).is_some_and(|accept| !accepts_json(accept))
         || headers.contains_key(RANGE)
         || headers.keys().any(|name| name.as_str().starts_with("if-"));

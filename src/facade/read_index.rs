@@ -20,7 +20,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use http::{HeaderMap, Method, StatusCode};
+use http::{Method, StatusCode};
 use tokio::{
     sync::{mpsc, oneshot},
     time::Instant,
@@ -113,7 +113,8 @@ pub(super) async fn run(core: Arc<Core>, mut pending: PendingReads) {
 async fn fetch(core: &Core) -> Option<u64> {
     let view = core.members.view();
     let leader = view.leader()?;
-    let headers = HeaderMap::from_iter([(header::CLUSTER_ID, view.cluster_header()?)]);
+    let mut headers = core.own_headers();
+    headers.insert(header::CLUSTER_ID, view.cluster_header()?);
     let target = TARGET.to_owned();
     let request = UpstreamRequest { method: Method::GET, target, headers, body: Bytes::new() };
     let known = core.cache.known_up_to();

@@ -50,7 +50,8 @@ pub(super) enum Invalidates {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Write {
     pub(super) invalidates: Invalidates,
-    /// Whether an idempotency key makes a retry safe. False for membership changes and imports.
+    /// Whether an idempotency key makes a retry safe. False for membership changes, imports and new
+    /// tokens.
     pub(super) keyed: bool,
     /// Whether it is `GET /buy/{n}` of the legacy API.
     pub(super) legacy_buy: bool,
@@ -176,7 +177,7 @@ fn write(method: &Method, segments: &[&str]) -> Write {
         | ["v1", "reservations", _]
         | ["v1", "reservations", _, "confirm"] => Invalidates::OrderedItems,
         ["v1", "items", item] | ["v1", "items", item, "stock"] => Invalidates::item(item),
-        ["v1", "policy" | "customers", ..]
+        ["v1", "policy" | "customers" | "tokens", ..]
         | ["v1", "cluster", "maintenance" | "level" | "members"]
         | ["v1", "orders", _]
         | ["v1", "reservations", _, "extend"] => Invalidates::Nothing,
@@ -184,7 +185,7 @@ fn write(method: &Method, segments: &[&str]) -> Write {
     };
     let keyed = match segments {
         ["v1", "cluster", "maintenance" | "level"] => true,
-        ["v1", "cluster" | "import", ..] => false,
+        ["v1", "cluster" | "import", ..] | ["v1", "tokens"] => false,
         _ => true,
     };
     // Any other method is forwarded as usual, and a member refuses it.

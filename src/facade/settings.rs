@@ -15,6 +15,8 @@ pub struct Settings {
     /// The only cluster to use. Without it the facade uses the cluster of its seeds, and none while
     /// they belong to several.
     pub cluster_id: Option<String>,
+    /// The `Authorization` header of the facade's own requests. With it, clients need tokens, too.
+    pub authorization: Option<http::HeaderValue>,
     /// The timeout of a request, elections and retries included.
     pub deadline: Duration,
     /// The timeout of a write on one member. After it the write is retried with the same key.
@@ -66,6 +68,7 @@ impl Default for Settings {
             name: "facade".to_owned(),
             seeds: Vec::new(),
             cluster_id: None,
+            authorization: None,
             deadline: Duration::from_secs(10),
             attempt_timeout: Duration::from_secs(2),
             read_attempt_timeout: Duration::from_secs(1),

@@ -19,8 +19,8 @@ use axum::{
 use bytes::Bytes;
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{
-    HeaderMap, HeaderValue, StatusCode,
-    header::{CONNECTION, CONTENT_TYPE, ETAG, HeaderName, UPGRADE, VIA},
+    HeaderMap, HeaderValue, StatusCode, Uri,
+    header::{AUTHORIZATION, CONNECTION, CONTENT_TYPE, ETAG, HeaderName, UPGRADE, VIA},
 };
 use http_body_util::{BodyExt, Limited};
 use hyper::{body::Body as _, upgrade::OnUpgrade};
@@ -31,6 +31,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeSeq}
 use tokio::{sync::watch, task::JoinSet};
 
 use super::{
+    access::IDENTITY,
     app::{Answer, App},
     is_write,
     problem::{ApiError, Code},
@@ -66,7 +67,8 @@ const HEADERS_MAX: usize = 128;
 const HEADER_BYTES_MAX: usize = 32 << 10;
 
 /// Names of common headers, which are decoded without an allocation.
-static COMMON_NAMES: [HeaderName; 9] = [
+static COMMON_NAMES: [HeaderName; 10] = [
+    AUTHORIZATION,
     header::CLUSTER_ID,
     header::INDEX,
     header::NODE,
@@ -91,15 +93,22 @@ pub struct Frames(Arc<Shared>);
 
 struct Shared {
     app: App,
+    require_token: bool,
     stopping: watch::Sender<bool>,
     connections: Mutex<JoinSet<()>>,
 }
 
 /// Wraps an app so that it also accepts requests as frames.
 pub fn with_frames(app: App) -> (App, Frames) {
+    with_guarded_frames(app, false)
+}
+
+/// [`with_frames`] for an app that may require tokens. Then the upgrade needs one, too, so that
+/// anonymous clients cannot use up the connections. Each request still carries its own token.
+pub(crate) fn with_guarded_frames(app: App, require_token: bool) -> (App, Frames) {
     let connections = Mutex::default();
     let stopping = watch::Sender::new(false);
-    let shared = Arc::new(Shared { app, stopping, connections });
+    let shared = Arc::new(Shared { app, require_token, stopping, connections });
     (App::new(FrameUpgrade(Arc::clone(&shared))), Frames(shared))
 }
 
@@ -145,6 +154,13 @@ async fn open(frames: Arc<Shared>, mut request: Request) -> Response {
         return frames.app.answer(request).await;
     };
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().copied();
+    if frames.require_token {
+        *request.uri_mut() = Uri::from_static(IDENTITY);
+        let identity = frames.app.answer(request).await;
+        if identity.status() != StatusCode::OK {
+            return identity;
+        }
+    }
     let mut connections = frames.connections();
     while connections.try_join_next().is_some() {}
     if connections.len() >= CONNECTIONS_MAX {

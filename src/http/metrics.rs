@@ -42,8 +42,8 @@ pub(crate) struct RequestMetrics {
 /// A request that is being measured.
 pub(crate) struct Measurement<'a> {
     metrics: &'a RequestMetrics,
-    method: &'static str,
-    route: &'a str,
+    pub(super) method: &'static str,
+    pub(super) route: &'a str,
     began: Instant,
 }
 

@@ -3,6 +3,7 @@
 //! Nothing here depends on the log or the storage engine: handlers call the node, and every error
 //! is rendered by [`problem`].
 
+pub(crate) mod access;
 pub mod app;
 pub mod event_stream;
 pub mod frames;
@@ -24,6 +25,7 @@ use axum::{extract::Request, response::Response};
 use http::{HeaderValue, Method, header::CACHE_CONTROL};
 
 use self::{metrics::RequestMetrics, origin::Origins};
+use crate::traces::RequestSpan;
 
 /// The prefix of the only paths where GET changes something.
 pub(crate) const BUY: &str = "/buy/";
@@ -62,14 +64,15 @@ pub(crate) fn is_tracking(name: &str) -> bool {
 }
 
 /// The middleware of nodes and facades: the request id, unread request bodies, the check of the
-/// origin, compression, `Cache-Control`, and metrics.
+/// origin, compression, `Cache-Control`, metrics and traces.
 pub(crate) async fn around<F: Future<Output = Response>>(
     origins: &Origins,
     metrics: &RequestMetrics,
-    request: Request,
+    mut request: Request,
     answer: impl FnOnce(Request) -> F,
 ) -> Response {
     let measurement = metrics.begin(&request);
+    let span = RequestSpan::begin(measurement.method, measurement.route, request.headers_mut());
     let is_versioned = request.uri().path().starts_with("/v1/");
     let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
     let answer = |request| unread::around(request, |request| origins.around(request, answer));
@@ -86,6 +89,9 @@ pub(crate) async fn around<F: Future<Output = Response>>(
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     }
     measurement.end(&response);
+    if let Some(span) = span {
+        span.end(&response);
+    }
     response
 }
 

@@ -477,6 +477,9 @@ impl IntoResponse for ApiError {
         if let Some(index) = self.0.index {
             headers.insert(header::INDEX, HeaderValue::from(index));
         }
+        if self.0.code == Code::Unauthenticated {
+            headers.insert(http::header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
         if let Some(allow) = self.0.allow {
             headers.insert(http::header::ALLOW, allow);
         }

@@ -15,6 +15,8 @@ mod refused_lines;
 mod reservations;
 mod returns;
 
+use std::sync::Arc;
+
 use crate::{
     apply_state::ApplyState,
     changes::{ChangeAction, ChangeKind},
@@ -176,6 +178,9 @@ fn execute(
             state.maintenance = *on;
             Ok(Outcome::MaintenanceSet(*on))
         }
+        Command::ChangeToken(change) => Arc::make_mut(&mut state.tokens)
+            .apply(change, state.log_time_ms)
+            .map(Outcome::TokenChanged),
         Command::Tick => Ok(Outcome::Ticked),
         Command::RaiseLevel(level) => {
             state.level = state.level.max(*level);

@@ -32,6 +32,7 @@ use crate::{
         PAGE_IDS, Packed, RECENT_CANCELLATIONS, RECENT_CHANGES, RECENT_LEDGER, RECENT_ORDERS, State,
     },
     state_hash::StateHash,
+    tokens::Tokens,
 };
 
 /// The parts of a state that are in no page and no chunk. Fields are only ever appended.
@@ -61,6 +62,8 @@ pub(crate) struct Meta {
     pub(crate) level: Level,
     #[serde(with = "Since::<4>")]
     pub(crate) order_fields: UsedFields,
+    #[serde(with = "Since::<4>")]
+    pub(crate) tokens: Arc<Tokens>,
 }
 
 /// The highest count or log index that is accepted. No store reaches it, and sums with it do not
@@ -114,6 +117,7 @@ impl Meta {
             changes_complete_after: state.changes.complete_after(),
             level: state.level,
             order_fields: state.order_fields,
+            tokens: state.tokens.clone(),
         }
     }
 }
@@ -360,6 +364,7 @@ pub fn load(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<(S
         changes: ChangeLog::starting_at(meta.changes_first_chunk, meta.changes_complete_after),
         orders: load_tail(engine, meta.orders_next, RECENT_ORDERS, Key::Orders)?,
         order_fields: meta.order_fields,
+        tokens: meta.tokens,
         ledger: load_tail(engine, meta.ledger_next, RECENT_LEDGER, Key::Ledger)?,
         keys: Sequence::with_rows(meta.keys_base, []),
         ring: meta.ring.into_iter().collect(),

@@ -20,6 +20,7 @@ use crate::{
     metadata::{Metadata, MetadataPatch},
     orders::Order,
     refunds::Sold,
+    tokens::TokenChange,
 };
 
 pub use claim::{KeyClaim, KeyHash};
@@ -144,6 +145,8 @@ pub enum Command {
     },
     /// Erases a customer's personal data.
     Erase(#[serde(with = "Added::<4>")] Erase),
+    /// Creates or revokes an access token.
+    ChangeToken(#[serde(with = "Added::<4>")] TokenChange),
 }
 
 impl Command {
@@ -156,6 +159,7 @@ impl Command {
             | Self::ReserveNodeId { .. }
             | Self::RaiseLevel(_)
             | Self::SetCurrency(_)
+            | Self::ChangeToken(_)
             | Self::Tick => true,
             Self::PlaceOrder(_)
             | Self::PutItem(_)

@@ -326,6 +326,7 @@ impl Dated for KeyRecord {
             | Outcome::Deleted { .. }
             | Outcome::Imported(_)
             | Outcome::MaintenanceSet(_)
+            | Outcome::TokenChanged(())
             | Outcome::Ticked
             | Outcome::Level(_)
             | Outcome::Amended(_)

@@ -9,6 +9,7 @@
 //! - [`ids`], [`metadata`], [`catalog`], [`orders`], [`amendments`], [`reservations`], [`prices`],
 //!   [`changes`], [`idempotency`]: the stored types. [`charges`], [`refunds`], [`currency`]:
 //!   amounts of money. [`command`]: the log format. [`erasure`]: how personal data is erased.
+//!   [`tokens`]: the access tokens of clients.
 //! - [`state`]: the working state as one value. [`state_hash`]: its hash. [`apply`]: the effect of
 //!   a log entry. [`apply_state`]: what `apply` needs besides the state.
 //! - [`sequence`], [`history`], [`chunk_index`], [`filter`], [`history_scan`]: orders, stock
@@ -60,4 +61,5 @@ pub mod state;
 pub mod state_hash;
 pub mod store;
 mod throttle;
+pub mod tokens;
 pub mod verify;

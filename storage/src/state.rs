@@ -23,6 +23,7 @@ use crate::{
     reservations::Reservation,
     sequence::Sequence,
     state_hash::{RecordKind, StateHash, record_hash},
+    tokens::Tokens,
 };
 
 /// Log entries between two hashes in the [`State::hash_ring`].
@@ -62,6 +63,7 @@ pub struct State {
     /// New items get this number or a higher one.
     pub(crate) next_item_id: ItemId,
     pub(crate) maintenance: bool,
+    pub(crate) tokens: Arc<Tokens>,
     /// The feature level in force. Raised by a command, never lowered.
     pub(crate) level: Level,
     pub(crate) items: imbl::OrdMap<ItemId, Arc<Item>>,
@@ -111,6 +113,8 @@ struct AddedFields {
     level: Level,
     #[serde(with = "Since::<4>")]
     order_fields: UsedFields,
+    #[serde(with = "Since::<4>")]
+    tokens: Arc<Tokens>,
 }
 
 impl State {
@@ -152,6 +156,11 @@ impl State {
     /// Whether maintenance is on.
     pub fn maintenance(&self) -> bool {
         self.maintenance
+    }
+
+    /// The access tokens.
+    pub fn tokens(&self) -> &Arc<Tokens> {
+        &self.tokens
     }
 
     /// The feature level of the cluster.
@@ -233,7 +242,11 @@ impl State {
             (self.cancellations.next(), self.changes.first_chunk(), self.changes.next()),
             self.changes.complete_after(),
             self.hash,
-            AddedFields { level: self.level, order_fields: self.order_fields },
+            AddedFields {
+                level: self.level,
+                order_fields: self.order_fields,
+                tokens: self.tokens.clone(),
+            },
         );
         record_hash(RecordKind::Fields, &rest)
     }

@@ -369,6 +369,7 @@ fn check_keys(view: &View, hash: &mut StateHash) -> Check {
             | Outcome::Imported(_)
             | Outcome::Reservation(_)
             | Outcome::MaintenanceSet(_)
+            | Outcome::TokenChanged(())
             | Outcome::Ticked
             | Outcome::Level(_)
             | Outcome::Erased { .. } => {}

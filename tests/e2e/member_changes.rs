@@ -19,7 +19,7 @@ async fn run(url: &str, line: &str) -> (i32, String) {
 }
 
 /// Makes a change. On a busy machine a member can count as down, or an election can intervene.
-async fn change(url: &str, line: &str) {
+pub(crate) async fn change(url: &str, line: &str) {
     let mut is_unknown = false;
     until(line, async || {
         let (code, error) = run(url, line).await;
@@ -30,7 +30,7 @@ async fn change(url: &str, line: &str) {
     .await;
 }
 
-async fn expect_refusal(url: &str, line: &str, reason: &str) {
+pub(crate) async fn expect_refusal(url: &str, line: &str, reason: &str) {
     until(reason, async || {
         let (code, error) = run(url, line).await;
         eprint!("{error}");

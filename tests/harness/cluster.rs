@@ -277,6 +277,13 @@ impl Cluster {
         }
     }
 
+    /// Sets a variable for all processes that start from now on.
+    pub(crate) fn set_variable(&mut self, variable: &'static str, value: &str) {
+        for name in self.process_names() {
+            self.preloads.entry(name).or_default().set_variable(variable, value);
+        }
+    }
+
     fn preload(&self, name: &str) -> Preload {
         self.preloads.get(name).cloned().unwrap_or_default()
     }

@@ -35,7 +35,7 @@ impl Reply {
 
 /// A client. Its clones share connections.
 #[derive(Debug, Clone)]
-pub(crate) struct Http(Client);
+pub(crate) struct Http(Client, Option<String>);
 
 impl Http {
     pub(crate) fn new() -> Self {
@@ -46,7 +46,21 @@ impl Http {
             .redirect(reqwest::redirect::Policy::none())
             .timeout(TIMEOUT)
             .build();
-        Self(client.unwrap())
+        Self(client.unwrap(), None)
+    }
+
+    /// The same client with an access token.
+    pub(crate) fn with_token(&self, token: &str) -> Self {
+        Self(self.0.clone(), Some(token.trim().to_owned()))
+    }
+
+    /// A request for tests that need other headers, or the reply as a stream.
+    pub(crate) fn request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
+        let request = self.0.request(method, url);
+        match &self.1 {
+            Some(token) => request.bearer_auth(token),
+            None => request,
+        }
     }
 
     /// Sends a request and returns the reply, or the error if there was none.
@@ -57,7 +71,7 @@ impl Http {
         body: Option<&Value>,
         key: Option<&str>,
     ) -> Result<Reply, reqwest::Error> {
-        let mut request = self.0.request(method, url);
+        let mut request = self.request(method, url);
         if let Some(body) = body {
             request = request.json(body);
         }

@@ -31,6 +31,11 @@ impl Preload {
         self.0.insert("TEST_PORTS", pairs.join(",").into());
     }
 
+    /// Sets another variable of the environment.
+    pub(crate) fn set_variable(&mut self, name: &'static str, value: &str) {
+        self.0.insert(name, value.into());
+    }
+
     /// The environment of the process.
     pub(crate) fn variables(&self) -> BTreeMap<&'static str, OsString> {
         let mut variables = self.0.clone();

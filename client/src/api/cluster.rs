@@ -92,13 +92,24 @@ pub struct MemberHealth {
     pub clock_offset_ms: Option<i64>,
     /// The space on its disk: `ok`, `low` or `full`.
     pub disk: Option<String>,
+    /// Whether an operator has drained or is restarting it.
+    pub drained: Option<bool>,
+    /// The age of its newest scheduled backup in seconds; null if it has none.
+    pub backup_age_s: Option<u64>,
 }
 
 impl MemberHealth {
     /// A member without measurements.
     #[doc(hidden)]
     pub fn new(id: u64) -> Self {
-        Self { id, round_trip_us: None, clock_offset_ms: None, disk: None }
+        Self {
+            id,
+            round_trip_us: None,
+            clock_offset_ms: None,
+            disk: None,
+            drained: None,
+            backup_age_s: None,
+        }
     }
 }
 
@@ -193,7 +204,7 @@ pub struct MemberChange {
     #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 64))]
     pub member: String,
     /// Accept an even number of voters, a member that lags behind, or a role without a member. A
-    /// change that costs the quorum is always refused.
+    /// membership without a quorum is always refused.
     #[serde(default)]
     pub force: bool,
 }
@@ -222,6 +233,12 @@ pub enum MemberAction {
     Demote,
     /// It becomes the leader.
     Transfer,
+    /// It gives up leadership, and facades and load balancers avoid it. It still votes.
+    Drain,
+    /// It is used again after a drain. Refused until it has caught up.
+    Resume,
+    /// It stops gracefully, and starts the program that is installed now.
+    Restart,
 }
 
 /// `POST /v1/cluster/maintenance`, and its reply.

@@ -8,6 +8,7 @@
 
 mod cache;
 mod format;
+mod recent_syncs;
 mod sizes;
 mod writer;
 
@@ -70,6 +71,7 @@ struct Shared<E: Environment> {
     fails_when_full: AtomicBool,
     /// The number of times that a write began or ended. It is odd while one is pending.
     write_steps: AtomicU64,
+    recent_syncs: recent_syncs::RecentSyncs<E>,
     cache: Mutex<Cache>,
     _environment: PhantomData<fn() -> E>,
 }
@@ -123,6 +125,7 @@ impl<E: Environment> LogStore<E> {
         let shared = Arc::new(Shared {
             engine,
             fails_when_full: AtomicBool::new(false),
+            recent_syncs: recent_syncs::RecentSyncs::new(),
             write_steps: AtomicU64::new(0),
             cache: Mutex::new(cache),
             _environment: PhantomData,
@@ -193,6 +196,11 @@ impl<E: Environment> LogStore<E> {
     pub fn stats(&self) -> LogStats {
         let disk_bytes = self.shared.engine.disk_bytes();
         LogStats { disk_bytes, ..self.shared.cache().stats }
+    }
+
+    /// How long ago the sync of a recent entry began and ended.
+    pub(crate) fn sync_of(&self, index: u64) -> Option<[Duration; 2]> {
+        self.shared.recent_syncs.find(index)
     }
 
     /// The approximate bytes of the entries after an index.

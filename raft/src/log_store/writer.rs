@@ -126,6 +126,7 @@ pub(super) async fn run<E: Environment>(
                     cache.committed_written = committed.or(cache.committed_written);
                     if let Some(next) = written {
                         cache.set_written(next);
+                        shared.recent_syncs.record(next, began);
                     }
                 }
                 waiters.into_iter().for_each(|waiter| waiter.complete(Ok(())));

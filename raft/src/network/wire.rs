@@ -15,7 +15,7 @@ use crate::{
     disk_state::DiskState,
     environment::Environment,
     member::{ClusterId, Member, NodeId},
-    member_change::{ChangeError, MemberChange},
+    member_change::{ChangeError, Control, MemberChange},
     proposal::{NotLeader, Proposed, Reply, WriteError},
     types::{
         TypeConfig,
@@ -70,6 +70,8 @@ pub enum PeerRequest<E: Environment> {
     Moved(#[serde(with = "Added::<4>")] Announcement),
     /// The random number of the receiver's process.
     GetProcess(#[serde(with = "Added::<4>")] ()),
+    /// From the leader: drain, resume or restart.
+    Control(#[serde(with = "Added::<4>")] Control),
 }
 
 /// The new addresses of a member.
@@ -151,6 +153,8 @@ pub enum PeerResponse<E: Environment> {
     Moved(#[serde(with = "Added::<4>")] Result<(), String>),
     /// To `GetProcess`.
     GetProcess(#[serde(with = "Added::<4>")] u64),
+    /// To `Control`, with the reason of a refusal.
+    Control(#[serde(with = "Added::<4>")] Result<(), String>),
 }
 
 /// Why a membership change was not made.
@@ -221,6 +225,12 @@ pub struct HelloReply {
     /// The highest `durable_index` that the caller is known to have had.
     #[serde(with = "Since::<4>")]
     pub durable_index_of_caller: Option<u64>,
+    /// Whether an operator has drained or is restarting it.
+    #[serde(with = "Since::<4>")]
+    pub drained: bool,
+    /// The age of its newest scheduled backup.
+    #[serde(with = "Since::<4>")]
+    pub backup_age_s: Option<u64>,
 }
 
 /// The status of the cluster, as the leader sees it.

@@ -58,7 +58,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Some(target)
     }
 
-    fn most_caught_up_voter(&self, among: &[NodeId]) -> Option<NodeId> {
+    /// Drained members are left out: they would transfer leadership again.
+    pub(super) fn most_caught_up_voter(&self, among: &[NodeId]) -> Option<NodeId> {
         let status = self.leader_status().ok()?;
         let window = millis(self.settings.failure_window);
         status
@@ -66,6 +67,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             .into_iter()
             .filter(|m| m.voter && m.id != self.id() && among.contains(&m.id))
             .filter(|m| m.last_heard_ms.is_some_and(|silent_ms| silent_ms <= window))
+            .filter(|m| !self.member_health(m.id).is_some_and(|health| health.drained))
             .max_by_key(|m| m.matched_index)
             .map(|m| m.id)
     }

@@ -67,6 +67,10 @@ pub struct MemberHealth {
     pub clock_offset_ms: Option<i64>,
     /// The state of its disk.
     pub disk: DiskState,
+    /// See [`Node::is_drained`].
+    pub drained: bool,
+    /// The age of its newest scheduled backup.
+    pub backup_age_s: Option<u64>,
 }
 
 /// The known versions of the members.
@@ -74,8 +78,8 @@ pub struct MemberHealth {
 pub(super) struct MemberVersions<E: Environment> {
     /// The last answer of each member.
     pub(super) known: BTreeMap<NodeId, MemberVersion>,
-    /// The round trip and the disk of each member that answered the last call.
-    measured: BTreeMap<NodeId, (Duration, DiskState)>,
+    /// The round trip and the reply of each member that answered the last call.
+    measured: BTreeMap<NodeId, (Duration, HelloReply)>,
     /// The highest level that every member supports, and the time since when they do.
     available: Option<(Level, InstantOf<TypeConfig<E>>)>,
     /// When this node's wrong clock was last logged.
@@ -182,13 +186,23 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// The measurements of a member, if it answered the last call.
     pub fn member_health(&self, id: NodeId) -> Option<MemberHealth> {
         let versions = self.versions();
-        let (round_trip, disk) = *versions.measured.get(&id)?;
+        let (round_trip, HelloReply { disk, drained, backup_age_s, .. }) =
+            *versions.measured.get(&id)?;
         let clock_offset_ms = versions.known.get(&id).and_then(|known| known.clock_offset_ms);
         Some(MemberHealth {
             round_trip: (id != self.id()).then_some(round_trip),
             clock_offset_ms,
             disk,
+            drained: if id == self.id() { self.is_drained() } else { drained },
+            backup_age_s,
         })
+    }
+
+    /// Updates the measurements of a member before the next call does.
+    pub(super) fn record_drained(&self, id: NodeId, drained: bool) {
+        if let Some((_, hello)) = self.versions().measured.get_mut(&id) {
+            hello.drained = drained;
+        }
     }
 
     /// The highest level that every member is known to support.
@@ -233,7 +247,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Sends `Hello` to all members. Returns the replies, each with the estimated time at which the
     /// member read its clock: the middle of the call.
-    async fn call_members(
+    pub(super) async fn call_members(
         &self,
         members: Vec<(NodeId, Member, bool)>,
     ) -> BTreeMap<NodeId, (HelloReply, InstantOf<TypeConfig<E>>)> {
@@ -260,7 +274,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         for (id, hello, began, round_trip) in replies.into_iter().flatten() {
             self.match_indexes.record_durable(id, hello.durable_index);
             self.match_indexes.record_durable(self.id(), hello.durable_index_of_caller);
-            measured.insert(id, (round_trip, hello.disk));
+            measured.insert(id, (round_trip, hello.clone()));
             answered.insert(id, (hello, began + round_trip / 2));
         }
         self.versions().measured = measured;

@@ -46,6 +46,13 @@ impl<E: Environment, T: Transport> Node<E, T> {
         *self.last_backup.lock().unwrap_or_else(PoisonError::into_inner) = Some(time);
     }
 
+    /// The age of the newest scheduled backup, if there is one.
+    pub(super) fn backup_age_s(&self) -> Option<u64> {
+        let written = (*self.last_backup.lock().unwrap_or_else(PoisonError::into_inner))?;
+        let written_ms = millis(written.duration_since(SystemTime::UNIX_EPOCH).ok()?);
+        (written_ms > 0).then(|| E::clock_ms().saturating_sub(written_ms) / 1000)
+    }
+
     /// The current measurements.
     pub fn metrics(&self) -> NodeMetrics {
         let window = millis(self.settings.failure_window);

@@ -7,6 +7,7 @@ mod bootstrap;
 mod clock;
 mod clock_check;
 mod cluster_events;
+mod control;
 mod disk;
 mod election_timeout;
 mod exclusion;
@@ -63,6 +64,7 @@ use crate::{
 pub(crate) use self::start::LOG_ENGINE;
 pub use self::{
     backup::Backup,
+    control::PrepareRestart,
     level::{MemberHealth, MemberVersion, RaiseError},
     metrics::{MemberMetrics, NodeMetrics},
     read::{Freshness, ReadError},
@@ -179,6 +181,7 @@ pub struct Node<E: Environment, T: Transport> {
     /// Whether the state is at least as new as any that this node showed before it was restarted.
     recovered: AtomicBool,
     draining: AtomicBool,
+    control: control::ControlState,
     /// The queue of [`read::run_rounds`]. When one of these three queues is full, the request fails
     /// as overloaded.
     read_index: mpsc::Sender<read::PendingRead>,
@@ -244,6 +247,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// The log's counters.
     pub fn log_stats(&self) -> LogStats {
         self.log.stats()
+    }
+
+    /// How long ago this node's sync of an entry began and ended. `None` if the sync is not
+    /// complete, or not among the most recent ones.
+    pub fn sync_of(&self, index: u64) -> Option<[Duration; 2]> {
+        self.log.sync_of(index)
     }
 
     /// The leader, as far as this node knows.

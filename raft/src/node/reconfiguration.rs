@@ -2,14 +2,13 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use futures_util::future::join_all;
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::level::Level;
 
 use super::Node;
 use crate::{
     environment::Environment,
-    member_change::{Action, ChangeError, MemberChange, Observed},
+    member_change::{Action, ChangeError, Control, MemberChange, Observed},
     network::{
         Transport,
         call::call,
@@ -86,8 +85,16 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let members = self.observe(&status).await;
         let target = change.check(&members)?;
         let (ids, leads) = (BTreeSet::from([target.id]), target.id == self.id());
+        let up: Vec<_> = members.iter().filter(|m| m.up).map(|m| m.id).collect();
         let members = match (change.action, target.voter) {
             (Action::Promote, true) | (Action::Demote, false) => return Ok(()),
+            (Action::Control(Control::Drain | Control::Restart), _)
+                if leads && self.most_caught_up_voter(&up).is_some() =>
+            {
+                self.transfer_leadership_to(&up).await;
+                return Err(RETRY);
+            }
+            (Action::Control(control), _) => return self.send_control(target, control).await,
             (Action::Transfer, _) if leads => return Ok(()),
             (Action::Transfer, _) => {
                 self.transfer_leadership_to(&[target.id]).await;
@@ -95,7 +102,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
             // The next leader makes the change, so that a leader is always a voter.
             (Action::Remove | Action::Demote, _) if leads => {
-                let up: Vec<_> = members.iter().filter(|m| m.up).map(|m| m.id).collect();
                 self.transfer_leadership_to(&up).await;
                 return Err(RETRY);
             }
@@ -119,13 +125,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Calls each member. The status alone shows a stopped one as up for the failure window, and a
     /// change that counts on it would block the cluster.
     async fn observe(&self, status: &LeaderStatus) -> Vec<Observed> {
-        let members = status.members.clone().into_iter().map(|m| async move {
-            let up = m.id == self.id()
-                || !m.has_lost_entries && self.is_reachable(m.id, &m.member).await;
-            let lag = status.last_index.saturating_sub(m.matched_index.unwrap_or(0));
-            Observed { id: m.id, member: m.member, voter: m.voter, up, lag }
+        let replies = self.call_members(self.members()).await;
+        let members = status.members.iter().map(|m| {
+            let hello = replies.get(&m.id).map(|(hello, _)| hello);
+            Observed {
+                id: m.id,
+                member: m.member.clone(),
+                voter: m.voter,
+                up: hello.is_some() && !m.has_lost_entries,
+                drained: hello.is_some_and(|hello| hello.drained),
+                lag: status.last_index.saturating_sub(m.matched_index.unwrap_or(0)),
+            }
         });
-        join_all(members).await
+        members.collect()
     }
 
     /// On the leader: completes a change that was interrupted between its two entries. Until then,

@@ -202,6 +202,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
             PeerRequest::Moved(new) => {
                 PeerResponse::Moved(Box::pin(self.accept_move(header.from, new)).await)
             }
+            PeerRequest::Control(control) => {
+                PeerResponse::Control(Box::pin(self.execute_control(control)).await)
+            }
             PeerRequest::GetProcess(()) => PeerResponse::GetProcess(self.process),
             PeerRequest::Hello | PeerRequest::Adopt(_) | PeerRequest::Join(_) => {
                 return Err(Refusal::Malformed("answered above".to_owned()));

@@ -221,6 +221,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             incoming: tokio::sync::Mutex::new(None),
             restocked: Mutex::new(None),
             snapshot_requested: Mutex::default(),
+            control: super::control::ControlState::default(),
             last_backup: Mutex::default(),
             disk: disk::Disk::default(),
             failover_running: tokio::sync::Mutex::new(()),

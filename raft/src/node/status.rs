@@ -289,6 +289,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             disk: self.disk_state(),
             durable_index: own_applied(self).min(self.log.written_index()),
             durable_index_of_caller: self.match_indexes.durable(caller),
+            drained: self.is_drained(),
+            backup_age_s: self.backup_age_s(),
         }
     }
 }

@@ -6,6 +6,7 @@ mod local;
 mod operate;
 mod orders;
 mod tls;
+mod tokens;
 
 use std::time::Duration;
 
@@ -23,14 +24,15 @@ pub(super) use self::{
     local::{Down, Local, LocalProcess, PROFILES, Up},
     operate::{
         Backup, Bench, ChangeMember, Cluster, ClusterCommand, Completions, Facade, Maintenance,
-        MaintenanceCommand, Manual, Own, Policy, PolicyCommand, RaiseLevel, Restore, Serve,
-        SetPolicy, Verify, Wait,
+        MaintenanceCommand, Manual, Own, Policy, PolicyCommand, RaiseLevel, Restart, Restore,
+        Serve, SetPolicy, Verify, Wait,
     },
     orders::{
         Amounts, Buy, Cancel, Confirm, EraseCustomer, Extend, OrderBatch, Orders, PatchOrder,
         Reservations, Reserve, Return,
     },
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
+    tokens::{Admin, Token, TokenCommand, TokenSource},
 };
 use super::CommandError;
 use crate::client::{Client, Timeouts, is_key};
@@ -255,6 +257,8 @@ Exits with 1 if the item does not exist, or if units of it are reserved.")]
     /// Create certificates for TLS
     #[command(subcommand)]
     Certs(CertsCommand),
+    /// Create, list or revoke access tokens
+    Token(Token),
     /// Verify every replica, and compare the replicas with each other
     #[command(after_help = "Example:
   pygmy verify && echo all replicas agree
@@ -355,6 +359,8 @@ pub(super) struct Remote {
     // Before the others, because parsing them removes them from the matches.
     #[command(flatten)]
     pub(super) given: Given,
+    #[command(flatten)]
+    pub(super) token: TokenSource,
     /// URL of the store: a facade, a node, or several nodes separated by commas
     #[arg(long, env = "PYGMY_URL", default_value = URL_DEFAULT)]
     pub(super) url: String,
@@ -374,7 +380,7 @@ impl Remote {
         // An empty variable counts as not set, as for the settings of servers.
         let is_unset = self.url.is_empty() && !self.given.url;
         let url = if is_unset { URL_DEFAULT } else { &self.url };
-        Ok(Client::with_trust(url, timeouts, self.ca.trust()?)?)
+        Ok(Client::with_trust(url, timeouts, self.ca.trust()?)?.with_token(self.token.read()?))
     }
 }
 

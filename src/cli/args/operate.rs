@@ -6,7 +6,7 @@ use clap::{Args, Subcommand, value_parser};
 use clap_complete::Shell;
 use serde_json::Value;
 
-use super::{CaFile, MemberScheme, Reading, Writing, seconds};
+use super::{CaFile, MemberScheme, Reading, TokenSource, Writing, seconds};
 use crate::bench::Mix;
 
 /// The configuration of a node on this machine.
@@ -170,6 +170,22 @@ Exits with 1 if the change is refused.")]
   pygmy cluster demote node4
 Exits with 1 if the change is refused.")]
     Demote(ChangeMember),
+    /// Move leadership and requests away from a member, before work on its machine
+    #[command(after_help = "Example:
+  pygmy cluster drain node2
+It still votes. The drain ends with `pygmy cluster resume`, or when the member restarts.")]
+    Drain(ChangeMember),
+    /// End the drain of a member
+    #[command(after_help = "Example:
+  pygmy cluster resume node2")]
+    Resume(ChangeMember),
+    /// Restart the members one at a time, with the installed program and the current configuration
+    #[command(after_help = "Examples:
+  pygmy cluster restart
+  pygmy cluster restart node3
+For a rolling upgrade, install the new version on each machine first. Stops with exit code 1 at the
+first member that would not start again, or that does not return.")]
+    Restart(Restart),
     /// Transfer leadership to a voter
     #[command(after_help = "Example:
   pygmy cluster transfer node2
@@ -191,9 +207,23 @@ pub(in crate::cli) struct ChangeMember {
     /// Name or id of the member
     pub(in crate::cli) member: String,
     /// Accept an even number of voters, a member that lags behind, or a role without a member. A
-    /// change that costs the quorum is always refused
+    /// membership without a quorum is always refused
     #[arg(long)]
     pub(in crate::cli) force: bool,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Restart {
+    /// Names of the members [default: all]
+    pub(in crate::cli) members: Vec<String>,
+    /// Restart a member even if the others are no quorum meanwhile
+    #[arg(long)]
+    pub(in crate::cli) force: bool,
+    /// Time limit for one member to return and catch up, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = seconds())]
+    pub(in crate::cli) member_timeout: u64,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
 }
@@ -295,6 +325,8 @@ pub(in crate::cli) struct Bench {
     pub(in crate::cli) url: String,
     #[command(flatten)]
     pub(in crate::cli) ca: CaFile,
+    #[command(flatten)]
+    pub(in crate::cli) token: TokenSource,
     /// Send requests directly to the nodes: writes to the leader, reads to all nodes
     #[arg(long)]
     pub(in crate::cli) direct: bool,

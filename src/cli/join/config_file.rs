@@ -36,6 +36,7 @@ impl Draft {
         draft.add("node", "name", args.name.as_str());
         draft.add("node", "data_dir", absolute(data)?);
         draft.add("cluster", "name", token.cluster.as_str());
+        draft.add("api", "require_token", token.require_token);
         if !draft.0["cluster"].contains_key("secret_file") {
             draft.add("cluster", "secret", token.secret.expose());
         }

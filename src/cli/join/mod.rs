@@ -50,7 +50,11 @@ pub(super) async fn run(command: JoinCommand) -> Result<CommandOutput, CommandEr
                 "The token contains the cluster secret. Use it with `pygmy cluster join {}`.",
                 config.member().peer
             );
-            let token = Token { cluster: config.cluster.name, secret: config.cluster.secret };
+            let token = Token {
+                cluster: config.cluster.name,
+                secret: config.cluster.secret,
+                require_token: config.api.require_token,
+            };
             Ok(CommandOutput { text: token.encode(), note: Some(note), exit: Exit::Ok })
         }
         JoinCommand::Join(args) => join(args.member, Place::New { learner: args.learner }).await,
@@ -105,7 +109,7 @@ async fn join(args: NewMember, place: Place) -> Result<CommandOutput, CommandErr
     serve::log_to(&config.log)?;
     tracing::info!("{} again", written(&file));
     let _progress = JoinSet::from_iter([progress::show(inquiry, own.name, id, learner)]);
-    serve::run_node(config, sources(&file)).await.inspect_err(|_| {
+    serve::run_file(config, &file).await.inspect_err(|_| {
         // The node has not joined. The file would only refuse the corrected command.
         if !DirVolume::has_data(&data) && std::fs::remove_file(&file).is_ok() {
             tracing::info!(file = %file.display(), "removed the file: the node has not joined");

@@ -18,14 +18,17 @@ const BYTES_MAX: u64 = 4 << 20;
 pub(super) struct Token {
     pub(super) cluster: String,
     pub(super) secret: Secret,
+    /// A new member must not open a store that requires access tokens.
+    pub(super) require_token: bool,
 }
 
 impl Token {
-    /// `PREFIX:NAME:SECRET:CHECKSUM`. The checksum tells a truncated token from a foreign one.
+    /// `PREFIX:NAME:SECRET:REQUIRE_TOKEN:CHECKSUM`. The checksum tells a truncated token from a
+    /// foreign one.
     pub(super) fn encode(&self) -> String {
         let secret: String =
             form_urlencoded::byte_serialize(self.secret.expose().as_bytes()).collect();
-        let content = format!("{PREFIX}:{}:{secret}", self.cluster);
+        let content = format!("{PREFIX}:{}:{secret}:{}", self.cluster, self.require_token);
         format!("{content}:{}", &blake3::hash(content.as_bytes()).to_hex()[..8])
     }
 
@@ -33,7 +36,8 @@ impl Token {
         let mut parts = text.split(':').skip(1);
         let cluster = parts.next()?.to_owned();
         let (secret, _) = form_urlencoded::parse(parts.next()?.as_bytes()).next()?;
-        Some(Self { cluster, secret: Secret::new(secret) }).filter(|token| token.encode() == text)
+        let (secret, require_token) = (Secret::new(secret), parts.next()?.parse().ok()?);
+        Some(Self { cluster, secret, require_token }).filter(|token| token.encode() == text)
     }
 
     /// Reads it from a file, standard input or the environment. It is never an argument, because
@@ -70,7 +74,11 @@ mod tests {
 
     #[test]
     fn token_holds_any_secret_and_detects_truncation() {
-        let token = Token { cluster: "shop".into(), secret: Secret::new(" a:b=c&d+%20\nü ") };
+        let token = Token {
+            cluster: "shop".into(),
+            secret: Secret::new(" a:b=c&d+%20\nü "),
+            require_token: true,
+        };
         let text = token.encode();
         assert_eq!(Token::decode(&text), Some(token));
         assert!((0..text.len()).all(|end| Token::decode(&text[..end]).is_none()));

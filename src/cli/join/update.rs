@@ -52,7 +52,7 @@ pub(super) async fn update(args: UpdateMember) -> Result<CommandOutput, CommandE
     }
     serve::log_to(&config.log)?;
     tracing::info!("{} again", written(&args.config));
-    serve::run_node(config, sources(&args.config)).await
+    serve::run_file(config, &args.config).await
 }
 
 fn with_addresses(text: &str, name: &str, new: &StartMember) -> Option<String> {

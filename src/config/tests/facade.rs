@@ -40,9 +40,9 @@ fn facade_errors_name_file_line_and_key() {
         ),
         (
             ("127.0.0.1:8080", "192.0.2.1:8080"),
-            "FILE:2: facade.listen: 192.0.2.1:8080 can be reached from other machines, and this \
-             listener has neither TLS nor authentication; listen on 127.0.0.1 or set \
-             facade.tls_cert_file or facade.insecure = true",
+            "FILE:2: facade.listen: 192.0.2.1:8080 can be reached from other machines, so it needs \
+             facade.tls_cert_file and facade.token_file; or listen on 127.0.0.1, or set \
+             facade.insecure = true",
         ),
         (
             ("[facade]", "[node]\n[facade]"),
@@ -51,7 +51,7 @@ fn facade_errors_name_file_line_and_key() {
         (
             ("seeds", "seed = 1\nseeds"),
             "FILE:3: facade.seed: unknown key; the keys of facade are insecure, tls_cert_file, \
-             tls_key_file, tls_optional, nodes_ca_file, name, listen, \
+             tls_key_file, tls_optional, nodes_ca_file, name, token_file, listen, \
              seeds, cluster_id, deadline_ms, attempt_timeout_ms, cache_ttl_s, cache_entries, \
              max_in_flight, max_connections, body_limit_bytes, header_timeout_ms, \
              shutdown_delay_ms, legacy_get_buy, rate_limit_per_second, rate_limit_burst, \

@@ -44,7 +44,7 @@ fn node_errors_name_file_line_and_key() {
         (
             "lsten = \"x\"",
             "FILE:6: api.lsten: unknown key; the keys of api are insecure, tls_cert_file, \
-             tls_key_file, tls_optional, listen, \
+             tls_key_file, tls_optional, require_token, listen, \
              max_connections, header_timeout_ms, request_timeout_ms, shutdown_delay_ms, \
              body_limit_bytes, max_in_flight, max_batch_orders, legacy_get_buy, \
              rate_limit_per_second, rate_limit_burst, trusted_proxies, allowed_origins, max_feeds, \
@@ -142,14 +142,14 @@ fn node_errors_name_file_line_and_key() {
         ),
         (
             ("listen = \"127.0.0.1:8101\"", "listen = \"0.0.0.0:8101\""),
-            "FILE:5: api.listen: 0.0.0.0:8101 can be reached from other machines, and this \
-             listener has neither TLS nor authentication; listen on 127.0.0.1 or set \
-             api.tls_cert_file or api.insecure = true",
+            "FILE:5: api.listen: 0.0.0.0:8101 can be reached from other machines, so it needs \
+             api.tls_cert_file and api.require_token; or listen on 127.0.0.1, or set \
+             api.insecure = true",
         ),
         (
             ("listen = \"127.0.0.1:9101\"", "listen = \"[::]:9101\""),
-            "FILE:7: peer.listen: [::]:9101 can be reached from other machines, and this listener \
-             has neither TLS nor authentication; listen on 127.0.0.1 or set peer.tls_cert_file or \
+            "FILE:7: peer.listen: [::]:9101 can be reached from other machines, so it needs \
+             peer.tls_cert_file; or listen on 127.0.0.1, or set \
              peer.insecure = true",
         ),
         (

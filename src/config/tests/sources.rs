@@ -97,8 +97,9 @@ fn override_errors_name_variable_or_flag() {
         (
             env("PYGMY_API_LISTEN", "0.0.0.0:80"),
             "environment variable PYGMY_API_LISTEN: api.listen: 0.0.0.0:80 can be reached from \
-             other machines, and this listener has neither TLS nor authentication; listen on \
-             127.0.0.1 or set api.tls_cert_file or api.insecure = true",
+             other machines, so it needs \
+             api.tls_cert_file and api.require_token; or listen on 127.0.0.1, or set \
+             api.insecure = true",
         ),
         (
             env("PYGMY_CLUSTER_MEMBERS", "node1"),

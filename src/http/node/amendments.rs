@@ -154,23 +154,24 @@ fn check_return(returned: &api::ReturnOrder) -> Result<(), ApiError> {
 }
 
 /// The parts of a request that do not depend on the change.
-struct Request {
+struct Request<'a> {
+    headers: &'a HeaderMap,
     order: OrderId,
     key: Option<String>,
     timeout: Duration,
 }
 
-impl Request {
-    fn new(api: &Api, order: OrderId, headers: &HeaderMap) -> Result<Self, ApiError> {
+impl<'a> Request<'a> {
+    fn new(api: &Api, order: OrderId, headers: &'a HeaderMap) -> Result<Self, ApiError> {
         let (key, timeout) = (idempotency_key(headers)?, api.timeout(headers)?);
-        Ok(Self { order, key, timeout })
+        Ok(Self { headers, order, key, timeout })
     }
 }
 
 /// Writes a command that needs the record of the order, and replies with the order after it.
 async fn change(
     api: &Api,
-    Request { order: id, key, timeout }: Request,
+    Request { headers, order: id, key, timeout }: Request<'_>,
     command: impl FnOnce(&Order) -> Command,
 ) -> Result<Response, ApiError> {
     let deadline = Instant::now() + timeout;
@@ -181,7 +182,7 @@ async fn change(
     };
     let command = command(&order);
     let claim = key.map(|key| KeyClaim::new(&key, &command));
-    let reply = api.write_within(claim, command, remaining(deadline)).await?;
+    let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let Outcome::Amended(_) = reply.applied.outcome else { return Ok(errors::refused(&reply)) };
     // The log has decided the change. After an error, only the reply is lost.
     let lost = |error: ApiError| error.outcome(WriteOutcome::Unknown);

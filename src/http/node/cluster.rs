@@ -78,6 +78,7 @@ fn health(api: &Api, member: &api::Member) -> api::MemberHealth {
         health.round_trip_us =
             measured.round_trip.and_then(|time| time.as_micros().try_into().ok());
         health.clock_offset_ms = measured.clock_offset_ms;
+        (health.drained, health.backup_age_s) = (Some(measured.drained), measured.backup_age_s);
         health.disk = Some(measured.disk.as_str().to_owned());
     }
     health

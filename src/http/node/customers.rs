@@ -83,7 +83,8 @@ pub(super) async fn erase(
         let next_cursor = extract::cursor(CURSOR, next);
         return Ok(found.json(&api::ErasedCustomer::new(0, 0, next_cursor)));
     }
-    let reply = api.write_within(None, Command::Erase(erase), remaining(deadline)).await?;
+    let reply =
+        api.write_within(&headers, None, Command::Erase(erase), remaining(deadline)).await?;
     let Outcome::Erased { orders, reservations } = reply.applied.outcome else {
         return Ok(errors::refused(&reply));
     };

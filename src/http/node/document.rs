@@ -22,7 +22,7 @@ use utoipa::OpenApi;
 pub(super) use self::docs::{docs, docs_file};
 use super::{
     amendments, backup, batch, changes, cluster, customers, export, health, import, items, legacy,
-    members, metrics, metrics_history, orders, policy, reservations, ui,
+    members, metrics, metrics_history, orders, policy, reservations, tokens, ui,
 };
 use crate::{api, http::BUY};
 
@@ -44,6 +44,7 @@ use crate::{api, http::BUY};
         (name = "files", description = "Import and export of items and orders, and backups."),
         (name = "changes", description = "Changes since a log index, as pages or as a live feed."),
         (name = "cluster", description = "Members, policy, maintenance, and consistency checks."),
+        (name = "tokens", description = "Access tokens and their scopes."),
         (name = "health", description = "Health checks, answered on an overloaded node, too."),
         (name = "original", description = "The legacy API, for existing clients only. Each path is \
             also valid without its trailing slash; values are strings."),
@@ -83,6 +84,10 @@ use crate::{api, http::BUY};
         cluster::raise_level,
         members::change,
         cluster::verify,
+        tokens::identity,
+        tokens::list,
+        tokens::create,
+        tokens::revoke,
         policy::get,
         policy::put,
         policy::get_currency,

@@ -8,6 +8,7 @@ use pygmy_raft::{
 use pygmy_storage::{
     command::{Outcome, RefusedLine, Rejection, WrongState},
     orders::OrderStatus,
+    tokens::TokenRefusal,
 };
 
 use super::render::with_write_headers;
@@ -220,7 +221,10 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::NotReturnable { item, .. } => {
             ApiError::new(Code::WrongState, detail).item(*item)
         }
-        Rejection::TooManyReturns { .. } => ApiError::new(Code::WrongState, detail),
+        Rejection::Token(TokenRefusal::Missing(_)) => ApiError::new(Code::NotFound, detail),
+        Rejection::TooManyReturns { .. } | Rejection::Token(_) => {
+            ApiError::new(Code::WrongState, detail)
+        }
         Rejection::RefundTooHigh { .. } => {
             ApiError::new(Code::Invalid, detail).error("/refund_cents", rejection.to_string())
         }

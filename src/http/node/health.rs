@@ -50,8 +50,10 @@ pub(super) async fn readyz(
         .unwrap_or_default();
     // Unknown parameters are ignored, as by a facade: an error would report a healthy process as
     // failed.
-    let checks =
-        [("not_draining", !api.node.is_draining()), ("recovered", api.node.has_recovered())];
+    let checks = [
+        ("not_draining", !api.node.is_draining() && !api.node.is_drained()),
+        ("recovered", api.node.has_recovered()),
+    ];
     let mut included = checks.iter().filter(|(name, _)| !excluded.iter().any(|e| e == name));
     if let Some((name, _)) = included.find(|(_, ok)| !ok) {
         let code = match *name {

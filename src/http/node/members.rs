@@ -2,7 +2,7 @@
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
-use pygmy_raft::member_change::{Action, ChangeError, MemberChange};
+use pygmy_raft::member_change::{Action, ChangeError, Control, MemberChange};
 
 use super::{
     cluster::cluster,
@@ -25,9 +25,10 @@ use crate::{
     path = "/v1/cluster/members",
     operation_id = "change_member",
     tag = "cluster",
-    summary = "Removes, promotes or demotes a member, or transfers leadership to it",
+    summary = "Removes, promotes, demotes, drains or restarts a member, or makes it the leader",
     description = "A member that is in the requested state already is not changed, so a request \
-        can be repeated. A repeated removal gets 404.",
+        can be repeated. A repeated removal gets 404. A restart has begun when the reply \
+        comes, and is complete when `resume` succeeds.",
     params(openapi::Write),
     request_body = api::MemberChange,
     responses(
@@ -57,6 +58,9 @@ pub(super) async fn change(
             MemberAction::Promote => Action::Promote,
             MemberAction::Demote => Action::Demote,
             MemberAction::Transfer => Action::Transfer,
+            MemberAction::Drain => Action::Control(Control::Drain),
+            MemberAction::Resume => Action::Control(Control::Resume),
+            MemberAction::Restart => Action::Control(Control::Restart),
             _ => return Err(ApiError::new(Code::Invalid, "This version lacks the action.")),
         };
         Ok((MemberChange { action, member, force }, api.timeout(&headers)?))

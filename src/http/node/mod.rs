@@ -4,6 +4,8 @@
 //! accesses the log or the storage engine, and every error is rendered by [`crate::http::problem`].
 
 mod amendments;
+mod audit;
+mod authentication;
 mod backup;
 mod batch;
 mod blocking;
@@ -35,6 +37,7 @@ mod reservations;
 mod routing;
 #[cfg(test)]
 mod tests;
+mod tokens;
 mod ui;
 mod validation;
 
@@ -45,7 +48,7 @@ use axum::{
     extract::Request,
     handler::Handler,
     response::Response,
-    routing::{get, post},
+    routing::{delete, get, post},
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, Method, header::ACCEPT};
@@ -71,9 +74,10 @@ use self::{
     routing::{Routes, method_not_allowed, not_found},
 };
 use crate::{
-    api::header,
+    api::{Scope, header},
     http::{
         HEALTH,
+        access::required_scope,
         app::{Answer, App},
         event_stream,
         metrics::RequestMetrics,
@@ -113,7 +117,10 @@ pub struct Settings {
     pub import_limit_bytes: u64,
     /// The maximum number of concurrent imports. Further ones are refused.
     pub max_imports: usize,
+    /// Whether requests need a token.
+    pub require_token: bool,
 }
+
 impl Default for Settings {
     fn default() -> Self {
         Self {
@@ -128,6 +135,7 @@ impl Default for Settings {
             feed_comment_interval: Duration::from_secs(15),
             import_limit_bytes: 1 << 30,
             max_imports: 2,
+            require_token: false,
         }
     }
 }
@@ -198,6 +206,9 @@ fn routes() -> Routes {
         .route("/v1/cluster/members", post(members::change))
         .route("/v1/metrics/requests", get(metrics_history::requests))
         .route("/v1/metrics/orders", get(metrics_history::orders))
+        .route("/v1/identity", get(tokens::identity))
+        .route("/v1/tokens", get(tokens::list).post(tokens::create))
+        .route("/v1/tokens/{name}", delete(tokens::revoke))
         .route("/v1/verify", get(cluster::verify))
         .route("/v1/policy", get(policy::get).put(policy::put))
         .route("/v1/policy/currency", get(policy::get_currency).put(policy::put_currency))
@@ -255,14 +266,25 @@ async fn admit(api: &Api, router: Router, request: Request) -> Response {
     }
     // Health checks must succeed on a fully loaded node, and feeds have their own limit.
     if HEALTH.contains(&request.uri().path()) || is_feed(&request) {
-        return route(api, router, request).await;
+        return authorize(api, router, request).await;
     }
     let Ok(_permit) = api.in_flight.try_acquire() else {
         let detail = "This node is at its limit of concurrent requests. Retry later, or send the \
                       request to another node.";
         return refuse(ApiError::new(Code::Overloaded, detail), &request);
     };
-    route(api, router, request).await
+    authorize(api, router, request).await
+}
+
+/// Routes a request, after the check of its token if it needs one or is audited.
+fn authorize(api: &Api, router: Router, request: Request) -> BoxFuture<'_, Response> {
+    match required_scope(request.method(), request.uri().path()) {
+        Some(scope) if api.settings.require_token || scope == Scope::Admin => {
+            authentication::guard(api, scope, request, |request| route(api, router, request))
+                .boxed()
+        }
+        _ => route(api, router, request),
+    }
 }
 
 /// Calls the handler of a request. The three most frequent requests bypass the router, which would

@@ -32,6 +32,7 @@ use crate::{
         metrics::{History, RequestMetrics},
         problem::{ApiError, Code},
     },
+    traces::CommitSpan,
 };
 
 /// Concurrent exports. Each keeps a view in memory until its client has read everything.
@@ -223,18 +224,28 @@ impl Api {
         command: Command,
     ) -> Result<Reply, ApiError> {
         let timeout = self.timeout(headers).map_err(not_applied)?;
-        self.write_within(claim, command, timeout).await
+        self.write_within(headers, claim, command, timeout).await
+    }
+
+    fn end_span(&self, span: Option<CommitSpan>, reply: Option<&Reply>) {
+        if let (Some(span), Some(Reply { applied, .. })) = (span, reply) {
+            // The index of a replay is that of an earlier request.
+            span.end(applied.index, self.node.sync_of(applied.index).filter(|_| !applied.replayed));
+        }
     }
 
     /// Writes one command and waits for its outcome. Every write of a single command comes here.
     pub(super) async fn write_within(
         &self,
+        headers: &HeaderMap,
         claim: Option<KeyClaim>,
         command: Command,
         timeout: Duration,
     ) -> Result<Reply, ApiError> {
         self.refuse_in_maintenance(claim.as_ref(), &command)?;
+        let span = CommitSpan::begin(headers);
         let written = self.node.write(claim, command, timeout).await;
+        self.end_span(span, written.as_ref().ok());
         written.map_err(|error| write_error(&error))
     }
 
@@ -249,7 +260,9 @@ impl Api {
         for (claim, command) in &commands {
             self.refuse_in_maintenance(claim.as_ref(), command)?;
         }
+        let span = CommitSpan::begin(headers);
         let written = self.node.write_many(commands, timeout).await;
+        self.end_span(span, written.iter().flatten().last());
         written.map_err(|error| write_error(&error))
     }
 

@@ -128,7 +128,7 @@ pub(super) async fn cancel(
     };
     let command = Command::CancelOrder(CancelOrder::of(&order, reason));
     let claim = key.map(|key| KeyClaim::new(&key, &command));
-    let reply = api.write_within(claim, command, remaining(deadline)).await?;
+    let reply = api.write_within(&headers, claim, command, remaining(deadline)).await?;
     Ok(match &reply.applied.outcome {
         Outcome::Cancelled(cancellation) => {
             let amendment = found.view.state.amendment(id).map(|amendment| &**amendment);

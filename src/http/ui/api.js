@@ -1,5 +1,7 @@
 // Requests to the REST API of the server that served this page.
 
+import { setToken, token } from "./token.js";
+
 const TIMEOUT_MS = 20_000;
 const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.e+-]*/gi;
 
@@ -34,16 +36,33 @@ export function url(path, parameters = {}) {
   return given.length ? `${path}?${new URLSearchParams(given)}` : path;
 }
 
-async function request(path, options) {
+const readJson = async (response) => parse(await response.text());
+
+async function request(path, { secret = token?.secret, read = readJson, ...options }) {
+  const headers = { ...options.headers, ...(secret && { Authorization: `Bearer ${secret}` }) };
   let response, body;
   try {
-    response = await fetch(path, { cache: "no-store", ...options });
-    body = parse(await response.text());
+    response = await fetch(path, { cache: "no-store", ...options, headers });
+    body = await (response.ok ? read : readJson)(response);
   } catch {
     throw new Problem({});
   }
+  if (response.status === 401 && secret === token?.secret) setToken(null);
   if (!response.ok) throw new Problem({ ...body });
   return body;
+}
+
+/** The name and the scopes of a token. */
+export const identify = (secret) =>
+  request("/v1/identity", { secret, signal: AbortSignal.timeout(TIMEOUT_MS) });
+
+/** A reply as a file, with the name that the store gives it. */
+export function getFile(path) {
+  async function read(response) {
+    const name = /filename="(.+?)"/.exec(response.headers.get("Content-Disposition"))?.[1];
+    return new File([await response.blob()], name ?? "pygmy");
+  }
+  return request(path, { read });
 }
 
 export function get(path, parameters, signal) {

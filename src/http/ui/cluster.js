@@ -1,11 +1,13 @@
-// The cluster: members, leader, health, the flags of the legacy API, and leadership transfer.
+// The cluster: members, leader, health, the flags of the legacy API, transfer and drain.
 
 import { get, prepare } from "./api.js";
 import { clusterMap } from "./cluster-map.js";
 import { ask } from "./dialog.js";
 import { badge, button, card, h, heading, patch, stats, table } from "./dom.js";
+import { downloadLink } from "./download.js";
 import { millis, number, signed, time } from "./format.js";
 import { poll } from "./live.js";
+import { can } from "./token.js";
 
 const POLL_MS = 250;
 /** After this time without a reply, the states of the members are shown as unknown. */
@@ -17,6 +19,7 @@ const TONES = {
   Leader: "lead",
   Follower: "good",
   Learner: "good",
+  Drained: "warn",
   Silent: "warn",
   Down: "bad",
   Unknown: "plain",
@@ -28,25 +31,51 @@ function stateOf(member, cluster, flags) {
   if (!member.up) return "Down";
   if (member.last_heard_ms > SILENT_MS) return "Silent";
   if (member.name === cluster.leader) return "Leader";
+  if (member.drained) return "Drained";
   return member.kind === "voter" ? "Follower" : "Learner";
 }
 
 function membersOf(cluster, flags) {
   return cluster.members.map((member) => {
-    const state = stateOf(member, cluster, flags);
     const health = cluster.health?.find(({ id }) => id === member.id);
+    const state = stateOf({ ...member, ...health }, cluster, flags);
     return { ...member, ...health, state, tone: TONES[state], isLeader: state === "Leader" };
   });
 }
 
-function transfer({ name }) {
-  ask({
-    action: "Make leader",
-    subject: name,
+const ACTIONS = [
+  {
+    action: "transfer",
+    label: "Make leader",
+    fits: (m) => m.state === "Follower",
     hint: "Writes wait during the leadership transfer.",
-    request: () => prepare("POST", "/v1/cluster/members", { action: "transfer", member: name }),
-    done: () => `Leadership was transferred to ${name}.`,
+    done: (name) => `Leadership was transferred to ${name}.`,
+  },
+  {
+    action: "drain",
+    label: "Drain",
+    fits: (m) => m.drained === false,
+    hint: "Leadership and requests move to other members. It still votes.",
+    done: (name) => `${name} is drained.`,
+  },
+  {
+    action: "resume",
+    label: "Resume",
+    fits: (m) => m.drained,
+    hint: "It gets requests again.",
+    done: (name) => `${name} is resumed.`,
+  },
+];
+
+function actions(member) {
+  const { name } = member;
+  const offered = ACTIONS.filter(({ fits }) => can("admin") && fits(member));
+  const buttons = offered.map(({ action, label, hint, done }) => {
+    const request = () => prepare("POST", "/v1/cluster/members", { action, member: name });
+    const open = () => ask({ action: label, subject: name, hint, request, done: () => done(name) });
+    return button(label, open, { about: name });
   });
+  return buttons.length > 0 && h("div.row.end", buttons);
 }
 
 const ifKnown = (value, format) => (value === null || value === undefined ? null : format(value));
@@ -60,11 +89,7 @@ const COLUMNS = [
   ["Round trip", (m) => ifKnown(m.round_trip_us, (us) => millis(us / 1000)), "right"],
   ["Clock offset", (m) => ifKnown(m.clock_offset_ms, (ms) => `${signed(ms)} ms`), "right"],
   ["Disk", (m) => m.disk && badge(m.disk, DISK_TONES[m.disk])],
-  [
-    "Actions",
-    (m) => m.state === "Follower" && button("Make leader", () => transfer(m), { about: m.name }),
-    "right",
-  ],
+  ["Actions", actions, "right"],
 ];
 
 function render(cluster, members, flags, events) {
@@ -73,6 +98,7 @@ function render(cluster, members, flags, events) {
     cluster.maintenance && "Maintenance is on: writes are refused.",
   ];
   const up = members.filter((member) => member.up).length;
+  const backupAge = Math.min(...members.map((member) => member.backup_age_s ?? Infinity));
   const flagMap = Object.entries(flags ?? {}).map(([name, flag]) => `"${name}": ${flag}`);
   const event = (entry) =>
     h("li", { key: entry.key }, h("span.muted", time(entry.at)), " ", entry.text);
@@ -83,6 +109,7 @@ function render(cluster, members, flags, events) {
       Term: number(cluster.term),
       "Members up": flags ? `${up} of ${members.length}` : "Unknown",
       "Feature level": cluster.level,
+      "Newest backup": backupAge < Infinity && `${number(Math.round(backupAge / 60))} min ago`,
     }),
     h(
       "div.columns",
@@ -136,6 +163,6 @@ export function page({ signal }) {
       if (cluster && !signal.aborted) show(flags);
     }
   });
-  const backup = h("a.button", { href: "/v1/backup", download: true }, "Download a backup");
+  const backup = can("admin") && downloadLink("Download a backup", "/v1/backup");
   return [heading("Cluster", "The members of the Raft group, live.", backup), view];
 }

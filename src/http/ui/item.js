@@ -8,6 +8,7 @@ import { follow } from "./live.js";
 import { reservationsOf, reserve } from "./reservations.js";
 import { buy } from "./shop.js";
 import { stockActions } from "./stock.js";
+import { can } from "./token.js";
 
 const PAGE_ROWS = 50;
 
@@ -71,8 +72,8 @@ export function page({ id, signal }) {
       heading(
         item.title,
         [item.topic, `Item ${id}`, item.sku].filter(Boolean).join(" · "),
-        button("Reserve", () => reserve(item)),
-        button("Buy", () => buy(item, currency), { primary: true }),
+        can("order") && button("Reserve", () => reserve(item)),
+        can("order") && button("Buy", () => buy(item, currency), { primary: true }),
       ),
       stats({
         Price: amount(item.price_cents),

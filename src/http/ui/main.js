@@ -1,7 +1,8 @@
 // The route table. The address after `#` selects a module, whose `page` returns the contents.
 
-import { h, heading } from "./dom.js";
+import { button, h, heading, patch } from "./dom.js";
 import { showConnection } from "./live.js";
+import { setToken, token } from "./token.js";
 
 /** The pattern of the path, the module, and the entry of the navigation. */
 const ROUTES = [
@@ -13,7 +14,9 @@ const ROUTES = [
   [/^\/cluster$/, "./cluster.js", "Cluster"],
   [/^\/numbers$/, "./numbers.js", "Numbers"],
 ];
+const SIGN_IN = [/^/, "./sign-in.js", "Sign in"];
 
+let needsToken = false;
 /** Ends the requests and listeners of the current page. */
 let current;
 
@@ -22,7 +25,8 @@ async function show() {
   current = new AbortController();
   const { signal } = current;
   const [path, query] = location.hash.slice(1).split("?");
-  const [pattern, file, section] = ROUTES.find(([pattern]) => pattern.test(path)) ?? [];
+  const route = needsToken ? SIGN_IN : ROUTES.find(([pattern]) => pattern.test(path));
+  const [pattern, file, section] = route ?? [];
   const module = file && (await import(file).catch(() => null));
   if (signal.aborted) return;
 
@@ -32,6 +36,8 @@ async function show() {
     link.ariaCurrent = link.textContent === section ? "page" : null;
   }
   document.querySelector("dialog")?.close();
+  const signOut = token && button(`Sign out ${token.name}`, () => setToken(null));
+  patch(document.querySelector("#token"), signOut);
   showConnection(null);
   const failure = file ? "It could not be loaded. Reload to try again." : "It does not exist.";
   const contents =
@@ -39,9 +45,17 @@ async function show() {
   document.querySelector("#page").replaceChildren(h("div.stack", contents));
 }
 
-addEventListener("hashchange", async () => {
+async function navigate() {
   await show();
   document.querySelector("main").focus();
   scrollTo(0, 0);
+}
+
+addEventListener("hashchange", navigate);
+document.addEventListener("token", () => {
+  // A late refusal must not empty the form.
+  if (needsToken && !token) return;
+  needsToken = !token;
+  navigate();
 });
 show();

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 22] = files![
+static FILES: [File; 25] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -58,6 +58,9 @@ static FILES: [File; 22] = files![
     "format.js",
     "live.js",
     "write.js",
+    "token.js",
+    "sign-in.js",
+    "download.js",
     "catalog.js",
     "shop.js",
     "item.js",

@@ -17,6 +17,7 @@ import {
 } from "./dom.js";
 import { money, number, time } from "./format.js";
 import { follow } from "./live.js";
+import { can } from "./token.js";
 
 const kept = (line) => line.quantity - (line.returned ?? 0);
 
@@ -90,16 +91,16 @@ function render(order) {
   const amount = (cents) => money(cents, order.currency);
   const unlessZero = (cents) => (cents ? amount(cents) : null);
   const total = (line) => line.total_cents ?? BigInt(line.quantity) * BigInt(line.unit_price_cents);
-  const isOpen = order.status === "placed";
+  const canChange = order.status === "placed" && can("order");
   const action = (line) =>
-    isOpen &&
+    canChange &&
     kept(line) > 0 &&
     button("Return", () => returnUnits(order, line), { about: line.title });
   return [
     heading(
       `Order ${order.id}`,
       status(order),
-      isOpen && button("Cancel order", () => cancel(order)),
+      canChange && button("Cancel order", () => cancel(order)),
     ),
     card(
       "Lines",

@@ -5,6 +5,7 @@ import { ask, units } from "./dialog.js";
 import { button, card, h, table } from "./dom.js";
 import { money, number, time } from "./format.js";
 import { placed, saleBody, saleFields } from "./shop.js";
+import { can } from "./token.js";
 
 /** The API cannot list reservations by item, so the page searches this many. */
 const SEARCHED_MAX = 1000;
@@ -26,6 +27,7 @@ export function reserve(item) {
 }
 
 function actions({ id, lines, total_cents, currency }) {
+  if (!can("order")) return null;
   const subject = `reservation ${id}`;
   const contents = lines.map((line) => `${line.quantity} × ${line.title}`).join(", ");
   const sell = () =>

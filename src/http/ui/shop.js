@@ -5,6 +5,7 @@ import { availability, catalog } from "./catalog.js";
 import { ask, units } from "./dialog.js";
 import { button, field, h, heading, link } from "./dom.js";
 import { money } from "./format.js";
+import { can } from "./token.js";
 
 /** The number of `hue` classes in style.css. */
 const HUES = 6;
@@ -50,7 +51,7 @@ function tile(item, currency, topics) {
     h(
       "div.offer",
       h("div", h("p.price", money(item.price_cents, currency)), availability(item)),
-      button("Buy", () => buy(item, currency), { about: item.title }),
+      can("order") && button("Buy", () => buy(item, currency), { about: item.title }),
     ),
   );
 }

@@ -16,8 +16,10 @@ import {
   table,
   valuesOf,
 } from "./dom.js";
+import { downloadLink } from "./download.js";
 import { AMOUNT, count, money, number, toCents } from "./format.js";
 import { importer } from "./import.js";
+import { can } from "./token.js";
 
 const MOVEMENTS = [
   {
@@ -76,6 +78,7 @@ function setPrice(item, currency) {
 }
 
 export function stockActions(item, currency) {
+  if (!can("stock")) return null;
   const about = item.title;
   return [
     MOVEMENTS.map((movement) => button(movement.action, () => move(item, movement), { about })),
@@ -88,7 +91,7 @@ function exporter() {
   const links = h("div.row");
   const download = (what) => {
     const href = url("/v1/export", { what, ...EXPORTS[valuesOf(form).kind] });
-    return h("a.button", { href, download: true }, `Export ${what}`);
+    return downloadLink(`Export ${what}`, href);
   };
   const update = () => patch(links, download("items"), download("orders"));
   const form = filters(update, select("Format", "kind", names));
@@ -110,7 +113,7 @@ const render = (items, currency) =>
   );
 
 export function page(context) {
-  const { chooser, preview } = importer(context.signal);
+  const { chooser, preview } = can("stock") ? importer(context.signal) : {};
   return [
     heading("Stock", "Deliveries, counts, prices and files."),
     h("div.columns", chooser, exporter()),

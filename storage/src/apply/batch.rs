@@ -148,6 +148,7 @@ fn decide_by_key(
         | Outcome::Cancelled(_)
         | Outcome::Reservation(_)
         | Outcome::MaintenanceSet(_)
+        | Outcome::TokenChanged(())
         | Outcome::Ticked
         | Outcome::Level(_)
         | Outcome::Amended(_)

@@ -12,6 +12,7 @@ use crate::{
     metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX},
     orders::Cancellation,
     reservations::{Reservation, ReservationStatus},
+    tokens::TokenRefusal,
 };
 
 /// The result of a proposal, equal on every replica.
@@ -71,6 +72,8 @@ pub enum Outcome {
         /// Number of changed reservations.
         reservations: u64,
     },
+    /// A token was created or revoked.
+    TokenChanged(#[serde(with = "Added::<4>")] ()),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of
@@ -357,6 +360,9 @@ pub enum Rejection {
         #[serde(with = "Added::<4>")]
         order: OrderId,
     },
+    /// A token cannot be created or revoked.
+    #[error("{0}")]
+    Token(#[serde(with = "Added::<4>")] TokenRefusal),
 }
 
 /// A refused line of an order or a reservation. The fields are those of the [`Rejection`] with the

@@ -22,6 +22,7 @@ use pygmy_storage::{
     refunds::Sold,
     search::Listing,
     store,
+    tokens::{TokenChange, TokenHash},
     volume::{DirVolume, MemoryVolume, Volume},
 };
 
@@ -53,7 +54,7 @@ enum Event {
 }
 
 /// Number of values for the kind of a command.
-pub(super) const KINDS: u8 = 29;
+pub(super) const KINDS: u8 = 30;
 
 /// The kind that sets a policy.
 pub(super) const SETS_POLICY: u8 = 19;
@@ -219,6 +220,13 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             let fields = PersonalFields { customer: true, reference, metadata };
             let planned = m.view().plan_erasure(&some_customer(other), fields, None);
             Command::Erase(planned.unwrap().0)
+        }
+        29 => {
+            let (name, scopes) = (format!("token {}", other % 3), vec!["read".to_owned()]);
+            Command::ChangeToken(match units % 3 {
+                0 => TokenChange::Revoke(name),
+                _ => TokenChange::Create { hash: TokenHash::of(&name), name, scopes },
+            })
         }
         _ => Command::Tick,
     }

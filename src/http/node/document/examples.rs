@@ -8,6 +8,7 @@ pub(super) fn path_parameter(operation_id: &str, name: &Value) -> Value {
     match (operation_id, name.as_str().unwrap_or_default()) {
         // A new item, so that a click replaces none.
         ("put_item", "id") => json!(1000),
+        ("revoke_token", _) => json!("example"),
         (_, "topic") => json!("Misc"),
         ("ui_file", "file") => json!("style.css"),
         (_, "file") => json!("swagger-ui.css"),
@@ -60,6 +61,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         }),
         "put_currency" => json!({ "currency": "EUR" }),
         "set_maintenance" => json!({ "on": false }),
+        "create_token" => json!({ "name": "example", "scopes": ["read"] }),
         "raise_level" => json!({}),
         "change_member" => json!({ "action": "promote", "member": "1" }),
         _ => return None,

@@ -6,7 +6,10 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use super::{descriptions, examples};
-use crate::http::problem::{CONTENT_TYPE_PROBLEM, Code};
+use crate::http::{
+    access::required_scope,
+    problem::{CONTENT_TYPE_PROBLEM, Code},
+};
 
 /// The methods that a path can have operations for.
 const METHODS: [&str; 7] = ["get", "put", "post", "delete", "options", "head", "patch"];
@@ -52,6 +55,7 @@ pub(super) fn finish(mut document: Value) -> Value {
     for (path, item) in paths.into_iter().flatten() {
         for method in METHODS {
             if let Some(operation) = item.get_mut(method) {
+                add_security(method, path, operation);
                 finish_operation(path, operation);
             }
         }
@@ -70,9 +74,27 @@ pub(super) fn finish(mut document: Value) -> Value {
         response["content"].get(CONTENT_TYPE_PROBLEM)?;
         response["description"].as_str()?.split('`').nth(1).map(str::to_owned)
     });
-    // No endpoint needs credentials.
+    document["components"]["securitySchemes"]["token"] =
+        json!({ "type": "http", "scheme": "bearer", "description": "From `pygmy token create`." });
+    // For the operations that need no token.
     document["security"] = json!([]);
     document
+}
+
+/// Names the scope of an operation, and the errors without it. The token is optional, because a
+/// store may require none.
+fn add_security(method: &str, path: &str, operation: &mut Value) {
+    let method = method.to_uppercase().parse().expect("it is one of METHODS");
+    let Some(scope) = required_scope(&method, path) else { return };
+    operation["security"] = json!([{ "token": [scope] }, {}]);
+    for code in [Code::Unauthenticated, Code::Forbidden] {
+        let response = &mut operation["responses"][code.status().as_str()];
+        let others = response["description"].as_str().map(|text| format!("{text}. "));
+        let (others, name, title) = (others.unwrap_or_default(), code.as_str(), code.title());
+        response["description"] = json!(format!("{others}`{name}`: {title}"));
+        response["content"][CONTENT_TYPE_PROBLEM]["schema"] =
+            json!({ "$ref": "#/components/schemas/Problem" });
+    }
 }
 
 fn finish_operation(path: &str, operation: &mut Value) {

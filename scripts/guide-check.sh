@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Executes the commands of docs/operating.md: scripts/guide/scenario.py. Takes about a minute.
+#
+# It runs in a network namespace of its own, which has the addresses of the document and reaches no
+# others. Needs python3, openssl, ip, and root or user namespaces. PYGMY_BIN names another binary
+# and skips the build.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+[[ -n ${PYGMY_BIN:-} ]] || cargo build --bin pygmy
+program=$(realpath "${PYGMY_BIN:-${CARGO_TARGET_DIR:-target}/debug/pygmy}")
+# With the namespace of pids, no server outlives the scenario.
+namespaces=(--net --pid --fork --kill-child --mount-proc)
+((EUID == 0)) || namespaces+=(--map-root-user)
+PATH="$PATH:/usr/sbin:/sbin" exec unshare "${namespaces[@]}" bash -ec '
+    ip link set lo up
+    ip address add 10.0.0.1/24 dev lo
+    python3 -B scripts/guide/scenario.py "$0" || exit' "$program"

@@ -1,0 +1,80 @@
+//! Arguments of `pygmy token`, and the token of other commands.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+
+use super::Reading;
+use crate::{api::Scope, cli::CommandError, client::Bearer};
+
+/// No flag takes the token itself, because process lists show flags.
+#[derive(Debug, Default, Args)]
+pub(in crate::cli) struct TokenSource {
+    /// File with an access token [default: the token in PYGMY_TOKEN]
+    #[arg(long, value_name = "FILE", env = "PYGMY_TOKEN_FILE")]
+    token_file: Option<PathBuf>,
+}
+
+impl TokenSource {
+    pub(in crate::cli) fn read(&self) -> Result<Option<Bearer>, CommandError> {
+        let variable = std::env::var("PYGMY_TOKEN").unwrap_or_default();
+        let token = match &self.token_file {
+            Some(file) => Bearer::read(file).map_err(|error| error.to_string()),
+            None if variable.is_empty() => return Ok(None),
+            None => Bearer::new(&variable).ok_or_else(|| {
+                "PYGMY_TOKEN must have only the output of `pygmy token create`".to_owned()
+            }),
+        };
+        token.map(Some).map_err(CommandError::usage)
+    }
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Token {
+    #[command(subcommand)]
+    pub(in crate::cli) command: TokenCommand,
+}
+
+#[derive(Debug, Subcommand)]
+pub(in crate::cli) enum TokenCommand {
+    /// Create a token, and print its secret
+    #[command(after_help = "Examples:
+  pygmy token create ops --scope admin --config node1.toml > ops.token
+  pygmy token create web --scope order --token-file ops.token
+The secret is shown only once.")]
+    Create {
+        /// A unique name, for the audit log
+        name: String,
+        /// Permissions, separated by commas: read, order, stock, admin
+        #[arg(long, required = true, value_delimiter = ',', value_parser = parse_scope)]
+        scope: Vec<Scope>,
+        #[command(flatten)]
+        admin: Admin,
+    },
+    /// List the tokens
+    #[command(after_help = "Example:
+  pygmy token list")]
+    List(Admin),
+    /// Revoke a token
+    #[command(after_help = "Example:
+  pygmy token revoke web")]
+    Revoke {
+        /// The name of the token
+        name: String,
+        #[command(flatten)]
+        admin: Admin,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Admin {
+    /// Ask the node of this configuration file, with its cluster secret in place of a token
+    #[arg(long, value_name = "FILE")]
+    pub(in crate::cli) config: Option<PathBuf>,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+fn parse_scope(text: &str) -> Result<Scope, &'static str> {
+    Scope::parse(text).ok_or("the scopes are read, order, stock and admin")
+}

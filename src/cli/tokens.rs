@@ -1,0 +1,67 @@
+//! `pygmy token`: creates, lists and revokes access tokens.
+
+use pygmy_raft::credentials::SecretProof;
+
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::{Admin, TokenCommand},
+    members::admin_error,
+    serve, show,
+};
+use crate::{
+    api::NewToken,
+    client::{Bearer, Client},
+    config::NodeConfig,
+    http::access::SECRET_PREFIX,
+};
+
+pub(super) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {
+    match command {
+        TokenCommand::Create { name, scope, mut admin } => {
+            let created = client(&mut admin)?.create_token(&NewToken::new(name, scope)).await;
+            let created = created.map_err(admin_error)?;
+            if admin.reading.json {
+                return Ok(CommandOutput::json(&created, Exit::Ok));
+            }
+            let note = format!("Created {}. Its secret cannot be shown again.", created.name);
+            Ok(CommandOutput { note: Some(note), ..CommandOutput::ok(created.secret) })
+        }
+        TokenCommand::List(mut admin) => {
+            let all = client(&mut admin)?.tokens().await?;
+            if admin.reading.json {
+                return Ok(CommandOutput::json(&all, Exit::Ok));
+            }
+            let rows = all.tokens.into_iter().map(|token| {
+                let scopes: Vec<_> = token.scopes.iter().map(|scope| scope.as_str()).collect();
+                vec![token.name, scopes.join(", "), token.created_at]
+            });
+            Ok(CommandOutput::ok(show::table(&["token", "scopes", "created"], rows)))
+        }
+        TokenCommand::Revoke { name, mut admin } => {
+            client(&mut admin)?.revoke_token(&name).await.map_err(admin_error)?;
+            Ok(match admin.reading.json {
+                true => CommandOutput::json(&serde_json::json!({ "revoked": name }), Exit::Ok),
+                false => CommandOutput::ok(format!("Revoked {name}.")),
+            })
+        }
+    }
+}
+
+fn client(Admin { config, reading }: &mut Admin) -> Result<Client, CommandError> {
+    let remote = &mut reading.remote;
+    if config.is_none() {
+        return remote.client();
+    }
+    let mut sources = serve::sources(&[]);
+    sources.file = config.take();
+    let config = NodeConfig::load(&sources)?;
+    // PYGMY_URL may name another store, which must not get this secret.
+    if !remote.given.url {
+        let scheme = if config.api.tls.is_some() { "https" } else { "http" };
+        remote.url = format!("{scheme}://{}", config.member().api);
+    }
+    // The token file may be the one that this command is writing.
+    remote.token = super::args::TokenSource::default();
+    let proof = SecretProof::new(&config.cluster.name, config.cluster.secret.expose());
+    Ok(remote.client()?.with_token(Bearer::new(&format!("{SECRET_PREFIX}{}", proof.to_hex()))))
+}

@@ -1,0 +1,101 @@
+//! Checks the tokens of clients, by a cache of what the members say about them.
+//!
+//! A member checks each forwarded request again. This check protects the replies that the facade
+//! gives itself: cached ones, and its metrics.
+
+use std::{sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use http::{
+    HeaderMap, Method, StatusCode,
+    header::{AUTHORIZATION, VIA},
+    request::Parts,
+};
+use pygmy_storage::tokens::{TOKENS_MAX, TokenHash};
+use quick_cache::sync::Cache;
+use tokio::time::Instant;
+
+use super::{
+    Core,
+    read_retry::{ReplicaRead, Timeouts},
+    route::Read,
+    upstream::UpstreamRequest,
+};
+use crate::{
+    api::Identity,
+    http::{
+        access::{IDENTITY, authorize, bearer, required_scope, unauthenticated},
+        problem::{ApiError, Code},
+    },
+};
+
+/// How long the answer of a member is used.
+const TTL: Duration = Duration::from_secs(1);
+
+/// The valid tokens that clients have sent, each with the time of its last check.
+pub(super) struct KnownTokens(Cache<TokenHash, (Arc<Identity>, Instant)>);
+
+impl KnownTokens {
+    pub(super) fn new() -> Self {
+        Self(Cache::new(TOKENS_MAX))
+    }
+}
+
+impl Core {
+    /// The headers of the facade's own requests.
+    pub(super) fn own_headers(&self) -> HeaderMap {
+        // With `Via`, a facade detects that one of its seeds is itself.
+        let token = self.settings.authorization.iter().map(|value| (AUTHORIZATION, value.clone()));
+        token.chain([(VIA, self.via.clone())]).collect()
+    }
+}
+
+/// Checks that a request has the token that it needs. A facade without a token requires none.
+pub(super) async fn check(core: &Core, request: &Parts) -> Result<(), ApiError> {
+    let Parts { method, uri, headers, .. } = request;
+    let scope =
+        core.settings.authorization.as_ref().and_then(|_| required_scope(method, uri.path()));
+    let Some(scope) = scope else { return Ok(()) };
+    let hash = TokenHash::of(bearer(headers).ok_or_else(|| unauthenticated(headers))?);
+    let (KnownTokens(tokens), known) = (&core.tokens, core.tokens.0.get(&hash));
+    if let Some((client, checked)) = &known
+        && checked.elapsed() < TTL
+    {
+        return authorize(client, scope);
+    }
+    let client = match (Box::pin(ask(core, headers, known.is_some())).await, known) {
+        (Ok(Some(client)), _) => Arc::new(client),
+        (Ok(None), _) => {
+            tokens.remove(&hash);
+            return Err(unauthenticated(headers));
+        }
+        // The metrics are needed most while no member answers.
+        (Err(_), Some((client, _))) => client,
+        (Err(error), None) => return Err(error),
+    };
+    tokens.insert(hash, (Arc::clone(&client), Instant::now()));
+    authorize(&client, scope)
+}
+
+/// Asks a member for the client of a request. `None` if its token is invalid.
+async fn ask(core: &Core, sent: &HeaderMap, is_known: bool) -> Result<Option<Identity>, ApiError> {
+    let unavailable = |code| ApiError::new(code, "The token cannot be checked now. Try again.");
+    let _permit = core.requests.try_acquire().map_err(|_| unavailable(Code::Overloaded))?;
+    let mut headers = core.own_headers();
+    headers.insert(AUTHORIZATION, sent[AUTHORIZATION].clone());
+    let (method, target, body) = (Method::GET, IDENTITY.to_owned(), Bytes::new());
+    let request = UpstreamRequest { method, target, headers, body };
+    let read = Read { role: None, scope: None, legacy: false, long: false, changes: false };
+    let deadline = Instant::now() + if is_known { TTL } else { core.settings.deadline };
+    let timeouts = Timeouts { attempt: core.settings.read_attempt_timeout, deadline };
+    let reply = ReplicaRead { read, request, is_feed: false }.send(core, timeouts, !is_known).await;
+    let (reply, _) =
+        reply.map_err(|failed| failed.no_cluster.unwrap_or_else(|| unavailable(Code::NoLeader)))?;
+    if reply.status == StatusCode::UNAUTHORIZED {
+        return Ok(None);
+    }
+    let client = reply.buffered().and_then(|body| serde_json::from_slice::<Identity>(body).ok());
+    let client = client.ok_or_else(|| unavailable(Code::Overloaded))?;
+    // A member that requires no token lets anonymous clients in. This facade does not.
+    Ok(client.name.is_some().then_some(client))
+}

@@ -1,0 +1,101 @@
+//! Restarts a node in place: after a graceful stop, the process executes its command line again.
+//!
+//! The pid stays, so a service manager sees no exit. The program is looked up again, so a newly
+//! installed version starts.
+
+use std::{
+    ffi::OsString,
+    os::unix::process::CommandExt,
+    pin::pin,
+    process::{Command, Stdio},
+    sync::{
+        LazyLock, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use anyhow::Context;
+use futures_util::future::BoxFuture;
+use pygmy_raft::node::PrepareRestart;
+use tokio::{
+    signal::unix::{SignalKind, signal},
+    sync::watch,
+};
+
+const CHECK_TIMEOUT: Duration = Duration::from_secs(7);
+
+/// The arguments that start the node again. Programs that embed a node have none.
+static ARGUMENTS: OnceLock<Vec<OsString>> = OnceLock::new();
+static IS_STOPPING: AtomicBool = AtomicBool::new(false);
+static IS_REQUESTED: LazyLock<watch::Sender<bool>> = LazyLock::new(watch::Sender::default);
+
+/// Runs the server of `pygmy serve`. Does not return if it has stopped for a restart.
+pub(crate) async fn supervise(
+    arguments: Vec<OsString>,
+    server: impl Future<Output = anyhow::Result<()>>,
+) -> anyhow::Result<()> {
+    ARGUMENTS.get_or_init(|| arguments);
+    let mut server = pin!(server);
+    tokio::select! {
+        biased;
+        // The server has installed its signal handlers before this, so it misses no signal.
+        () = requested() => {}
+        ended = &mut server => return ended,
+    }
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    tokio::select! {
+        // A signal turns the restart into a stop.
+        biased;
+        _ = terminate.recv() => return server.await,
+        _ = interrupt.recv() => return server.await,
+        ended = &mut server => ended?,
+    }
+    Err(command().exec()).context("cannot start the program again")
+}
+
+/// The function that prepares a restart, if this process can restart.
+pub(crate) fn hook() -> Option<PrepareRestart> {
+    ARGUMENTS.get().is_some().then_some(prepare)
+}
+
+/// Refuses later restarts, because the process is stopping.
+pub(crate) fn forbid() {
+    IS_STOPPING.store(true, Ordering::Relaxed);
+}
+
+/// Waits until a restart is requested.
+pub(crate) async fn requested() {
+    // The sender is never dropped.
+    drop(IS_REQUESTED.subscribe().wait_for(|is_requested| *is_requested).await);
+}
+
+/// Lets the installed program check the configuration, while this one still serves.
+fn prepare() -> BoxFuture<'static, Result<fn(), String>> {
+    Box::pin(async {
+        let mut check = tokio::process::Command::from(command());
+        let program = check.as_std().get_program().display().to_string();
+        let output = check.arg("--check").stdin(Stdio::null()).kill_on_drop(true).output();
+        let output = tokio::time::timeout(CHECK_TIMEOUT, output).await;
+        let output = output.unwrap_or_else(|elapsed| Err(elapsed.into()));
+        let output = output.map_err(|error| format!("cannot run {program}: {error}"))?;
+        let error = String::from_utf8_lossy(&output.stderr);
+        match output.status.success() {
+            true => Ok(begin as fn()),
+            false => Err(format!("{} ({})", error.trim(), output.status)),
+        }
+    })
+}
+
+fn begin() {
+    if !IS_STOPPING.load(Ordering::Relaxed) {
+        IS_REQUESTED.send_replace(true);
+    }
+}
+
+fn command() -> Command {
+    let mut command = Command::new(std::env::args_os().next().unwrap_or_default());
+    command.args(ARGUMENTS.get().into_iter().flatten());
+    command
+}

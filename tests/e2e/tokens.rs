@@ -1,0 +1,211 @@
+//! Access tokens: scopes, revocation and the audit log.
+
+use std::{collections::BTreeSet, fs};
+
+use reqwest::Method;
+use serde_json::json;
+
+use crate::harness::{
+    DEADLINE,
+    cluster::{CATALOG, Cluster, SLOW_ELECTIONS, Spec},
+    http::Http,
+    process::{pygmy, pygmy_ok},
+    until,
+};
+
+const SCOPES: [&str; 4] = ["read", "order", "stock", "admin"];
+
+/// Each operation of the OpenAPI document, by the scope that it needs.
+const ROUTES: [(&str, &str); 5] = [
+    (
+        "none",
+        "GET /livez, GET /readyz, GET /clusterz, GET /openapi.json, GET /docs, GET /docs/{file}, \
+         GET /ui/, GET /ui/{file}",
+    ),
+    (
+        "read",
+        "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET /heartbeat/, GET /metrics, \
+         GET /v1/items, GET /v1/items/{id}, GET /v1/items/{id}/ledger, GET /v1/items/{id}/prices, \
+         GET /v1/topics, GET /v1/orders, GET /v1/orders/{id}, GET /v1/reservations, \
+         GET /v1/reservations/{id}, GET /v1/changes, GET /v1/export, GET /v1/cluster, \
+         GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
+         GET /v1/policy/currency, GET /v1/identity",
+    ),
+    (
+        "order",
+        "GET /buy/{n}/, POST /v1/orders, POST /v1/orders/batch, PATCH /v1/orders/{id}, \
+         POST /v1/orders/{id}/cancel, POST /v1/orders/{id}/return, POST /v1/reservations, \
+         DELETE /v1/reservations/{id}, POST /v1/reservations/{id}/confirm, \
+         POST /v1/reservations/{id}/extend",
+    ),
+    (
+        "stock",
+        "POST /restock/, DELETE /invalidate/{n}/, POST /v1/items, PUT /v1/items/{id}, \
+         PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, POST /v1/import",
+    ),
+    (
+        "admin",
+        "GET /v1/backup, GET /v1/verify, GET /v1/tokens, POST /v1/tokens, \
+         DELETE /v1/tokens/{name}, POST /v1/customers/erase, PUT /v1/policy, \
+         PUT /v1/policy/currency, POST /v1/cluster/members, POST /v1/cluster/maintenance, \
+         POST /v1/cluster/level",
+    ),
+];
+
+fn file(cluster: &Cluster, token: &str) -> String {
+    cluster.directory().join(format!("{token}.token")).to_str().unwrap().to_owned()
+}
+
+fn secret(cluster: &Cluster, token: &str) -> String {
+    fs::read_to_string(file(cluster, token)).unwrap().trim().to_owned()
+}
+
+fn client(cluster: &Cluster, token: &str) -> Http {
+    cluster.http.with_token(&secret(cluster, token))
+}
+
+async fn as_admin(cluster: &Cluster, args: &[&str]) -> String {
+    let (url, token) = (cluster.facade(""), file(cluster, "admin"));
+    pygmy_ok(&[args, &["--url", &url, "--token-file", &token]].concat()).await
+}
+
+/// A cluster that requires tokens, with one named after each scope.
+async fn start(spec: Spec) -> Cluster {
+    let mut cluster = Cluster::prepare(spec.with_node_sections(SLOW_ELECTIONS));
+    cluster.set_variable("PYGMY_LOG_FILTER", "warn,openraft=error");
+    cluster.set_variable("PYGMY_API_REQUIRE_TOKEN", "true");
+    cluster.names().iter().for_each(|name| cluster.start_node(name));
+    cluster.await_serving().await;
+    let config = cluster.config("node1");
+    for scope in SCOPES {
+        let config = config.to_str().unwrap();
+        let token =
+            pygmy_ok(&["token", "create", scope, "--scope", scope, "--config", config]).await;
+        fs::write(file(&cluster, scope), token).unwrap();
+    }
+    cluster.set_variable("PYGMY_FACADE_TOKEN_FILE", &file(&cluster, "read"));
+    cluster.start_facade();
+    pygmy_ok(&["wait", "--url", &cluster.facade("")]).await;
+    as_admin(&cluster, &["load", CATALOG]).await;
+    cluster
+}
+
+#[tokio::test]
+async fn each_route_needs_its_scope() {
+    let cluster = start(Spec::one()).await;
+    let document = cluster.http.get(&cluster.facade("/openapi.json")).await.json();
+    let documented = document["paths"].as_object().unwrap().iter().flat_map(|(path, item)| {
+        item.as_object().unwrap().keys().map(move |m| format!("{} {path}", m.to_uppercase()))
+    });
+    let routes = ROUTES.iter().flat_map(|(scope, all)| all.split(", ").map(move |r| (*scope, r)));
+    let listed: BTreeSet<_> = routes.clone().map(|(_, route)| route.to_owned()).collect();
+    assert_eq!(listed, documented.collect());
+
+    let mut clients = SCOPES.map(|scope| (scope, client(&cluster, scope))).to_vec();
+    clients.push(("invalid", cluster.http.clone()));
+    clients.push(("invalid", cluster.http.with_token("pygmy_wrong")));
+    clients.push(("invalid", cluster.http.with_token(&format!("cluster_{:064}", 0))));
+    for (needed, route) in routes {
+        let (method, path) = route.split_once(' ').unwrap();
+        let parts = path.split('/').map(|part| if part.starts_with('{') { "1" } else { part });
+        let path = parts.collect::<Vec<_>>().join("/");
+        for (scope, http) in &clients {
+            let expected = match (needed, *scope) {
+                ("none", _) => None,
+                (_, "invalid") => Some(401),
+                ("read", _) | (_, "admin") => None,
+                _ => (needed != *scope).then_some(403),
+            };
+            for url in [cluster.node("node1", &path), cluster.facade(&path)] {
+                let reply = http.send(method.parse().unwrap(), &url, None, None).await.unwrap();
+                let refusal = Some(reply.status).filter(|status| [401, 403].contains(status));
+                assert_eq!(refusal, expected, "{scope}: {method} {url}: {}", reply.body);
+            }
+        }
+    }
+    for (scope, http) in &clients {
+        let upgrade = async |url: String, protocol: &str| {
+            let request = http.request(Method::GET, &url).header("connection", "upgrade");
+            request.header("upgrade", protocol).send().await.unwrap().status()
+        };
+        let frames = upgrade(cluster.node("node1", "/frames"), "pygmy-frames/1").await;
+        assert_eq!(frames, if *scope == "invalid" { 401 } else { 101 });
+        // No token opens the route of the members.
+        let link = format!("http://{}/peer", cluster.member("node1").peer);
+        assert_eq!(upgrade(link, "pygmy-peer/1").await, 401, "{scope}");
+    }
+}
+
+#[tokio::test]
+async fn revocation_reaches_members_cache_and_feeds() {
+    let mut cluster = start(Spec::three()).await;
+    let token = as_admin(&cluster, &["token", "create", "web", "--scope", "order"]).await;
+    let web = cluster.http.with_token(&token);
+    let mut urls: Vec<_> = cluster.names().iter().map(|n| cluster.node(n, "/lookup/1/")).collect();
+    urls.push(cluster.facade("/lookup/1/"));
+    for url in &urls {
+        assert_eq!(web.get(url).await.status, 200, "a new token is valid at once");
+    }
+    until("a cache hit", async || {
+        (web.get(&urls[3]).await.header("x-cache") == "HIT").then_some(())
+    })
+    .await;
+    assert_eq!(cluster.http.get(&urls[3]).await.header("www-authenticate"), "Bearer");
+    let feed = web.request(Method::GET, &cluster.facade("/v1/changes")).timeout(DEADLINE);
+    let mut feed = feed.header("accept", "text/event-stream").send().await.unwrap();
+    assert_eq!(feed.status(), 200);
+
+    as_admin(&cluster, &["token", "revoke", "web"]).await;
+    as_admin(&cluster, &["buy", "2"]).await;
+    while let Ok(Some(events)) = feed.chunk().await {
+        assert!(!String::from_utf8_lossy(&events).contains("order"), "{events:?}");
+    }
+    for url in &urls {
+        until(url, async || (web.get(url).await.status == 401).then_some(())).await;
+    }
+    as_admin(&cluster, &["verify"]).await;
+    as_admin(
+        &cluster,
+        &["bench", "--direct", "--mix=get-stale", "--items=1", "--clients=1", "--seconds=1"],
+    )
+    .await;
+
+    // A known token reads the facade's metrics while all members are down.
+    cluster.names().iter().for_each(|name| cluster.kill(name));
+    let ready = cluster.facade("/readyz");
+    until(&ready, async || (cluster.http.get(&ready).await.status == 503).then_some(())).await;
+    assert_eq!(client(&cluster, "admin").get(&cluster.facade("/metrics")).await.status, 200);
+    cluster.start_all();
+    cluster.await_serving().await;
+    let listed = as_admin(&cluster, &["token", "list"]).await;
+    assert!(listed.contains("stock") && !listed.contains("web"), "{listed}");
+}
+
+#[tokio::test]
+async fn audit_log_names_tokens_and_no_secrets() {
+    let cluster = start(Spec::one()).await;
+    as_admin(&cluster, &["erase-customer", "lovelace", "--name-only"]).await;
+    let (url, on) = (cluster.facade(""), json!({ "on": true }));
+    let maintenance = cluster.node("node1", "/v1/cluster/maintenance");
+    let refused = client(&cluster, "stock").post(&maintenance, &on, None).await;
+    assert_eq!(refused.json()["outcome"], "not_applied");
+    as_admin(&cluster, &["maintenance", "on"]).await;
+    let config = cluster.config("node1");
+    let through_facade = ["token", "list", "--config", config.to_str().unwrap(), "--url", &url];
+    for args in [&["items", "--url", &url][..], &through_facade] {
+        let output = pygmy(args).await;
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stderr).contains("--token-file"), "{output:?}");
+    }
+    let log = cluster.log("node1") + &cluster.log("facade");
+    for line in [
+        r#"token="(cluster secret)" method=POST path="/v1/tokens" status=201"#,
+        r#"token="admin" method=POST path="/v1/customers/erase" status=200"#,
+        r#"token="stock" method=POST path="/v1/cluster/maintenance" status=403"#,
+        r#"path="/v1/cluster/maintenance" status=200 body="{\"on\":true}""#,
+    ] {
+        assert!(log.contains(line), "{line}: {log}");
+    }
+    assert!(!log.contains("lovelace"));
+    assert!(SCOPES.iter().all(|scope| !log.contains(&secret(&cluster, scope))));
+}

@@ -1,0 +1,49 @@
+//! Traces over OTLP.
+
+use axum::{Router, body::Bytes, routing::post};
+use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
+use prost::Message;
+use reqwest::Method;
+use tokio::{net::TcpListener, sync::mpsc};
+
+use crate::harness::{
+    cluster::{CATALOG, Cluster, Spec},
+    process::pygmy_ok,
+    until,
+};
+
+#[tokio::test]
+async fn purchase_is_traced_from_facade_to_sync() {
+    let (sender, mut received) = mpsc::unbounded_channel();
+    let collect = post(async move |body: Bytes| drop(sender.send(body)));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let endpoint = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(axum::serve(listener, Router::new().route("/v1/traces", collect)).into_future());
+    let mut cluster = Cluster::prepare(Spec::one());
+    cluster.set_variable("OTEL_EXPORTER_OTLP_ENDPOINT", &endpoint);
+    cluster.set_variable("OTEL_BSP_SCHEDULE_DELAY", "50");
+    cluster.set_variable("NO_PROXY", "127.0.0.1");
+    cluster.start_all();
+    cluster.await_serving().await;
+    pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
+
+    let parent = format!("00-{}-{}-01", "11".repeat(16), "22".repeat(8));
+    let buy = cluster.http.request(Method::GET, &cluster.facade("/buy/1/"));
+    assert_eq!(buy.header("traceparent", parent).send().await.unwrap().status(), 200);
+    let (mut spans, mut parent) = (Vec::new(), vec![0x22; 8]);
+    for name in ["GET /buy/{n}/", "GET /buy/{n}/", "raft commit", "log sync"] {
+        let span = until(name, async || {
+            while let Ok(body) = received.try_recv() {
+                let resources = ExportTraceServiceRequest::decode(body).unwrap().resource_spans;
+                let scopes = resources.into_iter().flat_map(|resource| resource.scope_spans);
+                spans.extend(scopes.flat_map(|scope| scope.spans));
+            }
+            spans.iter().find(|span| span.parent_span_id == parent).cloned()
+        })
+        .await;
+        assert_eq!((span.name.as_str(), span.trace_id), (name, vec![0x11; 16]));
+        assert!(span.start_time_unix_nano < span.end_time_unix_nano);
+        parent = span.span_id;
+    }
+    cluster.stop_all().await;
+}
