@@ -185,7 +185,12 @@ async fn main() -> anyhow::Result<()> {
         };
         cart.insert(item, Line { item, quantity, expected_price_cents });
     }
-    match checkout(&Client::new(), &store, &customer, cart).await? {
+    let mut http = Client::builder();
+    if store.starts_with("http://") {
+        // Plain HTTP needs no certificate authorities, and a small container has none.
+        http = http.tls_certs_only([]);
+    }
+    match checkout(&http.build()?, &store, &customer, cart).await? {
         Some(order) => println!("Order {} is placed.", order.id),
         None => println!("Nothing in the cart can be sold."),
     }

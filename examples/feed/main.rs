@@ -132,7 +132,12 @@ async fn main() -> anyhow::Result<()> {
     let mut args = std::env::args().skip(1);
     let file = args.next().context("the first argument is the file of the list")?;
     let stores: Vec<String> = args.collect();
-    let http = Client::builder().read_timeout(Duration::from_secs(20)).build()?;
+    let mut http = Client::builder().read_timeout(Duration::from_secs(20));
+    if stores.iter().all(|store| store.starts_with("http://")) {
+        // Plain HTTP needs no certificate authorities, and a small container has none.
+        http = http.tls_certs_only([]);
+    }
+    let http = http.build()?;
     for store in stores.iter().cycle() {
         let Err(error) = follow(&http, store, Path::new(&file)).await;
         eprintln!("{store}: {error}");
