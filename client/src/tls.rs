@@ -170,6 +170,10 @@ fn describe_certificate(error: &CertificateError) -> String {
             "is not issued for this use; a server needs the key usage serverAuth, and a member \
              also clientAuth (`pygmy certs issue` without --facade)"
         }
+        // The default of `openssl req -x509`. rustls has no variant for it.
+        E::Other(other) if other.to_string().contains("CaUsedAsEndEntity") => {
+            "is that of an authority (CA:TRUE); give the server one from `pygmy certs issue`"
+        }
         other => &format!("is refused ({other}); issue another one"),
     };
     format!("the certificate {reason}")

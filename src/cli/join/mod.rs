@@ -134,8 +134,9 @@ async fn leader_status(
                 )));
             }
             Err(error) => {
-                let is_seed = matches!(&error, CallError::Unreachable { address, .. } if *address == args.seed);
-                seed_failures += u32::from(is_seed);
+                if let CallError::Unreachable { address, .. } = &error {
+                    seed_failures += u32::from(*address == args.seed);
+                }
                 format!(
                     "{error}\nName the peer address of a running member, and pass --certs if the \
                      members use TLS"
