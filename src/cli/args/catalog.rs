@@ -145,8 +145,9 @@ pub(in crate::cli) struct Stock {
     /// New number of units
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
-    /// Reason of the change
+    /// Reason of the change; with --set the default is count
     #[arg(long, default_value = "received", value_parser = REASONS)]
+    #[arg(default_value_if("set", clap::builder::ArgPredicate::IsPresent, "count"))]
     pub(in crate::cli) reason: String,
     /// Your reference, stored in the ledger
     #[arg(long)]
