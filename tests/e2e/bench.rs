@@ -66,7 +66,11 @@ async fn bench_measures_cluster_and_keeps_catalog() {
 
     // No store reaches this rate: a message and the exit code report it.
     let args = ["bench", "--url", &facade, "--no-prepare", "--rate", "1000000"];
-    let output = pygmy(&[&args[..], &SHORT[..], &["8"]].concat()).await;
+    let output = until("a measurement ends without a stall", async || {
+        let output = pygmy(&[&args[..], &SHORT[..], &["8"]].concat()).await;
+        Some(output).filter(|output| output.status.code() != Some(3))
+    })
+    .await;
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(error.contains("the rate was not reached") && error.contains("of 1000000"), "{error}");

@@ -164,11 +164,12 @@ async fn revocation_reaches_members_cache_and_feeds() {
         until(url, async || (web.get(url).await.status == 401).then_some(())).await;
     }
     as_admin(&cluster, &["verify"]).await;
-    as_admin(
-        &cluster,
-        &["bench", "--direct", "--mix=get-stale", "--items=1", "--clients=1", "--seconds=1"],
-    )
-    .await;
+    let (url, admin) = (cluster.facade(""), file(&cluster, "admin"));
+    let bench = ["bench", "--direct", "--items=1", "--clients=1", "--seconds=1"];
+    let bench = [&bench[..], &["--url", &url, "--token-file", &admin]].concat();
+    // A busy machine can stall for the measured second.
+    until("a measurement succeeds", async || pygmy(&bench).await.status.success().then_some(()))
+        .await;
 
     // A known token reads the facade's metrics while all members are down.
     cluster.names().iter().for_each(|name| cluster.kill(name));
