@@ -16,7 +16,7 @@ use opentelemetry::{
     propagation::{Extractor, Injector, TextMapPropagator},
     trace::{Span, SpanKind, Status, TraceContextExt, Tracer, TracerProvider},
 };
-use opentelemetry_otlp::SpanExporter;
+use opentelemetry_otlp::{SpanExporter, WithHttpConfig};
 use opentelemetry_sdk::{
     Resource,
     propagation::TraceContextPropagator,
@@ -25,7 +25,7 @@ use opentelemetry_sdk::{
 
 use crate::api::header;
 
-const ENDPOINTS: [&str; 2] = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"];
+const ENDPOINTS: [&str; 2] = ["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"];
 
 /// Facades and load balancers poll these routes. Their spans would hide those of clients.
 const POLLED: [&str; 7] =
@@ -46,16 +46,23 @@ impl Drop for Exporter {
 
 /// Starts the export, if it is configured. A thread sends the spans, and drops new ones while its
 /// queue is full: requests never wait for the collector.
-pub(crate) fn init(service: &'static str, instance: &str) -> anyhow::Result<Option<Exporter>> {
-    let is_set = |name: &str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
-    if !ENDPOINTS.into_iter().any(is_set) {
-        return Ok(None);
+pub(crate) async fn init(
+    service: &'static str,
+    instance: &str,
+) -> anyhow::Result<Option<Exporter>> {
+    let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+    let Some(endpoint) = ENDPOINTS.into_iter().find_map(variable) else { return Ok(None) };
+    let mut exporter = SpanExporter::builder().with_http();
+    if endpoint.starts_with("http://") {
+        // The default client fails on a system without root certificates.
+        let client = || reqwest::blocking::Client::builder().tls_certs_only([]).build();
+        exporter = exporter.with_http_client(tokio::task::spawn_blocking(client).await??);
     }
-    let exporter = SpanExporter::builder().with_http().build();
+    let exporter = exporter.build();
     let exporter = exporter.context("cannot export traces; check OTEL_EXPORTER_OTLP_*")?;
     let instance = KeyValue::new("service.instance.id", instance.to_owned());
     let mut resource = Resource::builder().with_attribute(instance);
-    if !is_set("OTEL_SERVICE_NAME") {
+    if variable("OTEL_SERVICE_NAME").is_none() {
         resource = resource.with_service_name(service);
     }
     let provider = SdkTracerProvider::builder().with_resource(resource.build());

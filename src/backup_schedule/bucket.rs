@@ -9,8 +9,9 @@ use std::{
 use anyhow::{Context, bail};
 use bytes::{Buf, Bytes};
 use object_store::{
-    MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, PutPayloadMut, RetryConfig,
-    aws::{AmazonS3, AmazonS3Builder},
+    ClientConfigKey, MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, PutPayloadMut,
+    RetryConfig,
+    aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key},
     path::Path,
 };
 use pygmy_storage::snapshot;
@@ -48,7 +49,12 @@ impl Location {
         // The schedule retries, too, and shows the error meanwhile.
         let retry_timeout = Duration::from_secs(30);
         let retry = RetryConfig { max_retries: 3, retry_timeout, ..RetryConfig::default() };
-        let store = AmazonS3Builder::from_env().with_bucket_name(&self.bucket).with_retry(retry);
+        let mut store =
+            AmazonS3Builder::from_env().with_bucket_name(&self.bucket).with_retry(retry);
+        if store.get_config_value(&Key::Endpoint).is_some_and(|url| url.starts_with("http://")) {
+            // The system may have none.
+            store = store.with_config(Key::Client(ClientConfigKey::NoSystemCertificates), "true");
+        }
         // It reads the root certificates.
         Ok(spawn_blocking(|| store.build()).await??)
     }

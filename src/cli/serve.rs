@@ -66,7 +66,7 @@ async fn run_node(
         batch_scheduling: config.node.batch_scheduling,
     };
     let server = async {
-        let _traces = traces::init("pygmy-node", &config.node.name)?;
+        let _traces = traces::init("pygmy-node", &config.node.name).await?;
         server::on_threads(threads, Box::pin(server::run_node(config, Some(sources)))).await
     };
     ended(restart::supervise(arguments, server).await)
@@ -108,7 +108,7 @@ pub(super) async fn facade(args: Facade) -> Result<CommandOutput, CommandError> 
     log_to(&config.log)?;
     let threads = Threads { count: cpu_count(), batch_scheduling: config.facade.batch_scheduling };
     let server = async {
-        let _traces = traces::init("pygmy-facade", &config.facade.name)?;
+        let _traces = traces::init("pygmy-facade", &config.facade.name).await?;
         server::on_threads(threads, server::run_facade(config, Some(sources))).await
     };
     ended(server.await)
