@@ -274,6 +274,7 @@ fn is_repeatable(body: &[u8]) -> bool {
             | PeerRequest::Promote
             | PeerRequest::Change(_)
             | PeerRequest::Moved(_)
+            | PeerRequest::Control(_)
             | PeerRequest::GetProcess(()),
         )
         | Err(_) => false,
@@ -302,6 +303,7 @@ pub(crate) fn leader_in(request: &PeerRequest<Sim>) -> Option<(u64, NodeId)> {
         | PeerRequest::Promote
         | PeerRequest::Change(_)
         | PeerRequest::Moved(_)
+        | PeerRequest::Control(_)
         | PeerRequest::GetProcess(()) => None,
     }
 }
