@@ -30,6 +30,8 @@ source scripts/throwaway-cluster.sh
 source scripts/venv.sh
 
 venv openapi
+# A busy machine must not cause a 504.
+REQUEST_MS=10000
 cluster
 
 found=0

@@ -14,6 +14,8 @@ declare -A PIDS=()
 DIR=$(mktemp -d)
 URL=
 KILLED=
+# A read that requires a future log index waits for it, by default for a short time.
+REQUEST_MS=1000
 
 # PYGMY_URL may name another store.
 unset PYGMY_URL
@@ -57,8 +59,7 @@ start() {
     PIDS[$name]=$!
 }
 
-# A read that requires a future log index waits for it, here for a short time.
-start_node() { start serve "$1" --set api.request_timeout_ms=1000; }
+start_node() { start serve "$1" --set api.request_timeout_ms="$REQUEST_MS"; }
 
 kill_leader() {
     local end=$((SECONDS + 30))
@@ -85,7 +86,8 @@ cluster() {
             "config/cluster/$n.toml" >"$DIR/$n.toml"
     done
     for n in node1 node2 node3; do start_node "$n"; done
-    start facade facade --set facade.deadline_ms=2000 --set facade.attempt_timeout_ms=1500
+    start facade facade --set facade.deadline_ms=$((REQUEST_MS + 1000)) \
+        --set facade.attempt_timeout_ms=$((REQUEST_MS + 500))
     URL="http://127.0.0.1:${ports[6]}"
     if ! "$BIN" wait --timeout 60 --url "$URL" ||
         ! "$BIN" load config/catalog.csv --url "$URL"; then
