@@ -18,9 +18,9 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 const SOURCES: [(&str, &str); 3] = [
-    ("clock.c", include_str!("../../../harness/preload/clock.c")),
-    ("ports.c", include_str!("../../../harness/preload/ports.c")),
-    ("sync.c", include_str!("../../../harness/preload/sync.c")),
+    ("clock.c", include_str!("../../preload/clock.c")),
+    ("ports.c", include_str!("../../preload/ports.c")),
+    ("sync.c", include_str!("../../preload/sync.c")),
 ];
 /// The name of the compiled library.
 pub(super) const LIBRARY: &str = "pygmy-preload.so";
