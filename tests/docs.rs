@@ -212,7 +212,7 @@ fn subcommands_and_flags_in_documents_exist() {
                 continue;
             }
             let mut line = vec![*subcommand];
-            if ["cluster", "certs"].contains(subcommand) {
+            if ["cluster", "certs", "token"].contains(subcommand) {
                 line.extend(words.get(1));
             }
             let output = Command::new(env!("CARGO_BIN_EXE_pygmy"))

@@ -40,6 +40,7 @@ const NAME: &str = "alone";
 /// The default settings of the interface.
 pub(super) fn settings() -> Settings {
     Settings {
+        require_token: false,
         request_timeout: TIMEOUT,
         body_limit_bytes: 256 * 1024,
         max_in_flight: 64,
