@@ -18,10 +18,11 @@ use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, H
 
 use crate::{
     Client, add_query,
-    api::{Change, ChangePage, Problem},
+    api::{Change, ChangePage, Problem, header},
     error::{ClientError, Failure},
     event_stream::{CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
     events::{Event, Events},
+    refusal,
     send::{Reply, Verdict, judge, read_body},
 };
 
@@ -46,7 +47,8 @@ pub struct ChangeQuery {
 
 /// A subscription to the change feed of a store, from [`Client::follow`].
 ///
-/// An error ends the stream. Then [`Follow::position`] is the position to continue from.
+/// An error ends the stream. Then [`Follow::position`] is the position to continue from. After
+/// `history_gone`, which also reports a restored store, read the current state again instead.
 pub struct Follow {
     events: BoxStream<'static, Result<(u64, Vec<Change>), ClientError>>,
     /// Received changes that the stream has not returned yet.
@@ -63,6 +65,7 @@ impl Follow {
             client,
             kinds,
             position: after,
+            cluster: None,
             connection: None,
             failing: None,
             was_connected: false,
@@ -122,6 +125,8 @@ struct Feed {
     kinds: Option<String>,
     /// Every event up to this log index was received.
     position: Option<u64>,
+    /// The cluster in which `position` is valid. Earlier versions do not name it.
+    cluster: Option<HeaderValue>,
     connection: Option<Connection>,
     /// The time of the first failure since the last event, and the number of failures.
     failing: Option<(Instant, u32)>,
@@ -227,7 +232,16 @@ impl Feed {
         self.client.check_cluster().await?;
         loop {
             match self.try_to_connect().await {
-                Ok(response) => return Ok(Connection::new(response)),
+                Ok(response) => {
+                    if let Some(cluster) = response.headers().get(header::CLUSTER_ID)
+                        && *self.cluster.get_or_insert_with(|| cluster.clone()) != *cluster
+                    {
+                        let detail = "The store was restored or replaced, so the position of this \
+                                      feed is not valid. Read the current state again.";
+                        return Err(refusal(410, "history_gone", "History gone", detail.into()));
+                    }
+                    return Ok(Connection::new(response));
+                }
                 Err(Verdict::Refused(problem)) => return Err(ClientError::Refused(problem)),
                 Err(Verdict::Retry(failure, _) | Verdict::RetryUnknown(failure, _)) => {
                     self.failed(failure).await?;

@@ -322,24 +322,7 @@ impl Client {
              of one cluster",
             named.collect::<Vec<_>>().join("; ")
         );
-        Err(ClientError::Refused(Box::new(Problem {
-            kind: "about:blank#wrong_state".into(),
-            title: "Wrong state".into(),
-            status: 409,
-            detail,
-            instance: None,
-            code: "wrong_state".into(),
-            outcome: Some(WriteOutcome::NotApplied),
-            retryable: false,
-            item: None,
-            line: None,
-            requested: None,
-            available: None,
-            current_version: None,
-            state: None,
-            oldest_after: None,
-            errors: Vec::new(),
-        })))
+        Err(refusal(409, "wrong_state", "Wrong state", detail))
     }
 
     async fn cluster_at(&self, address: usize) -> reqwest::Result<Bytes> {
@@ -422,4 +405,26 @@ fn decode<T: DeserializeOwned>(
             },
         }
     })
+}
+
+/// A refusal by this client, in the form of one by the store.
+fn refusal(status: u16, code: &str, title: &str, detail: String) -> ClientError {
+    ClientError::Refused(Box::new(Problem {
+        kind: format!("about:blank#{code}"),
+        title: title.into(),
+        status,
+        detail,
+        instance: None,
+        code: code.into(),
+        outcome: Some(WriteOutcome::NotApplied),
+        retryable: false,
+        item: None,
+        line: None,
+        requested: None,
+        available: None,
+        current_version: None,
+        state: None,
+        oldest_after: None,
+        errors: Vec::new(),
+    }))
 }

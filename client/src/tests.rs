@@ -499,3 +499,14 @@ async fn feed_ends_with_store_error_or_timeout() {
     assert!(matches!(error, ClientError::Unavailable { .. }), "{error:?}");
     assert!(changes.next().await.is_none());
 }
+
+#[tokio::test]
+async fn feed_ends_when_store_is_restored() {
+    let at =
+        |index, cluster| feed(&format!(":\nid: {index}\n\n")).with("pygmy-cluster-id", cluster);
+    let mock = Mock::script(vec![at(5, "old"), at(6, "old"), at(9, "new")]).await;
+    let mut changes = client(&mock, long()).await.follow(None, &[]);
+    let error = changes.next().await.expect("an error").expect_err("an error");
+    assert_eq!(error.problem().map(|problem| problem.code.as_str()), Some("history_gone"));
+    assert_eq!(changes.position(), Some(6));
+}

@@ -55,6 +55,8 @@ async fn backup_under_load_restores_cluster() {
         let mut cluster = Cluster::start(Spec::three().with_node_sections(SMALL_STORAGE)).await;
         let marks = prepare(&cluster).await;
         let old_id = cluster.status().await.cluster_id;
+        let changes = cluster.http.get(&cluster.facade("/v1/changes")).await;
+        assert_eq!(changes.header("pygmy-cluster-id"), old_id);
         let stores: Vec<_> = cluster.names().iter().map(|name| cluster.node(name, "")).collect();
         let buyers = Buyers::start(8, &stores, &[1, 2]);
         // Enough for snapshots and purges of the log.

@@ -55,7 +55,8 @@ pub mod header {
     pub const INDEX: HeaderName = HeaderName::from_static("pygmy-index");
     /// Name of the member that sent the reply.
     pub const NODE: HeaderName = HeaderName::from_static("pygmy-node");
-    /// Id of the cluster that a request is meant for. Members of another cluster refuse it.
+    /// Id of the cluster that a request is meant for. Members of another cluster refuse it. In a
+    /// reply with changes, the cluster in which their positions are valid.
     pub const CLUSTER_ID: HeaderName = HeaderName::from_static("pygmy-cluster-id");
     /// On `stale` replies, the age of the state in milliseconds: it includes every write that was
     /// confirmed earlier than that.

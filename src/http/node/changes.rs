@@ -71,10 +71,15 @@ pub(super) async fn changes(
 ) -> Result<Response, ApiError> {
     let after = params.number("after", 0..=u64::MAX);
     let kinds = requested_kinds(&mut params);
-    match event_stream::is_wanted(&headers) {
+    let mut response = match event_stream::is_wanted(&headers) {
         true => feed(&api, &headers, params, after, kinds).await,
         false => page(&api, params, after, kinds).await,
+    }?;
+    // A restored store has other changes at the same positions.
+    if let Some(Ok(id)) = api.node.cluster().map(|id| id.to_string().parse()) {
+        response.headers_mut().insert(api::header::CLUSTER_ID, id);
     }
+    Ok(response)
 }
 
 async fn page(
