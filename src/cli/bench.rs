@@ -8,8 +8,12 @@ use tokio::task::LocalSet;
 
 use super::{CommandError, CommandOutput, Exit, args::Bench, print, show};
 use crate::{
-    bench::{End, Fault, Items, Kind, OpenLoop, Outcome, Plan, Second, Store, Tally, prepare, run},
+    bench::{
+        End, Fault, Items, Kind, OpenLoop, Operation, Outcome, Plan, Second, Session, Store, Tally,
+        Target, prepare, run,
+    },
     client::{Client, Timeouts},
+    config::MEMBERS_MAX,
 };
 
 pub(super) async fn bench(args: Bench) -> Result<CommandOutput, CommandError> {
@@ -40,6 +44,7 @@ async fn measure(args: Bench) -> Result<CommandOutput, CommandError> {
     };
     if !args.no_prepare {
         create_items(&store, &plan, &args.url).await?;
+        await_replicas(&store, &plan).await;
     }
     plan.check(&store).await.map_err(|(kind, fault)| failed_check(kind, &fault, &args))?;
     let progress = ProgressBar::new(args.seconds);
@@ -106,6 +111,20 @@ async fn create_items(store: &Store, plan: &Plan, url: &str) -> Result<(), Comma
         ),
         exit: if fault.is_outage { Exit::Unavailable } else { Exit::No },
     })
+}
+
+/// Waits until the replicas have the new items, so that stale reads find them. Consecutive clients
+/// read from different replicas, and a linearizable read makes its replica catch up.
+async fn await_replicas(store: &Store, plan: &Plan) {
+    for client in (0..).take(MEMBERS_MAX) {
+        // Different items, because a facade caches them.
+        let items = [plan.items.id(client % plan.items.count)];
+        let read = Operation { kind: Kind::Get, items: &items, number: 0 };
+        // The check before the measurement reports a store that fails.
+        if store.session(client).perform(&read).await.is_err() {
+            return;
+        }
+    }
 }
 
 /// The error for an operation that failed before the measurement.

@@ -134,7 +134,13 @@ async fn commands_and_browsers_work_over_tls() {
         ca.run(&url, args).await;
     }
     assert_eq!((mode(backup), mode(cluster.data("node1"))), (0o600, 0o700));
-    ca.run(&url, &[&bench[..], &["--mix=get-stale"]].concat()).await;
+    let (store, authority) = (https(&url), ca.file("ca.pem"));
+    let bench =
+        [&bench[..], &["--mix=get-stale", "--url", &store, "--ca-file", &authority]].concat();
+    // A busy machine can stall for the measured second.
+    let ended = async || Some(pygmy(&bench).await).filter(|output| output.status.code() != Some(3));
+    let output = until("a measurement ends without a stall", ended).await;
+    assert!(output.status.success(), "{output:?}");
 
     for (client, version) in
         [(ca.client(), Version::HTTP_2), (ca.client().http1_only(), Version::HTTP_11)]
