@@ -158,11 +158,13 @@ async fn replicas_are_equal_after_partitions() {
 #[tokio::test(flavor = "multi_thread")]
 async fn unsent_write_is_certainly_not_applied() {
     let cluster = Cluster::started(3, 100).await;
+    // A follower crashes first, or the two followers would elect a new leader.
+    let first = cluster.others(cluster.leader().await)[0];
+    cluster.crash(first).await;
     let leader = cluster.leader().await;
-    let others = cluster.others(leader);
+    let last = cluster.others(leader).into_iter().find(|node| *node != first).unwrap();
     // The last node cannot win an election, so it still considers the crashed node the leader.
     cluster.crash(leader).await;
-    cluster.crash(others[0]).await;
     // This server accepts connections and never answers.
     let silent = TcpListener::bind(cluster.peer(leader)).await.unwrap();
     let is_called = Arc::new(AtomicBool::new(false));
@@ -176,8 +178,9 @@ async fn unsent_write_is_certainly_not_applied() {
             }
         }
     });
-    let error = refused(cluster.buy(others[1], "never sent", SHORT).await);
-    assert!(is_called.load(Ordering::Relaxed), "the node did not connect to the leader");
+    // Until then it may send the write on its old connection.
+    eventually("the node connects again", async || is_called.load(Ordering::Relaxed)).await;
+    let error = refused(cluster.buy(last, "never sent", SHORT).await);
     assert_eq!(error, WriteError::NoLeader);
     server.abort();
 }
