@@ -110,7 +110,7 @@ def filter_case(context, case):
     # The cluster keeps its members and its leader.
     if case.operation.path == "/v1/cluster/members" and isinstance(case.body, dict):
         exists = re.fullmatch(r"(node|\+?0*)[123]", str(case.body.get("member")))
-        if exists and case.body.get("action") in ("remove", "demote", "transfer"):
+        if exists and case.body.get("action") not in ("promote", "resume"):
             return False
     return keys_agree(case.body, headers)
 

@@ -13,7 +13,7 @@ use reqwest::{
 
 use crate::{
     Client, ClientError, Precondition,
-    api::{CreatedToken, Identity, NewToken, Tokens},
+    api::{CreateToken, CreatedToken, Identity, Tokens},
     send::Call,
 };
 
@@ -82,7 +82,7 @@ impl Client {
 
     /// Creates a token. If the reply is lost, so is the secret: the retry is refused with
     /// `wrong_state`, and the token must be revoked.
-    pub async fn create_token(&self, token: &NewToken) -> Result<CreatedToken, ClientError> {
+    pub async fn create_token(&self, token: &CreateToken) -> Result<CreatedToken, ClientError> {
         let url = self.path(&["v1", "tokens"]);
         self.write(Method::POST, url, token, Precondition::None, &Self::new_key()).await
     }

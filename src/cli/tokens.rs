@@ -9,7 +9,7 @@ use super::{
     serve, show,
 };
 use crate::{
-    api::NewToken,
+    api::CreateToken,
     client::{Bearer, Client},
     config::NodeConfig,
     http::access::SECRET_PREFIX,
@@ -18,7 +18,7 @@ use crate::{
 pub(super) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {
     match command {
         TokenCommand::Create { name, scope, mut admin } => {
-            let created = client(&mut admin)?.create_token(&NewToken::new(name, scope)).await;
+            let created = client(&mut admin)?.create_token(&CreateToken::new(name, scope)).await;
             let created = created.map_err(admin_error)?;
             if admin.reading.json {
                 return Ok(CommandOutput::json(&created, Exit::Ok));

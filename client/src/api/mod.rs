@@ -45,7 +45,7 @@ pub use reservations::{
     ConfirmReservation, ConfirmedLine, ExtendReservation, NewReservation, NewReservationBody,
     Reservation, ReservationDetails, ReservationDetailsPage, ReservationPage,
 };
-pub use tokens::{CreatedToken, Identity, NewToken, Scope, Token, Tokens};
+pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
 
 /// Names of the headers that the API adds to those of HTTP, in lower case as `http` requires.
 pub mod header {

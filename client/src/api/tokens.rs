@@ -50,7 +50,7 @@ impl Scope {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub struct NewToken {
+pub struct CreateToken {
     /// A unique name, which the audit log shows: letters, digits, `-` and `_`.
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub name: String,
@@ -59,7 +59,7 @@ pub struct NewToken {
     pub scopes: Vec<Scope>,
 }
 
-impl NewToken {
+impl CreateToken {
     /// The longest name, in bytes.
     pub const NAME_BYTES_MAX: usize = 64;
 
@@ -69,7 +69,7 @@ impl NewToken {
     }
 }
 
-/// The reply to a [`NewToken`].
+/// The reply to a [`CreateToken`].
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]

@@ -21,7 +21,7 @@ use super::{
     validation::Validator,
 };
 use crate::{
-    api::{self, Consistency, NewToken, Scope},
+    api::{self, Consistency, CreateToken, Scope},
     http::problem::{ApiError, Code},
 };
 
@@ -87,7 +87,7 @@ pub(super) async fn list(
     description = "The store keeps only a hash of the secret, so it cannot repeat this reply. A \
         repeated request gets 409, also with the same key. Revoke the token then.",
     params(openapi::Write),
-    request_body = api::NewToken,
+    request_body = api::CreateToken,
     responses(
         (status = 201, description = "The token with its secret", body = api::CreatedToken),
         openapi::WrongStateErrors,
@@ -99,9 +99,9 @@ pub(super) async fn create(
     State(api): State<Api>,
     headers: HeaderMap,
     params: Params,
-    body: Result<Json<NewToken>, ApiError>,
+    body: Result<Json<CreateToken>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let NewToken { name, scopes, .. } = parse_write(|| {
+    let CreateToken { name, scopes, .. } = parse_write(|| {
         params.finish()?;
         idempotency_key(&headers)?;
         let Json(new) = body?;
@@ -162,6 +162,6 @@ pub(super) async fn revoke(
 }
 
 fn is_name(text: &str) -> bool {
-    (1..=NewToken::NAME_BYTES_MAX).contains(&text.len())
+    (1..=CreateToken::NAME_BYTES_MAX).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
 }
