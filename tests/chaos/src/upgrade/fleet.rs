@@ -250,8 +250,9 @@ impl<'a> Fleet<'a> {
     /// snapshot.
     pub(super) async fn install_snapshot(&self, member: usize) -> Result<()> {
         let leader = self.leader().await?;
-        let last = self.status(member, "last_log_index").await?;
         self.stop(member).await?;
+        // Read after the stop, because the follower receives entries until then.
+        let last = self.status(leader, "last_log_index").await?;
         let deadline = Instant::now() + PURGE_TIMEOUT;
         let purged = loop {
             let purged = self.status(leader, "purged_index").await?;
