@@ -84,6 +84,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let SnapshotChunk { meta, transfer, offset, data, last, .. } = chunk;
         if offset == 0 {
             tracing::info!(transfer, bytes = data.len(), last, "receiving a snapshot");
+            // First, because an unfinished file deletes its name when it is dropped.
+            *slot = None;
             let file = self.volume.create_file(INCOMING)?;
             *slot = Some(Incoming { transfer, next: 0, file });
         }
