@@ -15,4 +15,5 @@ mod partitions;
 mod reads_and_writes;
 mod restarts;
 mod restore;
+mod snapshot_transfer;
 mod status;
