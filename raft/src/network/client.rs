@@ -1,11 +1,12 @@
 //! openraft's network interface over a [`Transport`].
 
-use std::{future::Future, io::Read, sync::Arc, time::Duration};
+pub(crate) mod snapshot;
 
-use bytes::Bytes;
+use std::{future::Future, sync::Arc, time::Duration};
+
 use futures_util::{
     Stream, StreamExt,
-    future::{BoxFuture, Either, select},
+    future::BoxFuture,
     stream::{self, BoxStream},
 };
 use openraft::{
@@ -21,6 +22,7 @@ use openraft::{
     type_config::TypeConfigExt,
 };
 
+use self::snapshot::SnapshotTransfers;
 use super::{
     CallError, Transport,
     call::{call, unexpected},
@@ -28,17 +30,17 @@ use super::{
     commit_index::{SentCommitIndex, delay_empty_appends},
     match_index::MatchIndexes,
     quorum::QuorumContact,
-    wire::{PeerRequest, PeerResponse, SNAPSHOT_CHUNK_BYTES, SnapshotChunk},
+    wire::{PeerRequest, PeerResponse},
 };
 use crate::{
     credentials::Credentials,
-    environment::{Environment, random_id},
+    environment::Environment,
     log_throttle::LogThrottle,
     member::{Member, NodeId},
     snapshot_file::SnapshotFile,
     types::{
         TypeConfig,
-        alias::{LeaderId, Snapshot, Vote},
+        alias::{LeaderId, Vote},
     },
 };
 
@@ -48,9 +50,6 @@ const APPEND_TIMEOUT: Duration = Duration::from_secs(2);
 /// The most appends in flight to one member. More would only be smaller: entries that queue up
 /// meanwhile form one larger batch.
 const APPENDS_IN_FLIGHT_MAX: usize = 2;
-/// The timeouts for one chunk of a snapshot, and for the last one, which includes the install.
-pub(crate) const SNAPSHOT_CHUNK_TIMEOUT: Duration = Duration::from_secs(20);
-const SNAPSHOT_INSTALL_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Creates the network clients that openraft asks for.
 pub struct PeerNetworkFactory<E: Environment, T> {
@@ -60,6 +59,7 @@ pub struct PeerNetworkFactory<E: Environment, T> {
     match_indexes: MatchIndexes,
     quorum: Arc<QuorumContact<E>>,
     refusals: Arc<LogThrottle<E>>,
+    snapshots: Arc<SnapshotTransfers<E>>,
 }
 
 impl<E: Environment, T: Transport> PeerNetworkFactory<E, T> {
@@ -73,7 +73,13 @@ impl<E: Environment, T: Transport> PeerNetworkFactory<E, T> {
         quorum: Arc<QuorumContact<E>>,
         refusals: Arc<LogThrottle<E>>,
     ) -> Self {
-        Self { transport, credentials, commit_index, match_indexes, quorum, refusals }
+        let snapshots = Arc::default();
+        Self { transport, credentials, commit_index, match_indexes, quorum, refusals, snapshots }
+    }
+
+    /// The state of the snapshot transfers of all clients.
+    pub(crate) fn snapshots(&self) -> Arc<SnapshotTransfers<E>> {
+        self.snapshots.clone()
     }
 }
 
@@ -91,6 +97,7 @@ impl<E: Environment, T: Transport> RaftNetworkFactory<TypeConfig<E>> for PeerNet
             match_indexes: self.match_indexes.clone(),
             quorum: None,
             refusals: self.refusals.clone(),
+            snapshots: self.snapshots.clone(),
             append_order: tokio::sync::Mutex::new(None),
         }
     }
@@ -116,6 +123,7 @@ pub struct PeerNetwork<E: Environment, T> {
     /// The quorum's last acknowledgement of this leader. Only heartbeats carry it.
     quorum: Option<Arc<QuorumContact<E>>>,
     refusals: Arc<LogThrottle<E>>,
+    snapshots: Arc<SnapshotTransfers<E>>,
     /// Every append takes this lock before it is sent, so that appends keep their order. While the
     /// member catches up, an append holds the lock until the pause after it is over, and the lock
     /// holds the state of the catch-up.
@@ -246,53 +254,6 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
             CallError::Broken { .. } => RPCError::Network(NetworkError::new(&error)),
         }
     }
-
-    async fn send_snapshot(
-        &self,
-        vote: Vote,
-        snapshot: Snapshot,
-    ) -> Result<SnapshotResponse<TypeConfig<E>>, CallError> {
-        let broken = |detail: String| CallError::Broken { address: self.address.clone(), detail };
-        let file = snapshot.snapshot;
-        let (total, transfer) = (file.bytes(), random_id::<E>());
-        tracing::info!(to = self.address, bytes = total, "sending a snapshot");
-        let mut input =
-            E::blocking(move || file.open()).await.map_err(|e| broken(e.to_string()))?;
-        let mut offset = 0;
-        loop {
-            let read = move || -> std::io::Result<(Vec<u8>, Box<dyn Read + Send>)> {
-                let mut data = Vec::with_capacity(SNAPSHOT_CHUNK_BYTES);
-                (&mut input).take(SNAPSHOT_CHUNK_BYTES as u64).read_to_end(&mut data)?;
-                Ok((data, input))
-            };
-            let (data, rest) = E::blocking(read).await.map_err(|e| broken(e.to_string()))?;
-            input = rest;
-            let next = offset + data.len() as u64;
-            let last = next >= total;
-            if data.is_empty() && !last {
-                return Err(broken("the snapshot's file is shorter than expected".to_owned()));
-            }
-            let chunk = SnapshotChunk {
-                vote,
-                meta: snapshot.meta.clone(),
-                transfer,
-                offset,
-                data: Bytes::from(data),
-                last,
-            };
-            let timeout = if last { SNAPSHOT_INSTALL_TIMEOUT } else { SNAPSHOT_CHUNK_TIMEOUT };
-            match self.call(PeerRequest::Snapshot(chunk), timeout).await? {
-                PeerResponse::SnapshotMore if !last => offset = next,
-                PeerResponse::SnapshotDone(response) => return Ok(response),
-                PeerResponse::SnapshotRestart => {
-                    return Err(broken(
-                        "the receiver has lost the transfer and needs it from the start".to_owned(),
-                    ));
-                }
-                _ => return Err(self.unexpected()),
-            }
-        }
-    }
 }
 
 /// The timeout of a call. openraft drops the call at its hard limit, so this is slightly shorter.
@@ -402,22 +363,7 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig<E>>, StreamingError<TypeConfig<E>>> {
-        let sending = Box::pin(self.send_snapshot(vote, snapshot));
-        match select(Box::pin(cancel), sending).await {
-            Either::Left((closed, _)) => Err(StreamingError::Closed(closed)),
-            Either::Right((Ok(response), _)) => Ok(response),
-            Either::Right((Err(error), _)) => {
-                tracing::warn!(%error, "sending a snapshot failed");
-                Err(match error {
-                    CallError::Unreachable { .. } | CallError::Refused { .. } => {
-                        StreamingError::Unreachable(Unreachable::new(&error))
-                    }
-                    CallError::Timeout { .. } | CallError::Broken { .. } => {
-                        StreamingError::Network(NetworkError::new(&error))
-                    }
-                })
-            }
-        }
+        self.transfer_snapshot(vote, snapshot, cancel).await
     }
 }
 

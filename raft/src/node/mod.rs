@@ -21,6 +21,7 @@ mod metrics;
 mod read;
 mod reconfiguration;
 mod recovery;
+mod scrub;
 mod search_index;
 mod service;
 mod snapshot_receiver;
@@ -196,6 +197,7 @@ pub struct Node<E: Environment, T: Transport> {
     snapshot_requested: Mutex<Option<(u64, InstantOf<TypeConfig<E>>)>>,
     last_backup: Mutex<Option<SystemTime>>,
     disk: disk::Disk,
+    scrub: scrub::Scrub<E>,
     /// Held during a fast fail-over.
     failover_running: tokio::sync::Mutex<()>,
     versions: Mutex<level::MemberVersions<E>>,

@@ -13,7 +13,7 @@ use crate::{
     environment::Environment,
     network::{
         Refusal, Transport,
-        client::SNAPSHOT_CHUNK_TIMEOUT,
+        client::snapshot::SNAPSHOT_CHUNK_TIMEOUT,
         wire::{PeerResponse, SnapshotChunk},
     },
     snapshot_file::SnapshotFile,

@@ -187,6 +187,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             quorum.clone(),
             refusals.clone(),
         );
+        let scrub = super::scrub::Scrub::new(network.snapshots());
         let round_trip = election_timeout::longest_round_trip(&transport, &settings).await;
         let timing = settings.timing.over(round_trip);
         let config = raft_config(&settings, timing).map_err(|e| StartError::Raft(e.to_string()))?;
@@ -224,6 +225,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             control: super::control::ControlState::default(),
             last_backup: Mutex::default(),
             disk: disk::Disk::default(),
+            scrub,
             failover_running: tokio::sync::Mutex::new(()),
             versions: Mutex::default(),
             clock: clock::LogClock::new(),
@@ -243,6 +245,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         drop(TypeConfig::<E>::spawn(background::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(disk::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(disk::run_comparison(weak.clone())));
+        drop(TypeConfig::<E>::spawn(super::scrub::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(heartbeat::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(cluster_events::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(election_timeout::run(weak.clone(), timing)));
