@@ -45,6 +45,7 @@ pub mod erasure;
 pub mod filter;
 pub mod history;
 pub mod history_scan;
+mod id_runs;
 pub mod idempotency;
 pub mod ids;
 pub mod ledger;

@@ -15,6 +15,7 @@ use crate::{
     changes::{Change, ChangeAction, ChangeKind, ChangeLog},
     command::Policy,
     erasure::PersonalFields,
+    id_runs::IdRuns,
     idempotency::KeyRecord,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     level::{Level, Since},
@@ -67,6 +68,8 @@ pub struct State {
     /// The feature level in force. Raised by a command, never lowered.
     pub(crate) level: Level,
     pub(crate) items: imbl::OrdMap<ItemId, Arc<Item>>,
+    /// Derived: the runs of consecutive item numbers.
+    pub(crate) id_runs: IdRuns,
     /// Derived: the items of each topic.
     pub(crate) topics: imbl::OrdMap<Arc<str>, imbl::OrdSet<ItemId>>,
     /// Derived: the item of each SKU.
@@ -261,6 +264,9 @@ impl State {
         let id = item.id;
         self.hash.items = self.hash.items.wrapping_add(record_hash(RecordKind::Item, &item));
         let before = self.items.insert(id, item.clone());
+        if before.is_none() {
+            self.id_runs.update(&self.items, id);
+        }
         let is_listed_as = |before: &Item| {
             (before.price_cents, &before.title, &before.topic)
                 == (item.price_cents, &item.title, &item.topic)
@@ -312,6 +318,7 @@ impl State {
     /// Deletes an item and the data derived from it.
     pub(crate) fn remove_item(&mut self, id: ItemId) {
         let Some(before) = self.items.remove(&id) else { return };
+        self.id_runs.update(&self.items, id);
         self.hash.items = self.hash.items.wrapping_sub(record_hash(RecordKind::Item, &before));
         self.remove_from_topic(&before.topic, id);
         if let Some(sku) = &before.sku {

@@ -25,6 +25,7 @@ use crate::{
     charges::Charged,
     command::Outcome,
     error::Result,
+    id_runs::IdRuns,
     ids::{ItemId, LogIndex, OrderId, ReservationId},
     orders::{Cancellation, Order, OrderLine},
     query::View,
@@ -325,6 +326,9 @@ fn check_lists(view: &View) -> Check {
     let sold_out = state.items.iter().filter(|(_, item)| item.stock == 0).map(|(id, _)| id);
     findings.expect(sold_out.eq(state.sold_out.iter()), || {
         "the list of sold-out items does not match the items".to_owned()
+    });
+    findings.expect(state.id_runs == IdRuns::of(&state.items), || {
+        "the runs of item numbers do not match the items".to_owned()
     });
     findings.into_check("topics and sold-out items", format!("{} topics", state.topics.len()))
 }

@@ -133,13 +133,8 @@ pub(super) fn create(
 /// The next number that the store assigns to an item, and the lowest candidate for the one after
 /// it.
 fn free_id(state: &State) -> Result<(ItemId, ItemId), Rejection> {
-    let mut id = state.next_item_id.max(1);
-    for (used, _) in state.items.range(id..) {
-        if *used != id {
-            break;
-        }
-        id = id.checked_add(1).ok_or(Rejection::Overflow)?;
-    }
+    let unused = state.id_runs.next_unused(&state.items, state.next_item_id.max(1));
+    let id = unused.ok_or(Rejection::Overflow)?;
     Ok((id, id.checked_add(1).ok_or(Rejection::Overflow)?))
 }
 
