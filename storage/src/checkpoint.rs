@@ -259,10 +259,10 @@ pub fn write(
     }
     blob::put(engine, &mut batch, Key::Meta, &Record::of(&Meta::of(state)))?;
     engine.allocate(batch.bytes() as u64)?;
-    engine.write(batch)?;
+    history.write(batch, &erased)?;
     engine.sync()?;
     index.extend(new_summaries);
-    history.end_rewrite(&erased, is_left);
+    history.end_rewrite(is_left);
     Ok(all_packed(state))
 }
 
@@ -399,7 +399,9 @@ pub fn load(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<(S
     load_whole_history(engine, &mut state, (meta.cancellations_next, meta.changes_next), throttle)?;
     // Loaded items are not changes: a search index starts from the whole state.
     state.changed_items = ChangedItems::default();
-    for chunk in Sequence::<()>::with_rows(meta.keys_next, []).chunks_from(meta.keys_base) {
+    // Without records, the open chunk may never have been written.
+    let key_chunks = meta.keys_base / CHUNK_ROWS..meta.keys_next.div_ceil(CHUNK_ROWS);
+    for chunk in key_chunks.take_while(|_| meta.keys_base < meta.keys_next) {
         let chunk = Chunk::read(engine, Key::Keys(chunk))?;
         for (number, row) in (chunk.first..).zip(chunk.rows) {
             if number == state.keys.next() {

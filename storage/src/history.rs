@@ -1,9 +1,12 @@
 //! Reads the history that left memory: packed chunks in the engine, and the index over them.
+//!
+//! Each read of a view goes through `History::read`, which excludes the write of a checkpoint and
+//! marks the database after damage.
 
 use std::{
     collections::{BTreeSet, VecDeque},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc, Mutex, MutexGuard, PoisonError, RwLock,
         atomic::{AtomicBool, Ordering},
     },
 };
@@ -12,15 +15,17 @@ use crate::{
     catalog::LedgerRow,
     changes::Change,
     chunk_index::{ChunkIndex, Indexed},
-    engine::Engine,
+    codec::Record,
+    damage::Damage,
+    engine::{Batch, Engine},
     erasure::unfinished,
     error::{Error, Result},
     ids::LogIndex,
     key::Key,
     level::Level,
     orders::{Cancellation, Order},
-    sequence::{CHUNK_ROWS, Chunk, SharedChunk},
-    state::Packed,
+    sequence::{CHUNK_ROWS, Chunk, SharedChunk, read_record},
+    state::{Packed, State},
 };
 
 /// Decoded chunks cached for each kind of record: a few megabytes of orders.
@@ -29,10 +34,14 @@ const CACHED_CHUNKS: usize = 16;
 const SCAN_CHUNKS: usize = 4;
 
 /// Reads packed history. Callers ask only for rows that have left a state's memory. These are in
-/// full chunks, which never change.
+/// full chunks, which change only by an erasure.
 #[derive(Debug)]
 pub struct History {
     engine: Arc<dyn Engine>,
+    /// Shared while a record is read, and exclusive while a batch is written. A batch is atomic,
+    /// but a large record is read part by part.
+    batches: RwLock<()>,
+    pub(crate) damage: Damage,
     index: ChunkIndex,
     orders: Cache<Order>,
     ledger: Cache<LedgerRow>,
@@ -70,6 +79,8 @@ impl History {
     pub fn new(engine: Arc<dyn Engine>) -> Self {
         Self {
             engine,
+            batches: RwLock::default(),
+            damage: Damage::default(),
             index: ChunkIndex::default(),
             orders: Cache::default(),
             ledger: Cache::default(),
@@ -128,12 +139,53 @@ impl History {
         is_allowed
     }
 
-    /// Ends the checkpoint that has rewritten chunks of orders, if `chunks` is not empty.
-    pub(crate) fn end_rewrite(&self, chunks: &BTreeSet<u64>, has_erased_data: bool) {
+    /// Writes the batch of a checkpoint, which may rewrite these chunks of orders. Does not sync.
+    pub(crate) fn write(&self, batch: Batch, rewritten: &BTreeSet<u64>) -> Result<()> {
+        let _exclusive = self.batches.write().unwrap_or_else(PoisonError::into_inner);
+        self.engine.write(batch)?;
+        self.orders.remove(rewritten);
+        Ok(())
+    }
+
+    /// Runs a read of the engine between two batches, and records the damage that it finds.
+    fn read<T>(&self, read: impl FnOnce(&dyn Engine) -> Result<T>) -> Result<T> {
+        let shared = self.batches.read().unwrap_or_else(PoisonError::into_inner);
+        let result = read(&*self.engine);
+        drop(shared);
+        result.map_err(|error| self.damage.record(error))
+    }
+
+    /// Like [`read`](Self::read), for a chunk that may have been pruned: `None` then.
+    fn read_retained<T>(
+        &self,
+        key: Key,
+        read: impl FnOnce(&dyn Engine) -> Result<T>,
+    ) -> Result<Option<T>> {
+        self.read(|engine| match (read(engine), key) {
+            (Err(_), Key::Changes(number)) if number < self.retained().from => Ok(None),
+            (read, _) => read.map(Some),
+        })
+    }
+
+    /// A chunk as it is stored.
+    pub(crate) fn record(&self, key: Key) -> Result<Record> {
+        self.read(|engine| read_record(engine, key))
+    }
+
+    /// Compares one of the [`packed_chunks`] with its checksums.
+    pub fn check_chunk(&self, key: Key) -> Result<()> {
+        self.read_retained(key, |engine| read_record(engine, key)).map(drop)
+    }
+
+    /// The first damage that a read has found in the state database. See
+    /// [`StateStore::rebuild`](crate::store::StateStore::rebuild).
+    pub fn damage(&self) -> Option<&str> {
+        self.damage.first()
+    }
+
+    /// Ends a checkpoint, which may have left erased data in chunks of orders.
+    pub(crate) fn end_rewrite(&self, has_erased_data: bool) {
         self.has_erased_data.store(has_erased_data, Ordering::Release);
-        if !chunks.is_empty() {
-            self.orders.remove(chunks);
-        }
     }
 
     /// Whether some chunks of orders still have erased data, which the next checkpoints remove.
@@ -143,17 +195,14 @@ impl History {
 
     /// The cancellations of a chunk.
     pub fn cancellation_chunk(&self, number: u64) -> Result<Chunk<Arc<Cancellation>>> {
-        Chunk::read(&*self.engine, Key::Cancellations(number))
+        self.read(|engine| Chunk::read(engine, Key::Cancellations(number)))
     }
 
     /// The changes of a chunk; `None` if it was deleted, which can happen to views that are not
     /// pinned.
     pub fn change_chunk(&self, number: u64) -> Result<Option<Chunk<Change>>> {
-        // The chunk may be deleted before the read or during it.
-        match Chunk::read(&*self.engine, Key::Changes(number)) {
-            Err(_) if number < self.retained().from => Ok(None),
-            read => read.map(Some),
-        }
+        let key = Key::Changes(number);
+        self.read_retained(key, |engine| Chunk::read(engine, key))
     }
 
     /// The engine with the packed chunks.
@@ -168,22 +217,34 @@ impl History {
 
     /// The order in this row. It may have data that was erased since.
     pub fn order(&self, row: u64) -> Result<Arc<Order>> {
-        let chunk = self.orders.get(&*self.engine, row / CHUNK_ROWS, Access::Repeated)?;
+        let number = row / CHUNK_ROWS;
         let offset = usize::try_from(row % CHUNK_ROWS).expect("less than a chunk's rows");
-        chunk.rows.get(offset).cloned().ok_or_else(|| {
-            Error::corrupt(format!("{:?}", Key::Orders(row / CHUNK_ROWS)), "it has too few rows")
+        self.read(|engine| {
+            let chunk = self.orders.get(engine, number, Access::Repeated)?;
+            chunk.rows.get(offset).cloned().ok_or_else(|| {
+                Error::corrupt(format!("{:?}", Key::Orders(number)), "it has too few rows")
+            })
         })
     }
 
     /// The orders of a chunk, for a scan. They may have data that was erased since.
     pub fn order_chunk(&self, number: u64) -> Result<SharedChunk<Order>> {
-        self.orders.get(&*self.engine, number, Access::Sequential)
+        self.read(|engine| self.orders.get(engine, number, Access::Sequential))
     }
 
     /// The ledger rows of a chunk, for a scan.
     pub fn ledger_chunk(&self, number: u64) -> Result<SharedChunk<LedgerRow>> {
-        self.ledger.get(&*self.engine, number, Access::Sequential)
+        self.read(|engine| self.ledger.get(engine, number, Access::Sequential))
     }
+}
+
+/// The keys of the chunks that have left the memory of a state.
+pub fn packed_chunks(state: &State) -> impl Iterator<Item = Key> + Send + use<> {
+    let chunks = |first, base: u64, key: fn(u64) -> Key| (first..base / CHUNK_ROWS).map(key);
+    chunks(0, state.orders.base(), Key::Orders)
+        .chain(chunks(0, state.ledger.base(), Key::Ledger))
+        .chain(chunks(0, state.cancellations.base(), Key::Cancellations))
+        .chain(chunks(state.changes.first_chunk(), state.changes.rows.base(), Key::Changes))
 }
 
 /// The kind of an access to a chunk.

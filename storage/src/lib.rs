@@ -41,6 +41,7 @@ pub mod chunk_index;
 pub mod command;
 pub mod correction;
 pub mod currency;
+mod damage;
 pub mod erasure;
 pub mod filter;
 pub mod history;

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
     blob,
+    codec::Record,
     engine::Engine,
     error::{Error, Result},
     key::Key,
@@ -27,16 +28,18 @@ impl<T: DeserializeOwned> Chunk<T> {
     /// Reads a packed chunk.
     pub(crate) fn read(engine: &dyn Engine, key: Key) -> Result<Self> {
         let name = format!("{key:?}");
-        let Some(record) = blob::get(engine, key)? else {
-            return Err(Error::corrupt(name, "it is missing"));
-        };
-        let chunk: Self = record.unpack(&name)?;
+        let chunk: Self = read_record(engine, key)?.unpack(&name)?;
         let rows_max = CHUNK_ROWS - chunk.first % CHUNK_ROWS;
         match chunk.first / CHUNK_ROWS == key.number() && chunk.rows.len() as u64 <= rows_max {
             true => Ok(chunk),
             false => Err(Error::corrupt(name, "it has rows of other chunks")),
         }
     }
+}
+
+/// Reads a packed chunk without decoding it.
+pub(crate) fn read_record(engine: &dyn Engine, key: Key) -> Result<Record> {
+    blob::get(engine, key)?.ok_or_else(|| Error::corrupt(format!("{key:?}"), "it is missing"))
 }
 
 /// A chunk that readers share, with shared rows.

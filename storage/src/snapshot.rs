@@ -24,7 +24,7 @@ use crate::{
     codec::{self, Record},
     correction::Correction,
     engine::{Batch, Engine},
-    error::{Error, Result},
+    error::Result,
     ids::LogTimeMs,
     key::Key,
     level::Level,
@@ -128,10 +128,7 @@ fn export_orders(view: &View, writer: &mut FrameWriter<'_>) -> Result<Summaries>
 }
 
 fn copy_chunk(view: &View, writer: &mut FrameWriter<'_>, key: Key) -> Result<()> {
-    match blob::get(&**view.history.engine(), key)? {
-        Some(record) => writer.frame(key, &record),
-        None => Err(Error::corrupt(format!("{key:?}"), "it is missing")),
-    }
+    writer.frame(key, &view.history.record(key)?)
 }
 
 fn export_history<T: Serialize + Clone>(

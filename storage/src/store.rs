@@ -1,9 +1,12 @@
 //! The stored state of a node: one state database at a time, and the newest snapshot.
 //!
 //! A start loads the newest checkpoint, or imports the newest snapshot and loads that; the log then
-//! replays later entries. A damaged state database is deleted and rebuilt from the snapshot.
+//! replays later entries. A state database that cannot be loaded is deleted and rebuilt from the
+//! snapshot. One in which a later read found damage is [rebuilt](StateStore::rebuild) only if no
+//! entry is lost by that.
 
 use std::{
+    cmp::Ordering,
     io::{ErrorKind, Read, Write},
     sync::Arc,
 };
@@ -11,6 +14,7 @@ use std::{
 use crate::{
     checkpoint::{self, DirtyPages},
     correction::Correction,
+    damage::remove_marks_except,
     engine::Engine,
     error::{Error, Result},
     history::History,
@@ -82,7 +86,12 @@ impl StateStore {
             }
             volume.remove_engine(&name)?;
         }
+        let loaded = found.as_ref().map(|(generation, _)| engine_name(*generation));
+        let is_marked = remove_marks_except(&*volume, loaded.as_deref())?;
         if let Some((generation, (history, state, packed))) = found {
+            if is_marked {
+                history.damage.restore(&engine_name(generation));
+            }
             let (store, view) = Self::of(volume, generation, history, state, packed);
             return Ok((store, view, Origin::Checkpoint));
         }
@@ -119,6 +128,7 @@ impl StateStore {
         state: State,
         packed: Packed,
     ) -> (Self, View) {
+        history.damage.attach(&volume, &engine_name(generation));
         let view = View { state, history: history.clone() };
         (Self { volume, generation, history, packed }, view)
     }
@@ -131,7 +141,8 @@ impl StateStore {
         dirty: &DirtyPages,
         throttle: &mut dyn FnMut(),
     ) -> Result<Packed> {
-        self.packed = checkpoint::write(&self.history, state, dirty, self.packed, throttle)?;
+        let written = checkpoint::write(&self.history, state, dirty, self.packed, throttle);
+        self.packed = written.map_err(|error| self.history.damage.record(error))?;
         Ok(self.packed)
     }
 
@@ -150,8 +161,7 @@ impl StateStore {
     /// Checks a committed snapshot file of the volume, and makes it the only snapshot. Returns its
     /// new name. The state does not change.
     pub fn accept_snapshot(&self, file: &str, throttle: &mut dyn FnMut()) -> Result<String> {
-        let (mut input, _) = self.volume.open_file(file)?;
-        let header = snapshot::verify(&mut Throttled::new(&mut *input, throttle))?;
+        let header = verify_file(&*self.volume, file, throttle)?;
         let name = snapshot_name(header.applied);
         if file != name {
             self.volume.rename_file(file, &name)?;
@@ -164,14 +174,43 @@ impl StateStore {
     ///
     /// Errors: this can be called again. One that [is full](Error::is_full) changed nothing.
     pub fn import_snapshot(&mut self, name: &str, throttle: &mut dyn FnMut()) -> Result<View> {
-        let (history, state, packed) = import(&*self.volume, self.generation + 1, name, throttle)?;
+        let loaded = import(&*self.volume, self.generation + 1, name, throttle)?;
+        self.replace(loaded)
+    }
+
+    /// Replaces a state with [damage](History::damage) by the newest snapshot, or else by an empty
+    /// state. The caller then replays the log. `can_replay` says whether the log has the entries
+    /// from an index up to the end of the damaged state.
+    ///
+    /// `None` if the log continues neither of the two. The damaged state stays then, because it may
+    /// be the only copy of its intact records.
+    ///
+    /// Errors: one that [is full](Error::is_full) changed nothing.
+    pub fn rebuild(&mut self, can_replay: impl Fn(u64) -> bool) -> Result<Option<View>> {
+        if let Some((name, header, _)) = newest_snapshot(&*self.volume)?
+            && can_replay(header.applied.map_or(0, |index| index + 1))
+        {
+            match self.import_snapshot(&name, &mut || ()) {
+                Err(error) if error.is_damage() => {}
+                imported => return imported.map(Some),
+            }
+        }
+        if !can_replay(0) {
+            return Ok(None);
+        }
+        let history = History::new(self.volume.open_engine(&engine_name(self.generation + 1))?);
+        self.replace((Arc::new(history), State::default(), Packed::default())).map(Some)
+    }
+
+    /// Continues with the engine of the next generation, and removes the current one.
+    fn replace(&mut self, (history, state, packed): Loaded) -> Result<View> {
         let old = engine_name(self.generation);
-        self.generation += 1;
-        self.history = history.clone();
-        self.packed = packed;
+        let view;
+        (*self, view) = Self::of(self.volume.clone(), self.generation + 1, history, state, packed);
         // Views of the old engine stay readable: its files remain open.
         self.volume.remove_engine(&old)?;
-        Ok(View { state, history })
+        remove_marks_except(&*self.volume, None)?;
+        Ok(view)
     }
 
     /// Approximate size of the state database on disk, in bytes.
@@ -192,10 +231,30 @@ pub fn build_snapshot(
     let mut file = volume.create_file(&name)?;
     let bytes = export_throttled(view, &mut file, throttle)?;
     file.commit()?;
-    // If a newer snapshot was installed in the meantime, that one stays and this one is removed.
-    let newest = snapshots(volume)?.pop().unwrap_or_else(|| name.clone());
-    remove_snapshots_except(volume, &newest)?;
+    // Listed once: a snapshot that is accepted after this line stays.
+    for other in snapshots(volume)? {
+        match other.cmp(&name) {
+            Ordering::Less => volume.remove_file(&other)?,
+            Ordering::Equal => {}
+            // Accepted during the export, or left by an earlier process and perhaps damaged.
+            Ordering::Greater => match verify_file(volume, &other, throttle) {
+                Ok(_) => volume.remove_file(&name)?,
+                Err(error) if error.is_damage() => volume.remove_file(&other)?,
+                Err(error) if error.is_missing() => {}
+                Err(error) => return Err(error),
+            },
+        }
+    }
     Ok((name, bytes))
+}
+
+fn verify_file(
+    volume: &dyn Volume,
+    name: &str,
+    throttle: &mut dyn FnMut(),
+) -> Result<snapshot::Header> {
+    let (mut input, _) = volume.open_file(name)?;
+    snapshot::verify(&mut Throttled::new(&mut *input, throttle))
 }
 
 /// Copies a snapshot into a volume with other Raft data, and returns the name of the file, to be
@@ -417,5 +476,31 @@ mod tests {
         let racing = Racing { volume, newer: Mutex::new(Some(view)) };
         let (name, header, _) = newest_snapshot(&racing).unwrap().unwrap();
         assert_eq!((name, header.applied), (snapshot_name(Some(8)), Some(8)));
+    }
+
+    #[test]
+    fn build_keeps_snapshot_accepted_meanwhile() {
+        let volume = MemoryVolume::new();
+        let (_, mut view, _) = StateStore::open(Arc::new(volume.clone())).unwrap();
+        view.state.applied = Some(8);
+        let racing = Racing { volume, newer: Mutex::new(Some(view.clone())) };
+        view.state.applied = Some(7);
+        build_snapshot(&racing, &view, &mut || ()).unwrap();
+        assert_eq!(racing.files().unwrap(), [snapshot_name(Some(8))]);
+    }
+
+    #[test]
+    fn build_keeps_newer_snapshot_only_if_intact() {
+        let volume = MemoryVolume::new();
+        let (_, mut view, _) = StateStore::open(Arc::new(volume.clone())).unwrap();
+        let mut build = |index| {
+            view.state.applied = Some(index);
+            build_snapshot(&volume, &view, &mut || ()).unwrap();
+            volume.files().unwrap()
+        };
+        let newer = build(8);
+        assert_eq!(build(7), newer);
+        volume.corrupt_file(&newer[0], b"rubbish".to_vec());
+        assert_eq!(build(7), [snapshot_name(Some(7))]);
     }
 }

@@ -8,6 +8,7 @@ mod batches;
 mod changes;
 mod charges;
 mod correction;
+mod damage;
 mod erasure;
 mod idempotency;
 mod items;
