@@ -3,20 +3,25 @@
 //! It contains the state and every later entry of the log. The commit index on disk lags behind,
 //! so an entry above it may be a confirmed order. If it is not, its client got no reply or the
 //! outcome `unknown`, which allows it to take effect. These entries are applied in memory only: the
-//! node can still return to its cluster.
+//! node can still return to its cluster. A damaged state is rebuilt first, as at a start.
 
 use std::{io, sync::Arc};
 
 use pygmy_storage::{
     Error,
     apply::Effects,
+    history::packed_chunks,
     level::Level,
+    query::View,
     snapshot,
     store::{self, StateStore},
     volume::Volume,
 };
 
-use crate::{identity::Identity, log_store::StoredLog, node::LOG_ENGINE, read_view::Head, restore};
+use crate::{
+    identity::Identity, log_store::StoredLog, member::NodeId, node::LOG_ENGINE, read_view::Head,
+    restore, state_machine::snapshot_meta,
+};
 
 /// How complete a backup of a directory is.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,6 +32,17 @@ pub struct Extent {
     pub unconfirmed: u64,
     /// The damage of the log. If there is any, the backup ends at the last checkpoint.
     pub log_damage: Option<String>,
+}
+
+/// The term of the last entry in a backup, and the id of its leader. `None` for a backup that
+/// belongs to no cluster.
+///
+/// Among the backups of a cluster's members, the one with the highest pair, and then the highest
+/// index, has all committed entries of the others. One term can have several leaders, of which the
+/// later one has the higher id.
+pub fn last_leader(header: &snapshot::Header) -> Option<(u64, NodeId)> {
+    let leader = snapshot_meta(&header.raft).ok()?.last_log_id?.leader_id;
+    Some((leader.term, leader.node_id))
 }
 
 /// Writes a backup of everything that a volume holds.
@@ -48,9 +64,17 @@ pub fn export(volume: &Arc<dyn Volume>, out: &mut dyn io::Write) -> io::Result<E
             Err(error) => return Err(error.into()),
         }
     }
+    let log = volume.open_journal(LOG_ENGINE).and_then(StoredLog::open);
+    if let Some(damage) = find_damage(&view)? {
+        view = rebuild(&mut store, &view, log.as_ref().ok())?.ok_or_else(|| {
+            io::Error::other(format!(
+                "its state is damaged ({damage}), and its snapshot or its log is too damaged to \
+                 rebuild it; back up another member"
+            ))
+        })?;
+    }
     let mut head = Head::new(view)?;
-    let (unconfirmed, log_damage) = match volume.open_journal(LOG_ENGINE).and_then(StoredLog::open)
-    {
+    let (unconfirmed, log_damage) = match log {
         Ok(log) => (replay(&log, &mut head)?, None),
         Err(error) if error.is_damage() && head.last_applied.is_some() => {
             (0, Some(error.to_string()))
@@ -63,6 +87,28 @@ pub fn export(volume: &Arc<dyn Volume>, out: &mut dyn io::Write) -> io::Result<E
     snapshot::export(&head.view(), out)?;
     out.flush()?;
     Ok(Extent { member: identity.name, unconfirmed, log_damage })
+}
+
+/// Checks the packed history before the export, because the output may be a pipe.
+fn find_damage(view: &View) -> io::Result<Option<String>> {
+    match packed_chunks(&view.state).try_for_each(|key| view.history.check_chunk(key)) {
+        Err(error) if !error.is_damage() => Err(error.into()),
+        Ok(()) | Err(_) => Ok(view.history.damage().map(str::to_owned)),
+    }
+}
+
+/// Replaces a damaged state by an older one, if the log has all entries between the two.
+fn rebuild(
+    store: &mut StateStore,
+    damaged: &View,
+    log: Option<&StoredLog>,
+) -> pygmy_storage::Result<Option<View>> {
+    let next = damaged.state.applied().map_or(0, |index| index + 1);
+    let has = |log: &StoredLog, index| {
+        log.read(index)
+            .is_ok_and(|entries| entries.first().is_some_and(|e| e.log_id.index == index))
+    };
+    store.rebuild(|from| from >= next || log.is_some_and(|log| log.end >= next && has(log, from)))
 }
 
 /// Applies the rest of the log. Returns the number of entries above the commit index.

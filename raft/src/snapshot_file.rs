@@ -21,6 +21,16 @@ impl SnapshotFile {
         Self { volume, name, bytes }
     }
 
+    /// Stands for a snapshot that is missing or unreadable. It is never sent.
+    pub(crate) fn missing(volume: Arc<dyn Volume>) -> Self {
+        Self::new(volume, String::new(), 0)
+    }
+
+    /// Whether this is a [`missing`](Self::missing) snapshot.
+    pub(crate) fn is_missing(&self) -> bool {
+        self.name.is_empty()
+    }
+
     /// Gives the file's name in `volume`. Copies the file there first if it is in another volume.
     pub(crate) fn into_volume(self, volume: &Arc<dyn Volume>) -> pygmy_storage::Result<String> {
         if Arc::ptr_eq(volume, &self.volume) {

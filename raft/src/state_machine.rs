@@ -3,7 +3,10 @@
 
 use std::{
     io,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -21,6 +24,7 @@ use pygmy_storage::{
     history::{History, Pin},
     level::Level,
     query::{OrderLocation, View},
+    snapshot,
     state::Packed,
     store::{self, Origin, StateStore},
     volume::Volume,
@@ -85,6 +89,12 @@ pub struct StateMachine<E: Environment> {
     log: Option<LogStore<E>>,
     /// The highest feature level of entries that can be applied. An entry above it stops the node.
     level: Level,
+    /// Whether the state was marked as damaged at the start, and no rebuild was tried yet.
+    is_rebuild_due: bool,
+    /// Whether openraft may rely on a snapshot: it got one, or has asked for one to be built.
+    has_snapshot: bool,
+    /// The number of snapshot builds that have ended, with or without success.
+    builds_ended: Arc<AtomicU64>,
 }
 
 /// A checkpoint that is being written.
@@ -113,6 +123,9 @@ impl<E: Environment> StateMachine<E> {
         let (store, view, origin) = StateStore::open(volume.clone())?;
         let head = Head::new(view)?;
         let machine = Self {
+            is_rebuild_due: head.history.damage().is_some(),
+            has_snapshot: false,
+            builds_ended: Arc::default(),
             volume,
             store: Arc::new(Mutex::new(store)),
             last_checkpoint: (head.next(), TypeConfig::<E>::now()),
@@ -146,6 +159,43 @@ impl<E: Environment> StateMachine<E> {
     /// The newest applied entry.
     pub fn last_applied(&self) -> io::Result<Option<LogId>> {
         Ok(self.read_views.head()?.last_applied)
+    }
+
+    /// The counter of snapshot builds that have ended, with or without success.
+    pub(crate) fn builds_ended(&self) -> Arc<AtomicU64> {
+        self.builds_ended.clone()
+    }
+
+    /// Replaces a state that is marked as damaged by an older one, if the log has all entries
+    /// between the two. openraft then replays them.
+    async fn rebuild_state(&mut self) -> io::Result<()> {
+        let Some(log) = &self.log else { return Ok(()) };
+        let after = |index: Option<u64>| index.map_or(0, |index| index + 1);
+        let (first, end) = (after(log.purged_index()), after(log.last_index()));
+        let (store, next) = (self.store.clone(), self.read_views.next());
+        let rebuild = move || {
+            let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
+            let view = store.rebuild(|from| from >= next || from >= first && end >= next)?;
+            view.map(Head::new).transpose()
+        };
+        match E::blocking(rebuild).await {
+            Ok(Some(head)) => {
+                tracing::warn!(
+                    from = head.next(),
+                    "the state was marked as damaged; rebuilding it from the snapshot and the log"
+                );
+                self.last_checkpoint = (head.next(), TypeConfig::<E>::now());
+                return self.read_views.replace(head);
+            }
+            Ok(None) => {
+                tracing::error!("cannot rebuild the damaged state: no intact snapshot exists");
+            }
+            Err(error) if error.is_full() => {
+                tracing::error!(%error, "cannot rebuild the damaged state: the disk is full");
+            }
+            Err(error) => return Err(error.into()),
+        }
+        Ok(())
     }
 
     /// Publishes applied entries: first to readers, then to the clients that wait for replies.
@@ -316,10 +366,18 @@ pub(crate) struct AppliedEntry {
 impl AppliedEntry {
     /// Loads the orders of the reply. May read the disk: the order of a replayed request can have
     /// left memory long ago.
-    fn reply(self, history: &History) -> io::Result<Reply> {
+    ///
+    /// `None` if an order is unreadable. The state does not depend on it, so the node continues.
+    /// The client gets an unknown outcome, and retries with the same key.
+    fn reply(self, history: &History) -> Option<Reply> {
         let orders = self.orders.into_iter();
-        let orders = orders.filter_map(|location| location.load(history).transpose());
-        Ok(Reply { applied: self.applied, orders: orders.collect::<Result<_, _>>()? })
+        match orders.filter_map(|location| location.load(history).transpose()).collect() {
+            Ok(orders) => Some(Reply { applied: self.applied, orders }),
+            Err(error) => {
+                tracing::error!(%error, "cannot read the orders of a reply");
+                None
+            }
+        }
     }
 }
 
@@ -391,6 +449,10 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
     type SnapshotBuilder = SnapshotBuilder<E>;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
+        // The first call of openraft at a start. The log is known from here on.
+        if std::mem::take(&mut self.is_rebuild_due) {
+            self.rebuild_state().await?;
+        }
         let head = self.read_views.head()?;
         Ok((head.last_applied, head.membership.clone()))
     }
@@ -409,8 +471,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
                 (head.apply(&entry, self.level, &mut effects)?, head.history.clone())
             };
             if let Some(responder) = responder {
-                let reply = entry.map(|entry| entry.reply(&history)).transpose()?;
-                replies.push((responder, reply));
+                replies.push((responder, entry.and_then(|entry| entry.reply(&history))));
             }
             unpublished += 1;
             if unpublished >= APPLY_BATCH_MAX {
@@ -424,8 +485,10 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
         let view = self.read_views.view();
+        self.has_snapshot = true;
         SnapshotBuilder {
             volume: self.volume.clone(),
+            builds_ended: self.builds_ended.clone(),
             // The newest view has all of its history, so pinning it cannot fail. If it did, the
             // export would return an error.
             _pin: view.pin().ok(),
@@ -464,21 +527,53 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
             orders = state.order_count(),
             "installed a snapshot"
         );
+        self.has_snapshot = true;
         self.dirty.clear();
         self.last_checkpoint = (head.next(), TypeConfig::<E>::now());
         self.read_views.replace(head)
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
-        let volume = self.volume.clone();
-        let newest = {
-            let volume = volume.clone();
-            E::blocking(move || store::newest_snapshot(&*volume)).await?
-        };
-        let Some((name, header, bytes)) = newest else { return Ok(None) };
-        let meta = snapshot_meta(&header.raft)?;
-        Ok(Some(Snapshot { meta, snapshot: SnapshotFile::new(volume, name, bytes) }))
+        let (volume, applied) = (self.volume.clone(), self.read_views.applied());
+        let is_purged = self.log.as_ref().is_some_and(|log| log.purged_index().is_some());
+        let is_needed = self.has_snapshot || is_purged;
+        match E::blocking(move || current_snapshot(volume, applied)).await {
+            Ok(Some(snapshot)) => {
+                self.has_snapshot = true;
+                return Ok(Some(snapshot));
+            }
+            Ok(None) if !is_needed => return Ok(None),
+            Ok(None) => {}
+            Err(error @ Error::Io { .. }) if is_needed => {
+                tracing::warn!(%error, "cannot read the snapshot");
+            }
+            Err(error) => return Err(error.into()),
+        }
+        // openraft stops without a snapshot. `node::scrub` rebuilds the file from this state or a
+        // later one.
+        let head = self.read_views.head()?;
+        let (last_log_id, last_membership) = (head.last_applied, head.membership.clone());
+        let meta = SnapshotMeta { last_log_id, last_membership };
+        Ok(Some(Snapshot { meta, snapshot: SnapshotFile::missing(self.volume.clone()) }))
     }
+}
+
+/// The newest snapshot of a volume. At a start, openraft installs one that is newer than the state
+/// and stops if that fails, so such a file is checked completely.
+fn current_snapshot(
+    volume: Arc<dyn Volume>,
+    applied: Option<u64>,
+) -> pygmy_storage::Result<Option<Snapshot>> {
+    let Some((name, header, bytes)) = store::newest_snapshot(&*volume)? else { return Ok(None) };
+    let file = SnapshotFile::new(volume, name, bytes);
+    if header.applied > applied {
+        match snapshot::verify(&mut file.open()?) {
+            Ok(_) => {}
+            Err(error) if error.is_damage() => return Ok(None),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(Some(Snapshot { meta: snapshot_meta(&header.raft)?, snapshot: file }))
 }
 
 /// The metadata of a snapshot, decoded from its header.
@@ -498,6 +593,7 @@ fn is_retried(error: &Error) -> bool {
 pub struct SnapshotBuilder<E> {
     volume: Arc<dyn Volume>,
     view: Arc<View>,
+    builds_ended: Arc<AtomicU64>,
     /// Keeps the history that the view refers to, while checkpoints continue.
     _pin: Option<Pin>,
     _environment: std::marker::PhantomData<fn() -> E>,
@@ -516,11 +612,18 @@ impl<E: Environment> RaftSnapshotBuilder<TypeConfig<E>> for SnapshotBuilder<E> {
                 move || store::build_snapshot(&*volume, &view, &mut E::throttle(SNAPSHOT_THROTTLE));
             E::blocking(build).await
         };
+        self.builds_ended.fetch_add(1, Ordering::Release);
         let (name, bytes) = match built {
-            Err(error) if is_retried(&error) => {
-                tracing::warn!(%error, "the disk is full: no snapshot was built, retrying later");
+            Err(error) if is_retried(&error) || error.is_damage() => {
+                match error.is_damage() {
+                    true => tracing::error!(%error, "no snapshot was built"),
+                    false => tracing::warn!(
+                        %error,
+                        "the disk is full: no snapshot was built, retrying later"
+                    ),
+                }
                 // openraft ignores a snapshot that is not newer than the last one.
-                let none = SnapshotFile::new(volume, String::new(), 0);
+                let none = SnapshotFile::missing(volume);
                 let last_membership = StoredMembership::default();
                 let meta = SnapshotMeta { last_log_id: None, last_membership };
                 return Ok(Snapshot { meta, snapshot: none });

@@ -81,7 +81,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let status = self.status();
         let applied = status.applied_index.unwrap_or(0);
         let snapshot = status.snapshot_index.unwrap_or(0);
-        if self.snapshot_is_due(applied, snapshot) {
+        // A snapshot would copy the damaged history.
+        if self.snapshot_is_due(applied, snapshot) && self.history_damage().is_none() {
             if let Err(error) = self.raft.trigger().snapshot().await {
                 tracing::warn!(%error, "the Raft core stopped before a snapshot");
             }

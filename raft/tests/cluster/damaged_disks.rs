@@ -1,16 +1,19 @@
 //! Lost, damaged and failing disks: the state is rebuilt, or the node stops or refuses to start,
 //! with the reason.
 
-use std::io::ErrorKind;
+use std::{io::ErrorKind, sync::Arc};
 
-use pygmy_raft::node::StartError;
+use pygmy_raft::{member::NodeId, node::StartError, offline_backup};
 use pygmy_storage::{
+    command::{BatchOrder, Command, PlaceOrders},
     engine::Engine,
+    history::packed_chunks,
     key::Key,
-    volume::{MemoryVolume, Volume},
+    snapshot, store,
+    volume::{MemoryVolume, Volume, read_file},
 };
 
-use crate::harness::{Cluster, DEADLINE, Disk, eventually, refused};
+use crate::harness::{Cluster, DEADLINE, Disk, eventually, purchase, refused};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn empty_disk_is_refused_without_join() {
@@ -163,4 +166,189 @@ async fn disk_of_another_member_is_refused() {
     cluster.set_disk(2, Disk::Memory(cluster.memory(1)));
     let error = refused(cluster.try_start(2).await);
     assert!(matches!(error, StartError::OtherNode { .. }), "{error}");
+}
+
+/// The ways to lose a snapshot.
+#[derive(Debug, Clone, Copy)]
+enum SnapshotFault {
+    Middle,
+    Header,
+    Missing,
+}
+
+fn damage_snapshot(volume: &MemoryVolume, fault: SnapshotFault) {
+    let (name, ..) = store::newest_snapshot(volume).unwrap().unwrap();
+    let mut bytes = read_file(volume, &name).unwrap().unwrap();
+    let at = match fault {
+        SnapshotFault::Middle => bytes.len() * 3 / 4,
+        SnapshotFault::Header => 20,
+        SnapshotFault::Missing => return volume.remove_file(&name).unwrap(),
+    };
+    bytes[at] ^= 1;
+    volume.corrupt_file(&name, bytes);
+}
+
+fn has_intact_snapshot(volume: &MemoryVolume) -> bool {
+    let newest = store::newest_snapshot(volume).unwrap();
+    let file = newest.and_then(|(name, ..)| volume.open_file(&name).ok());
+    file.is_some_and(|(mut file, _)| snapshot::verify(&mut file).is_ok())
+}
+
+async fn await_warning(cluster: &Cluster, id: NodeId, text: &str) {
+    eventually(&format!("node {id} warns: {text}"), || async {
+        let status = cluster.ask(id, |node| async move { node.cluster_status().await }).await;
+        status.warnings.iter().any(|warning| warning.contains(text))
+    })
+    .await;
+}
+
+/// Waits until no snapshot is due any more, so that none replaces a damaged one.
+async fn await_last_snapshot(cluster: &Cluster, id: NodeId) {
+    for round in 0.. {
+        let status = cluster.node(id).status();
+        if status.snapshot_index.is_some_and(|index| Some(index + 25) > status.applied_index) {
+            return;
+        }
+        cluster.buy_with_retries(&format!("filler {id} {round}")).await;
+    }
+}
+
+async fn leader_rebuilds_snapshot(fault: SnapshotFault) {
+    let cluster = Cluster::started(3, 100_000).await;
+    let (lagging, bought) = cluster.isolate_until_purge().await;
+    cluster.crash(lagging).await;
+    let leader = cluster.leader().await;
+    await_last_snapshot(&cluster, leader).await;
+    damage_snapshot(&cluster.memory(leader), fault);
+    cluster.heal();
+    cluster.start(lagging).await;
+    await_warning(&cluster, leader, "rebuilds it from its state").await;
+    cluster.all_serve().await;
+    cluster.assert_bought(&bought).await;
+    assert!(has_intact_snapshot(&cluster.memory(leader)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_rebuilds_damaged_snapshot() {
+    leader_rebuilds_snapshot(SnapshotFault::Middle).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_rebuilds_snapshot_with_damaged_header() {
+    leader_rebuilds_snapshot(SnapshotFault::Header).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_rebuilds_missing_snapshot() {
+    leader_rebuilds_snapshot(SnapshotFault::Missing).await;
+}
+
+/// Without checkpoints the snapshot is newer than the stored state, so a start would install it.
+#[tokio::test(flavor = "multi_thread")]
+async fn damaged_snapshot_is_rebuilt_after_start() {
+    let cluster = Cluster::stopped(1).await;
+    cluster.start_all().await;
+    cluster.put_item(100_000).await;
+    cluster.stop(1).await;
+    cluster.adjust(1, |settings| {
+        settings.checkpoint.entries = u64::MAX;
+        settings.checkpoint.interval = DEADLINE * 100;
+    });
+    cluster.start_all().await;
+    let bought = cluster.buy_many("before", 50).await;
+    await_last_snapshot(&cluster, 1).await;
+    cluster.crash(1).await;
+    let volume = cluster.memory(1);
+    damage_snapshot(&volume, SnapshotFault::Middle);
+    cluster.start_all().await;
+    eventually("the snapshot is rebuilt", || async { has_intact_snapshot(&volume) }).await;
+    cluster.assert_bought(&bought).await;
+}
+
+/// A cluster in which order 1, with the key `first`, has left the memory of all nodes.
+async fn with_packed_orders(nodes: u64, snapshot_entries: u64) -> Cluster {
+    let cluster = Cluster::stopped(nodes).await;
+    for id in cluster.ids() {
+        cluster.adjust(id, move |settings| settings.snapshot_entries = snapshot_entries);
+    }
+    cluster.start_all().await;
+    cluster.put_item(100_000).await;
+    assert_eq!(cluster.buy_with_retries("first").await, 1);
+    while cluster.node(1).view().state.order_count() < 5200 {
+        let Command::PlaceOrder(order) = purchase("one of many") else { unreachable!() };
+        let orders = vec![BatchOrder { key: None, order }; 100];
+        // After an election the loop sends another batch.
+        drop(cluster.write(1, None, Command::PlaceOrders(PlaceOrders { orders }), DEADLINE).await);
+    }
+    for id in cluster.ids() {
+        eventually("the first chunk has left memory", || async {
+            packed_chunks(&cluster.node(id).view().state).any(|key| key == Key::Orders(0))
+        })
+        .await;
+    }
+    cluster
+}
+
+fn damage_first_orders(volume: &MemoryVolume) {
+    let engine = volume.engine(&state_engine(volume)).unwrap();
+    engine.corrupt(&Key::Orders(0).encode(0), vec![1; 40]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn scrub_finds_damaged_history_and_restart_rebuilds() {
+    // From a snapshot, and from the log alone.
+    for snapshot_entries in [20, 100_000] {
+        let cluster = with_packed_orders(1, snapshot_entries).await;
+        cluster.stop(1).await;
+        damage_first_orders(&cluster.memory(1));
+        cluster.start_all().await;
+        await_warning(&cluster, 1, "restart node1").await;
+        cluster.buy_many("despite the damage", 30).await;
+        cluster.stop(1).await;
+        cluster.start_all().await;
+        let view = cluster.assert_equal().await;
+        assert_eq!((view.history.damage(), view.order(1).unwrap().unwrap().id), (None, 1));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damaged_history_stays_without_snapshot() {
+    let cluster = with_packed_orders(1, 20).await;
+    eventually("the log is purged", || async { cluster.node(1).status().purged_index > Some(0) })
+        .await;
+    cluster.stop(1).await;
+    damage_first_orders(&cluster.memory(1));
+    damage_snapshot(&cluster.memory(1), SnapshotFault::Missing);
+    for start in ["unmarked", "marked"] {
+        cluster.start_all().await;
+        await_warning(&cluster, 1, "--join").await;
+        cluster.buy_with_retries(start).await;
+        cluster.stop(1).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_with_unreadable_order_transfers_leadership() {
+    let cluster = with_packed_orders(3, 100_000).await;
+    let leader = cluster.leader().await;
+    damage_first_orders(&cluster.memory(leader));
+    assert_eq!(cluster.buy_with_retries("first").await, 1);
+    cluster.buy_with_retries("afterwards").await;
+    cluster.all_serve().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn offline_backup_rebuilds_damaged_history() {
+    for snapshot_entries in [20, 100_000] {
+        let cluster = with_packed_orders(1, snapshot_entries).await;
+        cluster.stop(1).await;
+        let export = |volume: MemoryVolume| {
+            let (volume, mut backup): (Arc<dyn Volume>, _) = (Arc::new(volume), Vec::new());
+            offline_backup::export(&volume, &mut backup).unwrap();
+            snapshot::verify(&mut &backup[..]).unwrap()
+        };
+        let (intact, damaged) = (cluster.memory(1).fork(), cluster.memory(1).fork());
+        damage_first_orders(&damaged);
+        assert_eq!(export(damaged), export(intact));
+    }
 }

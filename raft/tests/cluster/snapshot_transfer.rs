@@ -10,7 +10,7 @@ use pygmy_raft::{
 };
 use pygmy_storage::{codec, level::Level};
 
-use crate::harness::{Cluster, Disk};
+use crate::harness::{Cluster, Disk, eventually};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn restarted_transfer_is_no_disk_fault() {
@@ -35,4 +35,19 @@ async fn restarted_transfer_is_no_disk_fault() {
     // The file is stored, and only then refused for its content.
     let refusal = send(2, true).await.unwrap_err();
     assert!(matches!(refusal, Refusal::Malformed(_)), "{refusal}");
+}
+
+/// Each transfer to the isolated member ends with a lost connection.
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_warns_when_resends_fail() {
+    let cluster = Cluster::started(3, 1000).await;
+    let (lagging, bought) = cluster.isolate_until_purge().await;
+    let leader = cluster.leader_among(&cluster.others(lagging)).await;
+    eventually("the leader warns", || async {
+        let status = cluster.ask(leader, |node| async move { node.cluster_status().await }).await;
+        status.warnings.iter().any(|text| text.contains(&format!("node{lagging} cannot catch up")))
+    })
+    .await;
+    cluster.heal();
+    cluster.assert_bought(&bought).await;
 }
