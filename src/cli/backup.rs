@@ -34,6 +34,10 @@ struct Summary {
     orders: u64,
     items: u64,
     bytes: u64,
+    /// The term of the last entry.
+    term: u64,
+    /// The id of that entry's leader.
+    leader: u64,
 }
 
 pub(super) async fn backup(args: Backup) -> Result<CommandOutput, CommandError> {
@@ -45,9 +49,10 @@ pub(super) async fn backup(args: Backup) -> Result<CommandOutput, CommandError> 
     if args.reading.json {
         return Ok(CommandOutput { note, ..CommandOutput::json(&summary, Exit::Ok) });
     }
-    let Summary { file, index, orders, items, bytes } = summary;
+    let Summary { file, index, orders, items, bytes, term, leader } = summary;
     let text = format!(
-        "{file}: index {index}, {orders} orders, {items} items, {bytes} bytes ({})",
+        "{file}: index {index}, {orders} orders, {items} items, {bytes} bytes ({}), term {term}, \
+         leader {leader}",
         HumanBytes(bytes)
     );
     Ok(CommandOutput { text, note, exit: Exit::Ok })
@@ -146,7 +151,8 @@ async fn read_directory(
         exported.flatten().map_err(|error| cannot("back up", directory, &error))?;
     let mut note = format!(
         "Writes that {member} had not received are missing. If other members are left, back them \
-         up, too, and restore the backup with the highest index."
+         up, too, and restore the backup with the highest term. Among equal terms, choose the \
+         highest leader, and then the highest index. `pygmy backup --check FILE` shows all three."
     );
     if unconfirmed > 0 {
         note += &format!(
@@ -203,5 +209,6 @@ async fn check(file: &Path, name: &Path) -> Result<Summary, CommandError> {
             no(format!("{name} is not a complete backup: {error}; create another one"))
         })?;
     let (index, orders) = (header.applied.unwrap_or(0), header.orders);
-    Ok(Summary { file: name, index, orders, items: header.items, bytes })
+    let (term, leader) = offline_backup::last_leader(&header).unwrap_or_default();
+    Ok(Summary { file: name, index, orders, items: header.items, bytes, term, leader })
 }

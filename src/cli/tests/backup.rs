@@ -107,7 +107,10 @@ async fn backup_replaces_file_only_with_force() {
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
     let said: Value = serde_json::from_str(&ran.out).unwrap();
     let bytes = backup.len();
-    assert_eq!(said, json!({ "file": path, "index": 2, "orders": 1, "items": 1, "bytes": bytes }));
+    let expected = json!({
+        "file": path, "index": 2, "orders": 1, "items": 1, "bytes": bytes, "term": 0, "leader": 0
+    });
+    assert_eq!(said, expected);
     assert_eq!(fs::read(&file).unwrap(), backup);
 }
 
@@ -167,6 +170,17 @@ async fn backup_is_checked_without_store() {
     let ran = pygmy(closed, &["backup", "--check", "/nowhere/x"]).await;
     assert_eq!(ran.exit, Exit::Usage);
     assert!(ran.error.contains("cannot read"), "{}", ran.error);
+}
+
+#[tokio::test]
+async fn backup_shows_term_and_leader() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("store.backup");
+    let last = LogId::new(LeaderId { term: 7, node_id: 3 }, 2);
+    let raft = codec::encode(&(Some(last), StoredMembership::default()));
+    fs::write(&file, backup_at([1_700_000_000_000; 2], &raft)).unwrap();
+    let ran = pygmy("http://127.0.0.1:1", &["backup", "--check", file.to_str().unwrap()]).await;
+    assert!(ran.out.contains("term 7, leader 3"), "{}", ran.out);
 }
 
 /// Restores a backup into a data directory; this needs no store.
