@@ -3,6 +3,8 @@
 
 use std::io;
 
+use rustix::io::Errno;
+
 /// An error of the storage layer.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -112,6 +114,18 @@ impl Error {
         matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::NotFound)
     }
 
+    /// This error of a read, as damage if the disk cannot read a sector. A copy from another place
+    /// helps then, too.
+    #[must_use]
+    pub fn bad_sector_as_damage(self) -> Self {
+        match self {
+            Self::Io { context, source } if Errno::from_io_error(&source) == Some(Errno::IO) => {
+                Self::corrupt(context, source.to_string())
+            }
+            other => other,
+        }
+    }
+
     /// Whether the bytes on disk are damaged, so that a copy from another place would help.
     pub fn is_damage(&self) -> bool {
         match self {
@@ -130,5 +144,16 @@ impl Error {
 impl From<Error> for io::Error {
     fn from(error: Error) -> Self {
         io::Error::other(error)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_bad_sector_is_damage() {
+        let read = |errno: Errno| Error::io("a file", errno.into()).bad_sector_as_damage();
+        assert!(read(Errno::IO).is_damage() && !read(Errno::MFILE).is_damage());
     }
 }

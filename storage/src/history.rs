@@ -152,7 +152,7 @@ impl History {
         let shared = self.batches.read().unwrap_or_else(PoisonError::into_inner);
         let result = read(&*self.engine);
         drop(shared);
-        result.map_err(|error| self.damage.record(error))
+        result.map_err(|error| self.damage.record(error.bad_sector_as_damage()))
     }
 
     /// Like [`read`](Self::read), for a chunk that may have been pruned: `None` then.

@@ -40,8 +40,6 @@ const BYTES_PER_PAUSE: usize = 1 << 20;
 const REBUILD_PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
 /// The same for leadership transfers because of damage, which the next leader may have, too.
 const TRANSFER_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(3600));
-/// The error number of a read from a bad sector, `EIO`.
-const BAD_SECTOR: i32 = 5;
 
 /// The state of a node's checks.
 pub(super) struct Scrub<E: Environment> {
@@ -184,13 +182,10 @@ fn snapshot_fault(
         let input = file.map(|file| ScrubReader { file, bytes: 0, task, throttle });
         input.map(|mut input| snapshot::verify(&mut input)).transpose()
     });
-    match verified {
+    match verified.map_err(Error::bad_sector_as_damage) {
         Ok(Some(_)) => Ok(None),
         Ok(None) => Ok(expected.map(|_| "it is missing, or its header is damaged".to_owned())),
-        Err(Error::Corrupt { what, detail }) => Ok(Some(format!("{what} is damaged: {detail}"))),
-        Err(Error::Io { source, .. }) if source.raw_os_error() == Some(BAD_SECTOR) => {
-            Ok(Some(source.to_string()))
-        }
+        Err(Error::Corrupt { detail, .. }) => Ok(Some(detail)),
         Err(error) => Err(error),
     }
 }
