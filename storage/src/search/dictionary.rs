@@ -22,6 +22,8 @@ impl Numbering {
         for (word, number) in self.0 {
             sorted[to_usize(number)] = words.push(&word);
         }
+        words.text.shrink_to_fit();
+        words.ends.shrink_to_fit();
         (words, sorted)
     }
 }
@@ -135,6 +137,7 @@ impl Rows {
             mapped.values.extend_from_slice(&row);
             mapped.end_row();
         }
+        mapped.shrink_to_fit();
         mapped
     }
 

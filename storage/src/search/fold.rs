@@ -11,6 +11,9 @@ use icu_properties::{
 
 /// Characters of a word that are compared. Limits the size of one title in an index.
 const WORD_CHARS_MAX: usize = 32;
+/// Letters of scripts without spaces that an index stores of a word. Each such letter starts a
+/// word, so whole words would take space in proportion to the square of a title's length.
+const STEM_UNSPACED_MAX: usize = 2;
 /// Characters that join the parts of a word, as in `O'Reilly`, `Wi-Fi` and `U.S.`, and in an ISBN.
 const JOINERS: [char; 7] = ['\'', '`', '\u{2018}', '\u{2019}', '-', '\u{2010}', '.'];
 /// An accent that is often typed as an apostrophe. Its normal form is a space.
@@ -93,6 +96,23 @@ impl QueryWord {
     pub(super) fn begins(&self, word: &str) -> bool {
         self.beginnings().any(|beginning| word.starts_with(beginning))
     }
+
+    /// Whether the stems of a text's words decide that the text has this word.
+    pub(super) fn is_stem(&self) -> bool {
+        self.beginnings().all(|beginning| stem(beginning) == beginning)
+    }
+
+    /// Words that begin a stem of each text with this word.
+    pub(super) fn stems(&self) -> Vec<Self> {
+        let joined = self.joined.as_deref().map(|joined| stem(joined).to_owned());
+        let mut stems = vec![Self { prefix: stem(&self.prefix).to_owned(), joined }];
+        if !self.is_stem() && self.joined.is_none() {
+            // A single letter is part of the stem before it.
+            let inner = inner_words(&self.prefix).filter(|word| word.chars().nth(1).is_some());
+            stems.extend(inner.map(|word| Self { prefix: stem(word).to_owned(), joined: None }));
+        }
+        stems
+    }
 }
 
 /// The words of a query.
@@ -119,22 +139,13 @@ pub(super) fn each_word(text: &str, mut take: impl FnMut(&str)) {
         for run in runs(compound) {
             parts += 1;
             take(beginning(run));
-            if run.is_ascii() {
-                continue;
-            }
-            let mut after_unspaced = false;
-            for (at, letter) in run.char_indices() {
-                let unspaced = is_unspaced(letter);
-                if at > 0 && (unspaced || after_unspaced) {
-                    take(beginning(&run[at..]));
-                }
-                after_unspaced = unspaced;
-            }
+            inner_words(run).for_each(&mut take);
         }
         if parts > 1
             && let Some(joined) = joined(compound)
         {
             take(beginning(&joined));
+            inner_words(&joined).for_each(&mut take);
         }
     }
     for run in runs(text) {
@@ -148,6 +159,31 @@ pub(super) fn each_word(text: &str, mut take: impl FnMut(&str)) {
             }
             after_lowercase = letter.is_lowercase();
         }
+    }
+}
+
+/// The words that start inside a sequence of letters: at each letter of a script without spaces,
+/// and after it.
+fn inner_words(run: &str) -> impl Iterator<Item = &str> {
+    let letters = if run.is_ascii() { "" } else { run };
+    let mut after_unspaced = false;
+    letters.char_indices().filter_map(move |(at, letter)| {
+        let unspaced = is_unspaced(letter);
+        let starts = std::mem::replace(&mut after_unspaced, unspaced) || unspaced;
+        (at > 0 && starts).then(|| beginning(&run[at..]))
+    })
+}
+
+/// The beginning of a word that an index stores: the whole word, or a bigram in scripts without
+/// spaces.
+pub(super) fn stem(word: &str) -> &str {
+    if word.is_ascii() {
+        return word;
+    }
+    let mut unspaced = word.char_indices().filter(|(_, letter)| is_unspaced(*letter));
+    match unspaced.nth(STEM_UNSPACED_MAX - 1) {
+        Some((at, letter)) => &word[..at + letter.len_utf8()],
+        None => word,
     }
 }
 

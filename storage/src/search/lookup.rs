@@ -3,6 +3,7 @@
 use std::{ops::RangeInclusive, sync::Arc};
 
 use super::{
+    fold::QueryWord,
     index::Layer,
     listing::Words,
     segment::{Ordinals, WordRanges},
@@ -18,6 +19,8 @@ const COMMON: usize = 32;
 pub(super) struct Search<'a> {
     pub(super) state: &'a State,
     words: Option<&'a Words>,
+    /// The query, if it is longer than the stems in the segments. They then find too many items.
+    recheck: Option<&'a Words>,
     pub(super) parts: Vec<Part<'a>>,
     /// Items that the index does not cover, sorted.
     uncovered: Vec<ItemId>,
@@ -38,9 +41,11 @@ impl<'a> Search<'a> {
         uncovered: Vec<ItemId>,
     ) -> Self {
         let query = words.map_or(&[][..], Words::as_slice);
+        let recheck = words.filter(|_| !query.iter().all(QueryWord::is_stem));
+        let stems: Vec<QueryWord> = query.iter().flat_map(QueryWord::stems).collect();
         let parts = layers.iter();
-        let parts = parts.map(|layer| Part { layer, ranges: layer.segment.find_words(query) });
-        Self { state, words, parts: parts.collect(), uncovered }
+        let parts = parts.map(|layer| Part { layer, ranges: layer.segment.find_words(&stems) });
+        Self { state, words, recheck, parts: parts.collect(), uncovered }
     }
 
     /// The most items of the segments that can match.
@@ -57,7 +62,13 @@ impl<'a> Search<'a> {
             let ordinal = part.layer.segment.ordinal(item.id)?;
             Some(part.has_all(ordinal))
         });
-        found.unwrap_or(false)
+        found.unwrap_or(false) && self.confirms(item.id)
+    }
+
+    /// Whether an item that the segments have found has the whole words of the query.
+    pub(super) fn confirms(&self, id: ItemId) -> bool {
+        let has = |words: &Words| self.state.items.get(&id).is_some_and(|item| words.are_in(item));
+        self.recheck.is_none_or(has)
     }
 
     /// Whether the segments have the current values of an item.
@@ -82,7 +93,7 @@ impl<'a> Search<'a> {
             .iter()
             .map(|part| {
                 let ids = part.ordinals(range).map(|ordinal| part.layer.segment.id(ordinal));
-                directed(ids.filter(|id| self.covers(*id)), descending)
+                directed(ids.filter(|id| self.covers(*id) && self.confirms(*id)), descending)
             })
             .collect();
         let begin = self.uncovered.partition_point(|id| id < range.start());

@@ -5,7 +5,7 @@ use std::ops::{Range, RangeInclusive};
 use super::{
     bits::Bits,
     dictionary::{Dictionary, Numbering, Rows, to_u32, to_usize},
-    fold::{QueryWord, each_word},
+    fold::{QueryWord, each_word, stem},
 };
 use crate::{catalog::Item, ids::ItemId};
 
@@ -58,7 +58,7 @@ impl Segment {
         for (id, item) in items {
             ids.push(id);
             for text in item.iter().flat_map(|item| [&item.title, &item.topic]) {
-                each_word(text, |word| by_item.values.push(words.number(word)));
+                each_word(text, |word| by_item.values.push(words.number(stem(word))));
             }
             by_item.end_row();
             topic_of.push(item.map_or(DELETED, |item| topics.number(&item.topic)));
@@ -206,4 +206,26 @@ impl Segment {
 /// The number of a topic after a merge.
 fn map_topic(topic: u32, map: &[u32]) -> u32 {
     if topic == DELETED { DELETED } else { map[to_usize(topic)] }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::{Rng, SeedableRng};
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+
+    /// The worst case: hardly any two titles share a pair of letters.
+    #[test]
+    fn unspaced_titles_take_linear_space() {
+        let mut random = ChaCha8Rng::seed_from_u64(1);
+        let mut item = |id| {
+            let title: String =
+                (0..30).map(|_| random.random_range('\u{4e00}'..'\u{5a00}')).collect();
+            Item { id, title: title.into(), ..Item::default() }
+        };
+        let items: Vec<Item> = (0..1000).map(&mut item).collect();
+        let bytes = Segment::of(items.iter().map(|item| (item.id, Some(item)))).bytes();
+        assert!(bytes / items.len() < 700, "{bytes} bytes");
+    }
 }

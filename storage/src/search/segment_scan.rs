@@ -220,10 +220,11 @@ impl<'a> Iterator for SegmentScan<'a> {
             }
             let ordinal = self.next_match()?;
             let Some(item) = live(self.search, self.part, ordinal) else { continue };
-            if self.listing.matches_stock(item) {
+            if !self.listing.matches_stock(item) {
+                self.misses_left = self.misses_left.and_then(|left| left.checked_sub(1));
+            } else if self.search.confirms(item.id) {
                 return Some(item);
             }
-            self.misses_left = self.misses_left.and_then(|left| left.checked_sub(1));
         }
     }
 }

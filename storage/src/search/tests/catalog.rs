@@ -18,7 +18,7 @@ use crate::{
     state::State,
 };
 
-const WORDS: [&str; 24] = [
+const WORDS: [&str; 26] = [
     "Straße",
     "strasse",
     "STRAND",
@@ -42,11 +42,13 @@ const WORDS: [&str; 24] = [
     "4²",
     "東京大学",
     "大学院",
+    "京大",
+    "東京'大学",
     "-",
 ];
 /// The last one has no word.
 const TOPICS: [&str; 5] = ["Misc", "Reisen über Land", "東京", "Études", "-"];
-const QUERIES: [&str; 25] = [
+const QUERIES: [&str; 29] = [
     "s",
     "str",
     "ober stra",
@@ -65,6 +67,10 @@ const QUERIES: [&str; 25] = [
     "reilly",
     "42",
     "大学",
+    "東京大",
+    "京大学院",
+    "東京大学院",
+    "東京'大学",
     "学",
     "東京 s",
     "e e e",
