@@ -1,6 +1,7 @@
 //! Injects planned faults into a cluster.
 
 mod environment;
+mod members;
 mod network;
 mod processes;
 mod rejoin;
@@ -11,7 +12,7 @@ use anyhow::Result;
 use tokio::{
     sync::{Mutex, Semaphore},
     task::JoinSet,
-    time::{Instant, sleep_until},
+    time::{Instant, sleep, sleep_until},
 };
 
 use super::{
@@ -30,6 +31,9 @@ const READY_TIMEOUT: Duration = Duration::from_secs(10);
 /// A fault that starts later than planned by more than this is skipped, unless it is the first of
 /// its kind. Otherwise the last faults would outlast the run.
 const DELAY_MAX: Duration = Duration::from_secs(5);
+
+/// The interval at which a condition is polled.
+const POLL: Duration = Duration::from_millis(50);
 
 /// A fault that has occurred.
 #[derive(Debug, Clone)]
@@ -58,6 +62,8 @@ pub struct Injector {
     busy: RefCell<BTreeSet<usize>>,
     /// Locked while the disks are full, and while a node joins, which needs disk space.
     disk_space: Mutex<()>,
+    /// Locked by a fault that changes a member, or relies on unchanged ones. Taken before `slots`.
+    members: Mutex<()>,
     events: RefCell<Vec<FaultEvent>>,
     problems: RefCell<Vec<String>>,
 }
@@ -73,6 +79,7 @@ impl Injector {
             slots,
             busy: RefCell::default(),
             disk_space: Mutex::default(),
+            members: Mutex::default(),
             events: RefCell::default(),
             problems: RefCell::default(),
         }
@@ -107,18 +114,35 @@ impl Injector {
 
     async fn inject(self: Rc<Self>, at: Instant, fault: PlannedFault) -> Result<()> {
         sleep_until(at).await;
-        if fault.extent == Extent::Environment {
+        if fault.kind.is_environmental() {
             return self.change_environment(&fault).await;
         }
-        let wanted = if fault.extent == Extent::All { minority(self.cluster.len()) } else { 1 };
+        let joins =
+            matches!(fault.kind, FaultKind::FailedSync | FaultKind::OldCopy | FaultKind::NameInUse);
+        let _members = match joins || fault.kind.changes_member() {
+            true => Some(self.members.lock().await),
+            false => None,
+        };
+        let wanted = match fault.extent {
+            Extent::Environment => 0,
+            Extent::One => 1,
+            Extent::All => minority(self.cluster.len()),
+        };
         let wanted = u32::try_from(wanted).expect("a cluster has few nodes");
         // The semaphore is fair, so faults start in the order of the plan.
-        let _slots = Arc::clone(&self.slots).acquire_many_owned(wanted).await?;
+        let _slots = match wanted {
+            0 => None,
+            _ => Some(Arc::clone(&self.slots).acquire_many_owned(wanted).await?),
+        };
         if at.elapsed() > DELAY_MAX && self.has_occurred(fault.kind) {
             return Ok(());
         }
         if fault.kind.stops_all() {
             return self.stop_all(&fault).await;
+        }
+        if fault.extent == Extent::Environment {
+            self.change_running_member(&fault).await;
+            return Ok(());
         }
         let Some(victim) = self.victim(&fault).await else {
             // The fault does not count as injected. A run without an injected fault of a requested
@@ -131,6 +155,9 @@ impl Injector {
             FaultKind::FailedSync => self.fail_syncs(&fault, victim).await?,
             FaultKind::OldCopy => self.restore_old_copy(&fault, victim).await?,
             FaultKind::NameInUse => self.join_as(&fault, victim).await?,
+            FaultKind::Demote => self.demote(&fault, victim).await,
+            FaultKind::Remove => self.remove(&fault, victim).await?,
+            FaultKind::Replace => self.replace(&fault, victim).await?,
             _ => self.interrupt(&fault, victim).await?,
         }
         if fault.await_ready {
@@ -155,15 +182,18 @@ impl Injector {
 
     /// Chooses the node that the fault affects, and marks it as busy.
     async fn victim(&self, fault: &PlannedFault) -> Option<usize> {
-        let (nodes, wanted) = (self.cluster.len(), self.target(fault).await?);
-        let mut busy = self.busy.borrow_mut();
-        // A fault of the leader has no substitute.
+        let (nodes, deadline) = (self.cluster.len(), Instant::now() + LEADER_TIMEOUT);
+        // A fault of the leader has no substitute. It waits until the leader is free.
         let candidates = if fault.of_leader { 1 } else { nodes };
-        let victim = (0..candidates)
-            .map(|step| (wanted + step) % nodes)
-            .find(|node| !busy.contains(node))?;
-        busy.insert(victim);
-        Some(victim)
+        while Instant::now() < deadline {
+            let wanted = self.target(fault).await?;
+            let mut candidates = (0..candidates).map(|step| (wanted + step) % nodes);
+            if let Some(victim) = candidates.find(|node| self.busy.borrow_mut().insert(*node)) {
+                return Some(victim);
+            }
+            sleep(POLL).await;
+        }
+        None
     }
 
     /// Records that a node did not react to a fault as it must.

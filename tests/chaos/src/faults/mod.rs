@@ -2,7 +2,8 @@
 //!
 //! Some faults make members unavailable: at most a minority at a time, unless they affect all
 //! members. The others change the environment: clocks, links, syncs and disks. They overlap with
-//! every other fault, also on three nodes.
+//! every other fault, also on three nodes. So do transfers of leadership and drains. A member that
+//! is demoted, removed or replaced counts as unavailable until it votes again.
 
 pub mod clock;
 pub mod inject;
@@ -57,12 +58,22 @@ pub enum FaultKind {
     OldCopy,
     /// Another node joins under the name of a running one: it must be refused.
     NameInUse,
+    /// Leadership is transferred to another member.
+    Transfer,
+    /// A member is drained, and resumed.
+    Drain,
+    /// A voter is demoted, and promoted again.
+    Demote,
+    /// A member is removed: it must stop, and joins again with an empty directory.
+    Remove,
+    /// SIGKILL of a node, which is replaced by one with an empty directory.
+    Replace,
 }
 
 /// The members that a fault makes unavailable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Extent {
-    /// No member: the fault changes the environment.
+    /// No member: the fault changes the environment, or a member that still votes.
     Environment,
     /// One member.
     One,
@@ -72,7 +83,7 @@ pub enum Extent {
 
 impl FaultKind {
     /// The faults of a run without `--faults`.
-    pub const DEFAULT: [Self; 7] = [
+    pub const DEFAULT: [Self; 12] = [
         Self::Kill,
         Self::KillLeader,
         Self::KillAgain,
@@ -80,6 +91,11 @@ impl FaultKind {
         Self::PauseLeader,
         Self::Stop,
         Self::KillAll,
+        Self::Transfer,
+        Self::Drain,
+        Self::Demote,
+        Self::Remove,
+        Self::Replace,
     ];
 
     /// Whether the fault stops every node, and so the quorum.
@@ -95,6 +111,11 @@ impl FaultKind {
     /// Whether the fault changes the environment of members that continue to work.
     pub fn is_environmental(self) -> bool {
         matches!(self, Self::Clock | Self::SlowLink | Self::SlowSync | Self::DiskFull)
+    }
+
+    /// Whether the fault is an operator's change of a member.
+    pub fn changes_member(self) -> bool {
+        matches!(self, Self::Transfer | Self::Drain | Self::Demote | Self::Remove | Self::Replace)
     }
 
     /// The mechanisms that a cluster needs for these faults.

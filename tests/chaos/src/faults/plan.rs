@@ -2,6 +2,7 @@
 //!
 //! - At most a minority of the nodes is unavailable at a time, except by a fault of all nodes.
 //! - Each kind of environmental fault has its own sequence, which overlaps with all others.
+//! - So have the changes of members. The injector delays a fault that would leave no majority.
 //! - Every requested kind occurs at least once.
 
 use std::{fmt, ops::Range, time::Duration};
@@ -87,9 +88,10 @@ pub fn plan(
         kinds.iter().copied().partition(|kind| kind.is_environmental());
     let mut sequences: Vec<(Vec<FaultKind>, usize)> =
         environmental.into_iter().map(|kind| (vec![kind], 1)).collect();
-    if !others.is_empty() {
-        sequences.push((others, slots));
-    }
+    let (changes, others): (Vec<FaultKind>, Vec<FaultKind>) =
+        others.into_iter().partition(|kind| kind.changes_member());
+    sequences.extend([(others, slots), (changes, 1)]);
+    sequences.retain(|(kinds, _)| !kinds.is_empty());
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let mut faults: Vec<PlannedFault> = Vec::new();
     for (kinds, slots) in sequences {
@@ -171,12 +173,17 @@ impl<'a> Sequence<'a> {
                 FaultKind::OldCopy => Duration::from_secs(6),
                 FaultKind::FailedSync => Duration::from_secs(2),
                 FaultKind::NameInUse => Duration::from_millis(500),
+                // They delay the faults of the other sequence, so they are less frequent.
+                FaultKind::Demote | FaultKind::Remove | FaultKind::Replace => {
+                    Duration::from_secs(4).mul_f64(self.scale)
+                }
                 _ => Duration::ZERO,
             };
         let variant = Variant::choose(kind, self.rng);
         let extent = match variant {
             Variant::Partition(partition) => partition.extent(),
             _ if kind.is_environmental() => Extent::Environment,
+            _ if matches!(kind, FaultKind::Transfer | FaultKind::Drain) => Extent::Environment,
             _ if kind.stops_all() || kind == FaultKind::OldCopy => Extent::All,
             _ => Extent::One,
         };
@@ -201,7 +208,8 @@ impl<'a> Sequence<'a> {
             victim: self.rng.random_range(0..self.nodes),
             of_leader: kind.stops_leader()
                 || variant == Variant::Partition(Partition::IsolatedLeader)
-                || extent == Extent::Environment && self.rng.random_bool(0.6),
+                || (extent == Extent::Environment || kind.changes_member())
+                    && self.rng.random_bool(0.6),
             again_after,
             start_order,
             stagger,
@@ -228,7 +236,11 @@ impl<'a> Sequence<'a> {
             FaultKind::SlowLink | FaultKind::SlowSync | FaultKind::DiskFull => {
                 self.between(0.5, 4.0)
             }
+            FaultKind::Drain | FaultKind::Demote => self.between(0.1, 2.5),
+            FaultKind::Transfer => Duration::ZERO,
             FaultKind::KillAgain
+            | FaultKind::Remove
+            | FaultKind::Replace
             | FaultKind::Stop
             | FaultKind::KillAll
             | FaultKind::RestartAll
@@ -270,8 +282,11 @@ mod tests {
                     assert!(faults.iter().any(|fault| fault.kind == *kind), "{kind}, seed {seed}");
                 }
                 assert!(faults.iter().all(|fault| fault.at + fault.hold <= MINUTE));
-                let of_members: Vec<&PlannedFault> =
-                    faults.iter().filter(|fault| fault.extent != Extent::Environment).collect();
+                let of_members: Vec<&PlannedFault> = faults
+                    .iter()
+                    .filter(|fault| fault.extent != Extent::Environment)
+                    .filter(|fault| !fault.kind.changes_member())
+                    .collect();
                 for fault in &of_members {
                     let overlapping = of_members.iter().filter(|other| {
                         other.at <= fault.at && fault.at < other.at + other.hold && *other != fault
@@ -293,6 +308,15 @@ mod tests {
         let of_members = [FaultKind::Kill, FaultKind::Pause, FaultKind::Partition];
         assert!(overlaps(5, &of_members) && !overlaps(3, &of_members));
         assert!(overlaps(3, &[FaultKind::Kill, FaultKind::Clock]));
+        assert!(overlaps(3, &[FaultKind::Kill, FaultKind::Drain]));
+    }
+
+    /// A run of 15 s has 10.5 s for faults.
+    #[test]
+    fn default_faults_fit_into_short_run() {
+        for seed in 0..20_000 {
+            plan(seed, 3, Duration::from_millis(10_500), &FaultKind::DEFAULT).unwrap();
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use anyhow::Result;
 use tokio::time::{Duration, Instant, sleep};
 
-use super::{Injector, LEADER_TIMEOUT};
+use super::{Injector, LEADER_TIMEOUT, POLL};
 use crate::faults::plan::PlannedFault;
 
 /// The timeout for a node to be ready, and again for it to become a voter.
@@ -13,8 +13,6 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(30);
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The least number of entries that an older copy lacks.
 const ENTRIES_LOST: u64 = 100;
-/// The interval at which a condition is polled.
-const POLL: Duration = Duration::from_millis(50);
 
 impl Injector {
     /// Fails the syncs of a node. It must stop, because the contents of its disk are unknown.
@@ -127,7 +125,7 @@ impl Injector {
     }
 
     /// Starts a node with an empty directory, and waits until it is a voter.
-    async fn join_again(&self, index: usize) -> Result<()> {
+    pub(super) async fn join_again(&self, index: usize) -> Result<()> {
         self.cluster.empty(index)?;
         self.cluster.node(index).start_with(&["--join"])?;
         let joined = async {
