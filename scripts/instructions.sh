@@ -2,7 +2,8 @@
 # Counts the instructions of frequent operations: apply of an order and of a batch, an append to the
 # log, a lookup. It detects small regressions that add up over many changes.
 #
-#   scripts/instructions.sh check    fails if a count is more than 10 % above the recorded one
+#   scripts/instructions.sh check    fails if a count is more than 10 % above the recorded one, or
+#                                    if the work of a command grows with the size of the store
 #   scripts/instructions.sh record   writes the counts to tests/instructions/recorded.toml
 #
 # Needs valgrind. Each count is the difference between a longer and a shorter run, which removes the
@@ -14,6 +15,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly RECORDED=tests/instructions/recorded.toml
 readonly ALLOWED_PERCENT=10
+# The most instructions of an entry at a hundred times the state, as a multiple of those at the
+# small one. Trees become deeper; a scan over the records costs far more.
+readonly SCALING_FACTOR_MAX=4
 # Name of the case, rounds of the shorter run, rounds of the longer run.
 readonly CASES=(buy:1024:3072 batch:64:192 append:64:320 lookup:1024:4096)
 
@@ -44,6 +48,33 @@ count() {
     echo $(((longer - shorter) / ($3 - $2)))
 }
 
+# Prints the instructions of each command at both sizes of the state. Fails if they differ too much.
+# The program is stripped, so a function of the C library marks the counted parts.
+check_scaling() {
+    local directory names counts case small large verdict failed=0
+    directory=$(mktemp -d)
+    valgrind --tool=callgrind --dump-before='*getppid*' --combine-dumps=yes --dump-line=no \
+        --callgrind-out-file="$directory/counts" "$program" scaling \
+        >"$directory/names" 2>"$directory/log" ||
+        fail "scaling failed under valgrind:" "$(cat "$directory/log" && rm -r "$directory")"
+    mapfile -t names <"$directory/names"
+    # Every second part is the set-up of a case.
+    mapfile -t counts < <(sed -n 's/^totals: //p' "$directory/counts" | sed -n '2~2p')
+    rm -r "$directory"
+    ((${#names[@]} > 0 && ${#counts[@]} == 2 * ${#names[@]})) ||
+        fail "valgrind wrote ${#counts[@]} counts for ${#names[@]} cases of scaling"
+    for case in "${!names[@]}"; do
+        small=${counts[2 * case]} large=${counts[2 * case + 1]} verdict=ok
+        if ((large > small * SCALING_FACTOR_MAX)); then
+            verdict="grows with the store"
+            failed=1
+        fi
+        printf '%-32s %8d instructions, at 100 times the state %8d: %s\n' \
+            "${names[case]}" "$small" "$large" "$verdict"
+    done
+    ((!failed)) || fail "The work of an entry must follow what it changes: remove the scan."
+}
+
 recorded() { sed -n "s/^$1 = \([0-9]\+\)\$/\1/p" "$RECORDED"; }
 
 [[ "${1:-}" == check || "${1:-}" == record ]] || fail "usage: $0 check|record"
@@ -54,6 +85,8 @@ command -v valgrind >/dev/null || fail "valgrind is missing: apt-get install val
 cargo build --release --package pygmy --package pygmy-instructions --bins
 program="${CARGO_TARGET_DIR:-target}/release/pygmy-instructions"
 compiler=$(rustc --version)
+
+[[ "$1" == record ]] || check_scaling
 
 lines=()
 worse=0

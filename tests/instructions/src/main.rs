@@ -1,5 +1,5 @@
 //! Runs one case of the instruction counts: `instructions CASE ROUNDS`. `scripts/instructions.sh`
-//! runs it under valgrind.
+//! runs it under valgrind. `instructions scaling` runs the cases of [`scaling`].
 //!
 //! Instruction counts do not depend on the load of the machine, as times do. The set-up of a case
 //! is the same for any number of rounds, so the difference between two runs is the cost of the
@@ -7,6 +7,8 @@
 //! program.
 
 #![allow(clippy::unwrap_used)]
+
+mod scaling;
 
 use std::{hint::black_box, process::ExitCode, sync::Arc};
 
@@ -39,8 +41,10 @@ fn main() -> ExitCode {
         (Some("batch"), Some(rounds)) => batch(rounds),
         (Some("append"), Some(rounds)) => append(rounds),
         (Some("lookup"), Some(rounds)) => lookup(rounds),
+        (Some("scaling"), None) => scaling::run(),
         _ => {
             eprintln!("usage: instructions buy|batch|append|lookup ROUNDS (at most {ROUNDS_MAX})");
+            eprintln!("       instructions scaling");
             return ExitCode::from(2);
         }
     }

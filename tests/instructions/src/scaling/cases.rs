@@ -1,0 +1,207 @@
+//! The cases of each command. Both states have the records that they name.
+
+use pygmy_storage::{
+    catalog::StockReason,
+    command::{
+        AbsentFields, BatchOrder, CancelOrder, ChangeStock, Command, ConfirmCharged, CreateItem,
+        DeleteItem, ImportStock, KeyClaim, PatchItem, PlaceOrderOfBatch, PlaceOrders, Policy,
+        Precondition, PutItem, PutItems, PutItemsRow, ReturnUnits, StockChange,
+    },
+    currency::Currency,
+    erasure::PersonalFields,
+    level::Level,
+    query::View,
+    refunds::Sold,
+    tokens::{TokenChange, TokenHash},
+};
+
+use super::{
+    Case,
+    fixture::{NOW_MS, TTL_MS, label, order, put, reprice, reserve, sku},
+};
+
+/// The number of a placed order and a held reservation, and of their item.
+const OPEN: u64 = 51;
+/// The number of a cancelled order and a released reservation, and of their item.
+const ENDED: u64 = 50;
+/// A number that no record has, and more units than any item has.
+const UNKNOWN: u64 = 1 << 40;
+
+/// Lists the cases by command. It does not compile while a command is missing.
+macro_rules! by_command {
+    ($($variant:ident => [$($case:expr),+ $(,)?],)*) => {{
+        let name_of = |command: &Command| match command {
+            $(Command::$variant { .. } => stringify!($variant),)*
+        };
+        let all = vec![$($((stringify!($variant), $case),)+)*];
+        for (name, case) in &all {
+            assert_eq!(*name, name_of(&case.entry.command));
+        }
+        all
+    }};
+}
+
+fn accepted(name: &'static str, command: Command) -> Case {
+    Case::new(name, false, command)
+}
+
+fn refused(name: &'static str, command: Command) -> Case {
+    Case::new(name, true, command)
+}
+
+/// All cases, each with the name of its command. A command without a refused case has no refusal
+/// of its own.
+pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
+    use Command as C;
+    let buy = |quantity| C::PlaceOrder(order(OPEN, quantity));
+    let policy_if = |version| C::SetPolicyIf { version, policy: Policy::default() };
+    let low_limits = Policy { key_limit: 1, reservation_history: 1, ..Policy::default() };
+    let taken = || Some(sku(1));
+    let take_sku = PatchItem { sku: Some(taken()), ..reprice(OPEN, 5) };
+    let extend = |id| C::ExtendReservation { id, ttl_ms: 2 * TTL_MS };
+    let delete = |id| C::DeleteItem(DeleteItem { id, precondition: Precondition::None });
+    let fields = PersonalFields { customer: true, reference: true, metadata: true };
+    let (erase, _) = view.plan_erasure(&format!("customer {OPEN}"), fields, None).unwrap();
+    let revoke = || C::ChangeToken(TokenChange::Revoke("shop".to_owned()));
+    by_command! {
+        PlaceOrder => [
+            accepted("placed", buy(1)),
+            accepted("replayed", buy(1)).with_key_of(buy(1)),
+            refused("key-reused", buy(1)).with_key_of(buy(2)),
+            refused("out-of-stock", buy(UNKNOWN)),
+            refused("unknown-item", C::PlaceOrder(order(UNKNOWN, 1))),
+            refused("maintenance", buy(1)).after(C::SetMaintenance(true)),
+        ],
+        PlaceOrders => [accepted("placed", batch(1)), refused("out-of-stock", batch(UNKNOWN))],
+        PlaceOrderOfBatch => [
+            accepted("placed", of_batch(1)),
+            refused("out-of-stock", of_batch(UNKNOWN)),
+        ],
+        PutItem => [
+            accepted("created", C::PutItem(put(UNKNOWN))),
+            accepted("replaced", C::PutItem(PutItem { topic: "New".to_owned(), ..put(ENDED) })),
+            refused("sku-taken", C::PutItem(PutItem { sku: taken(), ..put(UNKNOWN) })),
+        ],
+        CreateItem => [
+            accepted("created", C::CreateItem(CreateItem::default())),
+            refused("sku-taken", C::CreateItem(CreateItem { sku: taken(), ..Default::default() })),
+        ],
+        PatchItem => [
+            accepted("changed", C::PatchItem(reprice(OPEN, 5))),
+            refused("unknown-item", C::PatchItem(reprice(UNKNOWN, 5))),
+            refused("sku-taken", C::PatchItem(take_sku)),
+        ],
+        DeleteItem => [accepted("deleted", delete(ENDED)), refused("reserved", delete(OPEN))],
+        PutItems => [
+            accepted("created", import(UNKNOWN, false)),
+            accepted("changed", import(OPEN, true)),
+            refused("unknown-sku", import(UNKNOWN, true)),
+        ],
+        ChangeStock => [
+            accepted("received", change_stock(OPEN, StockChange::Delta(5))),
+            accepted("counted", change_stock(OPEN, StockChange::Set(0))),
+            refused("too-low", change_stock(OPEN, StockChange::Delta(-5_000))),
+        ],
+        Restock => [
+            accepted("none", C::Restock),
+            accepted("one", C::Restock).after(change_stock(ENDED, StockChange::Set(0))),
+        ],
+        CancelOrder => [
+            accepted("cancelled", cancel(view, OPEN)),
+            refused("cancelled-before", cancel(view, ENDED)),
+        ],
+        AmendOrder => [
+            accepted("labelled", label(OPEN, "shipped")),
+            refused("unknown-order", label(UNKNOWN, "shipped")),
+        ],
+        ReturnUnits => [
+            accepted("returned", give_back(view, 1)),
+            refused("too-many", give_back(view, UNKNOWN)),
+        ],
+        Erase => [accepted("erased", C::Erase(erase))],
+        Reserve => [
+            accepted("held", reserve(OPEN, 1, TTL_MS)),
+            refused("out-of-stock", reserve(OPEN, UNKNOWN, TTL_MS)),
+        ],
+        ConfirmReservation => [
+            accepted("sold", C::ConfirmReservation { id: OPEN }),
+            refused("ended", C::ConfirmReservation { id: ENDED }),
+        ],
+        ConfirmCharged => [accepted("sold", confirm(None)), refused("total", confirm(Some(1)))],
+        ReleaseReservation => [
+            accepted("released", C::ReleaseReservation { id: OPEN }),
+            refused("ended", C::ReleaseReservation { id: ENDED }),
+        ],
+        ExtendReservation => [accepted("extended", extend(OPEN)), refused("ended", extend(ENDED))],
+        Tick => [accepted("idle", C::Tick), accepted("expiry", C::Tick).at(NOW_MS + TTL_MS / 2)],
+        SetPolicy => [
+            accepted("set", C::SetPolicy(Policy::default())),
+            accepted("pruning", C::SetPolicy(low_limits)),
+        ],
+        SetPolicyIf => [
+            accepted("set", policy_if(view.state.policy_index().unwrap())),
+            refused("version", policy_if(UNKNOWN)),
+        ],
+        SetCurrency => [accepted("set", C::SetCurrency(Currency::parse("EUR")))],
+        SetMaintenance => [accepted("set", C::SetMaintenance(true))],
+        ChangeToken => [
+            accepted("created", create_token()),
+            accepted("revoked", revoke()).after(create_token()),
+            refused("missing", revoke()),
+        ],
+        RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
+        ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],
+    }
+}
+
+fn batch(quantity: u64) -> Command {
+    let orders = [ENDED, OPEN].map(|item| {
+        let order = order(item, quantity);
+        let key = KeyClaim::new(&sku(item), &Command::PlaceOrder(order.clone()));
+        BatchOrder { key: Some(key), order }
+    });
+    Command::PlaceOrders(PlaceOrders { orders: orders.into() })
+}
+
+fn of_batch(quantity: u64) -> Command {
+    let batch = KeyClaim::new("batch", &batch(quantity));
+    Command::PlaceOrderOfBatch(PlaceOrderOfBatch { batch, order: order(OPEN, quantity) })
+}
+
+/// An import of the SKUs of three items, from `first` on. A price list cannot create items.
+fn import(first: u64, is_price_list: bool) -> Command {
+    let absent = AbsentFields { title: is_price_list, topic: is_price_list, price: false };
+    let row = |item| PutItemsRow {
+        sku: Some(sku(item)),
+        by_sku: true,
+        price_cents: 5,
+        absent,
+        ..PutItemsRow::default()
+    };
+    let rows = (first..first + 3).map(row).collect();
+    Command::PutItems(PutItems { rows, stock: ImportStock::Set })
+}
+
+fn change_stock(item: u64, change: StockChange) -> Command {
+    let (reason, precondition) = (StockReason::Count, Precondition::None);
+    Command::ChangeStock(ChangeStock { item, change, reason, reference: None, precondition })
+}
+
+fn cancel(view: &View, id: u64) -> Command {
+    Command::CancelOrder(CancelOrder::of(&view.order(id).unwrap().unwrap(), None))
+}
+
+fn give_back(view: &View, units: u64) -> Command {
+    let sold = Sold::of(&view.order(OPEN).unwrap().unwrap());
+    let lines = vec![(OPEN, units)];
+    Command::ReturnUnits(ReturnUnits { order: OPEN, lines, sold, ..ReturnUnits::default() })
+}
+
+fn confirm(expected_total_cents: Option<u64>) -> Command {
+    Command::ConfirmCharged(ConfirmCharged { id: OPEN, expected_total_cents, ..Default::default() })
+}
+
+fn create_token() -> Command {
+    let (name, hash) = ("shop".to_owned(), TokenHash::of("secret"));
+    Command::ChangeToken(TokenChange::Create { name, scopes: Vec::new(), hash })
+}
