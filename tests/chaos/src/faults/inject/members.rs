@@ -3,7 +3,7 @@
 //! The cluster may refuse a change while another fault lasts, so each one is retried. A change that
 //! is never accepted does not count as injected. The change that undoes it must be accepted.
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 use pygmy_client::api::{self, MemberAction, MemberChange};
 use tokio::time::{Duration, Instant, sleep};
 
@@ -99,6 +99,14 @@ impl Injector {
         self.join_again(victim).await?;
         self.record(fault, vec![victim], start);
         Ok(())
+    }
+
+    /// Waits until the promotion of a voter is committed. The status shows a voter before that,
+    /// when the loss of another disk could still leave the former voters without a majority.
+    pub(super) async fn await_committed_vote(&self, node: usize) -> Result<()> {
+        // Changes nothing, but is not confirmed while another change is pending.
+        let promotion = MemberChange::new(MemberAction::Promote, self.cluster.name(node));
+        self.change(&promotion).await.map_err(|reply| anyhow!(reply))
     }
 
     /// Makes a change and undoes it after a time. Returns whether the change was confirmed.

@@ -130,7 +130,8 @@ impl Injector {
         self.cluster.node(index).start_with(&["--join"])?;
         let joined = async {
             self.cluster.await_ready(index, JOIN_TIMEOUT).await?;
-            self.cluster.await_voters(JOIN_TIMEOUT).await
+            self.cluster.await_voters(JOIN_TIMEOUT).await?;
+            self.await_committed_vote(index).await
         };
         if let Err(error) = joined.await {
             self.problem(index, &format!("it does not return with --join: {error:#}"));
