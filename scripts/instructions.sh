@@ -17,7 +17,7 @@ readonly RECORDED=tests/instructions/recorded.toml
 readonly ALLOWED_PERCENT=10
 # The most instructions of an entry at a hundred times the state, as a multiple of those at the
 # small one. Trees become deeper; a scan over the records costs far more.
-readonly SCALING_FACTOR_MAX=4
+readonly SCALING_FACTOR_MAX=3
 # Name of the case, rounds of the shorter run, rounds of the longer run.
 readonly CASES=(buy:1024:3072 batch:64:192 append:64:320 lookup:1024:4096)
 
