@@ -22,7 +22,7 @@ IMAGE ?= localhost/pygmy
 .PHONY: help build package test verify fix chaos sim fuzz power-cut bench endurance followers \
 	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
-	image image-check guide-check
+	image image-check guide-check msrv-check
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -38,6 +38,7 @@ help:
 	@echo "make test                               run all tests"
 	@echo "make verify                             check format, lints, documents and tests; edits nothing"
 	@echo "make fix                                format, and apply the suggestions of the lints"
+	@echo "make msrv-check                         compile with the oldest supported Rust"
 	@echo "make instructions                       count instructions with valgrind and compare them"
 	@echo "make instructions-record                record the instruction counts"
 	@echo "make openapi-check                      test the REST interface against its OpenAPI document"
@@ -83,6 +84,9 @@ verify:
 fix:
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
+
+msrv-check:
+	scripts/msrv-check.sh
 
 chaos:
 	tests/chaos.sh $(ARGS)
