@@ -16,11 +16,12 @@ use tokio::{net::TcpStream, time::timeout};
 use tokio_rustls::TlsConnector;
 use tower::{BoxError, Service};
 
+use super::resolver::NameService;
 use crate::{client::tls::server_name, tls::Tls};
 
 #[derive(Clone)]
 pub(super) struct Connector {
-    pub(super) tcp: HttpConnector,
+    pub(super) tcp: HttpConnector<NameService>,
     pub(super) tls: Option<Arc<Tls>>,
     pub(super) handshake_timeout: Duration,
 }

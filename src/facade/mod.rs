@@ -27,6 +27,7 @@ mod read;
 mod read_index;
 mod read_retry;
 mod replica;
+mod resolver;
 mod route;
 mod settings;
 mod upstream;
@@ -126,9 +127,15 @@ impl Facade {
         let body_budget = settings.body_budget.max(longest_bodies);
         let via = format!("1.1 pygmy-facade-{:016x}", rand::random::<u64>());
         let (read_index, pending_reads) = ReadIndex::new();
+        let names = resolver::NameService::default();
         let core = Arc::new(Core {
-            client: upstream::client(settings.connect_timeout, settings.max_in_flight, tls.clone()),
-            stream_client: upstream::stream_client(settings.connect_timeout, tls),
+            client: upstream::client(
+                settings.connect_timeout,
+                settings.max_in_flight,
+                tls.clone(),
+                names.clone(),
+            ),
+            stream_client: upstream::stream_client(settings.connect_timeout, tls, names),
             members: Members::new(&settings.seeds, backoff),
             cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
             cache_hits: AtomicU64::new(0),

@@ -21,7 +21,7 @@ use hyper_util::{
 };
 use serde::Deserialize;
 
-use super::{connector::Connector, replica::InFlight};
+use super::{connector::Connector, replica::InFlight, resolver::NameService};
 use crate::{
     api::{WriteOutcome, header},
     http::{event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody},
@@ -110,8 +110,9 @@ pub(super) fn client(
     connect_timeout: Duration,
     idle_max: usize,
     tls: Option<Arc<Tls>>,
+    names: NameService,
 ) -> HttpClient {
-    let mut connector = HttpConnector::new();
+    let mut connector = HttpConnector::new_with_resolver(names);
     connector.set_connect_timeout(Some(connect_timeout));
     connector.set_nodelay(true);
     let connector = Connector { tcp: connector, tls, handshake_timeout: connect_timeout };
@@ -131,8 +132,12 @@ const STREAM_SILENCE_MAX: Duration = Duration::from_secs(15);
 
 /// Opens a connection for each request: a streamed body cannot be sent again after a pooled
 /// connection turned out to be closed.
-pub(super) fn stream_client(connect_timeout: Duration, tls: Option<Arc<Tls>>) -> StreamClient {
-    let mut connector = HttpConnector::new();
+pub(super) fn stream_client(
+    connect_timeout: Duration,
+    tls: Option<Arc<Tls>>,
+    names: NameService,
+) -> StreamClient {
+    let mut connector = HttpConnector::new_with_resolver(names);
     connector.set_connect_timeout(Some(connect_timeout));
     connector.set_nodelay(true);
     // The whole request has no deadline: keepalive probes detect an unreachable member.

@@ -36,6 +36,7 @@ mod several_addresses;
 mod shop_month;
 mod signals;
 mod single_node;
+mod slow_dns;
 mod tls;
 mod tokens;
 mod traces;

@@ -6,6 +6,7 @@ use std::{
     fs,
     path::{Path, PathBuf},
     process::ExitStatus,
+    time::Duration,
 };
 
 use jiff::Timestamp;
@@ -274,6 +275,28 @@ impl Cluster {
             .collect();
         for name in self.process_names() {
             self.preloads.entry(name).or_default().set_ports(&pairs);
+        }
+    }
+
+    /// Makes the processes address each member by a host name, whose lookup takes this time. The
+    /// listeners and the test keep their IP addresses.
+    pub(crate) fn use_host_names(&mut self, lookup: Duration) {
+        for process in self.process_names() {
+            let mut text = String::new();
+            for line in fs::read_to_string(self.config(&process)).unwrap().lines() {
+                let mut line = line.to_owned();
+                for Member { name, api, peer, .. } in &self.members {
+                    for address in [api, peer].map(|address| format!("\"{address}\"")) {
+                        if !line.starts_with("listen") {
+                            let named = address.replace("127.0.0.1", &format!("{name}.test"));
+                            line = line.replace(&address, &named);
+                        }
+                    }
+                }
+                writeln!(text, "{line}").unwrap();
+            }
+            fs::write(self.config(&process), text).unwrap();
+            self.preloads.entry(process).or_default().set_lookup_time(lookup);
         }
     }
 

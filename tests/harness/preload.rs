@@ -9,11 +9,12 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
     sync::OnceLock,
+    time::Duration,
 };
 
 use super::clock::Clock;
 
-const SOURCES: [&str; 2] = ["clock.c", "ports.c"];
+const SOURCES: [&str; 3] = ["clock.c", "dns.c", "ports.c"];
 
 /// The replaced functions of one process. Empty by default.
 #[derive(Debug, Clone, Default)]
@@ -29,6 +30,11 @@ impl Preload {
     pub(crate) fn set_ports(&mut self, pairs: &[(u16, u16)]) {
         let pairs: Vec<_> = pairs.iter().map(|(from, to)| format!("{from}={to}")).collect();
         self.0.insert("TEST_PORTS", pairs.join(",").into());
+    }
+
+    /// Resolves each name in the domain `test` to 127.0.0.1, after this time.
+    pub(crate) fn set_lookup_time(&mut self, time: Duration) {
+        self.0.insert("TEST_DNS_MS", time.as_millis().to_string().into());
     }
 
     /// Sets another variable of the environment.

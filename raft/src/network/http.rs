@@ -4,6 +4,11 @@
 //! [`link`](super::link)), because an HTTP request and response for every call cost more than the
 //! calls themselves.
 
+mod backoff;
+mod resolver;
+#[cfg(test)]
+mod tests;
+
 use std::{
     collections::HashMap,
     io::ErrorKind,
@@ -18,12 +23,14 @@ use axum::http::{
 use pygmy_storage::codec;
 use tokio::{net::TcpStream, time::Instant};
 
+use self::backoff::Failure;
+pub use self::resolver::Resolver;
 use super::{
     CallError, Refusal, Transport,
     link::{Answer, Link, Writes},
     wire::BODY_BYTES_MAX,
 };
-use crate::credentials::CallHeader;
+use crate::{credentials::CallHeader, member::NodeId};
 
 pub(super) const PATH: &str = "/peer";
 pub(super) const CLUSTER: &str = "pygmy-cluster";
@@ -34,7 +41,8 @@ pub(super) const PROOF: &str = "pygmy-proof";
 pub(super) const LEVEL: &str = "pygmy-level";
 /// The protocol that the connection is upgraded to.
 pub(super) const PROTOCOL: &str = "pygmy-peer/1";
-/// The timeouts for opening a connection and for the reply to the upgrade.
+/// The timeouts for opening a connection and for the reply to the upgrade. They do not include the
+/// DNS lookup.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 const UPGRADE_TIMEOUT: Duration = Duration::from_secs(2);
 /// A connection is closed when no call on it was answered for this long. A single late answer does
@@ -65,8 +73,13 @@ pub trait PeerTls: std::fmt::Debug + Send + Sync {
 pub struct HttpTransport {
     client: reqwest::Client,
     tls: Option<Arc<dyn PeerTls>>,
-    links: Arc<Mutex<HashMap<(String, Lane), Slot>>>,
+    resolver: Resolver,
+    links: Arc<Mutex<HashMap<Route, Slot>>>,
 }
+
+/// The address, the expected member and the lane of a connection. While a member is replaced, the
+/// old and the new one have the same address.
+type Route = (String, NodeId, Lane);
 
 /// The connections to a peer, by the size of their calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -76,7 +89,34 @@ enum Lane {
 }
 
 /// The slot of a connection. A task holds the lock while it connects; the others wait for it.
-type Slot = Arc<tokio::sync::Mutex<Option<Arc<Connection>>>>;
+type Slot = Arc<tokio::sync::Mutex<SlotState>>;
+
+/// The result of the last attempt to connect.
+#[derive(Debug, Default)]
+enum SlotState {
+    #[default]
+    Unused,
+    Connected(Arc<Connection>),
+    Failed(Failure),
+}
+
+impl SlotState {
+    /// Whether a new slot would behave differently.
+    fn is_needed(&self) -> bool {
+        match self {
+            Self::Unused => false,
+            Self::Connected(connection) => connection.link.is_open(),
+            Self::Failed(failure) => !failure.is_expired(),
+        }
+    }
+
+    fn failure(&self) -> Option<&Failure> {
+        match self {
+            Self::Failed(failure) => Some(failure),
+            Self::Unused | Self::Connected(_) => None,
+        }
+    }
+}
 
 /// A connection to a peer.
 #[derive(Debug)]
@@ -104,9 +144,13 @@ impl Connection {
 impl HttpTransport {
     /// Errors: the HTTP client could not be set up.
     pub fn new() -> Result<Self, reqwest::Error> {
+        Self::with_resolver(Resolver::default())
+    }
+
+    fn with_resolver(resolver: Resolver) -> Result<Self, reqwest::Error> {
         // Without a list, reqwest loads the authorities of the system, and fails if it has none.
-        let client = Self::client_builder().tls_certs_only([]).build()?;
-        Ok(Self { client, tls: None, links: Arc::default() })
+        let client = Self::client_builder(&resolver).tls_certs_only([]).build()?;
+        Ok(Self { client, tls: None, resolver, links: Arc::default() })
     }
 
     /// Uses TLS for all connections, if it is given.
@@ -115,9 +159,10 @@ impl HttpTransport {
         Self { tls: tls.map(|tls| tls as _), ..self }
     }
 
-    fn client_builder() -> reqwest::ClientBuilder {
+    fn client_builder(resolver: &Resolver) -> reqwest::ClientBuilder {
         reqwest::Client::builder()
             .no_proxy()
+            .dns_resolver(resolver.clone())
             .connect_timeout(CONNECT_TIMEOUT)
             .pool_max_idle_per_host(0)
             .tcp_nodelay(true)
@@ -137,34 +182,76 @@ impl HttpTransport {
         header: &CallHeader,
         lane: Lane,
     ) -> Result<Arc<Connection>, CallError> {
-        let slot = {
-            let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
-            links.entry((address.to_owned(), lane)).or_default().clone()
-        };
-        let mut slot = slot.lock_owned().await;
-        if let Some(known) = &*slot
+        let mut slot = self.slot((address.to_owned(), header.target, lane)).lock_owned().await;
+        if let SlotState::Connected(known) = &*slot
             && known.header == *header
             && known.link.is_open()
         {
             return Ok(known.clone());
         }
+        if let Some(error) = slot.failure().and_then(|failure| failure.repeat(header)) {
+            return Err(error);
+        }
         // In a separate task, because over a long distance connecting takes longer than the timeout
         // of a heartbeat, and the next call needs the connection, too.
         let (transport, address, header) = (self.clone(), address.to_owned(), header.clone());
-        let unreachable = |detail: &str| CallError::Unreachable {
-            address: address.clone(),
-            detail: detail.to_owned(),
-        };
-        let ended = unreachable("the attempt to connect was aborted");
-        let late = unreachable("it accepted the connection and did not answer");
+        let ended = unreachable(&address, "the attempt to connect was aborted");
         let connecting = tokio::spawn(async move {
-            let connect = transport.connect(&address, &header);
-            let link = tokio::time::timeout(UPGRADE_TIMEOUT, connect).await.unwrap_or(Err(late))?;
-            let connection = Arc::new(Connection { header, link, unanswered: Mutex::default() });
-            *slot = Some(connection.clone());
-            Ok(connection)
+            match transport.resolve_and_connect(&address, &header).await {
+                Ok(link) => {
+                    let unanswered = Mutex::default();
+                    let connection = Arc::new(Connection { header, link, unanswered });
+                    *slot = SlotState::Connected(connection.clone());
+                    Ok(connection)
+                }
+                Err(error) => {
+                    *slot = SlotState::Failed(Failure::new(header, error.clone(), slot.failure()));
+                    Err(error)
+                }
+            }
         });
         connecting.await.unwrap_or(Err(ended))
+    }
+
+    /// The slot of a route. A new one evicts the unused ones, such as those of removed members.
+    fn slot(&self, route: Route) -> Slot {
+        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(slot) = links.get(&route) {
+            return slot.clone();
+        }
+        links.retain(|_, slot| {
+            Arc::strong_count(slot) > 1 || slot.try_lock().is_ok_and(|state| state.is_needed())
+        });
+        links.entry(route).or_default().clone()
+    }
+
+    async fn resolve_and_connect(
+        &self,
+        address: &str,
+        header: &CallHeader,
+    ) -> Result<Link, CallError> {
+        // From here on, the client gets the addresses without waiting.
+        let resolved = self.resolver.resolve_address(address).await;
+        resolved.map_err(|error| unreachable(address, error.to_string()))?;
+        let connected = tokio::time::timeout(UPGRADE_TIMEOUT, self.connect(address, header)).await;
+        connected
+            .map_err(|_| unreachable(address, "it accepted the connection and did not answer"))?
+    }
+
+    /// Opens a TCP connection and closes it. Returns its round trip and whether it was refused;
+    /// `None` without an answer. A first lookup that takes too long continues for the next probe.
+    async fn probe(&self, address: &str) -> Option<(Duration, bool)> {
+        let resolved =
+            tokio::time::timeout(CONNECT_TIMEOUT, self.resolver.resolve_address(address));
+        let addresses = resolved.await.ok()?.ok()?;
+        let began = Instant::now();
+        match tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(&*addresses)).await.ok()? {
+            Ok(_) => Some((began.elapsed(), false)),
+            Err(error) if error.kind() == ErrorKind::ConnectionRefused => {
+                Some((began.elapsed(), true))
+            }
+            Err(_) => None,
+        }
     }
 
     async fn connect(&self, address: &str, header: &CallHeader) -> Result<Link, CallError> {
@@ -192,7 +279,8 @@ impl HttpTransport {
             None => send(&self.client, "http").await,
             Some(tls) => {
                 // The timeout includes the handshake, which is a second round trip.
-                let client = Self::client_builder().connect_timeout(2 * CONNECT_TIMEOUT);
+                let client =
+                    Self::client_builder(&self.resolver).connect_timeout(2 * CONNECT_TIMEOUT);
                 let client = client.tls_backend_preconfigured(tls.config()).https_only(true);
                 match send(&client.build().map_err(failed)?, "https").await {
                     Err(error) if tls.allows_plain_after(&error) => {
@@ -234,27 +322,20 @@ impl Transport for HttpTransport {
         let link = self.link(address, header, Lane::Small);
         match tokio::time::timeout(timeout, link).await {
             Ok(link) => link.map(|_| ()),
-            Err(_) => Err(CallError::Unreachable {
-                address: address.to_owned(),
-                detail: format!("no connection within {timeout:?}"),
-            }),
+            Err(_) => {
+                let late = || format!("no connection within {timeout:?}");
+                Err(unreachable(address, self.resolver.pending(address).unwrap_or_else(late)))
+            }
         }
     }
 
     async fn is_refused(&self, address: &str) -> bool {
-        let connect = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address));
-        matches!(connect.await, Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused)
+        self.probe(address).await.is_some_and(|(_, is_refused)| is_refused)
     }
 
     async fn round_trip(&self, address: &str) -> Option<Duration> {
-        let began = Instant::now();
-        let connect = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address));
         // A refusal also takes one round trip.
-        match connect.await {
-            Ok(Ok(_)) => Some(began.elapsed()),
-            Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => Some(began.elapsed()),
-            Ok(Err(_)) | Err(_) => None,
-        }
+        self.probe(address).await.map(|(round_trip, _)| round_trip)
     }
 
     async fn call(
@@ -302,11 +383,17 @@ impl Transport for HttpTransport {
             Err(_) => {
                 if let Some((connection, sent)) = &used {
                     connection.timed_out(*sent);
+                } else if let Some(lookup) = self.resolver.pending(address) {
+                    return Err(unreachable(address, lookup));
                 }
                 Err(CallError::Timeout { address: address.to_owned(), waited: timeout })
             }
         }
     }
+}
+
+fn unreachable(address: &str, detail: impl Into<String>) -> CallError {
+    CallError::Unreachable { address: address.to_owned(), detail: detail.into() }
 }
 
 /// An error with its causes. reqwest's own text leaves them out.
