@@ -18,7 +18,7 @@ use http::{
 use tokio::{sync::OwnedSemaphorePermit, time::timeout};
 
 use super::{
-    Core,
+    Core, authentication,
     cluster::loop_error,
     import::import,
     legacy, read,
@@ -89,6 +89,12 @@ pub(super) async fn forward(
         Ok(body) => body,
         Err(error) => return operation.refuse(error),
     };
+    // The token may have been revoked while the body arrived.
+    if !body.is_empty()
+        && let Err(error) = authentication::check(core, &parts).await
+    {
+        return operation.refuse(error);
+    }
     let response = match operation {
         Operation::Read(read) => read::answer(core, read, parts, body, is_feed).await,
         Operation::Write(write) => {

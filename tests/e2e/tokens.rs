@@ -1,9 +1,15 @@
 //! Access tokens: scopes, revocation and the audit log.
 
-use std::{collections::BTreeSet, fs};
+use std::{collections::BTreeSet, fs, io};
 
+use futures_util::stream;
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
+use tokio::{
+    io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
+    net::TcpStream,
+    sync::mpsc,
+};
 
 use crate::harness::{
     DEADLINE,
@@ -180,6 +186,82 @@ async fn revocation_reaches_members_cache_and_feeds() {
     cluster.await_serving().await;
     let listed = as_admin(&cluster, &["token", "list"]).await;
     assert!(listed.contains("stock") && !listed.contains("web"), "{listed}");
+}
+
+/// Opens an import of the items from `first` on, revokes its token when rows are stored, and sends
+/// one more row.
+async fn revoke_during_import(cluster: &Cluster, base: &str, first: u64) {
+    let token = as_admin(cluster, &["token", "create", "feed", "--scope", "stock"]).await;
+    let (sender, chunks) = mpsc::channel::<io::Result<String>>(2);
+    let chunks = stream::unfold(chunks, async |mut chunks| Some((chunks.recv().await?, chunks)));
+    let request =
+        cluster.http.with_token(&token).request(Method::POST, &format!("{base}/v1/import"));
+    let request = request.header("content-type", "text/csv").timeout(DEADLINE);
+    let reply = tokio::spawn(request.body(reqwest::Body::wrap_stream(chunks)).send());
+    // One group of entries, and the first row of the next.
+    let rows: String =
+        (first..=first + 2000).map(|id| format!("{id},Title,Topic,1995\n")).collect();
+    sender.send(Ok(format!("id,title,topic,price_cents\n{rows}"))).await.unwrap();
+    let admin = client(cluster, "admin");
+    let item = async |id: u64| admin.get(&cluster.node("node1", &format!("/v1/items/{id}"))).await;
+    until("rows are stored", async || (item(first + 1999).await.status == 200).then_some(())).await;
+
+    as_admin(cluster, &["token", "revoke", "feed"]).await;
+    sender.send(Ok(format!("{first},Title,Topic,1\n"))).await.unwrap();
+    drop(sender);
+    let reply = reply.await.unwrap().unwrap();
+    assert_eq!(reply.status(), 401, "{base}");
+    let problem: Value = reply.json().await.unwrap();
+    assert!(problem["detail"].as_str().unwrap().contains("are stored: 2000 in all"), "{problem}");
+    assert_eq!(item(first).await.json()["price_cents"], 1995);
+    assert_eq!(item(first + 2000).await.status, 404);
+}
+
+/// Sends the headers of a change of an item, revokes its token when the server asks for the body,
+/// and sends that.
+async fn revoke_before_body(cluster: &Cluster, base: &str) {
+    let token = as_admin(cluster, &["token", "create", "slow", "--scope", "stock"]).await;
+    let (address, body) = (base.trim_start_matches("http://"), r#"{"price_cents":1}"#);
+    let head = format!(
+        "PATCH /v1/items/1 HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {}\r\n\
+         content-type: application/json\r\ncontent-length: {}\r\nexpect: 100-continue\r\n\r\n",
+        token.trim(),
+        body.len()
+    );
+    let mut lines = BufReader::new(TcpStream::connect(address).await.unwrap()).lines();
+    lines.get_mut().write_all(head.as_bytes()).await.unwrap();
+    assert_eq!(lines.next_line().await.unwrap().unwrap(), "HTTP/1.1 100 Continue");
+    lines.next_line().await.unwrap();
+    as_admin(cluster, &["token", "revoke", "slow"]).await;
+    let (slow, url) = (cluster.http.with_token(&token), format!("{base}/v1/items/1"));
+    until("the token is refused", async || (slow.get(&url).await.status == 401).then_some(()))
+        .await;
+    lines.get_mut().write_all(body.as_bytes()).await.unwrap();
+    assert_eq!(lines.next_line().await.unwrap().unwrap(), "HTTP/1.1 401 Unauthorized", "{base}");
+}
+
+#[tokio::test]
+async fn revocation_ends_open_import() {
+    let cluster = start(Spec::one()).await;
+    revoke_during_import(&cluster, &cluster.node("node1", ""), 10_000).await;
+    revoke_during_import(&cluster, &cluster.facade(""), 20_000).await;
+}
+
+#[tokio::test]
+async fn revocation_refuses_late_body() {
+    let cluster = start(Spec::one()).await;
+    revoke_before_body(&cluster, &cluster.node("node1", "")).await;
+}
+
+#[tokio::test]
+async fn revocation_holds_if_only_facade_requires_tokens() {
+    let mut cluster = start(Spec::one().with_facade_settings("deadline_ms = 60000")).await;
+    cluster.kill("node1");
+    cluster.set_variable("PYGMY_API_REQUIRE_TOKEN", "false");
+    cluster.start_node("node1");
+    cluster.await_serving().await;
+    revoke_during_import(&cluster, &cluster.facade(""), 10_000).await;
+    revoke_before_body(&cluster, &cluster.facade("")).await;
 }
 
 #[tokio::test]

@@ -80,6 +80,12 @@ pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Clien
     found.ok_or_else(|| unauthenticated(headers))
 }
 
+/// Checks that the token of a request is still valid. A body can arrive long after its headers, so
+/// this precedes each write that is made from one.
+pub(super) fn recheck(api: &Api, headers: &HeaderMap) -> Result<(), ApiError> {
+    find(api, headers).map(drop).ok_or_else(|| unauthenticated(headers))
+}
+
 fn anonymous() -> Client {
     (Identity::new(None, Scope::ALL), None)
 }

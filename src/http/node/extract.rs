@@ -4,21 +4,17 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use axum::{
-    body::{Body, Bytes, HttpBody},
-    extract::{FromRequest, FromRequestParts, Path, Request},
-};
+use axum::extract::{FromRequest, FromRequestParts, Path, Request};
 use http::{HeaderMap, HeaderName, header::CONTENT_TYPE, request::Parts};
-use http_body_util::{BodyExt, Collected, LengthLimitError, Limited};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{ids::LogTimeMs, ledger::LedgerCursor};
 use serde::de::DeserializeOwned;
 
-use super::{errors::not_applied, node_api::Api};
+use super::{body, errors::not_applied, node_api::Api};
 use crate::{
     api::{Consistency, FieldError, Object, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, header},
     http::{
-        gzip, is_tracking, is_write,
+        is_tracking, is_write,
         problem::{ApiError, Code},
     },
     table::locate_error,
@@ -40,7 +36,7 @@ impl<T: DeserializeOwned> FromRequest<Api> for Json<T> {
     async fn from_request(request: Request, api: &Api) -> Result<Self, ApiError> {
         let (parts, body) = request.into_parts();
         check_content_type(&parts.headers, &["application/json"])?;
-        let body = read_body(&parts.headers, body, api.settings.body_limit_bytes).await?;
+        let body = body::read(api, &parts, body).await?;
         parse_json(&body).map(Self)
     }
 }
@@ -55,7 +51,7 @@ impl<T: DeserializeOwned> FromRequest<Api> for MergePatch<T> {
         let (parts, body) = request.into_parts();
         let types = ["application/merge-patch+json", "application/json"];
         check_content_type(&parts.headers, &types)?;
-        let body = read_body(&parts.headers, body, api.settings.body_limit_bytes).await?;
+        let body = body::read(api, &parts, body).await?;
         parse_json(&body).map(Self)
     }
 }
@@ -68,30 +64,13 @@ impl<T: DeserializeOwned + Default> FromRequest<Api> for OptionalJson<T> {
 
     async fn from_request(request: Request, api: &Api) -> Result<Self, ApiError> {
         let (parts, body) = request.into_parts();
-        let body = read_body(&parts.headers, body, api.settings.body_limit_bytes).await?;
+        let body = body::read(api, &parts, body).await?;
         if body.is_empty() {
             return Ok(Self(T::default()));
         }
         check_content_type(&parts.headers, &["application/json"])?;
         parse_json(&body).map(Self)
     }
-}
-
-/// Reads a body of at most `bytes_max`, after it is unpacked. If the announced length is greater,
-/// nothing is read, so that a client that waits for `100 Continue` sends no body.
-async fn read_body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, ApiError> {
-    let too_large = || {
-        let detail = format!("The body is larger than the limit of {bytes_max} bytes.");
-        ApiError::new(Code::TooLarge, detail)
-    };
-    if usize::try_from(body.size_hint().lower()).is_ok_and(|length| length > bytes_max) {
-        return Err(too_large());
-    }
-    let read = Limited::new(gzip::unpack(headers, body)?, bytes_max).collect().await;
-    read.map(Collected::to_bytes).map_err(|error| match error.is::<LengthLimitError>() {
-        true => too_large(),
-        false => ApiError::new(Code::Malformed, format!("The body could not be read: {error}.")),
-    })
 }
 
 /// Refuses a body that has none of these media types. The error names the first one.

@@ -9,6 +9,7 @@ mod authentication;
 mod backup;
 mod batch;
 mod blocking;
+mod body;
 mod changes;
 mod charges;
 mod cluster;
@@ -257,7 +258,7 @@ async fn around(api: Api, router: Router, request: Request) -> Response {
 
 /// Passes a request to its handler if the client accepts JSON, the request is for this cluster, and
 /// fewer than `max_in_flight` requests are in flight.
-async fn admit(api: &Api, router: Router, request: Request) -> Response {
+async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
     if let Some(refused) = not_acceptable(&request) {
         return refused;
     }
@@ -273,6 +274,7 @@ async fn admit(api: &Api, router: Router, request: Request) -> Response {
                       request to another node.";
         return refuse(ApiError::new(Code::Overloaded, detail), &request);
     };
+    let _share = body::BodyShare::attach(&mut request);
     authorize(api, router, request).await
 }
 

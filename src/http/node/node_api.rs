@@ -19,7 +19,7 @@ use serde::Serialize;
 use tokio::sync::{Semaphore, watch};
 
 use super::{
-    Node, Settings,
+    Node, Settings, body,
     errors::{not_applied, read_error, rejection, write_error},
     feed::Feeds,
     metrics_history::sample_orders,
@@ -57,6 +57,8 @@ pub(super) struct Shared {
     pub(super) order_history: History<1>,
     pub(super) feeds: Arc<Feeds>,
     pub(super) in_flight: Semaphore,
+    /// Bytes of request bodies.
+    pub(super) bodies: Arc<Semaphore>,
     pub(super) imports: Semaphore,
     pub(super) exports: Arc<Semaphore>,
     pub(super) backups: Arc<Semaphore>,
@@ -94,6 +96,7 @@ impl Api {
             order_history: sample_orders(&node),
             feeds,
             in_flight: Semaphore::new(settings.max_in_flight),
+            bodies: body::budget(settings.body_limit_bytes),
             imports: Semaphore::new(settings.max_imports),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),

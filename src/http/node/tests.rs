@@ -3,6 +3,7 @@
 mod amendments;
 mod backup;
 mod batch;
+mod bodies;
 mod cancel;
 mod catalog;
 mod charges;

@@ -29,8 +29,8 @@ pub(crate) use self::read::parse_file;
 pub use self::read::{ParsedItems, parse_items};
 use self::write::{Progress, Writer};
 use super::{
-    errors::not_applied, extract::Params, node_api::Api, openapi, render::json_reply,
-    request_headers::idempotency_key,
+    authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,
+    render::json_reply, request_headers::idempotency_key,
 };
 use crate::{
     api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header},
@@ -138,7 +138,11 @@ async fn run(
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);
     let stock = options.stock;
-    let mut writer = Writer { api, key: &key, stock, timeout, dry_run_view, next_entry: 0 };
+    // Also if this node requires no token: a facade that does checks it only at the start.
+    let has_token = api.settings.require_token || recheck(api, headers).is_ok();
+    let credentials = has_token.then_some(headers);
+    let mut writer =
+        Writer { api, credentials, key: &key, stock, timeout, dry_run_view, next_entry: 0 };
     let mut progress = Progress::default();
     let length = body.size_hint().exact();
     let mut body = body.into_data_stream();
@@ -191,8 +195,11 @@ fn incomplete(error: ApiError, progress: &Progress) -> Response {
     }
     let problem = error.to_problem();
     let detail = format!(
-        "{} The rows up to line {} are stored. Send the file again to import the others.",
-        problem.detail, progress.line
+        "{} The rows up to line {} are stored: {} in all. Send the file again to import the \
+         others.",
+        problem.detail,
+        progress.line,
+        progress.created + progress.replaced + progress.unchanged
     );
     // The import is applied in part. No outcome says that; `unknown` makes clients send it again.
     let error = ApiError::new(error.code(), detail).errors(problem.errors);

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use http::HeaderMap;
 use pygmy_raft::{
     node::Freshness,
     proposal::{Reply, WriteError},
@@ -22,6 +23,7 @@ use crate::{
     api::{RowProblem, WriteOutcome},
     http::{
         node::{
+            authentication::recheck,
             errors::{rejection, unexpected_outcome, write_error},
             node_api::Api,
         },
@@ -54,6 +56,8 @@ pub(super) struct Progress {
 /// Writes the rows, or predicts their result in a dry run.
 pub(super) struct Writer<'a> {
     pub(super) api: &'a Api,
+    /// The headers with the token that each group needs. `None`: the client is anonymous.
+    pub(super) credentials: Option<&'a HeaderMap>,
     pub(super) key: &'a str,
     pub(super) stock: ImportStock,
     /// The timeout for each group.
@@ -75,22 +79,28 @@ impl Writer<'_> {
             if group.is_empty() {
                 continue;
             }
-            let written = match self.dry_run_view {
-                Some(view) => {
-                    for entry in &mut group {
-                        refuse_other_items(view, entry, progress);
-                        self.predict(view, entry, progress);
-                    }
-                    Ok(())
-                }
-                None => self.write(group, progress).await,
-            };
-            if let Err(error) = written {
+            if let Err(error) = self.write_or_predict(group, progress).await {
                 // Ends the reading half even while it waits for the body.
                 queue.close();
                 while queue.try_recv().is_ok() {}
                 return Err(error);
             }
+        }
+        Ok(())
+    }
+
+    async fn write_or_predict(
+        &mut self,
+        mut group: Vec<EntryRows>,
+        progress: &mut Progress,
+    ) -> Result<(), ApiError> {
+        if let Some(headers) = self.credentials {
+            recheck(self.api, headers)?;
+        }
+        let Some(view) = self.dry_run_view else { return self.write(group, progress).await };
+        for entry in &mut group {
+            refuse_other_items(view, entry, progress);
+            self.predict(view, entry, progress);
         }
         Ok(())
     }
