@@ -2,16 +2,21 @@
 //!
 //! The whole file is checked before the first request, so that an invalid row does not leave a part
 //! of the catalog. Existing items stay unchanged, so a load can be repeated.
+//!
+//! The rows of a small packed file can fill any memory, so none are kept: the file is read once for
+//! the check, and again for the requests.
 
 use std::{
-    collections::BTreeMap,
+    collections::BTreeSet,
+    iter,
     path::Path,
     sync::atomic::{AtomicBool, Ordering},
 };
 
-use axum::body::Body;
+use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use indicatif::ProgressBar;
+use pygmy_storage::command::PutItemsRow;
 
 use super::{
     CommandError, CommandOutput, Exit,
@@ -19,16 +24,18 @@ use super::{
     files,
 };
 use crate::{
-    api::{IMPORT_ROW_BYTES_MAX, PutItemBody},
+    api::{IMPORT_ROW_BYTES_MAX, PutItemBody, RowProblem},
     client::{Client, ClientError, Precondition},
-    http::node::{ParsedItems, parse_file},
-    table::{self, ColumnMap, DecimalMark, Options},
+    http::node::parse_row,
+    table::{self, ColumnMap, DecimalMark, Options, Reader, Refusal},
 };
 
-/// Maximum size of a file; all of it is in memory during the check.
+/// Maximum size of a file; all of it is in memory.
 const FILE_BYTES_MAX: u64 = 256 << 20;
 /// Maximum number of problems in the error message.
 const PROBLEMS_MAX: usize = 20;
+/// Maximum length of a problem in the error message, which may quote its row.
+const PROBLEM_CHARS_MAX: usize = 400;
 /// Maximum number of concurrent writes.
 const WRITES_MAX: usize = 16;
 
@@ -41,29 +48,49 @@ struct Counts {
 
 /// A checked catalog.
 pub(super) struct Catalog {
-    /// The items by number.
-    items: BTreeMap<u64, PutItemBody>,
+    file: Bytes,
+    options: Options,
+    /// The number of items.
+    total: usize,
     /// How the file was read, as far as that is no matter of course.
     notes: Vec<String>,
 }
 
+impl Catalog {
+    /// The items with their numbers, in the order of the file.
+    fn items(&self) -> impl Iterator<Item = (u64, PutItemBody)> + use<> {
+        // The check has read the same bytes without an error.
+        let mut reader = table::open_shared(self.file.clone(), self.options.clone()).ok();
+        iter::from_fn(move || {
+            let reader = reader.as_mut()?;
+            let row = parse_row(reader.next().ok()??, reader).ok()?;
+            let mut item = PutItemBody::new(row.title, row.topic, row.price_cents);
+            (item.stock, item.sku) = (row.stock, row.sku);
+            item.metadata = row.metadata.map(|metadata| metadata.entries().collect());
+            item.backorder_limit = row.backorder_limit;
+            Some((row.id, item))
+        })
+    }
+}
+
 pub(super) async fn load(args: Load) -> Result<CommandOutput, CommandError> {
-    let catalog = read(&args.catalog, &args.form).await?;
+    let catalog = read(&args.catalog, &args.form)?;
     store(catalog, &args.reading.remote.client()?, args.reading.json).await
 }
 
 /// Creates the items that do not exist.
 pub(super) async fn store(
-    Catalog { items, notes }: Catalog,
+    catalog: Catalog,
     client: &Client,
     json: bool,
 ) -> Result<CommandOutput, CommandError> {
-    let total = items.len();
-    let progress = ProgressBar::new(total as u64);
+    let Catalog { total, notes, .. } = &catalog;
+    let progress = ProgressBar::new(*total as u64);
     let mut counts = Counts::default();
     // After an error no other write begins, and those in flight are counted.
     let is_stopped = AtomicBool::new(false);
     let mut failure = None;
+    let items = catalog.items().take_while(|_| !is_stopped.load(Ordering::Relaxed));
     let mut writes = stream::iter(items)
         .map(|(number, item)| create(client, number, item, &is_stopped))
         .buffer_unordered(WRITES_MAX);
@@ -116,7 +143,7 @@ async fn create(
 }
 
 /// Reads and checks a catalog as an import does.
-pub(super) async fn read(path: &Path, form: &FileForm) -> Result<Catalog, CommandError> {
+pub(super) fn read(path: &Path, form: &FileForm) -> Result<Catalog, CommandError> {
     let shown = path.display();
     let file = files::read(path, FILE_BYTES_MAX, "pygmy import accepts any length")?;
     let mut options = Options::new(false, FILE_BYTES_MAX, IMPORT_ROW_BYTES_MAX);
@@ -126,66 +153,87 @@ pub(super) async fn read(path: &Path, form: &FileForm) -> Result<Catalog, Comman
         let unknown = || CommandError::usage(format!("{name:?} is not an encoding"));
         options.encoding = Some(table::encoding(name).ok_or_else(unknown)?);
     }
-    let parsed = parse_file(options, Some(file.len() as u64), Body::from(file)).await;
-    let ParsedItems { entries, problems, notes, refusal } = parsed;
-    let mut problems: Vec<(u64, String)> = problems
-        .into_iter()
-        .map(|problem| match problem.pointer.is_empty() {
-            true => (problem.line, problem.detail),
-            false => (problem.line, format!("{}: {}", problem.pointer, problem.detail)),
-        })
-        .collect();
-    let mut items = BTreeMap::new();
-    for (line, row) in entries.into_iter().flatten() {
-        if row.by_sku {
-            problems.push((line, "has no item number; pygmy import needs none".to_owned()));
-            continue;
-        }
-        if row.absent.any() {
-            return Err(CommandError::usage(format!(
-                "no item was loaded:\n{shown}: new items need the columns Title, Topic and Cost; \
-                 pygmy import changes existing items without them"
-            )));
-        }
-        let mut item = PutItemBody::new(row.title, row.topic, row.price_cents);
-        (item.stock, item.sku) = (row.stock, row.sku);
-        item.metadata = row.metadata.map(|metadata| metadata.entries().collect());
-        item.backorder_limit = row.backorder_limit;
-        if items.insert(row.id, item).is_some() {
-            problems.push((line, format!("item {} is not unique", row.id)));
-        }
+    let file = Bytes::from(file);
+    let mut check = Check::default();
+    let notes = table::open_shared(file.clone(), options.clone()).and_then(|rows| check.run(rows));
+    let Check { numbers, problems, has_more_problems, lacks_columns } = check;
+    if lacks_columns {
+        return Err(CommandError::usage(format!(
+            "no item was loaded:\n{shown}: new items need the columns Title, Topic and Cost; pygmy \
+             import changes existing items without them"
+        )));
     }
-    problems.sort();
     let mut messages: Vec<String> =
         problems.iter().map(|(line, what)| format!("{shown}: line {line}: {what}")).collect();
-    if messages.len() > PROBLEMS_MAX {
-        messages.truncate(PROBLEMS_MAX);
+    if has_more_problems {
         messages.push(format!("{shown}: and more; fix these first"));
     }
-    messages.extend(refusal.map(|refusal| format!("{shown}: {refusal}")));
+    messages.extend(notes.as_ref().err().map(|refusal| format!("{shown}: {}", refusal.detail)));
     if !messages.is_empty() {
         return Err(CommandError::usage(format!("no item was loaded:\n{}", messages.join("\n"))));
     }
-    if items.is_empty() {
+    if numbers.is_empty() {
         return Err(CommandError::usage(format!(
             "{shown}: has no rows; write ItemNumber,Title,Topic,Cost,Stock on the first line, and \
              an item on each further line"
         )));
     }
-    Ok(Catalog { items, notes })
+    Ok(Catalog { file, options, total: numbers.len(), notes: notes.unwrap_or_default() })
+}
+
+/// What the check of a catalog has found.
+#[derive(Default)]
+struct Check {
+    /// The numbers of the valid items.
+    numbers: BTreeSet<u64>,
+    /// The first problems, with their lines.
+    problems: Vec<(u64, String)>,
+    has_more_problems: bool,
+    /// Whether the rows can only change existing items.
+    lacks_columns: bool,
+}
+
+impl Check {
+    /// Checks all rows, and returns the notes about the file.
+    fn run(&mut self, mut reader: Reader) -> Result<Vec<String>, Refusal> {
+        while let Some(row) = reader.next()? {
+            let line = row.line;
+            let Some(problem) = self.problem(parse_row(row, &reader)) else { continue };
+            match self.problems.len() < PROBLEMS_MAX {
+                true => {
+                    self.problems.push((line, problem.chars().take(PROBLEM_CHARS_MAX).collect()))
+                }
+                false => self.has_more_problems = true,
+            }
+        }
+        Ok(reader.notes())
+    }
+
+    fn problem(&mut self, row: Result<PutItemsRow, RowProblem>) -> Option<String> {
+        match row {
+            Err(RowProblem { pointer, detail, .. }) if pointer.is_empty() => Some(detail),
+            Err(RowProblem { pointer, detail, .. }) => Some(format!("{pointer}: {detail}")),
+            Ok(row) if row.by_sku => Some("has no item number; pygmy import needs none".to_owned()),
+            Ok(row) => {
+                self.lacks_columns |= row.absent.any();
+                (!self.numbers.insert(row.id)).then(|| format!("item {} is not unique", row.id))
+            }
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
 
-    #[tokio::test]
-    async fn shipped_catalog_has_seven_titles() {
+    #[test]
+    fn shipped_catalog_has_seven_titles() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("config/catalog.csv");
-        let Ok(Catalog { items, notes }) = read(&path, &FileForm::default()).await else {
-            panic!("it is invalid")
-        };
-        assert!(notes.is_empty(), "{notes:?}");
+        let Ok(catalog) = read(&path, &FileForm::default()) else { panic!("it is invalid") };
+        assert!(catalog.notes.is_empty(), "{:?}", catalog.notes);
+        let items: BTreeMap<_, _> = catalog.items().collect();
         assert_eq!(items.keys().copied().collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7]);
         assert_eq!(items[&5].title, "How to finish Project 3 on time");
         for item in items.values() {

@@ -2,13 +2,13 @@
 
 use std::io::Write;
 
-use bytes::{Buf, BytesMut};
+use bytes::{Buf, Bytes};
 use flate2::write::MultiGzDecoder;
 
-use super::Refusal;
+use super::{PIECE_BYTES, Refusal};
 
 /// The packed bytes that are unpacked in one step. gzip yields at most 1032 times as many.
-const STEP_BYTES: usize = 4096;
+const STEP_BYTES: usize = 1024;
 /// The beginning of every gzip file.
 const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 
@@ -23,7 +23,7 @@ enum Packing {
 /// Bytes that have arrived, and are unpacked on demand.
 pub(super) struct Input {
     packing: Packing,
-    arrived: BytesMut,
+    arrived: Bytes,
     /// Whether no more bytes will arrive.
     is_complete: bool,
     /// Whether everything was read.
@@ -37,7 +37,7 @@ impl Input {
     pub(super) fn new(unpacked_max: u64) -> Self {
         Self {
             packing: Packing::Unknown,
-            arrived: BytesMut::new(),
+            arrived: Bytes::new(),
             is_complete: false,
             is_finished: false,
             unpacked: 0,
@@ -46,7 +46,12 @@ impl Input {
     }
 
     pub(super) fn push(&mut self, chunk: &[u8]) {
-        self.arrived.extend_from_slice(chunk);
+        self.arrived = [&self.arrived, chunk].concat().into();
+    }
+
+    /// Takes the whole file in place of chunks.
+    pub(super) fn set(&mut self, file: Bytes) {
+        self.arrived = file;
     }
 
     /// Call after the last chunk.
@@ -76,8 +81,7 @@ impl Input {
         }
         self.is_finished = is_end;
         let Packing::Gzip(decoder) = &mut self.packing else {
-            to.extend_from_slice(&self.arrived);
-            self.arrived.clear();
+            to.extend_from_slice(&self.arrived.split_to(self.arrived.len().min(PIECE_BYTES)));
             return Ok(true);
         };
         let step = self.arrived.len().min(STEP_BYTES);

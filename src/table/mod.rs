@@ -26,7 +26,7 @@ mod tests;
 mod write;
 mod xlsx;
 
-use std::{cmp::Reverse, iter, mem, vec};
+use std::{cmp::Reverse, iter, mem};
 
 use bytes::Bytes;
 use encoding_rs::Encoding;
@@ -42,13 +42,19 @@ use self::{
     lines::{LineSplitter, Record},
     rows::{RowReader, Survey},
 };
-use crate::api::Metadata;
+use crate::api::{IMPORT_MAP_BYTES_MAX, Metadata};
 
 /// The sample of a file whose length is unknown. A client may wait for the effect of its first rows
 /// before it sends the others, so this is not more than the server reads before it writes.
 const SAMPLE_BYTES: usize = 32 * 1024;
 /// The largest sample of a file whose length is known. It has about 150,000 items.
 const SAMPLE_BYTES_MAX: usize = 8 << 20;
+/// The bytes of text that are split into records at a time.
+const PIECE_BYTES: usize = 64 << 10;
+/// The work between two pauses of a reader, in bytes of the file.
+const WORK_BYTES_MAX: usize = 256 << 10;
+/// The work of a record or a row besides its bytes.
+const ROW_WORK_BYTES: usize = 256;
 /// The beginning of workbooks before xlsx, and of encrypted ones.
 const OLD_WORKBOOK_MAGIC: &[u8] = b"\xd0\xcf\x11\xe0";
 
@@ -141,6 +147,16 @@ pub(crate) struct Row {
     pub(crate) content: Result<Content, Fault>,
 }
 
+/// The result of one step of a [`Reader`].
+pub(crate) enum Step {
+    Row(Row),
+    /// The reader has worked through [`WORK_BYTES_MAX`], so a server should let other tasks run. A
+    /// small packed chunk can hold any number of lines that are no rows.
+    Pause,
+    /// The chunks so far have no further row.
+    Exhausted,
+}
+
 /// The beginning of a file.
 pub(crate) struct Sample {
     options: Options,
@@ -211,7 +227,7 @@ impl Sample {
 enum Source {
     Lines(LineSplitter),
     Values(ValueSplitter),
-    Sheet(vec::IntoIter<xlsx::Row>),
+    Sheet(xlsx::Workbook, xlsx::Rows),
 }
 
 impl Source {
@@ -232,7 +248,7 @@ impl Source {
         match self {
             Self::Lines(splitter) => splitter.push(text),
             Self::Values(splitter) => splitter.push(text),
-            Self::Sheet(_) => {}
+            Self::Sheet(..) => {}
         }
     }
 
@@ -241,7 +257,7 @@ impl Source {
         match self {
             Self::Lines(splitter) => splitter.next(),
             Self::Values(splitter) => splitter.next(),
-            Self::Sheet(_) => Ok(None),
+            Self::Sheet(..) => Ok(None),
         }
     }
 
@@ -250,17 +266,25 @@ impl Source {
         match self {
             Self::Lines(splitter) => Ok(splitter.last()),
             Self::Values(splitter) => splitter.finish().map(|()| None),
-            Self::Sheet(_) => Ok(None),
+            Self::Sheet(..) => Ok(None),
         }
     }
 
     /// The records of a text up to the first error, which stops a reader as well. `is_whole`: the
     /// file ends with the text.
-    fn into_records(mut self, text: &[u8], is_whole: bool) -> impl Iterator<Item = Record> + use<> {
-        self.push(text);
+    fn into_records(mut self, text: &[u8], is_whole: bool) -> impl Iterator<Item = Record> {
+        let mut pieces = text.chunks(PIECE_BYTES);
         iter::from_fn(move || {
-            let next = self.record().ok()?;
-            if next.is_none() && is_whole { self.last_record().ok()? } else { next }
+            loop {
+                if let Some(record) = self.record().ok()? {
+                    return Some(record);
+                }
+                match pieces.next() {
+                    Some(piece) => self.push(piece),
+                    None if is_whole => return self.last_record().ok()?,
+                    None => return None,
+                }
+            }
         })
     }
 }
@@ -281,6 +305,8 @@ pub(crate) struct Reader {
     decoder: TextDecoder,
     /// Whether the source has everything up to the end of the file.
     is_ended: bool,
+    /// The work since the last pause, in bytes.
+    work: usize,
     notes: Vec<String>,
 }
 
@@ -310,6 +336,7 @@ impl Reader {
             rest,
             decoder,
             is_ended,
+            work: 0,
             notes: Vec::new(),
         };
         if detected.is_assumed {
@@ -400,10 +427,10 @@ impl Reader {
                 xlsx::PACKED_BYTES_MAX
             )));
         }
-        let mut sheets = xlsx::read(file)?;
+        let (workbook, mut sheets) = xlsx::read(file)?;
         // A list of categories has an ID and a name, too, so the sheet with the most columns is it.
         let headers = sheets.iter().enumerate().filter_map(|(index, sheet)| {
-            let rows = sheet.rows.iter().map(xlsx::Row::cells);
+            let rows = workbook.rows(sheet.rows.clone()).map(|(_, cells)| as_names(cells));
             header::position(rows, &options.map).map(|(position, known)| (index, position, known))
         });
         let best = headers.max_by_key(|(index, _, known)| (*known, Reverse(*index)));
@@ -412,7 +439,9 @@ impl Reader {
             return Err(Refusal::malformed("The workbook is empty."));
         }
         let xlsx::Sheet { name, mut rows } = sheets.remove(index);
-        let columns = Columns::read(&rows[position].cells(), &options.map)?;
+        let header = iter::from_fn(|| workbook.take_row(&mut rows)).nth(position);
+        let (line, names) = header.unwrap_or_default();
+        let columns = Columns::read(&as_names(names), &options.map)?;
         let mut notes = Vec::new();
         if !sheets.is_empty() {
             let others: Vec<_> = sheets.iter().map(|sheet| sheet.name.as_str()).collect();
@@ -420,19 +449,17 @@ impl Reader {
             notes.push(format!("Only the sheet {name} was read. These were left out: {others}."));
         }
         if position > 0 {
-            let line = rows[position].line;
             notes.push(format!(
                 "The names of the columns are in row {line}. The rows above were left out."
             ));
         }
-        rows.drain(..=position);
         let mut survey = Survey::default();
-        for row in &rows {
-            survey.note(row.line, &row.cells(), &columns)?;
+        for (line, cells) in workbook.rows(rows.clone()) {
+            survey.note(line, &cells, &columns)?;
         }
         let mut reader = Self {
-            surveyed: rows.len(),
-            source: Source::Sheet(rows.into_iter()),
+            surveyed: 0,
+            source: Source::Sheet(workbook, rows),
             rows: None,
             separator: b',',
             skipped: 0,
@@ -440,6 +467,7 @@ impl Reader {
             rest: Vec::new(),
             decoder: TextDecoder::Utf8,
             is_ended: true,
+            work: 0,
             notes,
         };
         reader.use_columns(columns, survey, options);
@@ -469,9 +497,20 @@ impl Reader {
     /// Errors: the file cannot be read any further.
     pub(crate) fn next(&mut self) -> Result<Option<Row>, Refusal> {
         loop {
-            let row = self.take_row()?;
-            if row.is_some() || !self.feed()? {
-                return Ok(row);
+            match self.step()? {
+                Step::Row(row) => return Ok(Some(row)),
+                Step::Pause => {}
+                Step::Exhausted => return Ok(None),
+            }
+        }
+    }
+
+    /// Like [`Reader::next`], with a limit for the work of one call.
+    pub(crate) fn step(&mut self) -> Result<Step, Refusal> {
+        loop {
+            let step = self.take_row()?;
+            if !matches!(step, Step::Exhausted) || !self.feed()? {
+                return Ok(step);
             }
         }
     }
@@ -483,28 +522,37 @@ impl Reader {
             return Ok(false);
         }
         self.is_ended = self.input.is_finished();
+        self.work += bytes.len();
         let text = self.decoder.decode(&bytes, self.is_ended).map_err(Refusal::malformed)?;
         self.source.push(&text);
         Ok(true)
     }
 
-    fn take_row(&mut self) -> Result<Option<Row>, Refusal> {
+    fn take_row(&mut self) -> Result<Step, Refusal> {
         loop {
+            if self.work >= WORK_BYTES_MAX {
+                self.work = 0;
+                return Ok(Step::Pause);
+            }
             let (line, read) = match (&mut self.source, &mut self.rows) {
-                (Source::Sheet(rows), Some(reader)) => {
-                    let Some(row) = rows.next() else { return Ok(None) };
-                    let mut cells = row.cells();
+                (Source::Sheet(workbook, rows), Some(reader)) => {
+                    let Some((line, mut cells)) = workbook.take_row(rows) else {
+                        return Ok(Step::Exhausted);
+                    };
                     // A workbook has no cells after the last one with a value.
                     let width = reader.columns().all.len().max(cells.len());
                     cells.resize(width, cells::Cell::text(""));
-                    (row.line, reader.read(row.line, &cells))
+                    let bytes: usize = cells.iter().map(|cell| cell.text.len() + 1).sum();
+                    self.work += ROW_WORK_BYTES + bytes;
+                    (line, reader.read(line, &cells))
                 }
                 (source, rows) => {
                     let (record, is_last) = match source.record()? {
                         None if self.is_ended => (source.last_record()?, true),
                         record => (record, false),
                     };
-                    let Some(record) = record else { return Ok(None) };
+                    let Some(record) = record else { return Ok(Step::Exhausted) };
+                    self.work += ROW_WORK_BYTES + record.bytes.len();
                     let is_surveyed = self.surveyed > 0;
                     self.surveyed = self.surveyed.saturating_sub(1);
                     let Some(reader) = rows else {
@@ -515,7 +563,7 @@ impl Reader {
                             json::check_cents(&record)?;
                         }
                         let content = Ok(Content::Json(record.bytes));
-                        return Ok(Some(Row { line: record.line, content }));
+                        return Ok(Step::Row(Row { line: record.line, content }));
                     };
                     if self.skipped > 0 {
                         self.skipped -= 1;
@@ -535,7 +583,7 @@ impl Reader {
                 }
             };
             if let Some(read) = read {
-                return Ok(Some(Row { line, content: read.map(Content::Item) }));
+                return Ok(Step::Row(Row { line, content: read.map(Content::Item) }));
             }
         }
     }
@@ -566,6 +614,15 @@ fn may_be_cut(read: Result<ItemValues, Fault>) -> Result<ItemValues, Fault> {
     })
 }
 
+/// The cells of a workbook as the names of columns. Names are copied, and each cell of a row can
+/// repeat a long text, so they are cut where no `map` can name them any more.
+fn as_names(mut cells: Vec<cells::Cell<'_>>) -> Vec<cells::Cell<'_>> {
+    for cell in cells.iter_mut().filter(|cell| cell.text.len() > IMPORT_MAP_BYTES_MAX) {
+        cell.text = short(&cell.text).into();
+    }
+    cells
+}
+
 /// The beginning of a name, for a message.
 fn short(name: &str) -> String {
     name.chars().take(NAME_CHARS_MAX).collect()
@@ -580,10 +637,15 @@ fn listed(names: &[&str]) -> String {
     first.join(", ")
 }
 
-/// Opens a file that is in memory.
+/// Opens a copy of a file that is in memory.
 pub(crate) fn open(file: &[u8], options: Options) -> Result<Reader, Refusal> {
+    open_shared(Bytes::copy_from_slice(file), options)
+}
+
+/// Opens a file that is in memory, without copying it.
+pub(crate) fn open_shared(file: Bytes, options: Options) -> Result<Reader, Refusal> {
     let mut sample = Sample::new(options, Some(file.len() as u64));
-    sample.push(file)?;
+    sample.input.set(file);
     sample.end()?;
     sample.open()
 }

@@ -3,10 +3,17 @@
 //!
 //! Each variation becomes an item. It takes from its product what its own row leaves empty.
 
-use std::collections::HashMap;
+use std::{
+    collections::HashMap,
+    hash::{BuildHasher, RandomState},
+};
+
+use crate::api::TOPIC_BYTES_MAX;
 
 /// The most products whose topics are kept for their variations.
 const PRODUCTS_MAX: usize = 10_000;
+/// The most characters that are kept of a product's topic. A topic that is cut is still too long.
+const TOPIC_CHARS_MAX: usize = TOPIC_BYTES_MAX + 1;
 /// What Shopify writes as the option of a product without options.
 const NO_OPTION: &str = "Default Title";
 
@@ -96,8 +103,10 @@ impl<'a> ProductRow<'a> {
 pub(super) struct Products {
     /// Shopify: the handle, title and topic of the current product.
     current: (String, String, String),
-    /// WooCommerce: the topics of products with variations, by number and SKU.
-    topics: HashMap<String, String>,
+    /// WooCommerce: the topics of products with variations, by the hashes of number and SKU. These
+    /// cells are not validated, so each can be as long as a row.
+    topics: HashMap<u64, Box<str>>,
+    hasher: RandomState,
     /// WooCommerce: the number of products that are sold as their variations only.
     groups: u64,
     /// WooCommerce: the number of items with a sale price.
@@ -161,17 +170,19 @@ impl Products {
         match kind.split(',').next().unwrap_or_default().trim() {
             "variable" | "grouped" => {
                 if self.topics.len() < PRODUCTS_MAX {
-                    for key in [format!("id:{}", row.id), row.sku.to_owned()] {
-                        self.topics.insert(key, row.topic.clone());
+                    let topic: String = row.topic.chars().take(TOPIC_CHARS_MAX).collect();
+                    for key in [format!("id:{}", row.id).as_str(), row.sku] {
+                        self.topics.insert(self.hasher.hash_one(key), topic.as_str().into());
                     }
                 }
                 self.groups += 1;
                 false
             }
             "variation" => {
-                let parent = row.cell(Role::Parent).and_then(|parent| self.topics.get(parent));
+                let parent = row.cell(Role::Parent).map(|parent| self.hasher.hash_one(parent));
+                let parent = parent.and_then(|parent| self.topics.get(&parent));
                 if let Some(topic) = parent.filter(|_| row.topic.is_empty()) {
-                    row.topic.clone_from(topic);
+                    row.topic = topic.to_string();
                 }
                 true
             }

@@ -513,3 +513,15 @@ fn table_reads_back_in_every_dialect() {
         assert_eq!(found, expected, "seed {seed}, {dialect:?}");
     }
 }
+
+#[test]
+fn reader_pauses_between_lines_without_rows() {
+    for line in ["\n", ",,,\n"] {
+        let file = gzip(
+            format!("sku,price\n{}", line.repeat(16 * WORK_BYTES_MAX / line.len())).as_bytes(),
+        );
+        let mut sample = Sample::new(Options::new(false, u64::MAX, 1000), None);
+        assert_eq!(sample.push(&file), Ok(true));
+        assert!(matches!(sample.open().unwrap().step(), Ok(Step::Pause)), "{line:?}");
+    }
+}

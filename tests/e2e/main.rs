@@ -24,6 +24,7 @@ mod long_replies;
 mod lost_quorum;
 mod member_changes;
 mod membership;
+mod memory_limit;
 mod monitoring;
 mod moved_members;
 mod open_files;

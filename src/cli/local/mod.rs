@@ -68,7 +68,7 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
     let _lock = directory.lock()?;
     let file = if args.example { Some(directory.provide(SAMPLE_ITEMS)?) } else { args.catalog };
     let catalog = match file {
-        Some(file) => Some(load::read(&file, &FileForm::default()).await?),
+        Some(file) => Some(load::read(&file, &FileForm::default())?),
         None => None,
     };
     let profile = PROFILES.into_iter().find(|name| *name == args.profile).unwrap_or(PROFILES[0]);

@@ -61,7 +61,7 @@ use tower::Service;
 pub(crate) use self::document::operations;
 pub(in crate::http) use self::routing::refuse;
 pub(crate) use self::{
-    document::methods_of, extract::parse_json_in_file, import::parse_file, render::time,
+    document::methods_of, extract::parse_json_in_file, import::parse_row, render::time,
     request_headers::timeout,
 };
 /// The parser of imports and the writer of exports, public for the fuzzer only.

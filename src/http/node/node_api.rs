@@ -59,7 +59,7 @@ pub(super) struct Shared {
     pub(super) in_flight: Semaphore,
     /// Bytes of request bodies.
     pub(super) bodies: Arc<Semaphore>,
-    pub(super) imports: Semaphore,
+    pub(super) imports: Arc<Semaphore>,
     pub(super) exports: Arc<Semaphore>,
     pub(super) backups: Arc<Semaphore>,
     pub(super) verifications: Semaphore,
@@ -97,7 +97,7 @@ impl Api {
             feeds,
             in_flight: Semaphore::new(settings.max_in_flight),
             bodies: body::budget(settings.body_limit_bytes),
-            imports: Semaphore::new(settings.max_imports),
+            imports: Arc::new(Semaphore::new(settings.max_imports)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
             verifications: Semaphore::new(VERIFICATIONS_MAX),

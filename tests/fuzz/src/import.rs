@@ -41,7 +41,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
 
 pub(crate) fn run(input: &[u8]) -> bool {
     let Some((format, body)) = split_case(input, 2) else { return false };
-    // The library for workbooks may panic for a damaged one. An import catches that.
+    // Workbooks have their own target.
     if body.starts_with(b"PK") {
         return false;
     }

@@ -12,6 +12,9 @@ mod links;
 mod messages;
 mod records;
 mod sample;
+mod workbook;
+
+pub use self::workbook::workbook;
 
 /// A parser, or several related ones.
 #[derive(Debug, Clone, Copy)]
@@ -27,7 +30,7 @@ pub struct Target {
 }
 
 /// All targets.
-pub const TARGETS: [Target; 7] = [
+pub const TARGETS: [Target; 8] = [
     Target { name: "backup", seeds: backup::seeds, run: backup::run, short_run: 1_000 },
     Target { name: "config", seeds: config::seeds, run: config::run, short_run: 5_000 },
     Target { name: "import", seeds: import::seeds, run: import::run, short_run: 5_000 },
@@ -35,6 +38,7 @@ pub const TARGETS: [Target; 7] = [
     Target { name: "links", seeds: links::seeds, run: links::run, short_run: 5_000 },
     Target { name: "messages", seeds: messages::seeds, run: messages::run, short_run: 5_000 },
     Target { name: "records", seeds: records::seeds, run: records::run, short_run: 20_000 },
+    Target { name: "workbook", seeds: workbook::seeds, run: workbook::run, short_run: 100 },
 ];
 
 /// Runs a future to completion, with a paused clock that advances while only timers are pending.

@@ -15,6 +15,8 @@ mod repeats;
 mod rows;
 mod write;
 
+use std::sync::Arc;
+
 use axum::{
     body::{Body, HttpBody},
     extract::State,
@@ -25,8 +27,8 @@ use pygmy_raft::node::Freshness;
 use pygmy_storage::command::PutItemsRow;
 use tokio::sync::mpsc;
 
-pub(crate) use self::read::parse_file;
 pub use self::read::{ParsedItems, parse_items};
+pub(crate) use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
 use super::{
     authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,
@@ -127,7 +129,7 @@ async fn run(
     let key = idempotency_key(headers).map_err(refuse)?;
     let key = key.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
     let timeout = api.timeout(headers).map_err(refuse)?;
-    let Ok(_permit) = api.imports.try_acquire() else {
+    let Ok(permit) = Arc::clone(&api.imports).try_acquire_owned().map(Arc::new) else {
         let detail = "This node is at its limit of concurrent imports. Retry later.";
         return Err(refuse(ApiError::new(Code::Overloaded, detail)));
     };
@@ -147,7 +149,7 @@ async fn run(
     let length = body.size_hint().exact();
     let mut body = body.into_data_stream();
     let (file, written) = tokio::join!(
-        read::read(&options, length, &mut body, groups),
+        read::read(&options, length, &mut body, groups, Arc::clone(&permit)),
         writer.write_all(&mut queue, &mut progress)
     );
     if let Err(error) = written.and(file.result) {

@@ -1,9 +1,11 @@
 //! The reading half of an import: parses the body and sends its rows in groups of log entries.
 
+use std::sync::Arc;
+
 use axum::body::{Body, BodyDataStream, Bytes};
 use futures_util::StreamExt;
 use pygmy_storage::{command::PutItemsRow, metadata::Metadata};
-use tokio::sync::mpsc;
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
     ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, Problems, parameters::Options,
@@ -12,11 +14,8 @@ use super::{
 use crate::{
     api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, PreviewRow, RowProblem},
     http::problem::{ApiError, Code},
-    table::{self, Reader, Refusal, Sample},
+    table::{self, Reader, Refusal, Sample, Step},
 };
-
-/// The number of rows after which other requests get their turn.
-const ROWS_BETWEEN_YIELDS: u64 = 1000;
 
 /// What the reading half found.
 pub(super) struct File {
@@ -38,9 +37,10 @@ pub(super) async fn read(
     length: Option<u64>,
     body: &mut BodyDataStream,
     groups: mpsc::Sender<Vec<EntryRows>>,
+    permit: Arc<OwnedSemaphorePermit>,
 ) -> File {
     let preview_max = if options.dry_run { IMPORT_PREVIEW_ROWS } else { 0 };
-    read_table(options.table.clone(), preview_max, length, body, groups).await
+    read_table(options.table.clone(), preview_max, length, body, groups, Some(permit)).await
 }
 
 async fn read_table(
@@ -49,6 +49,7 @@ async fn read_table(
     length: Option<u64>,
     body: &mut BodyDataStream,
     groups: mpsc::Sender<Vec<EntryRows>>,
+    permit: Option<Arc<OwnedSemaphorePermit>>,
 ) -> File {
     let bytes_max = options.bytes_max;
     let mut parser = Parser {
@@ -64,7 +65,7 @@ async fn read_table(
         entries: vec![EntryRows::default()],
         groups,
     };
-    let result = parser.read(Sample::new(options, length)).await;
+    let result = parser.read(Sample::new(options, length), permit).await;
     let Parser { count: rows, problems, repeats, notes, preview, .. } = parser;
     File { rows, problems, repeats, notes, preview, result }
 }
@@ -87,15 +88,6 @@ pub struct ParsedItems {
 #[doc(hidden)]
 pub async fn parse_items(is_csv: bool, body: Body) -> ParsedItems {
     let options = table::Options::new(!is_csv, u64::MAX, IMPORT_ROW_BYTES_MAX);
-    parse_file(options, None, body).await
-}
-
-/// Parses a file of this length like an import, without writing anything.
-pub(crate) async fn parse_file(
-    options: table::Options,
-    length: Option<u64>,
-    body: Body,
-) -> ParsedItems {
     let (groups, mut queue) = mpsc::channel::<Vec<EntryRows>>(1);
     let mut body = body.into_data_stream();
     let collect = async {
@@ -106,7 +98,8 @@ pub(crate) async fn parse_file(
         }
         entries
     };
-    let (file, entries) = tokio::join!(read_table(options, 0, length, &mut body, groups), collect);
+    let (file, entries) =
+        tokio::join!(read_table(options, 0, None, &mut body, groups, None), collect);
     let refusal = file.result.err().map(|error| error.to_problem().detail);
     ParsedItems { entries, problems: file.problems.reported, notes: file.notes, refusal }
 }
@@ -129,7 +122,11 @@ struct Parser<'a> {
 }
 
 impl Parser<'_> {
-    async fn read(&mut self, mut sample: Sample) -> Result<(), ApiError> {
+    async fn read(
+        &mut self,
+        mut sample: Sample,
+        permit: Option<Arc<OwnedSemaphorePermit>>,
+    ) -> Result<(), ApiError> {
         let mut is_complete = false;
         while !is_complete {
             match self.chunk().await? {
@@ -140,7 +137,7 @@ impl Parser<'_> {
                 }
             }
         }
-        let mut file = open(sample).await?;
+        let mut file = open(sample, permit).await?;
         self.add_rows(&mut file).await?;
         if is_complete {
             while let Some(chunk) = self.chunk().await? {
@@ -173,9 +170,15 @@ impl Parser<'_> {
 
     /// Adds the rows that have arrived.
     async fn add_rows(&mut self, file: &mut Reader) -> Result<(), ApiError> {
-        while !self.groups.is_closed()
-            && let Some(row) = file.next().map_err(refused)?
-        {
+        while !self.groups.is_closed() {
+            let row = match file.step().map_err(refused)? {
+                Step::Row(row) => row,
+                Step::Pause => {
+                    tokio::task::yield_now().await;
+                    continue;
+                }
+                Step::Exhausted => break,
+            };
             self.count += 1;
             let line = row.line;
             match rows::parse(row, file) {
@@ -184,9 +187,6 @@ impl Parser<'_> {
             }
             if self.is_group_complete() {
                 self.send().await;
-            }
-            if self.count.is_multiple_of(ROWS_BETWEEN_YIELDS) {
-                tokio::task::yield_now().await;
             }
         }
         Ok(())
@@ -245,14 +245,17 @@ fn shown(row: &PutItemsRow) -> PreviewRow {
     shown
 }
 
-/// Opens a file, on a blocking thread if that takes long.
-async fn open(sample: Sample) -> Result<Reader, ApiError> {
+/// Opens a file, on a blocking thread if that takes long. The thread continues if the client
+/// disconnects, so it keeps the permit of the import until its memory is free.
+async fn open(
+    sample: Sample,
+    permit: Option<Arc<OwnedSemaphorePermit>>,
+) -> Result<Reader, ApiError> {
     if !sample.takes_long() {
         return sample.open().map_err(refused);
     }
-    match tokio::task::spawn_blocking(move || sample.open()).await {
-        Ok(opened) => opened.map_err(refused),
-        // The library for workbooks may panic for a damaged one.
+    match tokio::task::spawn_blocking(move || (sample.open(), permit)).await {
+        Ok((opened, _permit)) => opened.map_err(refused),
         Err(error) => {
             tracing::warn!(%error, "the file of an import could not be opened");
             let detail = "The file cannot be read. If it is a workbook, save it again, or as CSV.";
@@ -269,4 +272,29 @@ fn refused(refusal: Refusal) -> ApiError {
 pub(super) fn too_large(bytes_max: u64) -> ApiError {
     let detail = format!("The file is larger than the limit of {bytes_max} bytes. Split it.");
     ApiError::new(Code::TooLarge, detail)
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+    use tokio::sync::Semaphore;
+
+    use super::*;
+
+    #[test]
+    fn abandoned_import_keeps_permit_while_file_opens() {
+        let mut builder = tokio::runtime::Builder::new_current_thread();
+        builder.max_blocking_threads(1).build().unwrap().block_on(async {
+            let (release, released) = std::sync::mpsc::channel::<()>();
+            tokio::task::spawn_blocking(move || released.recv());
+            let imports = Arc::new(Semaphore::new(1));
+            let permit = Arc::new(Arc::clone(&imports).try_acquire_owned().unwrap());
+            let mut sample = Sample::new(table::Options::new(false, u64::MAX, 100), None);
+            sample.push(b"PK\x03\x04").unwrap();
+            assert!(open(sample, Some(permit)).now_or_never().is_none());
+            assert_eq!(imports.available_permits(), 0);
+            drop(release);
+            drop(imports.acquire().await.unwrap());
+        });
+    }
 }

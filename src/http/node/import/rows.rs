@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// The row of a log entry, or the problem of this row.
-pub(super) fn parse(row: Row, file: &Reader) -> Result<PutItemsRow, RowProblem> {
+pub(crate) fn parse(row: Row, file: &Reader) -> Result<PutItemsRow, RowProblem> {
     let line = row.line;
     let values = row.content.and_then(|content| match content {
         Content::Item(values) => Ok(values),
