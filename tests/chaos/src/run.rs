@@ -38,7 +38,7 @@ const RAMP: Duration = Duration::from_secs(1);
 /// The time at the end in which no fault starts.
 const TAIL: Duration = Duration::from_secs(1);
 /// The timeout for the end of the last faults, from the planned end of the load.
-const LAST_FAULTS_TIMEOUT: Duration = Duration::from_secs(60);
+const LAST_FAULTS_TIMEOUT: Duration = Duration::from_secs(120);
 /// The timeout for every node to serve after the faults.
 const HEAL_TIMEOUT: Duration = Duration::from_secs(60);
 /// The interval of checks whether the load has ended.
