@@ -12,6 +12,10 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "A node knows no leader with a quorum"}
+      - alert: PygmyReplicaDiverged
+        expr: pygmy_replica_diverged == 1
+        labels: {severity: critical}
+        annotations: {summary: "The state of a replica differs from that of other members"}
       - alert: PygmyMemberDown
         expr: pygmy_member_up == 0
         for: 2m

@@ -6,6 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use futures_util::future::BoxFuture;
 use openraft::AsyncRuntime;
 
 /// The environment of the replication: a runtime, a place for blocking work, a clock.
@@ -20,6 +21,15 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
     fn blocking<T: Send + 'static>(
         work: impl FnOnce() -> T + Send + 'static,
     ) -> impl Future<Output = T> + Send;
+
+    /// Calls [`blocking`](Self::blocking), and boxes its future: Rust 1.90 cannot prove generic
+    /// code `Send` that awaits it directly.
+    #[doc(hidden)]
+    fn offload<T: Send + 'static>(
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> BoxFuture<'static, T> {
+        Box::pin(Self::blocking(work))
+    }
 
     /// Runs the log writer on a thread of its own, where the environment has threads.
     ///

@@ -5,10 +5,12 @@
 //! [`state_machine`] adapt `pygmy-storage` to openraft, [`network`] carries calls between members,
 //! [`node`] is one member.
 
+mod backoff;
 pub mod coalesce;
 pub mod credentials;
 pub mod disk_state;
 pub mod environment;
+mod hash_samples;
 pub mod identity;
 #[doc(hidden)]
 pub mod inline;

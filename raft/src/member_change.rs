@@ -70,7 +70,12 @@ pub(crate) struct Observed {
     pub(crate) id: NodeId,
     pub(crate) member: Member,
     pub(crate) voter: bool,
+    /// Whether it answers.
     pub(crate) up: bool,
+    /// Whether it is able to commit: it has just acknowledged a new entry.
+    pub(crate) is_able: bool,
+    /// Whether it has joined to become a voter, and still requests its promotion.
+    pub(crate) is_joining: bool,
     /// Whether it is drained or restarting.
     pub(crate) drained: bool,
     /// The number of entries that it lacks.
@@ -86,12 +91,12 @@ impl Control {
         }
         // A drained member may stop at any time.
         let voters = || members.iter().filter(|m| m.voter);
-        let left = voters().filter(|m| m.id != target.id && m.up && !m.drained).count();
+        let left = voters().filter(|m| m.id != target.id && m.is_able && !m.drained).count();
         let all = voters().count();
         (target.voter && left * 2 <= all).then(|| {
             format!(
-                "without {name}, only {left} of {all} voters are up and not drained, which is no \
-                 quorum"
+                "without {name}, only {left} of {all} voters are up, acknowledge new entries and \
+                 are not drained, which is no quorum"
             )
         })
     }
@@ -120,6 +125,18 @@ impl MemberChange {
             Action::Transfer if !target.voter => {
                 return refuse(format!("{name} is a learner; promote it first"));
             }
+            Action::Transfer if !target.is_able => {
+                return refuse(format!(
+                    "{name} does not acknowledge new entries; wait until it has caught up, or \
+                     check its disk"
+                ));
+            }
+            Action::Demote if target.is_joining && !target.voter => {
+                return refuse(format!(
+                    "{name} is still joining and will become a voter; demote it after that, or \
+                     remove it and join it with `--learner`"
+                ));
+            }
             Action::Promote | Action::Transfer => true,
             Action::Remove | Action::Demote => false,
         };
@@ -127,14 +144,19 @@ impl MemberChange {
         let mut objections = Vec::new();
         if votes != target.voter {
             let voters = others().filter(|m| m.voter).count() + usize::from(votes);
-            let up = others().filter(|m| m.voter && m.up).count() + usize::from(votes);
+            let able = others().filter(|m| m.voter && m.is_able).count()
+                + usize::from(votes && target.is_able);
             if voters == 0 {
                 return refuse(format!("{name} is the only voter"));
             }
-            if up * 2 <= voters {
+            if able * 2 <= voters {
+                let unable = others().filter(|m| m.voter).chain(votes.then_some(target));
+                let unable: Vec<&str> =
+                    unable.filter(|m| !m.is_able).map(|m| m.member.name.as_str()).collect();
                 return refuse(format!(
-                    "only {up} of {voters} voters would be up, which is no quorum; start or remove \
-                     the members that are down first"
+                    "only {able} of {voters} voters would be up and acknowledge new entries, which \
+                     is no quorum; start, repair or remove {} first",
+                    unable.join(", ")
                 ));
             }
             if voters.is_multiple_of(2) {
@@ -147,6 +169,8 @@ impl MemberChange {
         }
         if votes && target.lag > PROMOTE_LAG_MAX {
             objections.push(format!("{name} is {} entries behind", target.lag));
+        } else if votes && !target.is_able {
+            objections.push(format!("{name} does not acknowledge new entries"));
         }
         for role in target.member.roles.iter().filter(|_| self.action == Action::Remove) {
             if !others().any(|m| m.member.roles.contains(role)) {
@@ -187,13 +211,15 @@ mod tests {
     use crate::member::Role;
 
     /// Members n1, n2, ...: `V` is a voter and `L` a learner, in lower case if they are down. `B`
-    /// is a learner that is behind.
+    /// is a learner that is behind, `J` one that is joining, and `H` a voter whose disk hangs.
     fn cluster(kinds: &str) -> Vec<Observed> {
         let observed = |(id, kind): (NodeId, char)| Observed {
             drained: false,
             id,
             member: Member { name: format!("n{id}"), ..Member::default() },
-            voter: kind.eq_ignore_ascii_case(&'v'),
+            voter: "VvH".contains(kind),
+            is_able: "VLJ".contains(kind),
+            is_joining: kind == 'J',
             up: kind.is_uppercase(),
             lag: PROMOTE_LAG_MAX + u64::from(kind == 'B'),
         };
@@ -231,6 +257,14 @@ mod tests {
             ("VVv", Transfer, "n3", "refused"),
             ("VVL", Transfer, "n3", "refused"),
             ("VVV", Remove, "n4", "unknown"),
+            ("VVH", Remove, "n2", "refused"),
+            ("VVH", Demote, "n2", "refused"),
+            ("VVH", Remove, "n3", "needs force"),
+            ("VVH", Transfer, "n3", "refused"),
+            ("VVH", Action::Control(super::Control::Drain), "n2", "needs force"),
+            ("VVH", Action::Control(super::Control::Restart), "n3", "allowed"),
+            ("VB", Promote, "n2", "refused"),
+            ("VVVJ", Demote, "n4", "refused"),
         ] {
             let found = verdict(&cluster(kinds), action, member);
             assert_eq!(found, expected, "{action:?} {member} of {kinds}");

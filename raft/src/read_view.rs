@@ -24,6 +24,7 @@ use pygmy_storage::{
 };
 
 use crate::{
+    hash_samples::HashSamples,
     types::alias::{LogId, StoredMembership},
     watermark::Watermark,
 };
@@ -39,6 +40,7 @@ pub(crate) struct Head {
     pub(crate) history: Arc<History>,
     pub(crate) membership: StoredMembership,
     pub(crate) last_applied: Option<LogId>,
+    pub(crate) hash_samples: HashSamples,
     /// The state's count of changes when the newest view was created.
     changes_at_view: u64,
 }
@@ -48,8 +50,16 @@ impl Head {
     /// records.
     pub(crate) fn new(view: View) -> pygmy_storage::Result<Self> {
         let (last_applied, membership) = decode_raft(view.state.raft())?;
+        let hash_samples = HashSamples::new(&view.state);
         let (apply_state, history) = (ApplyState::new(view.state), view.history);
-        Ok(Self { apply_state, history, membership, last_applied, changes_at_view: 0 })
+        Ok(Self {
+            apply_state,
+            history,
+            membership,
+            last_applied,
+            hash_samples,
+            changes_at_view: 0,
+        })
     }
 
     /// The index of the next entry.
@@ -158,6 +168,13 @@ impl ReadViews {
         drop(head);
         self.applied.set(next);
         Ok(())
+    }
+
+    /// The state hashes at some recent indexes, oldest first.
+    pub(crate) fn state_hashes(&self) -> Vec<(u64, u128)> {
+        let hashes =
+            self.head().map(|head| head.hash_samples.with_current(head.apply_state.state()));
+        hashes.unwrap_or_default()
     }
 
     /// Whether the packed history still has erased data.

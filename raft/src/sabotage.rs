@@ -34,8 +34,21 @@ pub const IGNORE_LOST_ENTRIES: &str = "ignore_lost_entries";
 /// A node that joins replaces a running member with the same name.
 pub const REPLACE_RUNNING_MEMBER: &str = "replace_running_member";
 
+/// A node votes and acknowledges from its start, checks its directory a second later, and stores no
+/// exclusion.
+pub(crate) const VOTE_BEFORE_CHECK: &str = "vote_before_check";
+
+/// The median of the clocks that answer moves log time, and a follower's estimate never falls.
+pub(crate) const MINORITY_CLOCKS: &str = "minority_clocks";
+
+/// A change of a member counts on each voter that answers, even if it cannot commit.
+pub(crate) const COUNT_UNABLE_VOTERS: &str = "count_unable_voters";
+
+/// Leadership is transferred to a voter with any lag, without back-off.
+pub(crate) const TRANSFER_TO_LAGGARD: &str = "transfer_to_laggard";
+
 /// All switches.
-pub const ALL: [&str; 10] = [
+pub const ALL: [&str; 14] = [
     ACK_BEFORE_SYNC,
     NO_READ_INDEX,
     IGNORE_KEYS,
@@ -46,6 +59,10 @@ pub const ALL: [&str; 10] = [
     IGNORE_FILE_LIMIT,
     IGNORE_LOST_ENTRIES,
     REPLACE_RUNNING_MEMBER,
+    VOTE_BEFORE_CHECK,
+    MINORITY_CLOCKS,
+    COUNT_UNABLE_VOTERS,
+    TRANSFER_TO_LAGGARD,
 ];
 
 /// Whether a known bug is active: the environment variable `PYGMY_SABOTAGE` names it.

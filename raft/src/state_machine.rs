@@ -178,7 +178,7 @@ impl<E: Environment> StateMachine<E> {
             let view = store.rebuild(|from| from >= next || from >= first && end >= next)?;
             view.map(Head::new).transpose()
         };
-        match E::blocking(rebuild).await {
+        match E::offload(rebuild).await {
             Ok(Some(head)) => {
                 tracing::warn!(
                     from = head.next(),
@@ -290,7 +290,7 @@ impl<E: Environment> StateMachine<E> {
                 }
             };
             let result = match synced {
-                Ok(()) => E::blocking(write).await,
+                Ok(()) => E::offload(write).await,
                 Err(error) => Err(error),
             };
             if let Err(error) = &result {
@@ -334,7 +334,7 @@ impl<E: Environment> StateMachine<E> {
                 let head = store.import_snapshot(&name, &mut throttle).and_then(Head::new);
                 (head, throttle)
             };
-            let (head, returned) = E::blocking(import).await;
+            let (head, returned) = E::offload(import).await;
             throttle = returned;
             match head {
                 Err(error) if error.is_full() && !self.is_shutting_down() => {
@@ -411,6 +411,7 @@ impl Head {
             }
         };
         self.last_applied = Some(entry.log_id);
+        self.hash_samples.record(self.apply_state.state());
         Ok(applied)
     }
 
@@ -514,7 +515,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
             let accepted = store.accept_snapshot(&file, &mut throttle);
             accepted.map(|name| (name, throttle))
         };
-        let (name, throttle) = E::blocking(accept).await?;
+        let (name, throttle) = E::offload(accept).await?;
         let head = self.import_snapshot(name, throttle).await?;
         if head.last_applied != meta.last_log_id {
             let detail = format!("it holds {:?}, not {:?}", head.last_applied, meta.last_log_id);
@@ -537,7 +538,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
         let (volume, applied) = (self.volume.clone(), self.read_views.applied());
         let is_purged = self.log.as_ref().is_some_and(|log| log.purged_index().is_some());
         let is_needed = self.has_snapshot || is_purged;
-        match E::blocking(move || current_snapshot(volume, applied)).await {
+        match E::offload(move || current_snapshot(volume, applied)).await {
             Ok(Some(snapshot)) => {
                 self.has_snapshot = true;
                 return Ok(Some(snapshot));
@@ -610,7 +611,7 @@ impl<E: Environment> RaftSnapshotBuilder<TypeConfig<E>> for SnapshotBuilder<E> {
             let volume = volume.clone();
             let build =
                 move || store::build_snapshot(&*volume, &view, &mut E::throttle(SNAPSHOT_THROTTLE));
-            E::blocking(build).await
+            E::offload(build).await
         };
         self.builds_ended.fetch_add(1, Ordering::Release);
         let (name, bytes) = match built {

@@ -46,6 +46,16 @@ async fn copied_configuration_does_not_replace_running_member() {
 }
 
 #[tokio::test]
+async fn join_without_leader_says_why_it_waits() {
+    let mut cluster = Cluster::start(Spec::three()).await;
+    cluster.kill_all();
+    cluster.start_node("node1");
+    fs::remove_dir_all(cluster.data("node3")).unwrap();
+    cluster.start_node_with("node3", &["--join"]);
+    cluster.await_log("node3", 0, "no member leads").await;
+}
+
+#[tokio::test]
 async fn member_with_older_copy_of_its_directory_stops() {
     let mut cluster = Cluster::start(Spec::three()).await;
     let leader = cluster.leader().await;

@@ -335,7 +335,7 @@ impl<E: Environment> LogStore<E> {
             // left to the next read; without one, it is added below.
             let engine = self.shared.engine.clone();
             let read = move || format::read(&*engine, start, until, bytes_max);
-            let mut entries = E::blocking(read).await?;
+            let mut entries = E::offload(read).await?;
             let cache = self.shared.cache();
             if cache.begin() > start {
                 continue; // Purged since then: the range begins later now.

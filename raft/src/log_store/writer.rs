@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use futures_util::future::BoxFuture;
 use openraft::{entry::RaftEntry, storage::IOFlushed, type_config::TypeConfigExt};
 use pygmy_storage::{
     Result, blob,
@@ -112,7 +113,9 @@ pub(super) async fn run<E: Environment>(
         };
         shared.write_steps.fetch_add(1, Ordering::Relaxed);
         let began = TypeConfig::<E>::now();
-        let (kept, waiters, synced, written, result) = E::blocking_in_writer(write).await;
+        // Boxed for the same reason as `Environment::offload`.
+        let writing: BoxFuture<'static, _> = Box::pin(E::blocking_in_writer(write));
+        let (kept, waiters, synced, written, result) = writing.await;
         shared.write_steps.fetch_add(1, Ordering::Relaxed);
         records = kept;
         match result {

@@ -81,6 +81,10 @@ impl<T: Transport> Transport for AddressBook<T> {
         self.transport.reach(current.as_deref().unwrap_or(address), header, timeout).await
     }
 
+    async fn resolve(&self, address: &str) {
+        self.transport.resolve(address).await;
+    }
+
     async fn is_refused(&self, address: &str) -> bool {
         self.transport.is_refused(address).await
     }

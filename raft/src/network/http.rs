@@ -329,6 +329,11 @@ impl Transport for HttpTransport {
         }
     }
 
+    async fn resolve(&self, address: &str) {
+        // A call reports the failure.
+        drop(self.resolver.resolve_address(address).await);
+    }
+
     async fn is_refused(&self, address: &str) -> bool {
         self.probe(address).await.is_some_and(|(_, is_refused)| is_refused)
     }

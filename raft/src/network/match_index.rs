@@ -6,11 +6,12 @@
 //! unreachable and not as a conflict, because its acknowledgements must not count towards a quorum
 //! any more.
 //!
-//! Only the leader knows these positions. So that another one detects the loss, too, each member
-//! reports its *durable index* to all others: that of the newest entry that it has applied and
-//! synced. An applied entry is committed. It stays in the log until a snapshot or a checkpoint
-//! contains it. So a member whose log ends before its durable index has lost entries, and the
-//! others refuse it in elections: it could help a candidate to win that lacks them, too.
+//! Only the leader knows these positions. So that every member detects the loss, they exchange
+//! *durable indexes*: for each member that of the newest committed entry that it is known to have
+//! synced, from its own report, from its acknowledgements to a leader, or from a third member. Such
+//! an entry stays in the log until a snapshot or a checkpoint contains it. So a member whose log
+//! ends before its durable index has lost entries. It stops, and the others refuse it in elections:
+//! it could help a candidate to win that lacks them, too.
 
 use std::{
     collections::BTreeMap,
@@ -79,6 +80,12 @@ impl MatchIndexes {
     /// The highest durable index that a member is known to have had.
     pub(crate) fn durable(&self, member: NodeId) -> Option<u64> {
         self.durable_indexes().get(&member).copied()
+    }
+
+    /// The durable indexes of some members.
+    pub(crate) fn durable_of(&self, members: impl Iterator<Item = NodeId>) -> Vec<(NodeId, u64)> {
+        let durable = self.durable_indexes();
+        members.filter_map(|id| Some((id, *durable.get(&id)?))).collect()
     }
 
     /// Whether a member whose log ends with this entry has lost entries.

@@ -165,6 +165,11 @@ pub trait Transport: Clone + Send + Sync + 'static {
         std::future::ready(Ok(()))
     }
 
+    /// Waits until the host name of an address is resolved, or its lookup has failed.
+    fn resolve(&self, _address: &str) -> impl Future<Output = ()> + Send {
+        std::future::ready(())
+    }
+
     /// Whether the address refuses connections, because no process listens there. `false` without
     /// an answer, and for a transport that cannot tell.
     fn is_refused(&self, _address: &str) -> impl Future<Output = bool> + Send {

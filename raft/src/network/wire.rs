@@ -231,6 +231,24 @@ pub struct HelloReply {
     /// The age of its newest scheduled backup.
     #[serde(with = "Since::<4>")]
     pub backup_age_s: Option<u64>,
+    /// The highest `durable_index` that each member is known to have had.
+    #[serde(with = "Since::<5>")]
+    pub durable_indexes: Vec<(NodeId, u64)>,
+    /// Its state hashes at some recent indexes, oldest first.
+    #[serde(with = "Since::<5>")]
+    pub state_hashes: Vec<(u64, u128)>,
+    /// Its conditions that need an operator.
+    #[serde(with = "Since::<5>")]
+    pub warnings: Vec<String>,
+    /// Whether it has joined to become a voter, and still requests its promotion.
+    #[serde(with = "Since::<5>")]
+    pub is_joining: bool,
+    /// Whether its state database is damaged.
+    #[serde(with = "Since::<5>")]
+    pub is_damaged: bool,
+    /// Why it takes no part in the cluster any more.
+    #[serde(with = "Since::<5>")]
+    pub exclusion: Option<String>,
 }
 
 /// The status of the cluster, as the leader sees it.

@@ -1,7 +1,8 @@
 //! Members that move to other addresses with their data.
 //!
 //! A member whose configured addresses differ from those in the membership announces them to all
-//! others. A receiver accepts them if the announcing process answers at the new address, and no
+//! others, and to the leader, which its own log may not know.
+//! A receiver accepts them if the announcing process answers at the new address, and no
 //! other process at the old one: a copy of a data directory must not replace a running member. It
 //! uses the address at once, and the leader records it in the membership.
 
@@ -13,12 +14,13 @@ use pygmy_storage::level::Level;
 
 use super::Node;
 use crate::{
-    environment::Environment,
+    backoff::Backoff,
+    environment::{Environment, millis},
     member::{Member, NodeId},
     network::{
         Transport,
         call::call,
-        wire::{Announcement, PeerRequest, PeerResponse},
+        wire::{Announcement, LeaderStatus, PeerRequest, PeerResponse},
     },
     types::TypeConfig,
 };
@@ -30,9 +32,20 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 const RECORD_TIMEOUT: Duration = Duration::from_secs(1);
 /// Longer than the receiver needs to probe and to record.
 const ANNOUNCE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The longest pause after a failed announcement: shorter than the life of an accepted one in the
+/// address book of a member.
+const PAUSE_MAX: Duration = Duration::from_secs(4);
+/// A node that has joined warns if the leader has not reached it after this time.
+const FIRST_CONTACT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The pauses after failed announcements.
+pub(super) const fn backoff<E: Environment>() -> Backoff<E> {
+    Backoff::new(Duration::from_millis(500), PAUSE_MAX)
+}
 
 /// Runs until the node is dropped or stops.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+    let mut backoff = backoff();
     loop {
         TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
@@ -41,7 +54,8 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
         }
         node.transport.refresh(node.members().into_iter().map(|(id, m, _)| (id, m.peer)));
         if let Some(recorded) = node.member(node.id()) {
-            node.announce_if_moved(&recorded).await;
+            let members = node.members().into_iter().map(|(id, member, _)| (id, member)).collect();
+            node.announce_if_moved(&recorded, members, node.level(), &mut backoff).await;
         }
     }
 }
@@ -51,14 +65,44 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.raft.server_metrics().borrow_watched().membership_config.get_node(&id).cloned()
     }
 
-    /// Announces the configured addresses if a membership has other ones for this node.
-    pub(super) async fn announce_if_moved(&self, recorded: &Member) {
+    /// Compares the configured addresses with those of the leader, whose membership may be newer
+    /// than that of this node.
+    pub(super) async fn compare_addresses(&self, status: &LeaderStatus, backoff: &mut Backoff<E>) {
+        let Some(own) = status.members.iter().find(|member| member.id == self.id()) else { return };
+        let Member { name, peer, .. } = &self.settings.member;
+        let is_new = self.log.is_pristine();
+        if is_new
+            && own.member.peer == *peer
+            && own.last_heard_ms.is_none()
+            && self.since_start_ms() > millis(FIRST_CONTACT_TIMEOUT)
+        {
+            self.warnings.note(format!(
+                "the leader does not reach {name} at {peer}; check this address in \
+                 [[cluster.members]] and peer.listen, and restart {name}"
+            ));
+        }
+        // An empty log does not tell the cluster's level.
+        let level = if is_new { Level::new(status.available_level) } else { self.level() };
+        let members = status.members.iter().map(|m| (m.id, m.member.clone())).collect();
+        self.announce_if_moved(&own.member, members, level, backoff).await;
+    }
+
+    /// Announces the configured addresses to the members of a membership that has other ones for
+    /// this node.
+    async fn announce_if_moved(
+        &self,
+        recorded: &Member,
+        members: Vec<(NodeId, Member)>,
+        level: Level,
+        backoff: &mut Backoff<E>,
+    ) {
         let Member { name, api, peer, .. } = &self.settings.member;
-        if (api, peer) == (&recorded.api, &recorded.peer) {
+        if (api, peer) == (&recorded.api, &recorded.peer) || !backoff.is_due() {
             return;
         }
         let own = Announcement { api: api.clone(), peer: peer.clone(), process: self.process };
-        if let Err(reason) = self.announce(&own).await {
+        if let Err(reason) = self.announce(&own, members, level).await {
+            backoff.pause();
             self.warnings.note(format!(
                 "the cluster has the addresses {} and {} for {name}, but its configuration has \
                  {api} and {peer}. They cannot be changed: {reason}",
@@ -67,15 +111,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    async fn announce(&self, own: &Announcement) -> Result<(), String> {
-        if self.level() < ANNOUNCED_SINCE {
+    async fn announce(
+        &self,
+        own: &Announcement,
+        members: Vec<(NodeId, Member)>,
+        level: Level,
+    ) -> Result<(), String> {
+        if level < ANNOUNCED_SINCE {
             return Err(format!(
                 "that needs feature level {ANNOUNCED_SINCE}. Change the configuration back"
             ));
         }
-        let others = self.members().into_iter().filter(|(id, ..)| *id != self.id());
-        let replies = join_all(others.map(|(id, member, _)| self.announce_to(id, member, own)));
-        let replies = replies.await;
+        let others = members.into_iter().filter(|(id, _)| *id != self.id());
+        let replies = join_all(others.map(|(id, member)| self.announce_to(id, member, own))).await;
         if !replies.is_empty() && replies.iter().all(Option::is_none) {
             return Err("no other member answers; check [[cluster.members]]".to_owned());
         }
@@ -85,7 +133,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// The reply of one member, if it answers. It may have moved, too, so its configured address
-    /// is tried first.
+    /// and the one that it has announced are tried first.
     async fn announce_to(
         &self,
         id: NodeId,
@@ -93,9 +141,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
         own: &Announcement,
     ) -> Option<Result<(), String>> {
         let configured = self.settings.bootstrap.iter().find(|(_, m)| m.name == member.name);
-        let configured = configured.map(|(_, m)| &m.peer).filter(|peer| **peer != member.peer);
+        let announced = self.transport.address(id).map(|address| address.to_string());
+        let known = [configured.map(|(_, m)| m.peer.clone()), announced, Some(member.peer)];
+        let mut addresses: Vec<String> = known.into_iter().flatten().collect();
+        addresses.dedup();
         let (transport, request) = (self.transport.direct(), PeerRequest::<E>::Moved(own.clone()));
-        for address in configured.into_iter().chain([&member.peer]) {
+        for address in &addresses {
             let reply = call(transport, &self.credentials, id, address, &request, ANNOUNCE_TIMEOUT);
             if let Ok(PeerResponse::Moved(accepted)) = reply.await {
                 return Some(accepted);

@@ -50,9 +50,6 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
             node.tick().await;
             node.restock().await;
             node.check_key_retention(&mut keys_logged);
-            if node.is_drained() {
-                node.transfer_leadership().await;
-            }
         }
     }
 }

@@ -66,7 +66,7 @@ impl<E: Environment> Backup<E> {
         Box::pin(async move {
             let (file, mut exported, sent) = match self.stage {
                 Stage::New { volume, view, pin } => {
-                    let (out, file) = E::blocking(move || volume.scratch()).await?;
+                    let (out, file) = E::offload(move || volume.scratch()).await?;
                     (file, start_export::<E>(out, view, pin), 0)
                 }
                 Stage::Started { file, exported, sent } => (file, exported, sent),
@@ -74,7 +74,7 @@ impl<E: Environment> Backup<E> {
             let Some(bytes) = next_chunk_bytes(&mut exported, sent).await? else {
                 return Ok(None);
             };
-            let (chunk, file) = E::blocking(move || read_chunk(file, bytes)).await?;
+            let (chunk, file) = E::offload(move || read_chunk(file, bytes)).await?;
             let stage = Stage::Started { file, exported, sent: sent + bytes };
             Ok(Some((chunk, Self { stage, ..self })))
         })
@@ -130,7 +130,7 @@ fn start_export<E: Environment>(
     };
     let task = async move {
         tracing::info!(index, "exporting a backup");
-        let end = match E::blocking(export).await {
+        let end = match E::offload(export).await {
             Ok(bytes) => {
                 tracing::info!(index, bytes, "exported a backup");
                 Ok(())

@@ -50,7 +50,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         };
         let volume = self.volume.clone();
         let store = move || identity.store(&*volume);
-        E::blocking(store).await.map_err(|e| Refusal::Stopped(e.to_string()))?;
+        E::offload(store).await.map_err(|e| Refusal::Stopped(e.to_string()))?;
         self.credentials.set_cluster(cluster);
         tracing::info!(%cluster, "this node now belongs to a cluster");
         Ok(cluster)
@@ -161,6 +161,7 @@ async fn try_bootstrap<E: Environment, T: Transport>(
             return Ok(vec![format!("{} does not belong to the cluster yet", member.name)]);
         }
     }
+    node.admitted().await.map_err(|refusal| StartError::Refused(refusal.to_string()))?;
     let count = members.len();
     let nodes: BTreeMap<NodeId, Member> = members.into_iter().collect();
     // Boxed with its own handle: the compiler cannot prove the nested future `Send` otherwise.
@@ -193,7 +194,11 @@ pub(super) async fn join<E: Environment, T: Transport>(
             match call(&transport, &anonymous, 0, address, &request, JOIN_TIMEOUT).await {
                 Ok(PeerResponse::Join(Ok(ids))) => return Ok(ids),
                 Ok(PeerResponse::Join(Err(MembershipError::NotLeader(hint)))) => {
-                    leader = hint.leader.map(|(_, member)| member.peer);
+                    reasons.push(match &hint.leader {
+                        Some((_, member)) => format!("{address}: its leader is {}", member.name),
+                        None => format!("{address}: no member leads; start a majority of them"),
+                    });
+                    leader = hint.leader.map(|(_, member)| member.peer).or(leader);
                 }
                 Ok(PeerResponse::Join(Err(error @ MembershipError::Failed(_)))) => {
                     reasons.push(format!("{address}: {error}"));

@@ -71,7 +71,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         *self.leader_exit.lock().unwrap_or_else(PoisonError::into_inner) = Some((leader, how));
     }
 
-    fn name_of(&self, id: NodeId) -> String {
+    pub(super) fn name_of(&self, id: NodeId) -> String {
         let member = self.members().into_iter().find(|(member, ..)| *member == id);
         member.map_or_else(|| format!("node {id}"), |(_, member, _)| member.name)
     }

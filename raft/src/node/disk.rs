@@ -37,11 +37,7 @@ use crate::{
     disk_state::{DiskState, FULL_BYTES},
     environment::Environment,
     member::NodeId,
-    network::{
-        Transport,
-        call::call,
-        wire::{PeerRequest, PeerResponse},
-    },
+    network::Transport,
     proposal::WriteError,
     sabotage,
     types::TypeConfig,
@@ -51,15 +47,11 @@ use crate::{
 const SPACE_INTERVAL: Duration = Duration::from_millis(200);
 /// The data directory is checked with every fifth space check.
 const SPACE_CHECKS_PER_DIRECTORY_CHECK: u64 = 5;
-/// The interval at which the leader gets the disk states of the other members.
-const MEMBERS_INTERVAL: Duration = Duration::from_secs(1);
-const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// The interval of checks whether the disk hangs.
+const HANG_INTERVAL: Duration = Duration::from_secs(1);
 /// The disk hangs when this many checks in a row have found the same write pending, one in each
-/// [`MEMBERS_INTERVAL`]. A pause of the whole process counts as one check.
+/// [`HANG_INTERVAL`]. A pause of the whole process counts as one check.
 const PENDING_CHECKS_MAX: u32 = 5;
-/// How long a leader whose disk hangs waits for the outcomes of writes in flight, before it
-/// transfers leadership.
-const OUTCOMES_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The operator is warned when less than one twentieth of the disk is free.
 const WARN_SHARE: u64 = 20;
@@ -83,7 +75,7 @@ pub(super) struct Disk {
     log_lags: AtomicBool,
     /// Whether this node has transferred leadership because its disk hangs.
     has_transferred: AtomicBool,
-    /// On the leader: the other members that answered its last calls.
+    /// The other members that answered the last survey.
     others: Mutex<BTreeMap<NodeId, DiskState>>,
     /// Why the node must stop.
     fault: OnceLock<String>,
@@ -106,9 +98,20 @@ impl Disk {
         self.hangs.load(Ordering::Relaxed)
     }
 
+    /// Records that this node has begun to transfer leadership.
+    pub(super) fn record_transfer(&self) {
+        self.has_transferred.store(self.hangs(), Ordering::Relaxed);
+    }
+
+    /// Whether this node has transferred leadership while its disk hangs. Its Raft core still
+    /// reports it as the leader.
+    pub(super) fn has_transferred(&self) -> bool {
+        self.has_transferred.load(Ordering::Relaxed)
+    }
+
     /// Whether the node must refuse writes of clients, because its disk does not complete writes.
     fn refuses_clients(&self) -> bool {
-        self.log_lags.load(Ordering::Relaxed) || self.has_transferred.load(Ordering::Relaxed)
+        self.log_lags.load(Ordering::Relaxed) || self.has_transferred()
     }
 
     /// The disk fault that stopped the node, if any.
@@ -133,12 +136,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Errors: the operating system does not report it.
     pub fn disk_space(&self) -> pygmy_storage::Result<Option<Space>> {
         self.volume.space()
-    }
-
-    /// On the leader: whether another member is known to have less disk space than this node. As
-    /// the leader it would transfer leadership back.
-    pub(super) fn has_less_disk_space(&self, id: NodeId) -> bool {
-        self.disk.others().get(&id).is_some_and(|state| *state > self.disk.state())
     }
 
     /// On the leader: checks that the cluster has disk space for a write of a client.
@@ -179,7 +176,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Updates the state of this node's disk, and preallocates space for the log.
     async fn check_space(&self) -> Option<Space> {
         let (volume, log) = (self.volume.clone(), self.log.clone());
-        let check = E::blocking(move || {
+        let check = E::offload(move || {
             // Any error counts as missing space.
             let allocates = |bytes| log.allocate(bytes).is_ok();
             let ahead = allocates(LOG_AHEAD_BYTES);
@@ -219,7 +216,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Stops the node if its data directory was removed or replaced.
     async fn check_directory(&self) {
         let volume = self.volume.clone();
-        match E::blocking(move || volume.check()).await {
+        match E::offload(move || volume.check()).await {
             Ok(()) => {}
             Err(error @ Error::Replaced { .. }) => self.stop_after_disk_fault(&error).await,
             Err(error) => tracing::warn!(%error, "the data directory cannot be checked"),
@@ -234,20 +231,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.shut_down_core().await;
     }
 
-    /// On the leader: gets the disk states of the other members, and warns about full disks. If
-    /// this node has little space, transfers leadership to a member with more.
-    async fn compare_disks(&self) {
-        let others = self.members().into_iter().filter(|(id, ..)| *id != self.id());
-        let calls = others.map(|(id, member, _)| async move {
-            let request = PeerRequest::<E>::Hello;
-            let Self { transport, credentials, .. } = self;
-            match call(transport, credentials, id, &member.peer, &request, HELLO_TIMEOUT).await {
-                Ok(PeerResponse::Hello(hello)) => Some((id, hello.disk)),
-                Ok(_) | Err(_) => None,
-            }
-        });
-        let answered = futures_util::future::join_all(calls).await;
-        let answered: BTreeMap<NodeId, DiskState> = answered.into_iter().flatten().collect();
+    /// Takes the disk states of the other members from the last survey, and warns about full disks.
+    pub(super) fn compare_disks(&self) {
+        let mut answered: BTreeMap<NodeId, DiskState> =
+            self.answers().iter().map(|(id, answer)| (*id, answer.hello.disk)).collect();
+        answered.remove(&self.id());
         self.disk.others().clone_from(&answered);
         let own = self.disk.state();
         for (id, member, _) in self.members() {
@@ -259,14 +247,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
             };
             self.warnings.show(format!("the disk of {} {problem}", member.name));
         }
-        if own > DiskState::Enough && !self.disk.hangs() {
-            let with_more = answered.iter().filter(|(_, state)| **state < own).map(|(id, _)| *id);
-            self.transfer_leadership_to(&with_more.collect::<Vec<_>>()).await;
-        }
     }
 
-    /// Updates whether this node's disk hangs, and returns it. Does not use the disk.
-    fn check_log_writer(&self, pending: &mut PendingWrite) -> bool {
+    /// Updates whether this node's disk hangs. Does not use the disk.
+    fn check_log_writer(&self, pending: &mut PendingWrite) {
         let lags = self.log.writer_lags();
         let is_overdue = pending.is_overdue(self.log.pending_write());
         // On a full disk, the log waits for space.
@@ -281,39 +265,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if hangs {
             self.warnings.show(format!("the disk of {} does not complete writes", self.name()));
         }
-        hangs
-    }
-
-    /// The voters that can lead while this node's disk hangs: those that answered and whose disks
-    /// are not full. Empty if they are no majority, because they must elect the new leader and
-    /// commit its entries without this node.
-    fn successors(&self) -> Vec<NodeId> {
-        let others = self.disk.others();
-        let can_write = |id: &NodeId| others.get(id).is_some_and(|disk| *disk != DiskState::Full);
-        let voters: Vec<NodeId> =
-            self.members().into_iter().filter(|(.., voter)| *voter).map(|(id, ..)| id).collect();
-        let successors: Vec<NodeId> = voters.iter().copied().filter(can_write).collect();
-        match successors.len() * 2 > voters.len() {
-            true => successors,
-            false => Vec::new(),
-        }
-    }
-
-    /// Transfers leadership because this node's disk hangs. Returns whether another member can
-    /// lead.
-    async fn transfer_from_hanging_disk(&self) -> bool {
-        let successors = self.successors();
-        if successors.is_empty() {
-            return false;
-        }
-        // After the transfer the Raft core waits for the disk, to save its vote for the new leader.
-        // It reports no outcomes meanwhile.
-        let last = self.log.last_index().unwrap_or(0);
-        drop(TypeConfig::<E>::timeout(OUTCOMES_TIMEOUT, self.read_views.at_index(last)).await);
-        // Does not wait for the new leader: this node learns it when the disk works again.
-        let Some(to) = self.start_transfer(&successors).await else { return false };
-        tracing::warn!(to, "the disk does not complete writes: transferring leadership");
-        true
     }
 }
 
@@ -355,25 +306,16 @@ impl PendingWrite {
     }
 }
 
-/// Checks whether this node's disk hangs, and compares the disks of the members while this node
-/// leads. Runs until the node is dropped or stops.
-pub(super) async fn run_comparison<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+/// Checks whether this node's disk hangs. Runs until the node is dropped or stops.
+pub(super) async fn run_hang_check<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut pending = PendingWrite::default();
     loop {
-        TypeConfig::<E>::sleep(MEMBERS_INTERVAL).await;
+        TypeConfig::<E>::sleep(HANG_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
         if node.is_stopping() {
             return;
         }
-        let hangs = node.check_log_writer(&mut pending);
-        match node.is_leader() {
-            true => node.compare_disks().await,
-            false => node.disk.others().clear(),
-        }
-        let has_transferred = &node.disk.has_transferred;
-        if hangs && !has_transferred.load(Ordering::Relaxed) {
-            has_transferred.store(node.transfer_from_hanging_disk().await, Ordering::Relaxed);
-        }
+        node.check_log_writer(&mut pending);
     }
 }
 

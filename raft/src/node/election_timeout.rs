@@ -4,13 +4,14 @@
 //! the longest election timeout. So the timeouts have a lower bound in round trips. They are set
 //! when the node starts. If the network gets slower later, a log message names the keys to set.
 
-use std::{sync::Weak, time::Duration};
+use std::{collections::BTreeSet, sync::Weak, time::Duration};
 
 use openraft::type_config::TypeConfigExt;
 
 use super::{Node, Settings, Timing};
 use crate::{
     environment::{Environment, millis},
+    member::Member,
     network::Transport,
     types::TypeConfig,
 };
@@ -49,13 +50,17 @@ async fn measure<T: Transport>(transport: &T, address: &str) -> Option<Duration>
     shortest
 }
 
-/// The longest round trip to any configured member that answers.
+/// The longest round trip to any member that answers: a configured one, or one of the stored
+/// membership, which may have joined later.
 pub(super) async fn longest_round_trip<T: Transport>(
     transport: &T,
     settings: &Settings,
+    stored: Vec<Member>,
 ) -> Duration {
-    let others = settings.bootstrap.iter().filter(|(_, m)| m.peer != settings.member.peer);
-    let measured = others.map(|(_, member)| measure(transport, &member.peer));
+    let members = settings.bootstrap.iter().map(|(_, member)| member).chain(&stored);
+    let mut others: BTreeSet<&str> = members.map(|member| member.peer.as_str()).collect();
+    others.remove(settings.member.peer.as_str());
+    let measured: Vec<_> = others.into_iter().map(|peer| measure(transport, peer)).collect();
     let measured = futures_util::future::join_all(measured).await;
     let longest = measured.into_iter().flatten().max().unwrap_or_default();
     let timing = settings.timing.over(longest);
@@ -103,6 +108,36 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>, ti
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{credentials::CallHeader, network::CallError};
+
+    /// An address is its round trip in milliseconds.
+    #[derive(Clone)]
+    struct Distances;
+
+    impl Transport for Distances {
+        async fn round_trip(&self, address: &str) -> Option<Duration> {
+            address.parse().ok().map(Duration::from_millis)
+        }
+
+        async fn call(
+            &self,
+            address: &str,
+            _: CallHeader,
+            _: Vec<u8>,
+            waited: Duration,
+        ) -> Result<Vec<u8>, CallError> {
+            Err(CallError::Timeout { address: address.to_owned(), waited })
+        }
+    }
+
+    #[tokio::test]
+    async fn member_that_joined_later_is_measured() {
+        let at = |peer: &str| Member { peer: peer.to_owned(), ..Member::default() };
+        let bootstrap = vec![(1, at("900")), (2, at("1"))];
+        let settings = Settings { member: at("900"), bootstrap, ..Settings::default() };
+        let longest = longest_round_trip(&Distances, &settings, vec![at("900"), at("200")]).await;
+        assert_eq!(longest, Duration::from_millis(200));
+    }
 
     #[test]
     fn election_timeouts_grow_with_round_trip() {

@@ -1,38 +1,47 @@
-//! Detects that this node must not take part in its cluster any more.
+//! Detects that this node must not take part in its cluster any more, and stops it.
 //!
-//! A removed member gets no more appends, and its own log may not contain the removal. A member
-//! whose data directory was replaced by an older copy has lost entries that it acknowledged. While
-//! a node has no contact to a leader or has not caught up, it requests the cluster's status from
-//! the leader, and stops if the status confirms one of the two.
+//! | cause | found by | stored | the process |
+//! |---|---|---|---|
+//! | it was removed | the leader's status | no: each start finds it again | ends |
+//! | its directory is an older copy | [durable indexes], the leader's status | yes | ends |
+//! | the leader contradicts its committed entries | each append | yes | ends |
+//! | its state differs from that of the majority | [state hashes] | yes | stays, for monitoring |
 //!
-//! After a change of leader, the status does not contain what the member had acknowledged before.
-//! So it also stops if its log ends before its durable index, which the other members know. See
-//! [`match_index`](crate::network::match_index).
+//! A stored exclusion outlasts a restart by a service manager, after which the members that have
+//! the proof may be unreachable. A removed member gets no more appends, and its own log may not
+//! contain the removal. So a node without contact to a leader requests the leader's status.
+//!
+//! [durable indexes]: crate::network::match_index
+//! [state hashes]: super::divergence
 
-use std::{collections::BTreeSet, sync::Weak, time::Duration};
+use std::{cmp::Ordering, sync::Weak, time::Duration};
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use pygmy_storage::volume::{self, Volume};
 
-use super::Node;
+use super::{Node, address_change};
 use crate::{
     environment::{Environment, millis},
     member::{Member, NodeId},
-    network::{
-        CallError, Refusal, Transport,
-        call::call,
-        wire::{LeaderStatus, PeerRequest, PeerResponse},
+    network::{CallError, Refusal, Transport, wire::LeaderStatus},
+    sabotage,
+    types::{
+        TypeConfig,
+        alias::{LogId, Vote},
     },
-    proposal::NotLeader,
-    types::TypeConfig,
 };
 
 /// The interval of checks.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
+/// The timeout for storing an exclusion. The node stops even if its disk hangs.
+const STORE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a process with unusable data answers surveys before it ends, so that the other members
+/// can show the reason.
+const REPORT_TIME: Duration = Duration::from_secs(2);
 
 /// Why a node must not take part in the cluster any more.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-enum Exclusion {
+pub(super) enum Cause {
     #[error(
         "{name} is no member of its cluster any more: node {id} was removed, or replaced by a new \
          node with this name. Its data in {location} is not updated any more. To use it as a \
@@ -40,106 +49,201 @@ enum Exclusion {
     )]
     Removed { name: String, id: NodeId, location: String },
     #[error(
-        "the data in {location} is older than what this node has acknowledged: its log ends at \
-         index {last}, and another member has its acknowledgement up to index {acknowledged}. An \
-         older copy of the directory was probably put back. Move the directory away and start this \
-         node with `--join`: it then joins as a new member and gets all data from the others"
+        "{name} has lost entries: the data in {location} is older than what this node has \
+         acknowledged. Its log ends at index {last}, and another member has its acknowledgement up \
+         to index {acknowledged}. An older copy of the directory was probably put back. Move the \
+         directory away and start {name} with `--join`: it then joins as a new member and gets all \
+         data from the others"
     )]
-    LogLost { location: String, last: u64, acknowledged: u64 },
+    LogLost { name: String, location: String, last: u64, acknowledged: u64 },
+    #[error(
+        "the leader {leader} lacks entries up to index {index} that {name} has committed: other \
+         members have lost data, probably to an older copy of a directory. Keep {location}: it may \
+         have the only copy of confirmed orders. Save them with `pygmy backup --data`, then start \
+         {name} with an empty directory and `--join`"
+    )]
+    Contradicted { name: String, leader: String, index: u64, location: String },
+    #[error(
+        "the state of {name} differs from that of the majority at index {index}, so it serves no \
+         reads and takes no part in the cluster. Stop it, keep {location} for an examination, and \
+         start it with an empty directory and `--join`"
+    )]
+    Diverged { name: String, index: u64, location: String },
+}
+
+/// What follows from a cause.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Removed,
+    UnusableLog,
+    Diverged,
+}
+
+impl Kind {
+    /// The file that stores the reason.
+    fn file(self) -> Option<&'static str> {
+        match self {
+            Self::Removed => None,
+            Self::UnusableLog => Some("excluded"),
+            Self::Diverged => Some("diverged"),
+        }
+    }
+}
+
+/// The exclusion of a node.
+#[derive(Debug)]
+pub(super) struct Exclusion {
+    pub(super) kind: Kind,
+    pub(super) reason: String,
+}
+
+impl Exclusion {
+    /// The exclusion that an earlier process has stored.
+    pub(super) fn load(volume: &dyn Volume) -> pygmy_storage::Result<Option<Self>> {
+        for kind in [Kind::UnusableLog, Kind::Diverged] {
+            let text = kind.file().map(|file| volume::read_file(volume, file)).transpose()?;
+            if let Some(text) = text.flatten() {
+                return Ok(Some(Self {
+                    kind,
+                    reason: String::from_utf8_lossy(&text).into_owned(),
+                }));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Waits until the process may end, and returns the reason.
+    pub(super) async fn reported<E: Environment>(&self) -> String {
+        match self.kind {
+            Kind::Removed => {}
+            Kind::UnusableLog => TypeConfig::<E>::sleep(REPORT_TIME).await,
+            Kind::Diverged => std::future::pending().await,
+        }
+        self.reason.clone()
+    }
 }
 
 /// Runs until the node is dropped, stops or is excluded.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+    let mut announcements = address_change::backoff();
     loop {
         TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
         if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
             return;
         }
-        if let Some(exclusion) = node.compare_durable_index() {
-            node.exclude(&exclusion).await;
-            return;
-        }
         let window = node.settings.failure_window;
         let in_contact = node.staleness().is_some_and(|staleness| staleness <= window);
-        if node.is_leader() || in_contact && node.has_recovered() {
+        let leads = node.leader_status().is_ok();
+        if leads || in_contact && node.has_recovered() || node.cluster().is_none() {
             continue;
         }
-        if let Some(exclusion) = node.find_exclusion().await {
-            node.exclude(&exclusion).await;
-            return;
+        let Some(status) = node.find_leader().await else { continue };
+        match node.exclusion_by(&status) {
+            Some(cause) => return node.exclude(&cause).await,
+            None => node.compare_addresses(&status, &mut announcements).await,
         }
     }
 }
 
+/// Whether a log with this entry cannot contain a committed one. The ids of one log rise with their
+/// indexes.
+fn contradicts(entry: LogId, committed: LogId) -> bool {
+    match entry.index.cmp(&committed.index) {
+        Ordering::Less => entry > committed,
+        Ordering::Equal => entry != committed,
+        Ordering::Greater => entry < committed,
+    }
+}
+
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// Requests the status from all known members, until a leader answers whose term is at least
-    /// this node's.
-    async fn find_exclusion(&self) -> Option<Exclusion> {
-        let mut called = BTreeSet::from([self.id()]);
-        let mut next: Vec<(NodeId, Member)> =
-            self.members().into_iter().map(|(id, member, _)| (id, member)).collect();
-        while let Some((id, member)) = next.pop() {
-            if !called.insert(id) {
-                continue;
-            }
-            let request = PeerRequest::<E>::Status;
-            let Self { transport, credentials, .. } = self;
-            match call(transport, credentials, id, &member.peer, &request, STATUS_TIMEOUT).await {
-                Ok(PeerResponse::Status(Ok(status))) if status.term >= self.status().term => {
-                    let exclusion = self.exclusion_by(&status);
-                    // The leader may have newer addresses for this node than its own membership.
-                    let own = status.members.iter().find(|member| member.id == self.id());
-                    if let (None, Some(own)) = (&exclusion, own) {
-                        self.announce_if_moved(&own.member).await;
-                    }
-                    return exclusion;
-                }
-                Ok(PeerResponse::Status(Err(NotLeader { leader: Some(leader) }))) => {
-                    next.push(leader);
-                }
-                Ok(_) => {}
-                Err(error) => self.note_refusal(&member, &error),
-            }
+    /// The cause for an exclusion that a leader's status proves.
+    fn exclusion_by(&self, status: &LeaderStatus) -> Option<Cause> {
+        let own = status.members.iter().find(|member| member.id == self.id());
+        let log_lost = own.and_then(|own| self.compare_log(own.matched_index?));
+        // After the log was read: a later leader may have truncated it, or added this node.
+        if !self.is_current(status) {
+            return None;
         }
-        None
+        if own.is_some() {
+            return log_lost;
+        }
+        // A deposed leader may not know a node that has just joined, but it reports a status only
+        // within the failure window.
+        let was_member = self.members().iter().any(|(id, ..)| *id == self.id())
+            || self.since_start_ms() > millis(self.settings.failure_window + CHECK_INTERVAL);
+        (was_member && status.membership_committed).then(|| Cause::Removed {
+            name: self.name().to_owned(),
+            id: self.id(),
+            location: self.volume.location(),
+        })
     }
 
-    /// The reason for exclusion that a leader's status proves. Its term is at least this node's, so
-    /// the leader has every committed entry that this node has.
-    fn exclusion_by(&self, status: &LeaderStatus) -> Option<Exclusion> {
-        let Some(own) = status.members.iter().find(|member| member.id == self.id()) else {
-            // A deposed leader may not know a node that has just joined, but it reports a status
-            // only within the failure window.
-            let was_member = self.members().iter().any(|(id, ..)| *id == self.id())
-                || self.since_start_ms() > millis(self.settings.failure_window + STATUS_TIMEOUT);
-            return (was_member && status.membership_committed).then(|| Exclusion::Removed {
-                name: self.name().to_owned(),
-                id: self.id(),
-                location: self.volume.location(),
-            });
-        };
-        self.compare_log(own.matched_index?)
-    }
-
-    /// The reason for exclusion if the log ends before the durable index of this node.
-    fn compare_durable_index(&self) -> Option<Exclusion> {
+    /// The cause for an exclusion if the log ends before the durable index of this node.
+    pub(super) fn compare_durable_index(&self) -> Option<Cause> {
         self.compare_log(self.match_indexes.durable(self.id())?)
     }
 
-    /// The reason for exclusion if the log ends before an index that this node has acknowledged. An
-    /// intact log always has all entries that were acknowledged before this call.
-    fn compare_log(&self, acknowledged: u64) -> Option<Exclusion> {
-        let (location, last) = (self.volume.location(), self.log.last_index().unwrap_or(0));
-        (last < acknowledged).then_some(Exclusion::LogLost { location, last, acknowledged })
+    /// The cause for an exclusion if the log ends before an index that this node has acknowledged.
+    /// An intact log always has all entries that were acknowledged before this call.
+    fn compare_log(&self, acknowledged: u64) -> Option<Cause> {
+        // The Raft core may truncate the log before it installs a snapshot.
+        let _no_install = self.incoming.try_lock().ok()?;
+        let last = self.log.last_index().max(self.read_views.applied()).unwrap_or(0);
+        let (name, location) = (self.name().to_owned(), self.volume.location());
+        (last < acknowledged).then_some(Cause::LogLost { name, location, last, acknowledged })
     }
 
-    /// Stops this node: it serves no reads, is not ready, and `Node::stopped` returns the reason.
-    async fn exclude(&self, exclusion: &Exclusion) {
-        tracing::error!("{exclusion}");
-        // This is the only place that sets it.
-        let _ = self.excluded.set(exclusion.to_string());
+    /// The cause for an exclusion if entries of a leader contradict those that this node has
+    /// committed. The Raft core would acknowledge them and keep its own.
+    pub(super) fn compare_entries(
+        &self,
+        leader: Vote,
+        mut entries: impl Iterator<Item = LogId>,
+    ) -> Option<Cause> {
+        let promised = self.log.promised();
+        // A deposed leader may have any entries. The Raft core refuses it.
+        let committed = promised.committed.filter(|_| promised.vote <= Some(leader))?;
+        entries.any(|entry| contradicts(entry, committed)).then(|| Cause::Contradicted {
+            name: self.name().to_owned(),
+            leader: self.name_of(leader.leader_id.node_id),
+            index: committed.index,
+            location: self.volume.location(),
+        })
+    }
+
+    /// Stops this node: it serves no reads, is not ready, and its directory stays as it is.
+    pub(super) async fn exclude(&self, cause: &Cause) {
+        let kind = match cause {
+            Cause::Removed { .. } => Kind::Removed,
+            Cause::LogLost { .. } | Cause::Contradicted { .. } => Kind::UnusableLog,
+            Cause::Diverged { .. } => Kind::Diverged,
+        };
+        let reason = cause.to_string();
+        if !self.set_excluded(Exclusion { kind, reason: reason.clone() }) {
+            return;
+        }
+        if let Some(file) = kind.file().filter(|_| !sabotage::active(sabotage::VOTE_BEFORE_CHECK)) {
+            let volume = self.volume.clone();
+            let store = E::offload(move || volume::write_file(&*volume, file, reason.as_bytes()));
+            match TypeConfig::<E>::timeout(STORE_TIMEOUT, store).await {
+                Ok(Ok(())) => {}
+                Ok(Err(error)) => tracing::error!(%error, "the exclusion could not be stored"),
+                Err(_) => tracing::error!("the exclusion could not be stored: the disk hangs"),
+            }
+        }
         self.shut_down_core().await;
+    }
+
+    /// Makes an exclusion effective. Returns whether it is the first one.
+    pub(super) fn set_excluded(&self, exclusion: Exclusion) -> bool {
+        let reason = exclusion.reason.clone();
+        let is_first = self.excluded.set(exclusion).is_ok();
+        if is_first {
+            tracing::error!("{reason}");
+            self.end_start_check();
+        }
+        is_first
     }
 
     /// Warns if the node at a member's address belongs to another cluster with the same name.
@@ -153,5 +257,23 @@ impl<E: Environment, T: Transport> Node<E, T> {
              the same name. Both continue; stop the wrong one",
             member.name, member.peer
         ));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::alias::LeaderId;
+
+    #[test]
+    fn only_entries_of_another_history_contradict() {
+        let id = |term, index| LogId::new(LeaderId { term, node_id: 1 }, index);
+        let committed = id(5, 100);
+        for same in [id(4, 90), id(5, 99), committed, id(5, 101), id(6, 101)] {
+            assert!(!contradicts(same, committed), "{same}");
+        }
+        for other in [id(6, 90), id(6, 100), id(4, 100), id(4, 101)] {
+            assert!(contradicts(other, committed), "{other}");
+        }
     }
 }

@@ -48,7 +48,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             if !was_leader || caller == self.id() || self.is_draining() {
                 return;
             }
-            if self.has_exited(caller).await {
+            if self.has_exited(caller).await && self.admitted().await.is_ok() {
                 self.run_for_leader(old_vote).await;
             }
         })

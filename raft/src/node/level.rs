@@ -4,9 +4,6 @@
 //! cluster has, the leader raises the cluster's level after `raise_level_after`. Until then an
 //! operator can return to the earlier version, or raise the level at once. A new cluster starts
 //! with the highest level that all members support. See [`pygmy_storage::level`] for its effects.
-//!
-//! The same calls compare the members' clocks (see [`clock`](super::clock)), and exchange the
-//! durable indexes that detect lost log entries (see [`exclusion`](super::exclusion)).
 
 use std::{
     collections::BTreeMap,
@@ -25,25 +22,16 @@ use pygmy_storage::{
 
 use super::Node;
 use crate::{
-    disk_state::DiskState,
     environment::{Environment, millis},
     identity::Identity,
     member::{Member, NodeId},
-    network::{
-        Transport,
-        call::call,
-        wire::{HelloReply, PeerRequest, PeerResponse},
-    },
+    network::Transport,
     proposal::WriteError,
     types::TypeConfig,
 };
 
-/// The interval at which the versions and clocks of the members are refreshed.
-const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
-/// The interval after the start, until the members' clocks were compared. Writes wait for that.
-const FIRST_REFRESH_INTERVAL: Duration = Duration::from_millis(50);
-
-const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// The interval of checks whether the level has risen or is due to rise.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The timeout of the leader's command that raises the level.
 const RAISE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -58,28 +46,11 @@ pub struct MemberVersion {
     pub clock_offset_ms: Option<i64>,
 }
 
-/// The measurements of the last `Hello` call to a member.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct MemberHealth {
-    /// The duration of the call; `None` for this node.
-    pub round_trip: Option<Duration>,
-    /// See [`MemberVersion::clock_offset_ms`].
-    pub clock_offset_ms: Option<i64>,
-    /// The state of its disk.
-    pub disk: DiskState,
-    /// See [`Node::is_drained`].
-    pub drained: bool,
-    /// The age of its newest scheduled backup.
-    pub backup_age_s: Option<u64>,
-}
-
 /// The known versions of the members.
 #[derive(Debug)]
 pub(super) struct MemberVersions<E: Environment> {
     /// The last answer of each member.
     pub(super) known: BTreeMap<NodeId, MemberVersion>,
-    /// The round trip and the reply of each member that answered the last call.
-    measured: BTreeMap<NodeId, (Duration, HelloReply)>,
     /// The highest level that every member supports, and the time since when they do.
     available: Option<(Level, InstantOf<TypeConfig<E>>)>,
     /// When this node's wrong clock was last logged.
@@ -90,13 +61,7 @@ pub(super) struct MemberVersions<E: Environment> {
 
 impl<E: Environment> Default for MemberVersions<E> {
     fn default() -> Self {
-        Self {
-            known: BTreeMap::new(),
-            measured: BTreeMap::new(),
-            available: None,
-            clock_logged: None,
-            log_time_logged: false,
-        }
+        Self { known: BTreeMap::new(), available: None, clock_logged: None, log_time_logged: false }
     }
 }
 
@@ -147,7 +112,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if level <= self.level() {
             return Ok(self.level());
         }
-        let versions = self.fetch_versions().await;
+        let versions = self.survey().await;
         let unable = self.members().into_iter().filter_map(|(id, Member { name, .. }, _)| {
             match versions.get(&id) {
                 Some(member) if member.level >= level => None,
@@ -183,126 +148,38 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// The measurements of a member, if it answered the last call.
-    pub fn member_health(&self, id: NodeId) -> Option<MemberHealth> {
-        let versions = self.versions();
-        let (round_trip, HelloReply { disk, drained, backup_age_s, .. }) =
-            *versions.measured.get(&id)?;
-        let clock_offset_ms = versions.known.get(&id).and_then(|known| known.clock_offset_ms);
-        Some(MemberHealth {
-            round_trip: (id != self.id()).then_some(round_trip),
-            clock_offset_ms,
-            disk,
-            drained: if id == self.id() { self.is_drained() } else { drained },
-            backup_age_s,
-        })
-    }
-
-    /// Updates the measurements of a member before the next call does.
-    pub(super) fn record_drained(&self, id: NodeId, drained: bool) {
-        if let Some((_, hello)) = self.versions().measured.get_mut(&id) {
-            hello.drained = drained;
-        }
-    }
-
     /// The highest level that every member is known to support.
     pub(super) fn available_level(&self) -> Level {
         self.versions().available.map_or(Level::FIRST, |(level, _)| level).max(self.level())
     }
 
-    /// Gets the versions of all members that answer. If they are a quorum, their clocks correct
-    /// log time.
-    async fn fetch_versions(&self) -> BTreeMap<NodeId, MemberVersion> {
-        let members = self.members();
-        let answered = self.call_members(members.clone()).await;
-        let now = TypeConfig::<E>::now();
-        // The first release does not send its clock.
-        let clock_of = |(hello, at): &(HelloReply, InstantOf<TypeConfig<E>>)| {
-            (hello.clock_ms > 0).then(|| hello.clock_ms.saturating_add(millis(now - *at)))
-        };
-        // Writes wait for log time, so learners that are down must not count.
-        let voters = || members.iter().filter(|(.., voter)| *voter);
-        let answered_voters = voters().filter(|(id, ..)| answered.contains_key(id)).count();
-        let agreed = match answered_voters * 2 > voters().count() {
-            true => {
-                let clocks = answered.values().filter_map(clock_of).collect();
-                self.clock.correct(clocks, self.read_views.log_time_ms())
-            }
-            false => None,
-        };
-        if let Some(agreed_ms) = agreed {
-            self.check_log_time(agreed_ms);
-        }
-        let version_of = |(id, answer): (NodeId, (HelloReply, _))| {
-            let offset =
-                |clock: u64| Some(clock.cast_signed().saturating_sub(agreed?.cast_signed()));
-            let clock_offset_ms = clock_of(&answer).and_then(offset);
-            let (HelloReply { version, level, .. }, _) = answer;
-            // The first release does not send its level either.
-            let level = Level::new(level).max(Level::FIRST);
-            (id, MemberVersion { version, level, clock_offset_ms })
-        };
-        answered.into_iter().map(version_of).collect()
-    }
-
-    /// Sends `Hello` to all members. Returns the replies, each with the estimated time at which the
-    /// member read its clock: the middle of the call.
-    pub(super) async fn call_members(
-        &self,
-        members: Vec<(NodeId, Member, bool)>,
-    ) -> BTreeMap<NodeId, (HelloReply, InstantOf<TypeConfig<E>>)> {
-        let calls = members.into_iter().map(|(id, member, _)| async move {
-            let began = TypeConfig::<E>::now();
-            if id == self.id() {
-                return Some((id, self.hello(id), began, Duration::ZERO));
-            }
-            let request = PeerRequest::<E>::Hello;
-            let Self { transport, credentials, .. } = self;
-            match call(transport, credentials, id, &member.peer, &request, HELLO_TIMEOUT).await {
-                Ok(PeerResponse::Hello(hello)) => {
-                    Some((id, hello, began, TypeConfig::<E>::now() - began))
-                }
-                Ok(_) => None,
-                Err(error) => {
-                    self.note_refusal(&member, &error);
-                    None
-                }
-            }
-        });
-        let replies = futures_util::future::join_all(calls).await;
-        let (mut answered, mut measured) = (BTreeMap::new(), BTreeMap::new());
-        for (id, hello, began, round_trip) in replies.into_iter().flatten() {
-            self.match_indexes.record_durable(id, hello.durable_index);
-            self.match_indexes.record_durable(self.id(), hello.durable_index_of_caller);
-            measured.insert(id, (round_trip, hello.clone()));
-            answered.insert(id, (hello, began + round_trip / 2));
-        }
-        self.versions().measured = measured;
-        answered
-    }
-
-    /// Refreshes the versions of all members. Returns the highest level that every member supports,
-    /// and for how long they have. `None` while a member does not answer.
-    async fn refresh_versions(&self) -> Option<(Level, Duration)> {
-        let answered = self.fetch_versions().await;
+    /// Records the versions of the members that answered a survey.
+    pub(super) fn record_versions(&self, answered: &BTreeMap<NodeId, MemberVersion>) {
         let members = self.members();
         let levels = members.iter().map(|(id, ..)| answered.get(id).map(|member| member.level));
         let level = levels.collect::<Option<Vec<_>>>().and_then(|all| all.into_iter().min());
         let now = TypeConfig::<E>::now();
         let mut versions = self.versions();
         versions.known.retain(|id, _| members.iter().any(|(member, ..)| member == id));
-        versions.known.extend(answered);
+        versions.known.extend(answered.clone());
         versions.available = level.map(|level| match versions.available {
             Some((before, since)) if before == level => (level, since),
             _ => (level, now),
         });
-        versions.available.map(|(level, since)| (level, now - since))
+    }
+
+    /// The highest level that every member supports, and for how long they have. `None` while a
+    /// member does not answer.
+    fn supported_level(&self) -> Option<(Level, Duration)> {
+        let available = self.versions().available;
+        available.map(|(level, since)| (level, TypeConfig::<E>::now() - since))
     }
 
     /// On the leader of a new cluster: raises the level to the highest one that every member
     /// supports.
     pub(super) async fn set_initial_level(&self) {
-        if let Some((level, _)) = self.refresh_versions().await
+        self.survey().await;
+        if let Some((level, _)) = self.supported_level()
             && level > self.level()
         {
             self.propose_level(level).await;
@@ -310,7 +187,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     async fn propose_level(&self, level: Level) {
-        // After a failure the level is still the old one, so the next refresh retries this.
+        // After a failure the level is still the old one, so the next check retries this.
         match self.write(None, Command::RaiseLevel(level), RAISE_TIMEOUT).await {
             Ok(_) => tracing::info!(%level, "raised the feature level of the cluster"),
             Err(error) => tracing::debug!(%error, "raising the feature level failed; retrying"),
@@ -318,32 +195,26 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 }
 
-/// Refreshes the members' versions and clocks, records the cluster's level in the data directory,
-/// and raises the level when it is due and this node leads. Runs until the node is dropped or
-/// stops.
+/// Records the cluster's level in the data directory, and raises the level when it is due and this
+/// node leads. Runs until the node is dropped or stops.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let (mut recorded, mut announced) = (Level::FIRST, None);
-    let mut interval = FIRST_REFRESH_INTERVAL;
     loop {
-        TypeConfig::<E>::sleep(interval).await;
+        TypeConfig::<E>::sleep(CHECK_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
         if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
             return;
-        }
-        let available = node.refresh_versions().await;
-        if node.log_time_ms().is_some() {
-            interval = REFRESH_INTERVAL;
         }
         if node.level() > recorded {
             recorded = node.level();
             let volume = node.volume.clone();
             let record = move || Identity::record_level(&*volume, recorded);
-            if let Err(error) = E::blocking(record).await {
+            if let Err(error) = E::offload(record).await {
                 tracing::warn!(%error, "the feature level could not be recorded");
                 recorded = Level::FIRST;
             }
         }
-        node.check_clock().await;
+        let available = node.supported_level();
         // While the policy is not set, the cluster is new, and `set_initial_level` raises its
         // level.
         let (true, Some((level, since))) = (node.is_leader(), available) else { continue };

@@ -1,7 +1,11 @@
 //! Membership changes: adds learners, promotes them to voters, and replaces members that lost their
 //! disks.
 
-use std::{collections::BTreeSet, sync::Weak, time::Duration};
+use std::{
+    collections::BTreeSet,
+    sync::{Weak, atomic::Ordering},
+    time::Duration,
+};
 
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::{
@@ -9,8 +13,9 @@ use pygmy_storage::{
     volume::{self, Volume},
 };
 
-use super::Node;
+use super::{Node, commit_probe::has_quorum};
 use crate::{
+    backoff::Backoff,
     environment::{Environment, millis},
     member::{ClusterId, Member, NodeId},
     member_change::PROMOTE_LAG_MAX,
@@ -27,12 +32,13 @@ use crate::{
 /// The timeout of the leader's command that reserves a node id.
 const RESERVE_TIMEOUT: Duration = Duration::from_secs(5);
 const PROMOTE_TIMEOUT: Duration = Duration::from_secs(5);
-const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
 /// This file exists from the join of a node until it is a voter for the first time. So a restart
 /// continues the join, and does not undo a later demotion.
 const JOINING: &str = "joining";
 /// The interval of a learner's requests to be promoted.
 const PROMOTE_INTERVAL: Duration = Duration::from_millis(300);
+/// The longest pause after a refused request.
+const PROMOTE_PAUSE_MAX: Duration = Duration::from_secs(2);
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// On the leader: adds a member as a learner, with an id that was never used. Removes learners
@@ -83,7 +89,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return Ok(());
         }
         for MemberStatus { id, member, last_heard_ms, .. } in members {
-            if *id == status.leader || self.is_reachable(*id, member).await {
+            if *id == status.leader || self.ask(*id, member).await.is_some() {
                 let Member { name, peer, .. } = member.clone();
                 return Err(MembershipError::NameInUse(NameInUse { name, peer }));
             }
@@ -97,13 +103,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
         }
         Ok(())
-    }
-
-    pub(super) async fn is_reachable(&self, id: NodeId, member: &Member) -> bool {
-        let request = PeerRequest::<E>::Hello;
-        let Self { transport, credentials, .. } = self;
-        let reply = call(transport, credentials, id, &member.peer, &request, HELLO_TIMEOUT).await;
-        matches!(reply, Ok(PeerResponse::Hello(hello)) if hello.node_id == id)
     }
 
     /// On the leader: promotes a learner to a voter. The same change removes all other members with
@@ -130,6 +129,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
             .filter(|m| m.id == id || (m.voter && !is_namesake(m)))
             .map(|m| m.id)
             .collect();
+        let mut configurations = self.voters();
+        configurations.push(voters.clone());
+        let enough =
+            |able: &BTreeSet<NodeId>| able.contains(&id) && has_quorum(&configurations, able);
+        if !self.able_to_commit(enough).await.as_ref().is_some_and(enough) {
+            return Err(MembershipError::Failed(format!(
+                "node {id} or a quorum of the voters does not acknowledge new entries"
+            )));
+        }
         tracing::info!(id, ?voters, "promoting a learner to a voter");
         let voters = ChangeMembers::ReplaceAllVoters(voters);
         let change = match stale.is_empty() {
@@ -161,6 +169,7 @@ pub(super) fn set_awaits_promotion(volume: &dyn Volume, awaits: bool) -> pygmy_s
 /// has caught up.
 pub(super) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut reason = None;
+    let mut backoff = Backoff::<E>::new(PROMOTE_INTERVAL / 2, PROMOTE_PAUSE_MAX);
     let volume = loop {
         TypeConfig::<E>::sleep(PROMOTE_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
@@ -172,7 +181,10 @@ pub(super) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<
             break node.volume.clone();
         }
         let is_learner = node.members().iter().any(|(id, _, voter)| *id == node.id() && !voter);
-        let Some((leader, member)) = node.leader().filter(|_| is_learner) else { continue };
+        let Some((leader, member)) = node.leader().filter(|_| is_learner && backoff.is_due())
+        else {
+            continue;
+        };
         let request = PeerRequest::<E>::Promote;
         let Node { transport, credentials, .. } = &*node;
         let reply =
@@ -187,9 +199,13 @@ pub(super) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<
             tracing::info!(reason = refused, "not a voter yet");
         }
         reason = Some(refused);
+        backoff.pause();
     };
-    if let Err(error) = E::blocking(move || set_awaits_promotion(&*volume, false)).await {
+    if let Err(error) = E::offload(move || set_awaits_promotion(&*volume, false)).await {
         tracing::warn!(%error, "the end of the join could not be recorded");
+    }
+    if let Some(node) = node.upgrade() {
+        node.is_joining.store(false, Ordering::Relaxed);
     }
     tracing::info!("this node is now a voter");
 }

@@ -76,7 +76,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 ("writes", length(&self.submit)),
                 ("forwards", length(&self.forward)),
             ],
-            warnings: self.warnings.current().len(),
+            warnings: self.own_warnings().len(),
             last_backup: *self.last_backup.lock().unwrap_or_else(PoisonError::into_inner),
             members: members.collect(),
         }

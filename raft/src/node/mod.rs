@@ -1,19 +1,23 @@
 //! One member of the cluster: start and stop, writes, reads, status, and background tasks.
 
 mod address_change;
+mod admission;
 mod background;
 mod backup;
 mod bootstrap;
 mod clock;
 mod clock_check;
 mod cluster_events;
+mod commit_probe;
 mod control;
 mod disk;
+mod divergence;
 mod election_timeout;
 mod exclusion;
 mod fast_failover;
 mod forward;
 mod heartbeat;
+mod leader_search;
 mod leadership_transfer;
 mod level;
 mod membership;
@@ -28,10 +32,12 @@ mod snapshot_receiver;
 mod staleness;
 mod start;
 mod status;
+mod survey;
 mod warnings;
 mod write;
 
 use std::{
+    collections::BTreeMap,
     sync::{
         Arc, Mutex, OnceLock,
         atomic::{AtomicBool, Ordering},
@@ -66,11 +72,12 @@ pub(crate) use self::start::LOG_ENGINE;
 pub use self::{
     backup::Backup,
     control::PrepareRestart,
-    level::{MemberHealth, MemberVersion, RaiseError},
+    level::{MemberVersion, RaiseError},
     metrics::{MemberMetrics, NodeMetrics},
     read::{Freshness, ReadError},
     start::StartError,
     status::{ClusterStatus, NodeStatus},
+    survey::MemberHealth,
 };
 
 /// The settings of a node.
@@ -203,8 +210,16 @@ pub struct Node<E: Environment, T: Transport> {
     versions: Mutex<level::MemberVersions<E>>,
     clock: clock::LogClock<E>,
     warnings: warnings::Warnings<E>,
+    answers: Mutex<survey::Answers<E>>,
+    start_check: admission::StartCheck,
     /// Why this node must not take part in the cluster any more.
-    excluded: OnceLock<String>,
+    excluded: OnceLock<exclusion::Exclusion>,
+    /// The members that have reported their exclusion, each with the reason.
+    excluded_members: Mutex<BTreeMap<NodeId, String>>,
+    /// Whether the state differs from that of another voter, and no majority agrees on one.
+    is_disputed: AtomicBool,
+    /// Whether this node has joined to become a voter, and still requests its promotion.
+    is_joining: AtomicBool,
     /// Held while the membership is changed.
     membership_change: tokio::sync::Mutex<()>,
 }
@@ -261,14 +276,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub fn leader(&self) -> Option<(NodeId, Member)> {
         let metrics = self.raft.server_metrics();
         let metrics = metrics.borrow_watched();
-        let id = metrics.current_leader?;
+        let id = metrics.current_leader.filter(|_| self.excluded.get().is_none())?;
         let member = metrics.membership_config.get_node(&id)?.clone();
         Some((id, member))
     }
 
     /// The leader's id, as far as this node knows.
     pub fn leader_id(&self) -> Option<NodeId> {
-        self.raft.server_metrics().borrow_watched().current_leader
+        let leader = self.raft.server_metrics().borrow_watched().current_leader;
+        leader.filter(|_| self.excluded.get().is_none())
     }
 
     /// Whether this node is the leader, as far as it knows.
@@ -287,7 +303,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Waits until the Raft core has stopped, and returns the reason. A node cannot work without
-    /// its core, so the process must end.
+    /// its core, so the process must end. Never returns after a [divergence](Self::divergence).
     pub async fn stopped(&self) -> String {
         let metrics = self.raft.metrics();
         // The server metrics change seldom and are closed with the core. `metrics` changes with
@@ -296,8 +312,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         loop {
             let ended = server_metrics.changed().await.is_err();
             let running = metrics.borrow_watched().running_state.clone();
-            if let (true, Some(reason)) = (ended || running.is_err(), self.excluded.get()) {
-                return reason.clone();
+            if let (true, Some(exclusion)) = (ended || running.is_err(), self.excluded.get()) {
+                return exclusion.reported::<E>().await;
             }
             if let Err(fatal) = running {
                 let stopped = || format!("the Raft core has stopped: {fatal}");

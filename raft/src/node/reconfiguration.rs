@@ -5,16 +5,18 @@ use std::{collections::BTreeSet, time::Duration};
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::level::Level;
 
-use super::Node;
+use super::{Node, commit_probe::has_quorum};
 use crate::{
     environment::Environment,
+    member::NodeId,
     member_change::{Action, ChangeError, Control, MemberChange, Observed},
     network::{
         Transport,
         call::call,
-        wire::{LeaderStatus, PeerRequest, PeerResponse},
+        wire::{LeaderStatus, MemberStatus, PeerRequest, PeerResponse},
     },
     proposal::WriteError,
+    sabotage,
     types::TypeConfig,
 };
 
@@ -82,27 +84,30 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if !status.membership_committed || membership.membership().get_joint_config().len() > 1 {
             return Err(RETRY);
         }
-        let members = self.observe(&status).await;
+        let members = self.observe(&status, change).await.ok_or(RETRY)?;
         let target = change.check(&members)?;
         let (ids, leads) = (BTreeSet::from([target.id]), target.id == self.id());
-        let up: Vec<_> = members.iter().filter(|m| m.up).map(|m| m.id).collect();
         let members = match (change.action, target.voter) {
+            // It has not seen its promotion yet, and would request it again.
+            (Action::Demote, true) if target.is_joining => return Err(RETRY),
             (Action::Promote, true) | (Action::Demote, false) => return Ok(()),
-            (Action::Control(Control::Drain | Control::Restart), _)
-                if leads && self.most_caught_up_voter(&up).is_some() =>
-            {
-                self.transfer_leadership_to(&up).await;
-                return Err(RETRY);
+            (Action::Control(control), _) => {
+                if leads
+                    && control != Control::Resume
+                    && self.transfer_leadership_to(|_| true).await
+                {
+                    return Err(RETRY);
+                }
+                return self.send_control(target, control).await;
             }
-            (Action::Control(control), _) => return self.send_control(target, control).await,
             (Action::Transfer, _) if leads => return Ok(()),
             (Action::Transfer, _) => {
-                self.transfer_leadership_to(&[target.id]).await;
+                self.transfer_leadership_to(|id| id == target.id).await;
                 return if self.leader_id() == Some(target.id) { Ok(()) } else { Err(RETRY) };
             }
             // The next leader makes the change, so that a leader is always a voter.
             (Action::Remove | Action::Demote, _) if leads => {
-                self.transfer_leadership_to(&up).await;
+                self.transfer_leadership().await;
                 return Err(RETRY);
             }
             (Action::Promote, false) => ChangeMembers::AddVoterIds(ids),
@@ -122,22 +127,40 @@ impl<E: Environment, T: Transport> Node<E, T> {
         })
     }
 
-    /// Calls each member. The status alone shows a stopped one as up for the failure window, and a
-    /// change that counts on it would block the cluster.
-    async fn observe(&self, status: &LeaderStatus) -> Vec<Observed> {
-        let replies = self.call_members(self.members()).await;
-        let members = status.members.iter().map(|m| {
-            let hello = replies.get(&m.id).map(|(hello, _)| hello);
+    /// Calls each member, and finds those that are able to commit. The status alone shows a stopped
+    /// or hanging one as up, and a change that counts on it would block the cluster. `None` if this
+    /// node does not lead, or has no quorum.
+    async fn observe(&self, status: &LeaderStatus, change: &MemberChange) -> Option<Vec<Observed>> {
+        self.survey().await;
+        let observed = |m: &MemberStatus| {
+            let answers = self.answers();
+            let hello = answers.get(&m.id).map(|answer| &answer.hello);
             Observed {
                 id: m.id,
                 member: m.member.clone(),
                 voter: m.voter,
                 up: hello.is_some() && !m.has_lost_entries,
+                is_able: false,
                 drained: hello.is_some_and(|hello| hello.drained),
+                is_joining: hello.is_some_and(|hello| hello.is_joining),
                 lag: status.last_index.saturating_sub(m.matched_index.unwrap_or(0)),
             }
-        });
-        members.collect()
+        };
+        let (members, voters): (Vec<_>, _) =
+            (status.members.iter().map(observed).collect(), self.voters());
+        let with = |able: &BTreeSet<NodeId>| -> Vec<Observed> {
+            let all = members.iter().cloned();
+            all.map(|m| Observed { is_able: able.contains(&m.id), ..m }).collect()
+        };
+        let up: BTreeSet<NodeId> = members.iter().filter(|m| m.up).map(|m| m.id).collect();
+        // A change that fails even if all of these are able needs no probe.
+        if change.check(&with(&up)).is_err() || sabotage::active(sabotage::COUNT_UNABLE_VOTERS) {
+            return Some(with(&up));
+        }
+        let enough =
+            |able: &BTreeSet<_>| has_quorum(&voters, able) && change.check(&with(able)).is_ok();
+        let able = self.able_to_commit(enough).await?;
+        has_quorum(&voters, &able).then(|| with(&able))
     }
 
     /// On the leader: completes a change that was interrupted between its two entries. Until then,

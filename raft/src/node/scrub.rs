@@ -38,8 +38,6 @@ const CHUNKS_PER_PAUSE: usize = 16;
 const BYTES_PER_PAUSE: usize = 1 << 20;
 /// The first and the longest pause between two rebuilds of a snapshot that stays damaged.
 const REBUILD_PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
-/// The same for leadership transfers because of damage, which the next leader may have, too.
-const TRANSFER_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(3600));
 
 /// The state of a node's checks.
 pub(super) struct Scrub<E: Environment> {
@@ -117,7 +115,7 @@ async fn check_snapshot<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -
     // Dropped with this task, so that a shutdown does not wait for the end of the file.
     let alive = Arc::new(());
     let task = Arc::downgrade(&alive);
-    let checked = E::blocking(move || {
+    let checked = E::offload(move || {
         snapshot_fault(&*volume, expected, task, E::throttle(SNAPSHOT_THROTTLE))
     });
     let checked = checked.await;
@@ -238,7 +236,7 @@ async fn scrub_history<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) ->
                 throttle();
                 checked
             };
-            let checked = E::blocking(check).await;
+            let checked = E::offload(check).await;
             let node = running(weak)?;
             match checked {
                 Ok(()) => continue,
@@ -254,20 +252,14 @@ async fn scrub_history<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) ->
     }
 }
 
-/// Shows the faults while they last. A leader with damaged history transfers leadership, because
-/// it can neither build a snapshot nor answer the retries of old orders.
+/// Shows the faults while they last.
 async fn report<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -> Option<()> {
-    let (mut transfer_due, mut pause) = (TypeConfig::<E>::now(), TRANSFER_PAUSES.0);
     loop {
         let node = next_tick(weak).await?;
         node.report_snapshot();
         node.report_transfers();
-        let Some(damage) = node.history_damage() else { continue };
-        node.report_history(&damage);
-        if node.is_leader() && TypeConfig::<E>::now() >= transfer_due {
-            node.transfer_leadership().await;
-            transfer_due = TypeConfig::<E>::now() + pause;
-            pause = (pause * 2).min(TRANSFER_PAUSES.1);
+        if let Some(damage) = node.history_damage() {
+            node.report_history(&damage);
         }
     }
 }

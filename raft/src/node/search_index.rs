@@ -62,7 +62,7 @@ async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
             let began = TypeConfig::<E>::now();
             let updated = read_views.clone();
             if schedule.is_due(read_views.take_index_requested())
-                && E::blocking(move || updated.update_search_index()).await
+                && E::offload(move || updated.update_search_index()).await
                 && let Some(index) = read_views.search_index().filter(|_| is_first)
             {
                 is_first = false;

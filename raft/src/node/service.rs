@@ -117,6 +117,41 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
+    /// Applies the rule of [`admission`](super::admission) to a request, and excludes this node if
+    /// the request contradicts its committed entries.
+    async fn check_admission(&self, request: &PeerRequest<E>) -> Result<(), Refusal> {
+        let contradiction = match request {
+            PeerRequest::Append(rpc, ..) => {
+                let entries = rpc.entries.iter().map(|entry| entry.log_id);
+                self.compare_entries(rpc.vote, rpc.prev_log_id.into_iter().chain(entries))
+            }
+            PeerRequest::Snapshot(chunk) => {
+                self.compare_entries(chunk.vote, chunk.meta.last_log_id.into_iter())
+            }
+            PeerRequest::Vote(_)
+            | PeerRequest::PreVote(_)
+            | PeerRequest::TransferLeader(_)
+            | PeerRequest::GetVote => None,
+            // These promise nothing, or only a leader serves them.
+            PeerRequest::ReadIndex(_)
+            | PeerRequest::Propose(_)
+            | PeerRequest::Status
+            | PeerRequest::Hello
+            | PeerRequest::Adopt(_)
+            | PeerRequest::Join(_)
+            | PeerRequest::Promote
+            | PeerRequest::Change(_)
+            | PeerRequest::Moved(_)
+            | PeerRequest::GetProcess(())
+            | PeerRequest::Control(_) => return Ok(()),
+        };
+        if let Some(cause) = contradiction {
+            // Boxed, so that it does not enlarge the future of each append.
+            Box::pin(self.exclude(&cause)).await;
+        }
+        self.admitted().await
+    }
+
     async fn answer(
         self: &Arc<Self>,
         header: &CallHeader,
@@ -137,6 +172,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             _ if !among_members => return Err(Refusal::NoCluster),
             _ => {}
         }
+        self.check_admission(&request).await?;
         Ok(match request {
             // The Raft core may be waiting for the disk, and would queue all appends meanwhile.
             PeerRequest::Append(..) if self.disk.hangs() => {

@@ -99,7 +99,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             incoming.next += data.len() as u64;
             Ok(incoming)
         };
-        let incoming: std::io::Result<Incoming> = E::blocking(write).await;
+        let incoming: std::io::Result<Incoming> = E::offload(write).await;
         let incoming = incoming.map_err(|e| Error::io("writing an incoming snapshot", e))?;
         if !last {
             *slot = Some(incoming);
@@ -107,7 +107,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         let bytes = incoming.next;
         tracing::info!(transfer, bytes, "received a snapshot");
-        E::blocking(move || incoming.file.commit()).await?;
+        E::offload(move || incoming.file.commit()).await?;
         // Checked before openraft gets it, because an error there would stop this node. The sender
         // or the network may have caused the damage.
         let file = SnapshotFile::new(self.volume.clone(), INCOMING.to_owned(), bytes);
@@ -115,7 +115,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let file = file.clone();
             move || pygmy_storage::snapshot::verify(&mut file.open()?)
         };
-        let header = E::blocking(verify).await?;
+        let header = E::offload(verify).await?;
         if state_machine::snapshot_meta(&header.raft)? != meta {
             return Err(Error::corrupt("the snapshot", "it does not match its metadata"));
         }

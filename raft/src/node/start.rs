@@ -17,8 +17,8 @@ use tokio::sync::mpsc;
 
 use super::{
     Node, Settings, Timing, address_change, background, bootstrap, clock, cluster_events, disk,
-    election_timeout, exclusion, forward, heartbeat, level, membership, read, recovery,
-    snapshot_receiver, staleness, write,
+    election_timeout, exclusion, forward, heartbeat, leadership_transfer, level, membership, read,
+    recovery, snapshot_receiver, staleness, survey, warnings, write,
 };
 use crate::{
     credentials::{Credentials, SecretProof},
@@ -149,6 +149,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return Err(StartError::UnfinishedRestore { location: volume.location() });
         }
         snapshot_receiver::remove_incoming(&*volume)?;
+        let excluded = exclusion::Exclusion::load(&*volume)?;
         let identity =
             identify::<E, T>(volume.clone(), settings.clone(), transport.clone()).await?;
         let location = volume.location();
@@ -188,7 +189,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
             refusals.clone(),
         );
         let scrub = super::scrub::Scrub::new(network.snapshots());
-        let round_trip = election_timeout::longest_round_trip(&transport, &settings).await;
+        let stored = read_views.head().map(|head| head.membership.clone()).unwrap_or_default();
+        let stored = stored.nodes().map(|(_, member)| member.clone()).collect();
+        let round_trip = election_timeout::longest_round_trip(&transport, &settings, stored).await;
         let timing = settings.timing.over(round_trip);
         let config = raft_config(&settings, timing).map_err(|e| StartError::Raft(e.to_string()))?;
         // Boxed: the compiler cannot prove the nested future `Send` otherwise.
@@ -229,12 +232,26 @@ impl<E: Environment, T: Transport> Node<E, T> {
             failover_running: tokio::sync::Mutex::new(()),
             versions: Mutex::default(),
             clock: clock::LogClock::new(),
-            warnings: Default::default(),
+            warnings: warnings::Warnings::new(&settings.member.name),
+            answers: Mutex::default(),
+            start_check: Default::default(),
             excluded: OnceLock::new(),
+            excluded_members: Mutex::default(),
+            is_disputed: AtomicBool::new(false),
+            is_joining: AtomicBool::new(awaits_promotion),
             membership_change: tokio::sync::Mutex::new(()),
             settings,
         });
+        if let Some(exclusion) = excluded {
+            node.set_excluded(exclusion);
+            node.shut_down_core().await;
+        } else if node.cluster().is_none() {
+            // It has promised nothing that it could have lost.
+            node.end_start_check();
+        }
         let weak = Arc::downgrade(&node);
+        drop(TypeConfig::<E>::spawn(survey::run(weak.clone())));
+        drop(TypeConfig::<E>::spawn(leadership_transfer::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(read::run_rounds(weak.clone(), reads)));
         drop(TypeConfig::<E>::spawn(write::run_submitter(node.raft.clone(), submitted)));
         drop(TypeConfig::<E>::spawn(forward::run_forwarder(
@@ -244,7 +261,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         )));
         drop(TypeConfig::<E>::spawn(background::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(disk::run(weak.clone())));
-        drop(TypeConfig::<E>::spawn(disk::run_comparison(weak.clone())));
+        drop(TypeConfig::<E>::spawn(disk::run_hang_check(weak.clone())));
         drop(TypeConfig::<E>::spawn(super::scrub::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(heartbeat::run(weak.clone())));
         drop(TypeConfig::<E>::spawn(cluster_events::run(weak.clone())));
@@ -359,6 +376,8 @@ fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::
         // snapshot, even entries that no checkpoint covers.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
+        // Until the start check has ended: see `admission`.
+        enable_elect: false,
         // A node that was isolated must not depose a working leader with its higher term.
         enable_pre_vote: Some(true),
         // Without this, a leader that lost its quorum would go on sending heartbeats to the members

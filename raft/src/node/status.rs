@@ -1,6 +1,6 @@
 //! The status of this node, and of the cluster as the leader sees it.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, sync::atomic::Ordering, time::Duration};
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::level::Level;
@@ -58,7 +58,7 @@ pub struct ClusterStatus {
     pub level: Level,
     /// The highest feature level that every member is known to support.
     pub available_level: Level,
-    /// Conditions that need an operator, as reported by the leader and this node.
+    /// Conditions that need an operator, of all members that answer.
     pub warnings: Vec<String>,
 }
 
@@ -109,10 +109,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let by_leader = match leader {
             Some((id, _)) if id == self.id() => self.acknowledged_status().await.ok(),
             Some((id, member)) => self.status_from_leader(id, &member).await,
+            None if self.divergence().is_some() => {
+                let found = TypeConfig::<E>::timeout(STATUS_TIMEOUT, self.find_leader()).await;
+                found.ok().flatten()
+            }
             None => None,
         };
         let cluster = self.credentials.cluster();
-        let mut warnings = self.warnings.current();
+        let mut warnings = self.all_warnings();
         match by_leader {
             Some(status) => {
                 let window = millis(self.settings.failure_window);
@@ -126,8 +130,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 };
                 let members = status.members.iter().map(|m| (shown(m), up(m))).collect();
                 warnings.extend(status.warnings);
-                warnings.sort_unstable();
-                warnings.dedup();
                 ClusterStatus {
                     cluster,
                     leader: Some(status.leader),
@@ -136,7 +138,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                     members,
                     level: self.level(),
                     available_level: Level::new(status.available_level).max(self.level()),
-                    warnings,
+                    warnings: warnings.into_iter().collect(),
                 }
             }
             None => self.status_without_leader(cluster).await,
@@ -187,7 +189,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let last_index = own.last_log_index.unwrap_or(0);
         let (level, available_level) = (self.level(), self.level());
         let (leader, term) = (None, own.term);
-        let warnings = self.warnings.current();
+        let warnings = self.all_warnings().into_iter().collect();
         ClusterStatus {
             cluster,
             leader,
@@ -208,6 +210,43 @@ impl<E: Environment, T: Transport> Node<E, T> {
         membership.nodes().map(|(id, m)| (*id, m.clone(), voters.contains(id))).collect()
     }
 
+    /// The voters of each configuration in force: two during a membership change, the newer last.
+    pub(super) fn voters(&self) -> Vec<BTreeSet<NodeId>> {
+        let metrics = self.raft.server_metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.membership_config.membership().get_joint_config().clone()
+    }
+
+    /// The warnings of this node.
+    pub(super) fn own_warnings(&self) -> Vec<String> {
+        let mut warnings = self.warnings.current();
+        warnings.extend(self.divergence().map(str::to_owned));
+        warnings
+    }
+
+    /// The warnings of this node and of the members that answered the last survey, the reasons of
+    /// excluded members, and a pending change of the voters.
+    fn all_warnings(&self) -> BTreeSet<String> {
+        let mut warnings: BTreeSet<String> = self.own_warnings().into_iter().collect();
+        for (_, answer) in self.answers().iter().filter(|(id, _)| **id != self.id()) {
+            warnings.extend(answer.hello.warnings.iter().cloned());
+        }
+        warnings.extend(self.excluded_members().values().cloned());
+        if let [old, new] = self.voters().as_slice() {
+            let names = |ids: &BTreeSet<NodeId>| {
+                let named = ids.iter().map(|id| format!("{} (id {id})", self.name_of(*id)));
+                named.collect::<Vec<_>>().join(", ")
+            };
+            warnings.insert(format!(
+                "the voters are changing from {} to {}. Each write needs a majority of both; stop \
+                 or replace no member until the change has ended",
+                names(old),
+                names(new)
+            ));
+        }
+        warnings
+    }
+
     /// The leader's status. A leader that was just elected first waits until a quorum has
     /// acknowledged it, because it would report a lost quorum before.
     pub(super) async fn acknowledged_status(&self) -> Result<LeaderStatus, NotLeader> {
@@ -225,6 +264,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     pub(super) fn leader_status(&self) -> Result<LeaderStatus, NotLeader> {
+        if self.excluded.get().is_some() {
+            return Err(NotLeader { leader: None });
+        }
+        let mut warnings: Vec<String> = self.all_warnings().into_iter().collect();
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let (Some(heard), Some(replication)) = (&metrics.heartbeat, &metrics.replication) else {
@@ -237,7 +280,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         let now = TypeConfig::<E>::now();
         let voters: Vec<NodeId> = metrics.membership_config.voter_ids().collect();
-        let mut warnings = self.warnings.current();
         let members = metrics.membership_config.nodes().map(|(id, member)| {
             let has_lost_entries = self.match_indexes.is_lost(*id, &metrics.vote);
             if has_lost_entries {
@@ -276,7 +318,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
         })
     }
 
+    /// On the leader: records the committed entries that each member has acknowledged as durable.
+    fn record_acknowledged(&self) {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        for (id, matched) in metrics.replication.iter().flatten() {
+            let durable = matched.min(&metrics.last_applied).map(|entry| entry.index);
+            self.match_indexes.record_durable(*id, durable);
+        }
+    }
+
     pub(super) fn hello(&self, caller: NodeId) -> HelloReply {
+        self.record_acknowledged();
+        let members = self.members().into_iter().map(|(id, ..)| id);
         HelloReply {
             name: self.name().to_owned(),
             node_id: self.id(),
@@ -291,6 +345,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
             durable_index_of_caller: self.match_indexes.durable(caller),
             drained: self.is_drained(),
             backup_age_s: self.backup_age_s(),
+            durable_indexes: self.match_indexes.durable_of(members),
+            state_hashes: match self.excluded.get() {
+                Some(_) => Vec::new(),
+                None => self.read_views.state_hashes(),
+            },
+            warnings: self.warnings.current(),
+            exclusion: self.excluded.get().map(|exclusion| exclusion.reason.clone()),
+            is_damaged: self.history_damage().is_some(),
+            is_joining: self.is_joining.load(Ordering::Relaxed),
         }
     }
 }

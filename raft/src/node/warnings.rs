@@ -18,28 +18,31 @@ const SHOWN_MAX: usize = 64;
 
 /// The warnings of one node.
 pub(super) struct Warnings<E: Environment> {
+    /// The name of its member.
+    name: String,
     log: LogThrottle<E>,
     /// When the cause of each was last observed.
     seen: Mutex<BTreeMap<String, InstantOf<TypeConfig<E>>>>,
 }
 
-impl<E: Environment> Default for Warnings<E> {
-    fn default() -> Self {
-        Self { log: LogThrottle::default(), seen: Mutex::default() }
-    }
-}
-
 impl<E: Environment> Warnings<E> {
-    /// Logs and shows a warning whose cause was just observed. Its text must not change while the
-    /// cause lasts.
+    pub(super) fn new(name: &str) -> Self {
+        Self { name: name.to_owned(), log: LogThrottle::default(), seen: Mutex::default() }
+    }
+
+    /// Logs and shows a warning about this node whose cause was just observed. Its text must not
+    /// change while the cause lasts. Other members show it, too, so it gets the name of this one.
     pub(super) fn note(&self, warning: String) {
         if let Some(suppressed) = self.log.due(&warning) {
             tracing::warn!(suppressed, "{warning}");
         }
-        self.show(warning);
+        match warning.contains(&self.name) {
+            true => self.show(warning),
+            false => self.show(format!("{}: {warning}", self.name)),
+        }
     }
 
-    /// Shows a warning in the status without logging it.
+    /// Shows a warning in the status as it is, without logging it.
     pub(super) fn show(&self, warning: String) {
         let now = TypeConfig::<E>::now();
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);

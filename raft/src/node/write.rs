@@ -223,7 +223,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Proposed { key, command }: &Proposed,
         deadline: Duration,
     ) -> Result<EntryData, WriteError> {
-        self.check_disk_space()?;
+        // A member with a larger disk must be able to replace one whose disk is full.
+        if !matches!(command, Command::ReserveNodeId { .. }) {
+            self.check_disk_space()?;
+        }
         let stamp_ms = match self.log_time_ms() {
             _ if sabotage::active(sabotage::LEADER_CLOCK) => E::clock_ms(),
             Some(now) => now,

@@ -22,6 +22,7 @@ use pygmy_raft::{
     node::{Freshness, Node, ReadError, Settings, StartError, Timing},
     proposal::{Reply, WriteError},
     state_machine::CheckpointPolicy,
+    types::alias::{Entry, Payload},
 };
 use pygmy_storage::{
     codec,
@@ -76,6 +77,8 @@ struct Faults {
     cut: BTreeSet<(String, String)>,
     /// Addresses to which only messages without log entries are delivered.
     starved: BTreeSet<String>,
+    /// Whether appends with a membership are dropped.
+    drops_memberships: bool,
     /// Addresses to which messages are delivered late, also if their sender has given up.
     delayed: BTreeSet<String>,
 }
@@ -90,10 +93,14 @@ impl Links {
     }
 
     fn drops(&self, to: &str, body: &[u8]) -> bool {
-        lock(&self.0).starved.contains(to)
+        let faults = lock(&self.0);
+        let is_starved = faults.starved.contains(to);
+        let is_dropped =
+            |entry: &Entry| is_starved || matches!(entry.payload, Payload::Membership(_));
+        (is_starved || faults.drops_memberships)
             && matches!(
                 codec::unseal::<PeerRequest<Tokio>>(body, "a request"),
-                Ok(PeerRequest::Append(rpc, ..)) if !rpc.entries.is_empty()
+                Ok(PeerRequest::Append(rpc, ..)) if rpc.entries.iter().any(is_dropped)
             )
     }
 }
@@ -489,6 +496,11 @@ impl Cluster {
     /// Drops log entries to a node, but no heartbeats.
     pub(crate) fn starve(&self, id: NodeId) {
         lock(&self.links.0).starved.insert(self.peer(id).to_owned());
+    }
+
+    /// Drops all appends with a membership.
+    pub(crate) fn drop_memberships(&self) {
+        lock(&self.links.0).drops_memberships = true;
     }
 
     /// Delivers all messages to a node late, as after a pause of its process.

@@ -85,6 +85,22 @@ async fn level_rises_when_all_members_support_it() {
     assert_eq!(raise(&cluster, 1, None).await.unwrap(), Level::LATEST);
 }
 
+/// Members of the first release exchange no clocks.
+#[tokio::test(flavor = "multi_thread")]
+async fn majority_without_clocks_accepts_writes() {
+    let cluster = Cluster::stopped(3).await;
+    for id in cluster.ids() {
+        cluster.adjust(id, |settings| settings.level = Level::FIRST);
+    }
+    cluster.start_all().await;
+    cluster.put_item(10).await;
+    for id in cluster.ids() {
+        cluster.crash(id).await;
+    }
+    tokio::join!(cluster.start(1), cluster.start(2));
+    cluster.buy_with_retries("after").await;
+}
+
 /// The first write arrives before the leader has raised the level.
 #[tokio::test(flavor = "multi_thread")]
 async fn new_cluster_accepts_new_fields_at_once() {

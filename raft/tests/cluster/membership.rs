@@ -244,7 +244,7 @@ async fn unreachable_new_address_is_reported_and_not_recorded() {
     cluster.all_serve().await;
 }
 
-/// The followers get no entries until the request has timed out, between the two entries of its
+/// The followers get no membership until the request has timed out, between the two entries of its
 /// joint consensus.
 #[tokio::test(flavor = "multi_thread")]
 async fn interrupted_change_is_completed() {
@@ -254,14 +254,14 @@ async fn interrupted_change_is_completed() {
         cluster.all_serve().await;
         let leader = cluster.leader().await;
         let others = cluster.others(leader);
-        others.iter().for_each(|id| cluster.starve(*id));
-        let before = cluster.node(leader).status().last_log_index;
+        cluster.drop_memberships();
         let member = others[0].to_string();
         let change = MemberChange { action: Action::Demote, member, force: true };
         let demote = |node: Arc<TestNode>| async move { node.change_member(&change, SHORT).await };
         let result = cluster.ask(leader, demote).await;
+        let warnings = status(&cluster, leader).await.warnings;
         cluster.heal();
-        result.is_err() && cluster.node(leader).status().last_log_index > before
+        result.is_err() && warnings.iter().any(|text| text.contains("voters are changing"))
     })
     .await;
     eventually("one member is a learner", || async {

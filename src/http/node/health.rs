@@ -7,7 +7,12 @@ use http::StatusCode;
 use pygmy_raft::node::Freshness;
 use serde_json::{Map, Value, json};
 
-use super::{extract::Params, node_api::Api, openapi, render::json_reply};
+use super::{
+    extract::Params,
+    node_api::{Api, check_divergence},
+    openapi,
+    render::json_reply,
+};
 use crate::http::problem::{ApiError, Code};
 
 /// The timeout of `/clusterz`. Probes often have a timeout of 1 s.
@@ -54,6 +59,9 @@ pub(super) async fn readyz(
         ("not_draining", !api.node.is_draining() && !api.node.is_drained()),
         ("recovered", api.node.has_recovered()),
     ];
+    if !excluded.iter().any(|name| name == "recovered") {
+        check_divergence(&api.node)?;
+    }
     let mut included = checks.iter().filter(|(name, _)| !excluded.iter().any(|e| e == name));
     if let Some((name, _)) = included.find(|(_, ok)| !ok) {
         let code = match *name {

@@ -34,6 +34,11 @@ fn collect_replication(node: &Node, scrape: &Scrape) {
         ("pygmy_raft_term", "The term, which rises with each election.", status.term),
         ("pygmy_applied_index", "The newest applied entry.", status.applied_index.unwrap_or(0)),
         ("pygmy_apply_lag_entries", "Committed entries that are not applied.", metrics.apply_lag),
+        (
+            "pygmy_replica_diverged",
+            "1 if the state differs from others.",
+            node.has_diverged().into(),
+        ),
         ("pygmy_warnings", "Conditions that need an operator.", metrics.warnings as u64),
     ] {
         scrape.gauge(name, help, value as f64);

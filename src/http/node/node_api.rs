@@ -148,6 +148,7 @@ impl Api {
         freshness: Freshness,
         deadline: Instant,
     ) -> Result<ReadReply, ApiError> {
+        check_divergence(&self.node)?;
         // Taken before the view, which can only be newer: the reported staleness is an upper bound.
         let staleness = self.node.staleness();
         let view = match freshness {
@@ -204,6 +205,13 @@ impl Api {
             Err(_) => reached.await.map_err(|error| read_error(&error, at_index)),
         }
     }
+}
+
+/// Refuses a request to a replica whose state differs from that of the majority.
+pub(super) fn check_divergence(node: &Node) -> Result<(), ApiError> {
+    let Some(reason) = node.divergence() else { return Ok(()) };
+    let detail = format!("Send the request to another node: {reason}.");
+    Err(ApiError::new(Code::Recovering, detail))
 }
 
 /// Writes.

@@ -19,6 +19,14 @@ tests:
         exp_samples: [{labels: '{alertname="PygmyNoQuorum",instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'pygmy_replica_diverged{instance="bad"}', values: 0+0x29 1}
+      - {series: 'pygmy_replica_diverged{instance="good"}', values: 0+0x30}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="PygmyReplicaDiverged",instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'pygmy_member_up{instance="bad"}', values: 0+0x30}
       - {series: 'pygmy_member_up{instance="good"}', values: 1+0x30}
     promql_expr_test:

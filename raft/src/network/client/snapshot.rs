@@ -198,7 +198,7 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         let (total, transfer) = (file.bytes(), random_id::<E>());
         tracing::info!(to = self.address, bytes = total, "sending a snapshot");
         let mut input =
-            E::blocking(move || file.open()).await.map_err(|e| Unreadable(e.to_string()))?;
+            E::offload(move || file.open()).await.map_err(|e| Unreadable(e.to_string()))?;
         let mut offset = 0;
         loop {
             let read = move || -> std::io::Result<(Vec<u8>, Box<dyn Read + Send>)> {
@@ -206,7 +206,7 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
                 (&mut input).take(SNAPSHOT_CHUNK_BYTES as u64).read_to_end(&mut data)?;
                 Ok((data, input))
             };
-            let (data, rest) = E::blocking(read).await.map_err(|e| Unreadable(e.to_string()))?;
+            let (data, rest) = E::offload(read).await.map_err(|e| Unreadable(e.to_string()))?;
             input = rest;
             let next = offset + data.len() as u64;
             let last = next >= total;

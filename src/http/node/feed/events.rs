@@ -45,6 +45,7 @@ pub(in crate::http::node) async fn read_changes(
     after: LogIndex,
     limit: usize,
 ) -> Result<ChangePage, ApiError> {
+    crate::http::node::node_api::check_divergence(node)?;
     let view = node.view();
     let is_in_memory = view.state.changes_are_in_memory(after);
     let read = move || view.changes(after, limit);

@@ -1,0 +1,61 @@
+//! Finds the members that are able to commit. Each change of a member and each transfer of
+//! leadership asks here.
+//!
+//! Replies to heartbeats prove little: they also come from a member that is far behind, or whose
+//! disk hangs while the store is idle. So the leader appends an entry without effect, the *probe*.
+//! A member is able to commit if it acknowledges that entry in time.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use bytes::Bytes;
+use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use pygmy_storage::command::{Command, Proposal};
+
+use super::Node;
+use crate::{
+    environment::Environment, member::NodeId, network::Transport, proposal::EntryData,
+    types::TypeConfig,
+};
+
+/// How long a member may take to acknowledge the probe.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+impl<E: Environment, T: Transport> Node<E, T> {
+    /// On the leader: the members that are able to commit, this node included. Returns as soon as
+    /// they are `enough`. `None` if this node does not lead any more.
+    pub(super) async fn able_to_commit(
+        &self,
+        enough: impl Fn(&BTreeSet<NodeId>) -> bool + Send + Sync,
+    ) -> Option<BTreeSet<NodeId>> {
+        let mut metrics = self.raft.metrics();
+        let vote = metrics.borrow_watched().vote;
+        // The probe gets this index or a higher one. No earlier entry proves anything.
+        let index = self.log.last_index().map_or(0, |last| last + 1);
+        // It leaves log time as it is, and may use the reserve of a full disk.
+        let probe = Proposal::encode_parts(self.read_views.log_time_ms(), None, &Command::Tick);
+        let mut able = BTreeSet::new();
+        let acknowledged = async {
+            self.raft.client_write_ff(EntryData(Bytes::from(probe)), None).await.ok()?;
+            loop {
+                able = {
+                    let metrics = metrics.borrow_and_update();
+                    let matched = metrics.replication.as_ref().filter(|_| metrics.vote == vote)?;
+                    let has_probe =
+                        matched.iter().filter(|(_, id)| id.map(|id| id.index) >= Some(index));
+                    has_probe.map(|(member, _)| *member).collect()
+                };
+                if enough(&able) {
+                    return Some(());
+                }
+                metrics.changed().await.ok()?;
+            }
+        };
+        let ended = TypeConfig::<E>::timeout(PROBE_TIMEOUT, acknowledged).await;
+        (!matches!(ended, Ok(None))).then_some(able)
+    }
+}
+
+/// Whether some members are a majority of each configuration.
+pub(super) fn has_quorum(voters: &[BTreeSet<NodeId>], members: &BTreeSet<NodeId>) -> bool {
+    voters.iter().all(|voters| voters.intersection(members).count() * 2 > voters.len())
+}

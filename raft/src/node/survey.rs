@@ -1,0 +1,228 @@
+//! The survey: each member sends `Hello` to all others, once a second.
+//!
+//! The replies carry all that members know of each other outside the log: durable indexes for the
+//! [start check](super::admission), [state hashes](super::divergence), [clocks](super::clock),
+//! [disk states](super::disk), [versions](super::level), drains and warnings. The survey waits for
+//! no disk and no write, so it continues while these hang.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{MutexGuard, PoisonError, Weak},
+    time::Duration,
+};
+
+use futures_util::future::join_all;
+use openraft::{
+    async_runtime::watch::WatchReceiver,
+    type_config::{TypeConfigExt, alias::InstantOf},
+};
+use pygmy_storage::level::Level;
+
+use super::{MemberVersion, Node};
+use crate::{
+    disk_state::DiskState,
+    environment::{Environment, millis},
+    member::{Member, NodeId},
+    network::{
+        Transport,
+        call::call,
+        wire::{HelloReply, PeerRequest, PeerResponse},
+    },
+    sabotage,
+    types::TypeConfig,
+};
+
+const INTERVAL: Duration = Duration::from_secs(1);
+/// The interval after the start, until the start check has ended and the members' clocks were
+/// compared. Writes wait for both.
+const FIRST_INTERVAL: Duration = Duration::from_millis(50);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The measurements of the last `Hello` call to a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct MemberHealth {
+    /// The duration of the call; `None` for this node.
+    pub round_trip: Option<Duration>,
+    /// See [`MemberVersion::clock_offset_ms`].
+    pub clock_offset_ms: Option<i64>,
+    /// The state of its disk.
+    pub disk: DiskState,
+    /// See [`Node::is_drained`].
+    pub drained: bool,
+    /// The age of its newest scheduled backup.
+    pub backup_age_s: Option<u64>,
+}
+
+/// The reply of one member.
+pub(super) struct Answer<E: Environment> {
+    pub(super) hello: HelloReply,
+    round_trip: Duration,
+    /// The estimated time at which the member read its clock: the middle of the call.
+    at: InstantOf<TypeConfig<E>>,
+}
+
+/// The replies of the members that answered one survey, and that of this node.
+pub(super) type Answers<E> = BTreeMap<NodeId, Answer<E>>;
+
+impl<E: Environment, T: Transport> Node<E, T> {
+    /// The replies to the last survey.
+    pub(super) fn answers(&self) -> MutexGuard<'_, Answers<E>> {
+        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn excluded_members(&self) -> MutexGuard<'_, BTreeMap<NodeId, String>> {
+        self.excluded_members.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The measurements of a member, if it answered the last call.
+    pub fn member_health(&self, id: NodeId) -> Option<MemberHealth> {
+        let clock_offset_ms = self.versions().known.get(&id).and_then(|v| v.clock_offset_ms);
+        let answers = self.answers();
+        let Answer { hello, round_trip, .. } = answers.get(&id)?;
+        Some(MemberHealth {
+            round_trip: (id != self.id()).then_some(*round_trip),
+            clock_offset_ms,
+            disk: hello.disk,
+            drained: if id == self.id() { self.is_drained() } else { hello.drained },
+            backup_age_s: hello.backup_age_s,
+        })
+    }
+
+    /// Updates the measurements of a member before the next survey does.
+    pub(super) fn record_drained(&self, id: NodeId, drained: bool) {
+        if let Some(answer) = self.answers().get_mut(&id) {
+            answer.hello.drained = drained;
+        }
+    }
+
+    /// Calls all members and records their replies. Returns the versions of those that answered.
+    pub(super) async fn survey(&self) -> BTreeMap<NodeId, MemberVersion> {
+        let members = self.members();
+        let calls = members.iter().map(|(id, member, _)| self.ask(*id, member));
+        let answers = join_all(calls).await.into_iter().flatten();
+        let answers: Answers<E> = answers.map(|answer| (answer.hello.node_id, answer)).collect();
+        let versions = self.compare_clocks(&answers);
+        // Kept while the member is silent, so that the status says why.
+        let mut excluded = self.excluded_members();
+        excluded.retain(|id, _| !answers.contains_key(id) && members.iter().any(|(m, ..)| m == id));
+        excluded
+            .extend(answers.iter().filter_map(|(id, a)| Some((*id, a.hello.exclusion.clone()?))));
+        drop(excluded);
+        *self.answers() = answers;
+        self.record_versions(&versions);
+        versions
+    }
+
+    /// The configured members that answer, with their current ids. For a node whose log has no
+    /// membership yet, or an outdated one.
+    pub(super) async fn configured_members(&self) -> Vec<(NodeId, Member)> {
+        let others = self.settings.bootstrap.iter().filter(|(_, m)| m.name != self.name());
+        let calls = others.map(|(_, member)| async move {
+            let hello = self.ask(0, member).await?.hello;
+            (hello.cluster == self.cluster()).then(|| (hello.node_id, member.clone()))
+        });
+        join_all(calls).await.into_iter().flatten().collect()
+    }
+
+    /// Sends `Hello` to a member, or with id 0 to any node at its address. Records the durable
+    /// indexes of the reply.
+    pub(super) async fn ask(&self, id: NodeId, member: &Member) -> Option<Answer<E>> {
+        let began = TypeConfig::<E>::now();
+        let Self { transport, credentials, match_indexes, .. } = self;
+        let request = PeerRequest::<E>::Hello;
+        let hello = if id == self.id() {
+            self.hello(id)
+        } else {
+            match call(transport, credentials, id, &member.peer, &request, HELLO_TIMEOUT).await {
+                Ok(PeerResponse::Hello(hello)) => hello,
+                Ok(_) => return None,
+                Err(error) => {
+                    self.note_refusal(member, &error);
+                    return None;
+                }
+            }
+        };
+        match_indexes.record_durable(hello.node_id, hello.durable_index);
+        match_indexes.record_durable(self.id(), hello.durable_index_of_caller);
+        for (member, index) in &hello.durable_indexes {
+            match_indexes.record_durable(*member, Some(*index));
+        }
+        let round_trip = TypeConfig::<E>::now() - began;
+        Some(Answer { hello, round_trip, at: began + round_trip / 2 })
+    }
+
+    /// Corrects log time by the clocks of the voters. Returns the version of each member, with the
+    /// offset of its clock.
+    fn compare_clocks(&self, answers: &Answers<E>) -> BTreeMap<NodeId, MemberVersion> {
+        let now = TypeConfig::<E>::now();
+        // The first release does not send its clock.
+        let clock_of = |Answer { hello, at, .. }: &Answer<E>| {
+            (hello.clock_ms > 0).then(|| hello.clock_ms.saturating_add(millis(now - *at)))
+        };
+        let readings = |voters: &BTreeSet<NodeId>| -> Vec<Option<u64>> {
+            let answered: Vec<_> = voters.iter().filter_map(|id| answers.get(id)).collect();
+            // Beside such members, the clocks within a majority must do. Writes wait for them.
+            match answered.len() * 2 > voters.len()
+                && answered.iter().any(|a| clock_of(a).is_none())
+            {
+                true => answered.into_iter().filter_map(clock_of).map(Some).collect(),
+                false => voters.iter().map(|id| clock_of(answers.get(id)?)).collect(),
+            }
+        };
+        let readings: Vec<_> = self.voters().iter().map(readings).collect();
+        let agreed = self.clock.correct(&readings, self.read_views.log_time_ms());
+        if let Some(agreed_ms) = agreed {
+            self.check_log_time(agreed_ms);
+        }
+        let version_of = |(id, answer): (&NodeId, &Answer<E>)| {
+            let offset =
+                |clock: u64| Some(clock.cast_signed().saturating_sub(agreed?.cast_signed()));
+            let clock_offset_ms = clock_of(answer).and_then(offset);
+            // The first release does not send its level either.
+            let level = Level::new(answer.hello.level).max(Level::FIRST);
+            (*id, MemberVersion { version: answer.hello.version.clone(), level, clock_offset_ms })
+        };
+        answers.iter().map(version_of).collect()
+    }
+
+    /// One survey with all checks of its replies.
+    async fn survey_and_check(&self) {
+        if !self.start_check.has_ended() {
+            self.resolve_members().await;
+        }
+        let is_awaited = self.start_check.is_awaited();
+        let has_answer = match self.members().is_empty() {
+            true => self.start_check.has_ended() || !self.configured_members().await.is_empty(),
+            false => self.survey().await.keys().any(|id| *id != self.id()),
+        };
+        if let Some(cause) = self.compare_durable_index().or_else(|| self.compare_hashes()) {
+            return self.exclude(&cause).await;
+        }
+        let is_alone = self.voters().iter().flatten().eq([&self.id()]);
+        if !self.start_check.has_ended() && (has_answer || is_awaited || is_alone) {
+            self.end_start_check();
+        }
+        self.compare_disks();
+        self.check_clocks();
+    }
+}
+
+/// Runs until the node is dropped, stops or is excluded.
+pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
+    if sabotage::active(sabotage::VOTE_BEFORE_CHECK) {
+        node.upgrade().inspect(|node| node.end_start_check());
+        TypeConfig::<E>::sleep(INTERVAL).await;
+    }
+    while let Some(node) = node.upgrade() {
+        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
+            node.answers().clear();
+            node.excluded_members().clear();
+            // Releases the requests that wait. The Raft core refuses them.
+            return node.end_start_check();
+        }
+        node.survey_and_check().await;
+        let is_ready = node.start_check.has_ended() && node.log_time_ms().is_some();
+        drop(node);
+        TypeConfig::<E>::sleep(if is_ready { INTERVAL } else { FIRST_INTERVAL }).await;
+    }
+}
