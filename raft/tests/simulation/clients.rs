@@ -19,9 +19,10 @@ use pygmy_storage::{
 };
 
 use crate::{
-    cluster::{NODES, NoAnswer, SimCluster},
+    cluster::{NoAnswer, SimCluster},
     oracle::{Delivery, ObservedOutcome, Purchase},
     runtime::{Chance, Runtime, lock},
+    slot::host,
 };
 
 pub(crate) const ITEMS: u64 = 3;
@@ -73,7 +74,7 @@ pub(crate) async fn write(
 ) -> (ObservedOutcome, Option<Reply>) {
     let mut observed = ObservedOutcome::NotApplied;
     for _ in 0..attempts {
-        match write_once(cluster, chance.index(NODES), key, command).await {
+        match write_once(cluster, chance.index(cluster.profile.nodes), key, command).await {
             Ok(reply) => {
                 let applied = reply.applied.clone();
                 return (ObservedOutcome::Known(applied.index, applied.outcome), Some(reply));
@@ -111,7 +112,8 @@ pub(crate) async fn buy(
         let began = cluster.trace.now();
         let twice = key.is_some() && chance.percent(15);
         if twice {
-            let (target, command, other) = (cluster.clone(), command.clone(), chance.index(NODES));
+            let (target, command, other) =
+                (cluster.clone(), command.clone(), chance.index(cluster.profile.nodes));
             let duplicate = async move { drop(write_once(&target, other, key, &command).await) };
             drop(cluster.scope.spawn(duplicate));
         }
@@ -144,11 +146,11 @@ pub(crate) async fn buy(
 pub(crate) async fn read(cluster: Arc<SimCluster>, name: String, until: Duration) {
     let chance = Chance::new(cluster.seed, &name);
     while cluster.trace.is_before(until) {
-        let slot = chance.index(NODES);
+        let slot = chance.index(cluster.profile.nodes);
         let linearizable = chance.percent(70);
         let freshness = if linearizable { Freshness::Linearizable } else { Freshness::Stale(None) };
         let began = cluster.trace.now();
-        let (oracle, address) = (cluster.oracle.clone(), cluster.address(slot).to_owned());
+        let (oracle, address) = (cluster.oracle.clone(), host(slot));
         let read = cluster.ask(slot, |node| async move {
             let view = node.read(freshness, TIMEOUT).await?;
             oracle.observe_shown(&address, &view);

@@ -1,17 +1,18 @@
-//! The simulated cluster: three nodes with their disks in one network.
+//! The simulated cluster: three or five nodes with their disks in one network.
 
 use std::{
     cmp,
     future::Future,
+    ops::Range,
     sync::{
-        Arc, Mutex,
-        atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering},
+        Arc, Mutex, MutexGuard,
+        atomic::{AtomicBool, Ordering},
     },
     time::Duration,
 };
 
+use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
-    member::{Member, NodeId, Role},
     node::{Node, Settings, Timing},
     state_machine::CheckpointPolicy,
 };
@@ -24,59 +25,40 @@ use tokio::sync::oneshot;
 
 use crate::{
     Fault,
-    disk::Disk,
+    disk::{Disk, LOW_FREE_BYTES},
     network::{Listener, Network, SimNode, SimTransport},
+    operator,
     oracle::Oracle,
-    runtime::{Chance, Scope, Sim, lock},
+    profile::Profile,
+    runtime::{Chance, Runtime, Scope, Sim, lock},
+    slot::{Incarnation, Slot, host},
     trace::Trace,
 };
 
-pub(crate) const NODES: usize = 3;
-/// The offsets of the nodes' clocks, except for the wrong one.
-const SKEW_MS: [i64; NODES] = [0, -40, 30];
-/// The possible offsets of the wrong clock, in both directions: a minute, an hour, longer than the
-/// retention of idempotency keys, and 20 years.
-const WRONG_MS: [i64; 4] = [60_000, 3_600_000, 90_000_000, 20 * 365 * 86_400_000];
+pub(crate) const CLUSTER_NAME: &str = "simulated";
+pub(crate) const SECRET: &str = "a secret of the simulation";
+/// The offsets of the nodes' clocks while they are right.
+const SKEW_MS: [i64; 5] = [0, -40, 30, 10, -20];
+/// The offset of the wrong clocks at the start.
+const FIRST_WRONG_MS: i64 = 3_600_000;
 
 /// A simulated cluster with its environment. Nodes are addressed by slot, from 0.
 pub(crate) struct SimCluster {
     pub(crate) seed: u64,
+    pub(crate) profile: Profile,
     pub(crate) trace: Arc<Trace>,
     pub(crate) oracle: Arc<Oracle>,
     pub(crate) network: Arc<Network>,
     /// The scope of all tasks outside the nodes: clients, faults, messages in flight.
     pub(crate) scope: Arc<Scope>,
     pub(crate) chance: Chance,
-    /// The slot of the node with the wrong clock, and the clock's offset.
-    wrong_clock: Mutex<(usize, i64)>,
+    /// The slot whose member has lost its data, or will, until it is replaced.
+    pub(crate) lost: Mutex<Option<usize>>,
     /// Chooses the version that a node is started with.
     versions: Chance,
-    members: Vec<(NodeId, Member)>,
-    slots: [Slot; NODES],
+    slots: Vec<Mutex<Slot>>,
     /// The injected fault that the oracle must detect.
     fault: Fault,
-}
-
-#[derive(Default)]
-struct Slot {
-    volume: Mutex<MemoryVolume>,
-    running: Mutex<Option<Incarnation>>,
-    starts: AtomicU64,
-    /// The feature level that the node's version supports; 0 before its first start.
-    level: AtomicU8,
-    /// Whether the node has ever run the newest version.
-    upgraded: AtomicBool,
-}
-
-/// A node process, from its start to its end.
-#[derive(Clone)]
-struct Incarnation {
-    scope: Arc<Scope>,
-    disk: Disk,
-    /// `None` until the node has started.
-    node: Option<Arc<SimNode>>,
-    /// Whether the node is being stopped on purpose.
-    stopping: Arc<AtomicBool>,
 }
 
 /// Why a request to a node has no answer.
@@ -98,76 +80,69 @@ pub(crate) enum End {
 }
 
 impl SimCluster {
-    pub(crate) fn new(seed: u64, fault: Fault) -> Arc<Self> {
+    pub(crate) fn new(seed: u64, profile: Profile, fault: Fault) -> Arc<Self> {
         let trace = Arc::new(Trace::new());
         let oracle = Oracle::new(trace.clone());
         // The name seeds the scope's random decisions.
         let scope = Scope::new("world".to_owned(), 0, seed, &trace);
-        let network = Network::new(seed, scope.clone(), oracle.clone());
-        let members = (1..=NODES as u64).map(|id| (id, member(id))).collect();
+        trace.event(format!("{profile:?}"));
+        let network = Network::new(seed, profile.snapshot_time, scope.clone(), oracle.clone());
         let (chance, versions) = (Chance::new(seed, "faults"), Chance::new(seed, "versions"));
-        let slots = Default::default();
-        Arc::new(Self {
+        let slot = |n: usize| Mutex::new(Slot { skew_ms: SKEW_MS[n], ..Slot::default() });
+        let (slots, lost) = ((0..profile.nodes).map(slot).collect(), Mutex::default());
+        let cluster = Self {
             seed,
+            profile,
             trace,
             oracle,
             network,
             scope,
             chance,
-            wrong_clock: Mutex::new((2, WRONG_MS[1])),
+            lost,
             versions,
-            members,
             slots,
             fault,
-        })
+        };
+        cluster.set_wrong_clocks(FIRST_WRONG_MS);
+        Arc::new(cluster)
     }
 
-    pub(crate) fn address(&self, slot: usize) -> &str {
-        &self.members[slot].1.peer
+    pub(crate) fn slots(&self) -> Range<usize> {
+        0..self.profile.nodes
     }
 
-    /// Starts a node on its disk, unless it is running.
+    pub(crate) fn slot(&self, slot: usize) -> MutexGuard<'_, Slot> {
+        lock(&self.slots[slot])
+    }
+
+    /// Starts a node on its disk, unless it is running or held down.
     pub(crate) fn start(self: &Arc<Self>, slot: usize) {
-        let state = &self.slots[slot];
-        let mut running = lock(&state.running);
-        if running.is_some() {
+        if self.incarnation(slot).is_some() || self.slot(slot).is_held_down {
             return;
         }
-        let number = state.starts.fetch_add(1, Ordering::Relaxed);
-        let name = format!("{}.{number}", self.address(slot));
         let level = self.choose_level(slot);
-        self.trace.event(format!("start {name} with feature level {level}"));
-        let scope = Scope::new(name, self.skew_ms(slot), self.seed, &self.trace);
-        let disk = Disk::new(lock(&state.volume).clone(), self.fault == Fault::LyingDisk);
+        let mut state = self.slot(slot);
+        let (name, address) = (format!("{}.{}", host(slot), state.starts), state.member(slot).peer);
+        state.starts += 1;
+        self.trace.event(format!("start {name} at {address} with feature level {level}"));
+        let scope = Scope::new(name, state.skew_ms, self.seed, &self.trace);
+        scope.set_hanging(state.condition.hangs.load(Ordering::Relaxed));
+        let is_lying = self.fault == Fault::LyingDisk;
+        let disk = Disk::new(state.volume.clone(), state.condition.clone(), is_lying);
         let stopping = Arc::new(AtomicBool::new(false));
-        let incarnation = Incarnation { scope, disk, node: None, stopping };
-        *running = Some(incarnation.clone());
-        drop(running);
+        let incarnation = Incarnation { scope, disk, address, node: None, stopping };
+        state.running = Some(incarnation.clone());
+        drop(state);
         drop(incarnation.scope.clone().spawn(run_node(self.clone(), slot, incarnation)));
     }
 
-    /// Whether clocks jump. Then all nodes run the newest version, because the first release trusts
-    /// the leader's clock. With the other seeds, members have different versions.
-    pub(crate) fn has_jumping_clocks(&self) -> bool {
-        !self.seed.is_multiple_of(2)
-    }
-
-    fn skew_ms(&self, slot: usize) -> i64 {
-        let (wrong, by) = *lock(&self.wrong_clock);
-        if wrong == slot { by } else { SKEW_MS[slot] }
-    }
-
-    /// Makes the clock of a node wrong, and corrects the previous wrong clock.
-    pub(crate) fn jump_clock(&self, slot: usize) {
-        let by = WRONG_MS[self.chance.index(WRONG_MS.len())];
-        let by = if self.chance.percent(50) { by } else { -by };
-        self.trace.event(format!("the clock of node {slot} is off by {by} ms"));
-        self.trace.count("clocks jumped");
-        *lock(&self.wrong_clock) = (slot, by);
-        for slot in 0..NODES {
-            if let Some(incarnation) = self.incarnation(slot) {
-                incarnation.scope.set_skew_ms(self.skew_ms(slot));
-            }
+    /// Sets the offset of the wrong clocks.
+    pub(crate) fn set_wrong_clocks(&self, by_ms: i64) {
+        self.trace.event(format!("the wrong clocks are off by {by_ms} ms"));
+        for &slot in &self.profile.wrong_clocks {
+            let mut state = self.slot(slot);
+            state.skew_ms = SKEW_MS[slot] + by_ms;
+            state.running.iter().for_each(|running| running.scope.set_skew_ms(state.skew_ms));
         }
     }
 
@@ -175,17 +150,11 @@ impl SimCluster {
     /// is possible while another node has never run the newest version: the cluster's level cannot
     /// have been raised yet.
     fn choose_level(&self, slot: usize) -> Level {
-        let Slot { level, upgraded, .. } = &self.slots[slot];
-        let others = self.slots.iter().enumerate().filter(|(other, _)| *other != slot);
-        let may_be_old = others.into_iter().any(|(_, o)| !o.upgraded.load(Ordering::Relaxed));
-        let chosen = match !self.has_jumping_clocks() && may_be_old && self.versions.percent(70) {
-            true => Level::FIRST,
-            false => Level::LATEST,
-        };
-        if chosen == Level::LATEST {
-            upgraded.store(true, Ordering::Relaxed);
-        }
-        let before = level.swap(chosen.number(), Ordering::Relaxed);
+        let may_be_old = self.slots().any(|other| other != slot && !self.slot(other).upgraded);
+        let old = self.profile.old_level.filter(|_| may_be_old && self.versions.percent(70));
+        let (chosen, mut state) = (old.unwrap_or(Level::LATEST), self.slot(slot));
+        state.upgraded |= chosen == Level::LATEST;
+        let before = std::mem::replace(&mut state.level, chosen.number());
         match chosen.number().cmp(&before) {
             cmp::Ordering::Less => self.trace.count("members downgraded"),
             cmp::Ordering::Greater if before > 0 => self.trace.count("members upgraded"),
@@ -196,9 +165,9 @@ impl SimCluster {
 
     /// Restarts all nodes with an earlier version with the newest one.
     pub(crate) async fn upgrade_all(self: &Arc<Self>) {
-        self.slots.iter().for_each(|state| state.upgraded.store(true, Ordering::Relaxed));
-        for (slot, state) in self.slots.iter().enumerate() {
-            if state.level.load(Ordering::Relaxed) < Level::LATEST.number() {
+        self.slots().for_each(|slot| self.slot(slot).upgraded = true);
+        for slot in self.slots() {
+            if self.slot(slot).level < Level::LATEST.number() {
                 self.stop(slot).await;
                 // A node that is still starting cannot be stopped gracefully.
                 self.crash(slot, End::Kill);
@@ -207,16 +176,22 @@ impl SimCluster {
         }
     }
 
-    /// Crashes a node, if it is running.
+    /// Crashes a node, if it is running and not protected.
     pub(crate) fn crash(&self, slot: usize, end: End) {
-        let state = &self.slots[slot];
-        let Some(incarnation) = lock(&state.running).take() else { return };
-        self.trace.event(format!("{end:?} {}", self.address(slot)));
+        if !self.slot(slot).is_protected {
+            self.kill(slot, end);
+        }
+    }
+
+    /// Ends the process of a node, if it is running.
+    pub(crate) fn kill(&self, slot: usize, end: End) {
+        let Some(incarnation) = self.slot(slot).running.take() else { return };
+        self.trace.event(format!("{end:?} {}", host(slot)));
         self.trace.count("crashes");
-        self.network.stop_listening(self.address(slot));
+        self.network.stop_listening(&incarnation.address);
         incarnation.disk.switch_off();
         incarnation.scope.kill();
-        let mut volume = lock(&state.volume);
+        let volume = &mut self.slot(slot).volume;
         if end == End::PowerCut {
             let kept = |unsynced: usize| match self.fault {
                 Fault::LyingDisk => 0,
@@ -232,14 +207,27 @@ impl SimCluster {
         }
     }
 
+    /// Ends the process of a node, and starts it after a delay, like a service manager.
+    pub(crate) fn restart_later(self: &Arc<Self>, slot: usize, end: End) {
+        let (cluster, delay) = (self.clone(), self.chance.millis(20, 500));
+        drop(self.scope.spawn(async move {
+            Runtime::sleep(delay).await;
+            cluster.start(slot);
+        }));
+        self.kill(slot, end);
+    }
+
     /// Stops a node gracefully, like an operator.
     pub(crate) async fn stop(&self, slot: usize) {
-        let Some(incarnation) = self.incarnation(slot) else { return };
-        self.trace.event(format!("stop {}", self.address(slot)));
-        incarnation.stopping.store(true, Ordering::Relaxed);
-        let stopped = self.ask(slot, |node| async move {
-            node.transfer_leadership().await;
-            node.stop().await;
+        let is_protected = self.slot(slot).is_protected;
+        let Some(incarnation) = self.incarnation(slot).filter(|_| !is_protected) else { return };
+        self.trace.event(format!("stop {}", host(slot)));
+        let stopped = self.ask(slot, |node| {
+            incarnation.stopping.store(true, Ordering::Relaxed);
+            async move {
+                node.transfer_leadership().await;
+                node.stop().await;
+            }
         });
         if stopped.await.is_ok() {
             self.trace.count("graceful stops");
@@ -248,7 +236,7 @@ impl SimCluster {
     }
 
     fn incarnation(&self, slot: usize) -> Option<Incarnation> {
-        lock(&self.slots[slot].running).clone()
+        self.slot(slot).running.clone()
     }
 
     /// The node, if it has started.
@@ -256,27 +244,94 @@ impl SimCluster {
         self.incarnation(slot)?.node
     }
 
+    /// The node, if it has started and will go on running.
+    pub(crate) fn healthy_node(&self, slot: usize) -> Option<Arc<SimNode>> {
+        let Incarnation { node, disk, stopping, .. } = self.incarnation(slot)?;
+        node.filter(|_| !disk.is_off() && !stopping.load(Ordering::Relaxed))
+    }
+
     pub(crate) fn leader(&self) -> Option<usize> {
-        (0..NODES).find(|slot| self.node(*slot).is_some_and(|node| node.is_leader()))
+        self.slots().find(|slot| self.node(*slot).is_some_and(|node| node.is_leader()))
+    }
+
+    /// Whether a running node knows that the cluster was bootstrapped and has a log time.
+    pub(crate) fn is_formed(&self) -> bool {
+        self.slots().filter_map(|slot| self.node(slot)).any(|n| n.view().state.policy_is_set())
+    }
+
+    /// The status and the members of each node, for a violation.
+    pub(crate) fn describe(&self) -> String {
+        let describe = |node: Arc<SimNode>| {
+            let members = node.members().into_iter().map(|(id, m, voter)| (id, m.peer, voter));
+            let members: Vec<_> = members.collect();
+            format!("\n      {} {} {:?} {members:?}", node.name(), node.id(), node.status())
+        };
+        self.slots().filter_map(|slot| self.node(slot)).map(describe).collect()
+    }
+
+    /// Cuts the outgoing links of a node, the incoming ones, or both.
+    pub(crate) fn isolate(&self, slot: usize, outgoing: bool, incoming: bool) {
+        self.trace
+            .event(format!("isolate {}: outgoing {outgoing}, incoming {incoming}", host(slot)));
+        for other in self.slots().filter(|other| *other != slot) {
+            if outgoing {
+                self.network.cut(host(slot), host(other));
+            }
+            if incoming {
+                self.network.cut(host(other), host(slot));
+            }
+        }
+    }
+
+    /// Restores all links of a node.
+    pub(crate) fn reconnect(&self, slot: usize) {
+        for other in self.slots() {
+            self.network.restore(host(slot), host(other));
+            self.network.restore(host(other), host(slot));
+        }
     }
 
     /// The longest that a disk operation takes.
     pub(crate) fn set_disk_ms(&self, slot: usize, longest: u64) {
-        if let Some(incarnation) = self.incarnation(slot) {
-            incarnation.scope.set_disk_ms(longest);
+        let state = self.slot(slot);
+        if let Some(running) = state.running.as_ref().filter(|_| !state.is_old_copy) {
+            running.scope.set_disk_ms(longest);
         }
+    }
+
+    /// Makes a disk complete no operation, also after a restart.
+    pub(crate) fn set_hanging(&self, slot: usize, hangs: bool) {
+        let state = self.slot(slot);
+        let hangs = hangs && !state.is_protected;
+        state.condition.hangs.store(hangs, Ordering::Relaxed);
+        state.running.iter().for_each(|running| running.scope.set_hanging(hangs));
+    }
+
+    /// Limits the free space of a disk; `None` for plenty.
+    pub(crate) fn set_free_bytes(&self, slot: usize, bytes: Option<u64>) {
+        let state = self.slot(slot);
+        *lock(&state.condition.free_bytes) = bytes.filter(|_| !state.is_protected);
     }
 
     /// Cuts a node's power after this many disk operations; `None` for never.
     pub(crate) fn set_fuse(&self, slot: usize, operations: Option<u64>) {
-        if let Some(incarnation) = self.incarnation(slot) {
-            incarnation.disk.set_fuse(operations);
-        }
+        let state = self.slot(slot);
+        let operations = operations.filter(|_| !state.is_protected);
+        state.running.iter().for_each(|running| running.disk.set_fuse(operations));
+    }
+
+    /// Ends the faults of a disk. A nearly full one stays so.
+    pub(crate) fn repair_disk(&self, slot: usize) {
+        self.set_disk_ms(slot, 3);
+        self.set_hanging(slot, false);
+        self.set_fuse(slot, None);
+        let state = self.slot(slot);
+        lock(&state.condition.free_bytes).take_if(|bytes| *bytes < LOW_FREE_BYTES);
     }
 
     /// Whether the power of a running node was cut by [`set_fuse`](Self::set_fuse).
     pub(crate) fn has_no_power(&self, slot: usize) -> bool {
-        self.incarnation(slot).is_some_and(|incarnation| incarnation.disk.is_off())
+        self.slot(slot).running.as_ref().is_some_and(|running| running.disk.is_off())
     }
 
     /// Runs a request to a node in the node's scope: a crash of the node aborts it.
@@ -302,25 +357,28 @@ impl SimCluster {
 
     /// Ends all nodes and tasks.
     pub(crate) fn end(&self) {
-        for state in &self.slots {
-            if let Some(incarnation) = lock(&state.running).take() {
-                incarnation.scope.kill();
-            }
-        }
-        for (_, member) in &self.members {
-            self.network.stop_listening(&member.peer);
+        for slot in self.slots() {
+            let Some(incarnation) = self.slot(slot).running.take() else { continue };
+            incarnation.scope.kill();
+            self.network.stop_listening(&incarnation.address);
         }
         self.scope.kill();
     }
 
     fn settings(&self, slot: usize) -> Settings {
+        let mut member = self.slot(slot).member(slot);
+        if self.slot(slot).has_wrong_address {
+            member.peer.push_str("-wrong");
+        }
+        let bootstrap = (1..).zip(self.slots().map(|n| self.slot(n).member(n))).collect();
+        let state = self.slot(slot);
         Settings {
-            member: self.members[slot].1.clone(),
-            bootstrap: self.members.clone(),
-            join: false,
+            member,
+            bootstrap,
+            join: state.joins,
             learner: false,
-            cluster_name: "simulated".to_owned(),
-            secret: "a secret of the simulation".to_owned(),
+            cluster_name: CLUSTER_NAME.to_owned(),
+            secret: SECRET.to_owned(),
             timing: Timing {
                 heartbeat: Duration::from_millis(40),
                 election_min: Duration::from_millis(150),
@@ -336,55 +394,63 @@ impl SimCluster {
             failure_window: Duration::from_millis(500),
             waiting_max: 256,
             version: "simulated".to_owned(),
-            level: Level::new(self.slots[slot].level.load(Ordering::Relaxed)),
+            level: Level::new(state.level),
             raise_level_after: Duration::ZERO,
         }
     }
 }
 
-fn member(id: NodeId) -> Member {
-    Member {
-        name: format!("node{id}"),
-        api: format!("api{id}"),
-        peer: format!("node{id}"),
-        roles: [Role::Catalog, Role::Order].into(),
+/// Starts a node and runs it until it stops, in its own scope. Then does what its operator would.
+async fn run_node(cluster: Arc<SimCluster>, slot: usize, incarnation: Incarnation) {
+    let reason = serve(&cluster, slot, &incarnation).await;
+    let Incarnation { disk, stopping, .. } = incarnation;
+    if disk.is_off() || stopping.load(Ordering::Relaxed) {
+        return;
+    }
+    cluster.trace.event(format!("{} has stopped: {reason}", host(slot)));
+    let (is_old_copy, may_be_removed) = {
+        let state = cluster.slot(slot);
+        (state.is_old_copy, state.may_be_removed)
+    };
+    let is_removed = reason.contains("no member of its cluster any more");
+    if is_old_copy && reason.contains("older than what this node has acknowledged") {
+        cluster.slot(slot).is_held_down = true;
+        cluster.kill(slot, End::Kill);
+    } else if is_removed && may_be_removed {
+        operator::join_again(&cluster, slot);
+    } else if disk.has_refused_write()
+        && cluster.node(slot).is_none_or(|node| node.cluster().is_none())
+    {
+        cluster.trace.count("starts that failed for lack of space");
+        cluster.restart_later(slot, End::Kill);
+    } else {
+        cluster.trace.violation(format!("{} has stopped: {reason}", host(slot)));
     }
 }
 
-/// Starts a node and runs it until it stops, in its own scope.
-async fn run_node(cluster: Arc<SimCluster>, slot: usize, incarnation: Incarnation) {
-    let Incarnation { scope, disk, stopping, .. } = incarnation;
-    let address = cluster.address(slot).to_owned();
+/// Returns why the node did not start, or has stopped.
+async fn serve(cluster: &SimCluster, slot: usize, incarnation: &Incarnation) -> String {
+    let Incarnation { scope, disk, address, .. } = incarnation;
+    let is_old_copy = cluster.slot(slot).is_old_copy;
     let transport = SimTransport {
-        from: address.clone(),
+        from: host(slot),
         incarnation: format!("{scope:?}"),
+        is_old_copy,
         network: cluster.network.clone(),
     };
     let started = Node::<Sim, _>::start(Arc::new(disk.clone()), cluster.settings(slot), transport);
     let node = match started.await {
         Ok(node) => node,
-        Err(error) => {
-            let expected = disk.is_off();
-            cluster.trace.expect(expected, || format!("{address} does not start: {error}"));
-            return;
-        }
+        Err(error) => return error.to_string(),
     };
-    if let Some(incarnation) = &mut *lock(&cluster.slots[slot].running) {
+    if let Some(incarnation) = &mut cluster.slot(slot).running {
         incarnation.node = Some(node.clone());
     }
-    cluster.network.listen(&address, Listener { node: node.clone(), scope: scope.clone() });
-    let establishing = {
-        let (node, cluster, disk, address) =
-            (node.clone(), cluster.clone(), disk.clone(), address.clone());
-        async move {
-            if let Err(error) = node.establish().await {
-                let expected = disk.is_off();
-                cluster.trace.expect(expected, || format!("{address} must not take part: {error}"));
-            }
-        }
-    };
-    drop(scope.spawn(establishing));
-    let reason = node.stopped().await;
-    let expected = disk.is_off() || stopping.load(Ordering::Relaxed);
-    cluster.trace.expect(expected, || format!("the Raft core of {address} stopped: {reason}"));
+    let listener = Listener { node: node.clone(), scope: scope.clone(), is_old_copy };
+    cluster.network.listen(address, listener);
+    tokio::select! {
+        biased;
+        reason = node.stopped() => reason,
+        Err(error) = node.establish() => error.to_string(),
+    }
 }

@@ -1,5 +1,5 @@
-//! The simulated disk: a volume in memory. Its power can be cut before any operation, and it can
-//! ignore syncs.
+//! The simulated disk: a volume in memory. Its power can be cut before any operation, it can be
+//! full, and it can ignore syncs. Its scope makes it slow, or hang.
 
 use std::{
     io::{self, Read, Write},
@@ -14,10 +14,25 @@ use pygmy_storage::{
     Error, Result,
     engine::{Batch, Engine, Scan},
     key::KEY_BYTES,
-    volume::{MemoryVolume, NewFile, Scratch, Volume},
+    volume::{MemoryVolume, NewFile, Scratch, Space, Volume},
 };
 
 use crate::runtime::lock;
+
+/// The free space of a nearly full disk.
+pub(crate) const LOW_FREE_BYTES: u64 = 55 << 20;
+/// The free space of a full disk: only the reserve of the log takes writes, or all files still do.
+pub(crate) const FULL_FREE_BYTES: [u64; 2] = [0, 28 << 20];
+/// Smaller writes of the log always fit.
+const LOG_RESERVE_BYTES: u64 = 1 << 20;
+
+/// The faults of a disk that outlast a process.
+#[derive(Debug, Default)]
+pub(crate) struct Condition {
+    pub(crate) hangs: AtomicBool,
+    /// `None` for plenty.
+    pub(crate) free_bytes: Mutex<Option<u64>>,
+}
 
 /// The disk of one node process.
 #[derive(Debug, Clone)]
@@ -32,9 +47,21 @@ struct Power {
     /// The number of operations until the power fails; `None` for no failure.
     fuse: Mutex<Option<u64>>,
     off: AtomicBool,
+    condition: Arc<Condition>,
+    /// Whether a write has failed for lack of space.
+    has_refused: AtomicBool,
 }
 
 impl Power {
+    /// Errors: the disk has no space.
+    fn check_space(&self) -> io::Result<()> {
+        if *lock(&self.condition.free_bytes) != Some(0) {
+            return Ok(());
+        }
+        self.has_refused.store(true, Ordering::Relaxed);
+        Err(io::ErrorKind::StorageFull.into())
+    }
+
     /// Counts an operation. Called before every change of the disk.
     ///
     /// Errors: the power is off.
@@ -55,8 +82,17 @@ impl Power {
 
 impl Disk {
     /// With `ignores_syncs`, a sync reports success without any effect.
-    pub(crate) fn new(volume: MemoryVolume, ignores_syncs: bool) -> Self {
-        Self { volume, power: Arc::default(), ignores_syncs }
+    pub(crate) fn new(
+        volume: MemoryVolume,
+        condition: Arc<Condition>,
+        ignores_syncs: bool,
+    ) -> Self {
+        Self { volume, power: Arc::new(Power { condition, ..Power::default() }), ignores_syncs }
+    }
+
+    /// Whether a write of this process has failed for lack of space.
+    pub(crate) fn has_refused_write(&self) -> bool {
+        self.power.has_refused.load(Ordering::Relaxed)
     }
 
     /// Cuts the power after this many further operations; `None` for never.
@@ -79,7 +115,7 @@ impl Volume for Disk {
         self.power.count_operation()?;
         let engine = self.volume.open_engine(name)?;
         let (power, ignores_syncs) = (self.power.clone(), self.ignores_syncs);
-        Ok(Arc::new(DiskEngine { engine, power, ignores_syncs }))
+        Ok(Arc::new(DiskEngine { engine, power, ignores_syncs, is_log: name == "log" }))
     }
 
     fn engines(&self) -> Result<Vec<String>> {
@@ -120,6 +156,11 @@ impl Volume for Disk {
         self.volume.scratch()
     }
 
+    fn space(&self) -> Result<Option<Space>> {
+        let free_bytes = *lock(&self.power.condition.free_bytes);
+        Ok(free_bytes.map(|free_bytes| Space { free_bytes, total_bytes: 1 << 30 }))
+    }
+
     fn location(&self) -> String {
         self.volume.location()
     }
@@ -130,6 +171,8 @@ struct DiskEngine {
     engine: Arc<dyn Engine>,
     power: Arc<Power>,
     ignores_syncs: bool,
+    /// The log writes into space that it has allocated before.
+    is_log: bool,
 }
 
 impl Engine for DiskEngine {
@@ -141,8 +184,19 @@ impl Engine for DiskEngine {
         self.engine.scan(range)
     }
 
+    fn allocate(&self, bytes: u64) -> Result<()> {
+        // Without space, the log writer would wait in real time.
+        if self.is_log && bytes < LOG_RESERVE_BYTES {
+            return Ok(());
+        }
+        self.power.check_space().map_err(|error| Error::io("allocating space", error))
+    }
+
     fn write(&self, batch: Batch) -> Result<()> {
         self.power.count_operation()?;
+        if !self.is_log {
+            self.allocate(0)?;
+        }
         self.engine.write(batch)
     }
 
@@ -167,6 +221,7 @@ struct DiskFile {
 impl Write for DiskFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.power.count_operation()?;
+        self.power.check_space()?;
         self.file.write(bytes)
     }
 

@@ -8,10 +8,15 @@
 mod clients;
 mod cluster;
 mod disk;
+mod liveness;
 mod nemesis;
 mod network;
+mod operator;
 mod oracle;
+mod profile;
 mod runtime;
+mod scripts;
+mod slot;
 mod trace;
 
 use std::{
@@ -29,22 +34,24 @@ use pygmy_storage::{command::Command, level::Level, query::View};
 
 use crate::{
     clients::Ledger,
-    cluster::{NODES, SimCluster},
+    cluster::SimCluster,
+    liveness::RECOVERY_MAX,
+    nemesis::Nemesis,
     oracle::{ObservedOutcome, Purchase},
+    profile::Profile,
     runtime::{Chance, Runtime, lock, right_time_ms},
+    slot::host,
     trace::Run,
 };
 
 /// The default number of seeds.
 const SEEDS: u64 = 20;
 /// The duration of the fault injection, in virtual time.
-const FAULTS_DURATION: Duration = Duration::from_secs(5);
-/// The longest time until a cluster without faults works again.
-const RECOVERY_MAX: Duration = Duration::from_secs(10);
+const FAULTS_DURATION: Duration = Duration::from_secs(8);
 /// The largest error of log time at the end of a run.
 const TIME_ERROR_MAX_MS: u64 = 1000;
 /// The longest run, in virtual time.
-const RUN_MAX: Duration = Duration::from_secs(90);
+const RUN_MAX: Duration = Duration::from_secs(300);
 
 /// A fault that breaks the assumptions of Raft. The oracle must detect its effects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,7 +66,7 @@ pub(crate) enum Fault {
 fn run(seed: u64, fault: Fault) -> Run {
     let mut runtime = Runtime::with_seed(seed);
     runtime.block_on(async move {
-        let cluster = SimCluster::new(seed, fault);
+        let cluster = SimCluster::new(seed, Profile::new(seed, fault), fault);
         let scenario = cluster.scope.spawn(run_scenario(cluster.clone()));
         if Runtime::timeout(RUN_MAX, scenario).await.is_err() {
             cluster.trace.violation("the run does not end");
@@ -69,9 +76,9 @@ fn run(seed: u64, fault: Fault) -> Run {
     })
 }
 
-/// The scenario: faults under load, then recovery, then all checks.
+/// The scenario: faults under load, liveness of a majority, recovery of all, and then all checks.
 async fn run_scenario(cluster: Arc<SimCluster>) {
-    for slot in 0..NODES {
+    for slot in cluster.slots() {
         cluster.start(slot);
     }
     // With every third seed, the faults begin during the bootstrap.
@@ -81,7 +88,7 @@ async fn run_scenario(cluster: Arc<SimCluster>) {
     let until = cluster.trace.now() + FAULTS_DURATION;
     let ledger = Arc::new(Ledger::default());
     drop(cluster.scope.spawn(nemesis::restart_after_power_cuts(cluster.clone())));
-    let faults = cluster.scope.spawn(nemesis::inject_faults(cluster.clone(), until));
+    let faults = cluster.scope.spawn(Nemesis { cluster: cluster.clone(), until }.inject_faults());
     let mut clients =
         vec![cluster.scope.spawn(clients::supply(cluster.clone(), ledger.clone(), until))];
     for n in 1..=5 {
@@ -100,10 +107,10 @@ async fn run_scenario(cluster: Arc<SimCluster>) {
         let _ = client.await;
     }
     let _ = faults.await;
-    if cluster.trace.is_violated() {
+    if cluster.trace.is_violated() || !liveness::check(&cluster).await {
         return;
     }
-    heal(&cluster).await;
+    heal(&cluster);
     if !recover(&cluster).await {
         return;
     }
@@ -120,48 +127,20 @@ async fn run_scenario(cluster: Arc<SimCluster>) {
 }
 
 /// Ends all faults and starts all nodes.
-async fn heal(cluster: &Arc<SimCluster>) {
-    // All delayed actions of the fault injection have run after this.
-    Runtime::sleep(Duration::from_secs(3)).await;
+fn heal(cluster: &Arc<SimCluster>) {
     cluster.trace.event("heal");
     cluster.network.restore_all();
-    for slot in 0..NODES {
-        cluster.set_disk_ms(slot, 3);
-        cluster.set_fuse(slot, None);
+    for slot in cluster.slots() {
+        cluster.repair_disk(slot);
+        cluster.slot(slot).is_held_down = false;
         cluster.start(slot);
     }
 }
 
-/// Waits until every node answers a linearizable read, at most [`RECOVERY_MAX`].
-async fn recover(cluster: &Arc<SimCluster>) -> bool {
-    let until = cluster.trace.now() + RECOVERY_MAX;
-    for slot in 0..NODES {
-        loop {
-            let wait = Duration::from_millis(500);
-            let read = cluster.ask(slot, |node| async move {
-                node.read(Freshness::Linearizable, wait).await.map(|view| view.index())
-            });
-            match read.await {
-                Ok(Ok(index)) => {
-                    cluster.trace.event(format!("{slot} has recovered at {index}"));
-                    break;
-                }
-                Ok(Err(error)) if cluster.trace.now() >= until => {
-                    let status = cluster.node(slot).map(|node| node.status());
-                    cluster
-                        .trace
-                        .violation(format!("{slot} does not recover: {error}; {status:?}"));
-                    return false;
-                }
-                Err(error) if cluster.trace.now() >= until => {
-                    cluster.trace.violation(format!("{slot} does not recover: {error:?}"));
-                    return false;
-                }
-                Ok(Err(_)) | Err(_) => Runtime::sleep(Duration::from_millis(20)).await,
-            }
-        }
-    }
-    true
+/// Waits until every node answers a linearizable read, and then until writes are accepted.
+async fn recover(cluster: &SimCluster) -> bool {
+    let all: Vec<usize> = cluster.slots().collect();
+    liveness::recover(cluster, &all).await && liveness::commit(cluster, &all).await
 }
 
 /// Upgrades all nodes, and waits until each has the newest feature level.
@@ -169,7 +148,8 @@ async fn raise_level(cluster: &Arc<SimCluster>) -> bool {
     cluster.upgrade_all().await;
     let until = cluster.trace.now() + RECOVERY_MAX;
     loop {
-        let levels: Vec<_> = (0..NODES).map(|slot| Some(cluster.node(slot)?.level())).collect();
+        let levels: Vec<_> =
+            cluster.slots().map(|slot| Some(cluster.node(slot)?.level())).collect();
         if levels.iter().all(|level| *level == Some(Level::LATEST)) {
             cluster.trace.count("levels raised");
             return recover(cluster).await;
@@ -185,7 +165,7 @@ async fn raise_level(cluster: &Arc<SimCluster>) -> bool {
 /// Waits until a new entry has the right log time. This fails if a wrong clock has ever advanced
 /// log time, because it never falls.
 async fn check_log_time(cluster: &Arc<SimCluster>) -> bool {
-    if !cluster.has_jumping_clocks() {
+    if cluster.profile.wrong_clocks.is_empty() {
         return true;
     }
     let until = cluster.trace.now() + RECOVERY_MAX;
@@ -255,11 +235,14 @@ async fn resolve(cluster: &Arc<SimCluster>, ledger: &Ledger) {
 async fn settle(cluster: &Arc<SimCluster>) -> Option<Vec<(String, Arc<View>)>> {
     let until = cluster.trace.now() + RECOVERY_MAX;
     loop {
-        let views: Vec<_> = (0..NODES)
-            .filter_map(|slot| Some((cluster.address(slot).to_owned(), cluster.node(slot)?.view())))
+        let views: Vec<_> = cluster
+            .slots()
+            .filter_map(|slot| Some((host(slot), cluster.node(slot)?.view())))
             .collect();
         let index = views.first().map_or(0, |(_, view)| view.index());
-        if views.len() == NODES && views.iter().all(|(_, view)| view.index() == index) {
+        if views.len() == cluster.profile.nodes
+            && views.iter().all(|(_, view)| view.index() == index)
+        {
             return Some(views);
         }
         if cluster.trace.now() >= until {
@@ -288,7 +271,8 @@ fn run_all(seeds: &[u64], fault: Fault) -> (Vec<(u64, Run)>, BTreeMap<&'static s
                 *results.1.entry(event).or_default() += count;
             }
             if !run.violations.is_empty() {
-                results.0.push((*seed, run));
+                // A single seed shows its events. Those of thousands would fill the memory.
+                results.0.push((*seed, Run { events: Vec::new(), ..run }));
             }
         }
     };
@@ -346,9 +330,24 @@ fn invariants_hold_for_all_seeds() {
         "members downgraded",
         "levels raised",
         "clocks jumped",
+        "members left broken",
+        "hanging disks",
+        "nearly full disks",
+        "full disks",
+        "snapshots damaged",
+        "joins",
+        "moves",
+        "voters removed or demoted",
+        "drains and their ends",
+        "old copies",
     ] {
-        // Half of the seeds have members with two versions; the others have jumping clocks.
-        let least = if event.starts_with("members") { count / 4 } else { count / 2 };
+        let least = match event {
+            // A quarter of the seeds has two versions.
+            "members upgraded" | "members downgraded" => count / 4,
+            // These succeed only between other faults.
+            "old copies" | "voters removed or demoted" => count / 8,
+            _ => count / 2,
+        };
         let counted = counts.get(event).copied().unwrap_or(0);
         assert!(counted >= least, "{event}: only {counted} in {count} seeds");
     }
@@ -385,9 +384,10 @@ fn oracle_detects_lost_log() {
 fn oracle_detects_injected_bug() {
     let bug = std::env::var("PYGMY_SABOTAGE").expect("PYGMY_SABOTAGE names a known bug");
     assert!(pygmy_raft::sabotage::ALL.contains(&bug.as_str()), "{bug} is not a known bug");
-    let seeds: Vec<u64> = (1..=SEEDS).collect();
-    let (failed, counts) = run_all(&seeds, Fault::None);
-    println!("{bug}: detected with {} of {SEEDS} seeds", failed.len());
+    let count = number_in_env("PYGMY_SIM_SEEDS").unwrap_or(SEEDS);
+    let (failed, counts) = run_all(&(1..=count).collect::<Vec<_>>(), Fault::None);
+    let seeds: Vec<u64> = failed.iter().map(|(seed, _)| *seed).collect();
+    println!("{bug}: detected with {} of {count} seeds: {seeds:?}", failed.len());
     if let Some((seed, run)) = failed.first() {
         println!("seed {seed}: {}", run.violations[0]);
     }

@@ -1,144 +1,190 @@
-//! Fault injection: crashes, power cuts, cut links, an unreliable network, slow disks, wrong
-//! clocks, graceful stops.
+//! Fault injection: the kinds of the seed's [profile](crate::profile), in any overlap.
 
 use std::{sync::Arc, time::Duration};
 
 use openraft_rt::AsyncRuntime;
+use pygmy_raft::member_change::{Action, Control};
+use pygmy_storage::{store, volume, volume::Volume};
 
 use crate::{
-    cluster::{End, NODES, SimCluster},
+    cluster::{End, SimCluster},
+    disk::{FULL_FREE_BYTES, LOW_FREE_BYTES},
+    operator,
+    profile::Kind,
     runtime::Runtime,
+    slot::host,
 };
 
-/// Injects faults until a time. Each fault ends by itself, usually before the next one.
-pub(crate) async fn inject_faults(cluster: Arc<SimCluster>, until: Duration) {
-    while cluster.trace.is_before(until) {
-        Runtime::sleep(cluster.chance.millis(50, 500)).await;
-        inject_fault(&cluster).await;
-    }
+/// The possible offsets of wrong clocks, in both directions: none, a minute, an hour, longer than
+/// the retention of idempotency keys, and 20 years.
+const WRONG_MS: [i64; 5] = [0, 60_000, 3_600_000, 90_000_000, 20 * 365 * 86_400_000];
+
+/// Injects faults, and ends most of them after a delay.
+#[derive(Clone)]
+pub(crate) struct Nemesis {
+    pub(crate) cluster: Arc<SimCluster>,
+    /// After this time no fault begins or ends.
+    pub(crate) until: Duration,
 }
 
-async fn inject_fault(cluster: &Arc<SimCluster>) {
-    let chance = &cluster.chance;
-    let slot = match chance.percent(40) {
-        true => cluster.leader().unwrap_or_else(|| chance.index(NODES)),
-        false => chance.index(NODES),
-    };
-    if cluster.has_jumping_clocks() && chance.percent(20) {
-        cluster.jump_clock(slot);
-    }
-    match chance.within(0, 100) {
-        0..25 => {
-            cluster.crash(slot, end(cluster));
-            // Some downtimes are so long that the node needs a snapshot afterwards.
-            let downtime =
-                if chance.percent(30) { chance.millis(1500, 3000) } else { chance.millis(20, 800) };
-            later(cluster, downtime, move |cluster| cluster.start(slot));
+impl Nemesis {
+    pub(crate) async fn inject_faults(self) {
+        let SimCluster { chance, profile, trace, .. } = &*self.cluster;
+        loop {
+            Runtime::sleep(chance.millis(50, 400)).await;
+            let Some(kind) = profile.choose(chance).filter(|_| trace.is_before(self.until)) else {
+                return;
+            };
+            let leader = self.cluster.leader().filter(|_| chance.percent(40));
+            let slot = leader.unwrap_or_else(|| chance.index(profile.nodes));
+            trace.event(format!("{kind:?} at {}", host(slot)));
+            self.inject(kind, slot);
         }
-        25..32 => {
-            cluster.trace.count("crashes of all nodes");
-            let end = end(cluster);
-            for slot in 0..NODES {
+    }
+
+    fn inject(&self, kind: Kind, slot: usize) {
+        let cluster = self.cluster.clone();
+        let SimCluster { chance, network, profile, trace, .. } = &*self.cluster;
+        let end = if chance.percent(60) { End::PowerCut } else { End::Kill };
+        let other = (slot + 1 + chance.index(profile.nodes - 1)) % profile.nodes;
+        match kind {
+            Kind::Crash => {
                 cluster.crash(slot, end);
-                later(cluster, chance.millis(20, 400), move |cluster| cluster.start(slot));
+                // Some downtimes are so long that the node needs a snapshot afterwards.
+                let (from, to) = if chance.percent(30) { (1500, 3000) } else { (20, 800) };
+                self.later(from, to, move |cluster| cluster.start(slot));
             }
-        }
-        32..42 => cluster.set_fuse(slot, Some(chance.within(1, 60))),
-        42..62 => isolate(cluster, slot),
-        62..70 => {
-            let other = (slot + 1 + chance.index(NODES - 1)) % NODES;
-            cluster.trace.event(format!("cut {slot} -> {other}"));
-            cluster.trace.count("links cut");
-            cluster.network.cut(cluster.address(slot), cluster.address(other));
-            later(cluster, chance.millis(200, 1500), move |cluster| {
-                cluster.network.restore(cluster.address(slot), cluster.address(other));
-            });
-        }
-        70..80 => {
-            cluster.trace.event("unreliable network");
-            cluster.trace.count("unreliable networks");
-            cluster.network.set_unreliable(chance.within(0, 30), 20, chance.within(5, 150));
-            later(cluster, chance.millis(200, 1000), |cluster| cluster.network.set_reliable());
-        }
-        80..88 => {
-            cluster.trace.event(format!("slow disk {slot}"));
-            cluster.trace.count("slow disks");
-            cluster.set_disk_ms(slot, chance.within(20, 150));
-            later(cluster, chance.millis(200, 1000), move |cluster| cluster.set_disk_ms(slot, 3));
-        }
-        88..95 => {
-            if let Some(leader) = cluster.leader() {
-                cluster.trace.event(format!("transfer leadership from {leader}"));
-                cluster.trace.count("leadership transfers");
-                let _ = cluster
-                    .ask(leader, |node| async move { node.transfer_leadership().await })
-                    .await;
+            Kind::CrashAll => {
+                trace.count("crashes of all nodes");
+                for slot in cluster.slots() {
+                    cluster.crash(slot, end);
+                    self.later(20, 400, move |cluster| cluster.start(slot));
+                }
             }
-        }
-        _ => {
-            let stopping = cluster.clone();
-            drop(cluster.scope.spawn(async move {
-                stopping.stop(slot).await;
+            Kind::PowerCutInOperation => cluster.set_fuse(slot, Some(chance.within(1, 60))),
+            Kind::Stop => self.spawn(async move {
+                cluster.stop(slot).await;
                 Runtime::sleep(Duration::from_millis(100)).await;
-                stopping.start(slot);
-            }));
+                cluster.start(slot);
+            }),
+            Kind::Isolation => {
+                trace.count("nodes isolated");
+                let way = chance.index(4);
+                cluster.isolate(slot, way != 0, way != 1);
+                self.later(200, 2500, move |cluster| cluster.reconnect(slot));
+            }
+            Kind::CutLink => {
+                trace.count("links cut");
+                network.cut(host(slot), host(other));
+                self.later(200, 4000, move |cluster| {
+                    cluster.network.restore(host(slot), host(other))
+                });
+            }
+            Kind::UnreliableNetwork => {
+                trace.count("unreliable networks");
+                network.set_unreliable(chance.within(0, 30), 20, chance.within(5, 150));
+                self.later(200, 1000, |cluster| cluster.network.set_reliable());
+            }
+            Kind::SlowDisk => {
+                trace.count("slow disks");
+                cluster.set_disk_ms(slot, chance.within(20, 150));
+                self.later(200, 1000, move |cluster| cluster.set_disk_ms(slot, 3));
+            }
+            Kind::HangingDisk => {
+                trace.count("hanging disks");
+                cluster.set_hanging(slot, true);
+                self.later(500, 8000, move |cluster| cluster.set_hanging(slot, false));
+            }
+            // Disks fill up together. These stay nearly full.
+            Kind::LowDisks => {
+                trace.count("nearly full disks");
+                for each in cluster.slots() {
+                    cluster.set_free_bytes(each, (each != other).then_some(LOW_FREE_BYTES));
+                }
+            }
+            Kind::FullDisk => {
+                trace.count("full disks");
+                cluster.set_free_bytes(slot, Some(FULL_FREE_BYTES[chance.index(2)]));
+                self.later(300, 3000, move |cluster| cluster.set_free_bytes(slot, None));
+            }
+            Kind::DamagedSnapshot => self.damage_snapshot(slot),
+            Kind::Transfer => {
+                let Some(leader) = cluster.leader() else { return };
+                trace.count("leadership transfers");
+                self.spawn(async move {
+                    let _ = cluster
+                        .ask(leader, |node| async move { node.transfer_leadership().await })
+                        .await;
+                });
+            }
+            Kind::WrongClocks => {
+                trace.count("clocks jumped");
+                let by = WRONG_MS[chance.index(WRONG_MS.len())];
+                // Nothing tells a new cluster that a clock is behind, while another is missing.
+                let is_behind = cluster.is_formed() && chance.percent(40);
+                cluster.set_wrong_clocks(if is_behind { -by } else { by });
+            }
+            Kind::OldCopy => self.spawn(operator::restore_old_copy(cluster, slot)),
+            Kind::LostDisk => self.spawn(operator::lose_disk(cluster, slot)),
+            Kind::ChangeOfVoters => {
+                let slots = profile.changeable();
+                let target = slots.start + chance.index(slots.len());
+                let action = [Action::Remove, Action::Demote, Action::Promote][chance.index(3)];
+                self.spawn(async move { operator::change(&cluster, slot, action, target).await });
+            }
+            Kind::Drain => self.spawn(async move {
+                operator::change(&cluster, other, Action::Control(Control::Drain), slot).await;
+                Runtime::sleep(cluster.chance.millis(100, 3000)).await;
+                operator::change(&cluster, other, Action::Control(Control::Resume), slot).await;
+            }),
+            Kind::Move => operator::move_node(&cluster, slot),
         }
     }
-}
 
-fn end(cluster: &SimCluster) -> End {
-    if cluster.chance.percent(60) { End::PowerCut } else { End::Kill }
-}
-
-/// Cuts the outgoing links of a node, the incoming ones, or both.
-fn isolate(cluster: &Arc<SimCluster>, slot: usize) {
-    let (outgoing, incoming) = match cluster.chance.within(0, 4) {
-        0 => (true, false),
-        1 => (false, true),
-        _ => (true, true),
-    };
-    cluster.trace.event(format!("isolate {slot}: outgoing {outgoing}, incoming {incoming}"));
-    cluster.trace.count("nodes isolated");
-    let others = move || (0..NODES).filter(move |other| *other != slot);
-    for other in others() {
-        if outgoing {
-            cluster.network.cut(cluster.address(slot), cluster.address(other));
+    /// Deletes the snapshot of a node, or flips one of its bits. The node must have a checkpoint
+    /// with the same entries: otherwise it has lost data.
+    fn damage_snapshot(&self, slot: usize) {
+        let SimCluster { chance, trace, .. } = &*self.cluster;
+        let Some(node) = self.cluster.node(slot) else { return };
+        let volume = self.cluster.slot(slot).volume.clone();
+        let Some((name, header, _)) = store::newest_snapshot(&volume).unwrap() else { return };
+        if header.applied >= Some(node.read_views().checkpointed()) {
+            return;
         }
-        if incoming {
-            cluster.network.cut(cluster.address(other), cluster.address(slot));
+        trace.count("snapshots damaged");
+        let mut bytes = volume::read_file(&volume, &name).unwrap().unwrap();
+        let at = chance.index(if chance.percent(30) { 40 } else { bytes.len() });
+        bytes[at] ^= 1;
+        match chance.percent(20) {
+            true => volume.remove_file(&name).unwrap(),
+            false => volume.corrupt_file(&name, bytes),
         }
     }
-    later(cluster, cluster.chance.millis(200, 2000), move |cluster| {
-        for other in others() {
-            cluster.network.restore(cluster.address(slot), cluster.address(other));
-            cluster.network.restore(cluster.address(other), cluster.address(slot));
-        }
-    });
-}
 
-/// Runs an action after a delay.
-fn later(
-    cluster: &Arc<SimCluster>,
-    delay: Duration,
-    action: impl FnOnce(&Arc<SimCluster>) + Send + 'static,
-) {
-    let later = cluster.clone();
-    drop(cluster.scope.spawn(async move {
-        Runtime::sleep(delay).await;
-        action(&later);
-    }));
+    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        drop(self.cluster.scope.spawn(task));
+    }
+
+    /// Runs an action after a delay in a range of milliseconds, unless the faults have ended.
+    fn later(&self, from: u64, to: u64, action: impl FnOnce(&Arc<SimCluster>) + Send + 'static) {
+        let Self { cluster, until } = self.clone();
+        let delay = cluster.chance.millis(from, to);
+        self.spawn(async move {
+            Runtime::sleep(delay).await;
+            if cluster.trace.is_before(until) {
+                action(&cluster);
+            }
+        });
+    }
 }
 
 /// Crashes nodes whose power was cut by a fuse, and restarts them after a delay.
 pub(crate) async fn restart_after_power_cuts(cluster: Arc<SimCluster>) {
     loop {
         Runtime::sleep(Duration::from_millis(5)).await;
-        for slot in 0..NODES {
-            if cluster.has_no_power(slot) {
-                cluster.trace.count("power cuts during disk operations");
-                cluster.crash(slot, End::PowerCut);
-                later(&cluster, cluster.chance.millis(20, 500), move |cluster| cluster.start(slot));
-            }
+        for slot in cluster.slots().filter(|slot| cluster.has_no_power(*slot)) {
+            cluster.trace.count("power cuts during disk operations");
+            cluster.restart_later(slot, End::PowerCut);
         }
     }
 }

@@ -7,7 +7,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use openraft::vote::RaftLeaderId;
+use openraft::{EntryPayload, vote::RaftLeaderId};
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
     credentials::CallHeader,
@@ -18,7 +18,10 @@ use pygmy_raft::{
     },
     node::Node,
 };
-use pygmy_storage::codec;
+use pygmy_storage::{
+    codec,
+    command::{Command, Proposal},
+};
 use tokio::sync::oneshot;
 
 use crate::{
@@ -37,13 +40,23 @@ pub(crate) type SimNode = Node<Sim, SimTransport>;
 pub(crate) struct Listener {
     pub(crate) node: Arc<SimNode>,
     pub(crate) scope: Arc<Scope>,
+    /// Whether the node has started with an old copy of its directory.
+    pub(crate) is_old_copy: bool,
 }
 
 /// The faults of the links.
 #[derive(Debug, Default)]
 struct Faults {
-    /// Links that drop all messages, as pairs of sender and receiver.
+    /// Links that drop all messages, as pairs of sending and receiving host.
     cut: BTreeSet<(String, String)>,
+    /// Two hosts between which no message is dropped.
+    pinned: Option<[String; 2]>,
+    /// Links that are cut when the first membership is sent on them.
+    cut_at_membership: BTreeSet<(String, String)>,
+    /// Hosts that get each command as one without effect, like a flipped bit in their memory.
+    garbled: Vec<String>,
+    /// A host that an old copy reaches only after a lookup, which ends at this time.
+    slow_name: Option<(String, Duration)>,
     /// The percentage of lost messages.
     loss: u64,
     /// The percentage of repeatable messages that arrive twice.
@@ -56,18 +69,29 @@ struct Faults {
 pub(crate) struct Network {
     listeners: Mutex<BTreeMap<String, Listener>>,
     faults: Mutex<Faults>,
+    /// The hosts that have refused a snapshot for lack of space.
+    pub(crate) without_space: Mutex<BTreeSet<String>>,
     chance: Chance,
+    /// The additional delay of a snapshot.
+    snapshot_time: Duration,
     /// The scope of messages in flight: they arrive even if the sender has crashed.
     scope: Arc<Scope>,
     oracle: Arc<Oracle>,
 }
 
 impl Network {
-    pub(crate) fn new(seed: u64, scope: Arc<Scope>, oracle: Arc<Oracle>) -> Arc<Self> {
+    pub(crate) fn new(
+        seed: u64,
+        snapshot_time: Duration,
+        scope: Arc<Scope>,
+        oracle: Arc<Oracle>,
+    ) -> Arc<Self> {
         let network = Self {
             listeners: Mutex::default(),
             faults: Mutex::default(),
+            without_space: Mutex::default(),
             chance: Chance::new(seed, "network"),
+            snapshot_time,
             scope,
             oracle,
         };
@@ -88,13 +112,54 @@ impl Network {
     }
 
     /// Cuts one direction of a link.
-    pub(crate) fn cut(&self, from: &str, to: &str) {
-        lock(&self.faults).cut.insert((from.to_owned(), to.to_owned()));
+    pub(crate) fn cut(&self, from: String, to: String) {
+        lock(&self.faults).cut.insert((from, to));
     }
 
     /// Restores one direction of a link.
-    pub(crate) fn restore(&self, from: &str, to: &str) {
-        lock(&self.faults).cut.remove(&(from.to_owned(), to.to_owned()));
+    pub(crate) fn restore(&self, from: String, to: String) {
+        lock(&self.faults).cut.remove(&(from, to));
+    }
+
+    /// Cuts links from a host when it sends the next membership on them.
+    pub(crate) fn cut_at_membership(&self, from: String, to: Vec<String>) {
+        lock(&self.faults).cut_at_membership =
+            to.into_iter().map(|to| (from.clone(), to)).collect();
+    }
+
+    /// Lets some hosts get each command as one without effect.
+    pub(crate) fn set_garbled(&self, hosts: Vec<String>) {
+        lock(&self.faults).garbled = hosts;
+    }
+
+    /// Applies the faults that depend on the entries of an append. Returns whether it has changed.
+    fn tamper(&self, from: &str, to: &str, request: &mut PeerRequest<Sim>) -> bool {
+        let PeerRequest::Append(rpc, ..) = request else { return false };
+        let (link, mut faults) = ((from.to_owned(), host_of(to)), lock(&self.faults));
+        let is_garbled = faults.garbled.contains(&link.1);
+        for entry in &mut rpc.entries {
+            match &mut entry.payload {
+                EntryPayload::Normal(data) if is_garbled => {
+                    let stamp_ms = Proposal::decode(&data.0).unwrap().stamp_ms;
+                    data.0 = Proposal::encode_parts(stamp_ms, None, &Command::Tick).into();
+                }
+                EntryPayload::Membership(_) if faults.cut_at_membership.remove(&link) => {
+                    faults.cut.insert(link.clone());
+                }
+                EntryPayload::Normal(_) | EntryPayload::Membership(_) | EntryPayload::Blank => {}
+            }
+        }
+        is_garbled
+    }
+
+    /// Makes the lookup of a host name take some time from now on, for old copies.
+    pub(crate) fn delay_lookup(&self, host: String, time: Duration) {
+        lock(&self.faults).slow_name = Some((host, self.scope.trace.now() + time));
+    }
+
+    /// Keeps the link between two hosts free of losses.
+    pub(crate) fn set_pinned(&self, hosts: Option<[String; 2]>) {
+        lock(&self.faults).pinned = hosts;
     }
 
     pub(crate) fn set_unreliable(&self, loss: u64, repeats: u64, delay_ms: u64) {
@@ -113,13 +178,13 @@ impl Network {
         self.set_reliable();
     }
 
-    fn is_cut(&self, from: &str, to: &str) -> bool {
-        lock(&self.faults).cut.contains(&(from.to_owned(), to.to_owned()))
-    }
-
+    /// Whether a message between two hosts or addresses is dropped.
     fn is_lost(&self, from: &str, to: &str) -> bool {
-        let loss = lock(&self.faults).loss;
-        self.is_cut(from, to) || self.chance.percent(loss)
+        let [from, to] = [from, to].map(host_of);
+        let faults = lock(&self.faults);
+        let is_pinned =
+            faults.pinned.as_ref().is_some_and(|p| p.contains(&from) && p.contains(&to));
+        !is_pinned && (faults.cut.contains(&(from, to)) || self.chance.percent(faults.loss))
     }
 
     fn delay(&self) -> Duration {
@@ -145,6 +210,14 @@ impl Network {
         let name = describe(&body);
         let broken =
             |detail: &str| CallError::Broken { address: to.clone(), detail: detail.to_owned() };
+        let mut request = codec::unseal::<PeerRequest<Sim>>(&body, "a request").ok();
+        let is_changed = request.as_mut().is_some_and(|request| self.tamper(&from, &to, request));
+        let body = request.as_ref().filter(|_| is_changed).map_or(body, |r| codec::seal(r).into());
+        let is_promise = request.as_ref().is_some_and(is_promise);
+        let is_snapshot = matches!(request, Some(PeerRequest::Snapshot(_)));
+        if is_snapshot && self.listener(&to).is_some() {
+            Runtime::sleep(self.snapshot_time).await;
+        }
         Runtime::sleep(self.delay()).await;
         if self.is_lost(&from, &to) {
             self.scope.trace.event(format!("{from} -> {to} {name} lost"));
@@ -159,7 +232,7 @@ impl Network {
         };
         self.oracle.observe_request(&incarnation, &body);
         self.scope.trace.event(format!("{from} -> {to} {name}"));
-        let Listener { node, scope } = listener;
+        let Listener { node, scope, is_old_copy } = listener;
         let (done, answered) = oneshot::channel();
         let handler = scope.spawn(async move {
             let answer = node.clone().handle_peer(header, body).await;
@@ -171,6 +244,9 @@ impl Network {
             let _ = reply.send(Err(broken("reset by the peer")));
             return;
         };
+        self.scope.trace.expect(!(is_old_copy && is_promise && answer.is_ok()), || {
+            format!("{to} has an old copy of its directory, and answered {name} of {from}")
+        });
         self.oracle.observe_state(&to, &node);
         drop(node);
         Runtime::sleep(self.delay()).await;
@@ -193,6 +269,9 @@ impl Network {
             }
             Err(refusal) => {
                 self.scope.trace.event(format!("{from} <- {to} {name} refused: {refusal}"));
+                if is_snapshot && matches!(refusal, Refusal::DiskFull(_)) {
+                    lock(&self.without_space).insert(host_of(&to));
+                }
                 if let Refusal::Malformed(_) = refusal
                     && scope.is_alive()
                 {
@@ -211,10 +290,25 @@ pub(crate) struct SimTransport {
     pub(crate) from: String,
     /// The name of the node's process.
     pub(crate) incarnation: String,
+    /// Whether the node has started with an old copy of its directory.
+    pub(crate) is_old_copy: bool,
     pub(crate) network: Arc<Network>,
 }
 
+impl SimTransport {
+    /// The time until the name of an address is resolved.
+    fn lookup_time(&self, address: &str) -> Duration {
+        let slow = lock(&self.network.faults).slow_name.clone();
+        let slow = slow.filter(|(host, _)| self.is_old_copy && *host == host_of(address));
+        slow.map_or(Duration::ZERO, |(_, end)| end.saturating_sub(self.network.scope.trace.now()))
+    }
+}
+
 impl Transport for SimTransport {
+    async fn resolve(&self, address: &str) {
+        Runtime::sleep(self.lookup_time(address)).await;
+    }
+
     async fn call(
         &self,
         address: &str,
@@ -222,8 +316,16 @@ impl Transport for SimTransport {
         body: Vec<u8>,
         timeout: Duration,
     ) -> Result<Vec<u8>, CallError> {
+        if !self.lookup_time(address).is_zero() {
+            let detail = "the lookup has no answer yet".to_owned();
+            return Err(CallError::Unreachable { address: address.to_owned(), detail });
+        }
         let network = &self.network;
         let body = Bytes::from(body);
+        if self.is_old_copy && codec::unseal(&body, "a request").as_ref().is_ok_and(is_promise) {
+            let from = &self.from;
+            network.scope.trace.violation(format!("{from} has an old copy, and campaigns"));
+        }
         let repeats = lock(&network.faults).repeats;
         if network.chance.percent(repeats) && is_repeatable(&body) {
             let (ignored_reply, _) = oneshot::channel();
@@ -251,6 +353,17 @@ impl Transport for SimTransport {
             }
         }
     }
+}
+
+/// The host in an address.
+fn host_of(address: &str) -> String {
+    address.split(':').next().unwrap_or(address).to_owned()
+}
+
+/// Whether a request asks for a vote or an acknowledgement.
+fn is_promise(request: &PeerRequest<Sim>) -> bool {
+    use PeerRequest::{Append, GetVote, PreVote, Snapshot, TransferLeader, Vote};
+    matches!(request, Append(..) | Vote(_) | PreVote(_) | TransferLeader(_) | Snapshot(_) | GetVote)
 }
 
 /// Whether a request may arrive twice: Raft's own messages, and writes with idempotency keys.

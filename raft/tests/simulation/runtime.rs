@@ -79,6 +79,8 @@ pub(crate) struct Scope {
     skew_ms: AtomicI64,
     /// The longest duration of a disk operation, in milliseconds.
     disk_ms: AtomicU64,
+    /// Whether its disk completes no operation.
+    hangs: AtomicBool,
     chance: Chance,
     pub(crate) trace: Arc<Trace>,
 }
@@ -89,9 +91,9 @@ impl Scope {
         let alive = AtomicBool::new(true);
         let (next_task, disk_ms) = (AtomicU64::new(0), AtomicU64::new(3));
         let skew_ms = AtomicI64::new(skew_ms);
-        let tasks = Mutex::default();
+        let (tasks, hangs) = (Mutex::default(), AtomicBool::new(false));
         let trace = trace.clone();
-        Arc::new(Self { name, alive, tasks, next_task, skew_ms, disk_ms, chance, trace })
+        Arc::new(Self { name, alive, tasks, next_task, skew_ms, disk_ms, hangs, chance, trace })
     }
 
     pub(crate) fn is_alive(&self) -> bool {
@@ -105,6 +107,10 @@ impl Scope {
 
     pub(crate) fn set_disk_ms(&self, longest: u64) {
         self.disk_ms.store(longest, Ordering::Relaxed);
+    }
+
+    pub(crate) fn set_hanging(&self, hangs: bool) {
+        self.hangs.store(hangs, Ordering::Relaxed);
     }
 
     /// Aborts all tasks of the scope immediately.
@@ -218,6 +224,9 @@ impl Environment for Sim {
         let scope = current();
         let longest = scope.disk_ms.load(Ordering::Relaxed);
         SimRuntime::sleep(Duration::from_micros(scope.chance.within(50, longest * 1000))).await;
+        while scope.hangs.load(Ordering::Relaxed) {
+            SimRuntime::sleep(Duration::from_millis(50)).await;
+        }
         work()
     }
 

@@ -1,0 +1,133 @@
+//! What a seed decides before its run: the size of the cluster, and the kinds of faults.
+//!
+//! Each seed has a random subset of the kinds (swarm testing). Few kinds meet more often than many,
+//! and some faults hide the effects of others.
+
+use std::time::Duration;
+
+use pygmy_storage::level::Level;
+
+use crate::{Fault, runtime::Chance};
+
+/// A kind of fault, or an action of an operator.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Crash,
+    CrashAll,
+    PowerCutInOperation,
+    Stop,
+    Isolation,
+    CutLink,
+    UnreliableNetwork,
+    SlowDisk,
+    HangingDisk,
+    LowDisks,
+    FullDisk,
+    DamagedSnapshot,
+    Transfer,
+    WrongClocks,
+    OldCopy,
+    LostDisk,
+    ChangeOfVoters,
+    Drain,
+    Move,
+}
+
+/// The kinds with their weights, and whether they need the newest version on all members.
+const KINDS: [(Kind, usize, bool); 19] = [
+    (Kind::Crash, 6, false),
+    (Kind::CrashAll, 2, false),
+    (Kind::PowerCutInOperation, 3, false),
+    (Kind::Stop, 2, false),
+    (Kind::Isolation, 5, false),
+    (Kind::CutLink, 3, false),
+    (Kind::UnreliableNetwork, 2, false),
+    (Kind::SlowDisk, 2, false),
+    (Kind::HangingDisk, 1, false),
+    (Kind::LowDisks, 2, false),
+    (Kind::FullDisk, 1, false),
+    (Kind::DamagedSnapshot, 2, false),
+    (Kind::Transfer, 2, false),
+    (Kind::WrongClocks, 5, true),
+    (Kind::OldCopy, 8, true),
+    (Kind::LostDisk, 1, true),
+    (Kind::ChangeOfVoters, 4, true),
+    (Kind::Drain, 2, true),
+    (Kind::Move, 2, true),
+];
+
+/// The voters that no change of the voters takes away, if the cluster has more.
+const LASTING_VOTERS: usize = 3;
+
+#[derive(Debug)]
+pub(crate) struct Profile {
+    pub(crate) nodes: usize,
+    /// The feature level of the earlier version that some members start with, if any do.
+    pub(crate) old_level: Option<Level>,
+    /// The time that the transfer of a snapshot takes.
+    pub(crate) snapshot_time: Duration,
+    /// The slots whose clocks are wrong at times: a minority of each possible set of voters.
+    pub(crate) wrong_clocks: Vec<usize>,
+    /// The kinds of this seed, each with its weight.
+    kinds: Vec<(Kind, usize)>,
+}
+
+impl Profile {
+    pub(crate) fn new(seed: u64, fault: Fault) -> Self {
+        let chance = Chance::new(seed, "profile");
+        let old_level = [Level::FIRST, Level::new(4)][chance.index(2)];
+        let old_level = seed.is_multiple_of(4).then_some(old_level);
+        let share = chance.within(30, 100);
+        let is_chosen = |&(kind, _, needs_newest): &(Kind, usize, bool)| match kind {
+            // Versions change at restarts, and a broken assumption shows in a crash.
+            Kind::Crash | Kind::CrashAll if old_level.is_some() || fault != Fault::None => true,
+            _ => chance.percent(share) && !(needs_newest && old_level.is_some()),
+        };
+        let mut profile = Self {
+            nodes: if chance.percent(45) { 5 } else { 3 },
+            old_level,
+            snapshot_time: chance.millis(0, if chance.percent(30) { 3000 } else { 0 }),
+            wrong_clocks: Vec::new(),
+            kinds: KINDS.into_iter().filter(is_chosen).map(|(k, weight, _)| (k, weight)).collect(),
+        };
+        // Two voters cannot afford to lose a disk.
+        if profile.has(Kind::ChangeOfVoters) && profile.nodes == LASTING_VOTERS {
+            profile.kinds.retain(|(kind, _)| !matches!(kind, Kind::OldCopy | Kind::LostDisk));
+        }
+        if profile.has(Kind::WrongClocks) {
+            let (first, count) = (chance.index(profile.nodes), profile.minority());
+            profile.wrong_clocks = (first..first + count).map(|n| n % profile.nodes).collect();
+        }
+        profile
+    }
+
+    /// A profile without faults, for a script.
+    pub(crate) fn quiet(nodes: usize) -> Self {
+        let (snapshot_time, wrong_clocks) = (Duration::ZERO, Vec::new());
+        Self { nodes, old_level: None, snapshot_time, wrong_clocks, kinds: Vec::new() }
+    }
+
+    pub(crate) fn has(&self, kind: Kind) -> bool {
+        self.kinds.iter().any(|(chosen, _)| *chosen == kind)
+    }
+
+    /// One of the kinds of this seed, by their weights.
+    pub(crate) fn choose(&self, chance: &Chance) -> Option<Kind> {
+        let all = self.kinds.iter().flat_map(|(kind, weight)| vec![*kind; *weight]);
+        let all: Vec<Kind> = all.collect();
+        all.get(chance.index(all.len().max(1))).copied()
+    }
+
+    /// The slots that may be demoted or removed during the faults.
+    pub(crate) fn changeable(&self) -> std::ops::Range<usize> {
+        match self.has(Kind::ChangeOfVoters) {
+            true => LASTING_VOTERS.min(self.nodes - 1)..self.nodes,
+            false => 0..0,
+        }
+    }
+
+    /// The size of a minority, however the voters have changed.
+    pub(crate) fn minority(&self) -> usize {
+        if self.has(Kind::ChangeOfVoters) { 1 } else { self.nodes / 2 }
+    }
+}

@@ -1,0 +1,104 @@
+//! What members notice of each other: clocks, states and warnings.
+
+use openraft_rt::AsyncRuntime;
+use pygmy_raft::{member_change::Action, node::Freshness};
+
+use super::{SECOND, buy, buy_many, change, check, cut, order_count, run, warns, within};
+use crate::{
+    cluster::{End, SimCluster},
+    profile::Profile,
+    runtime::Runtime,
+    slot::host,
+};
+
+/// A follower reaches only the two wrong clocks of five, and leads later.
+#[test]
+fn minority_of_clocks_expires_no_key() {
+    let mut profile = Profile::quiet(5);
+    profile.wrong_clocks = vec![3, 4];
+    check(profile, |cluster| async move {
+        let first = buy(&cluster, 0, "once").await.unwrap();
+        cluster.set_wrong_clocks(25 * 3_600_000);
+        (0..2).for_each(|slot| cut(&cluster, slot, 2));
+        Runtime::sleep(7 * SECOND).await;
+        cluster.set_wrong_clocks(0);
+        cluster.network.restore_all();
+        Runtime::sleep(20 * SECOND).await;
+        change(&cluster, Action::Transfer, 2).await.unwrap();
+        buy_many(&cluster, 2, "later", 1).await;
+        assert_eq!(buy(&cluster, 2, "once").await.unwrap().outcome, first.outcome);
+    });
+}
+
+#[test]
+fn every_status_has_warnings_of_all_members() {
+    check(Profile::quiet(3), |cluster| async move {
+        cluster.node(2).unwrap().warn("the backup has failed".to_owned());
+        for slot in cluster.slots() {
+            within(3, "the warning", || warns(&cluster, slot, "node3: the backup has failed"))
+                .await;
+        }
+    });
+}
+
+/// Confirms one order that some replicas get as an entry without effect.
+async fn lose_order_at(cluster: &SimCluster, slots: &[usize]) {
+    cluster.network.set_garbled(slots.iter().copied().map(host).collect());
+    let index = buy(cluster, 0, "garbled").await.unwrap().index;
+    let has_it = |slot: &usize| cluster.node(*slot).unwrap().view().index() >= index;
+    within(1, "the entry arrives", || async { slots.iter().all(has_it) }).await;
+    cluster.network.set_garbled(Vec::new());
+}
+
+async fn serves_reads(cluster: &SimCluster, slot: usize) -> bool {
+    let read =
+        cluster.ask(slot, |node| async move { node.read(Freshness::Stale(None), SECOND).await });
+    matches!(read.await, Ok(Ok(_)))
+}
+
+#[test]
+fn idle_replica_that_differs_serves_no_reads() {
+    run(Profile::quiet(3), |cluster| async move {
+        lose_order_at(&cluster, &[2]).await;
+        within(3, "it refuses reads", || async { !serves_reads(&cluster, 2).await }).await;
+        let index = cluster.node(2).unwrap().view().index();
+        buy_many(&cluster, 0, "after", 200).await;
+        cluster.kill(2, End::Kill);
+        cluster.start(2);
+        for slot in cluster.slots() {
+            within(3, "the warning", || warns(&cluster, slot, "the state of node3 differs")).await;
+        }
+        let node = cluster.node(2).unwrap();
+        assert!(node.has_diverged() && !serves_reads(&cluster, 2).await);
+        assert!(node.view().index() <= index, "its state was replaced");
+        assert_eq!(node.cluster_status().await.leader, Some(1));
+        assert_eq!(order_count(&cluster, 1).await, 201);
+    });
+}
+
+#[test]
+fn leader_that_differs_is_replaced_under_load() {
+    run(Profile::quiet(3), |cluster| async move {
+        lose_order_at(&cluster, &[1, 2]).await;
+        let buyer = cluster.clone();
+        drop(cluster.scope.spawn(async move { buy_many(&buyer, 1, "load", 10_000).await }));
+        within(3, "it refuses reads", || async { !serves_reads(&cluster, 0).await }).await;
+        buy_many(&cluster, 2, "after", 3).await;
+        assert!(serves_reads(&cluster, 1).await && serves_reads(&cluster, 2).await);
+    });
+}
+
+#[test]
+fn replicas_without_majority_warn_and_continue() {
+    run(Profile::quiet(3), |cluster| async move {
+        cluster.kill(2, End::Kill);
+        lose_order_at(&cluster, &[1]).await;
+        let has_diverged = |slot| cluster.node(slot).unwrap().has_diverged();
+        within(5, "both report it", || async { has_diverged(0) && has_diverged(1) }).await;
+        assert!(warns(&cluster, 0, "no majority of the voters agrees").await);
+        assert!(serves_reads(&cluster, 0).await && serves_reads(&cluster, 1).await);
+        cluster.start(2);
+        within(5, "the third decides", || async { !serves_reads(&cluster, 1).await }).await;
+        within(3, "the other is cleared", || async { !has_diverged(0) }).await;
+    });
+}
