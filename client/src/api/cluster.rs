@@ -78,7 +78,7 @@ pub struct ClusterStatus {
     pub health: Vec<MemberHealth>,
 }
 
-/// A member, as the answering member measures it every 2 seconds. All values are null if it is down
+/// A member, as the answering member measures it every second. All values are null if it is down
 /// or did not reply to the last call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

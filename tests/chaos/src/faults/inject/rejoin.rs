@@ -60,7 +60,7 @@ impl Injector {
         node.expect_exit();
         let exited = node.exited().await;
         // Another leader detects it only if the lost entries were synced early enough: the nodes
-        // tell each other every 2 s what they have synced.
+        // tell each other every second what they have synced.
         let is_detectable = leader == self.cluster.leader().await;
         let has_stopped = matches!(&exited, Ok(Some(status)) if !status.success());
         if is_detectable && !has_stopped {
