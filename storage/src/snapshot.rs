@@ -54,7 +54,7 @@ pub struct Header {
 /// Writes a view as a snapshot and returns the number of bytes. Reads packed history from the
 /// view's engine. The engine may change in the meantime, but not these rows.
 ///
-/// Errors: [`Error::Gone`] for a view that is too old; see [`View::pin`].
+/// Errors: [`Gone`](crate::Error::Gone) for a view that is too old; see [`View::pin`].
 pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     let _pin = view.pin()?;
     let mut writer = FrameWriter::begin(out)?;
