@@ -26,8 +26,8 @@ use crate::{
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
 /// The timeout of an election.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(60);
-/// The timeout of a leadership transfer before the leader stops.
-const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
+/// The timeout of a leadership transfer before the leader stops. It includes the shutdown delay.
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for the leader to purge the entries that a stopped member lacks.
 const PURGE_TIMEOUT: Duration = Duration::from_secs(120);
 /// The timeout for the members to reach an index at which all have a state hash.
