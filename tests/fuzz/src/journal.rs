@@ -72,10 +72,16 @@ pub(crate) fn run(input: &[u8]) -> bool {
     assert_eq!(contents(&journal).expect("the journal could be read before"), pairs);
     // The log store may refuse the entries, but must not panic.
     block_on(async {
-        match LogStore::<Tokio>::open(Arc::new(journal), CACHE_BYTES) {
+        let journal = Arc::new(journal);
+        let is_synced = match LogStore::<Tokio>::open(journal.clone(), CACHE_BYTES) {
             Ok(log) => log.sync().await.is_ok(),
             Err(_) => false,
+        };
+        // The log writer must end first: its timer panics in a runtime that shuts down.
+        while Arc::strong_count(&journal) > 1 {
+            tokio::task::yield_now().await;
         }
+        is_synced
     })
 }
 
