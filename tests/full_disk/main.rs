@@ -168,7 +168,9 @@ async fn fill_and_free(disk: &Path) {
         until("writes are refused", async || {
             let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
             let reply = cluster.http.post(&url, &order, None).await;
-            if reply.status == 201 {
+            // The first leader that finds its disk full may transfer its leadership. If that
+            // interrupts an attempt of the facade, a refused retry leaves the outcome unknown.
+            if reply.status == 201 || reply.json()["outcome"] == "unknown" {
                 return None;
             }
             assert_eq!(
