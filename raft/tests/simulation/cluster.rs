@@ -370,11 +370,12 @@ impl SimCluster {
         if self.slot(slot).has_wrong_address {
             member.peer.push_str("-wrong");
         }
-        let bootstrap = (1..).zip(self.slots().map(|n| self.slot(n).member(n))).collect();
-        let state = self.slot(slot);
+        let members: Vec<_> = self.slots().map(|n| self.slot(n).member(n)).collect();
+        let mut state = self.slot(slot);
+        state.configured = members.iter().map(|member| member.peer.clone()).collect();
         Settings {
             member,
-            bootstrap,
+            bootstrap: (1..).zip(members).collect(),
             join: state.joins,
             learner: false,
             cluster_name: CLUSTER_NAME.to_owned(),

@@ -22,6 +22,8 @@ use crate::{
 /// an election, the back-off of a slow snapshot, and a join.
 pub(crate) const RECOVERY_MAX: Duration = Duration::from_secs(30);
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
+/// The longest time until a node has noticed that its disk is full.
+const FULL_DISK_NOTICED: Duration = Duration::from_millis(400);
 const POLL: Duration = Duration::from_millis(20);
 
 /// Repairs a majority, breaks the others for good, and expects progress: before and after an
@@ -38,6 +40,7 @@ pub(crate) async fn check(cluster: &Arc<SimCluster>) -> bool {
         cluster.repair_disk(slot);
         cluster.start(slot);
     }
+    operator::update_configurations(cluster, &healthy);
     drop(cluster.scope.spawn(make_space_for_snapshots(cluster.clone())));
     broken.iter().for_each(|slot| break_for_good(cluster, *slot));
     if !commit(cluster, &healthy).await || !recover(cluster, &healthy).await {
@@ -46,6 +49,11 @@ pub(crate) async fn check(cluster: &Arc<SimCluster>) -> bool {
     if cluster.profile.old_level.is_some() {
         return true;
     }
+    // The cluster cannot foresee the loss of a disk, and finds a full one only by polling.
+    while lock(&cluster.lost).is_some() {
+        Runtime::sleep(POLL).await;
+    }
+    Runtime::sleep(FULL_DISK_NOTICED).await;
     // The wrong clocks may be a majority of the remaining voters.
     cluster.set_wrong_clocks(0);
     let any = || healthy[cluster.chance.index(healthy.len())];

@@ -135,6 +135,7 @@ fn heal(cluster: &Arc<SimCluster>) {
         cluster.slot(slot).is_held_down = false;
         cluster.start(slot);
     }
+    operator::update_configurations(cluster, &cluster.slots().collect::<Vec<_>>());
 }
 
 /// Waits until every node answers a linearizable read, and then until writes are accepted.

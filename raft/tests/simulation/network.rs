@@ -366,7 +366,8 @@ fn is_promise(request: &PeerRequest<Sim>) -> bool {
     matches!(request, Append(..) | Vote(_) | PreVote(_) | TransferLeader(_) | Snapshot(_) | GetVote)
 }
 
-/// Whether a request may arrive twice: Raft's own messages, and writes with idempotency keys.
+/// Whether a request may arrive twice: Raft's own messages. No link repeats a call, and a forwarded
+/// write relies on that: after a refusal it counts as not applied.
 fn is_repeatable(body: &[u8]) -> bool {
     match codec::unseal::<PeerRequest<Sim>>(body, "a request") {
         Ok(
@@ -376,9 +377,9 @@ fn is_repeatable(body: &[u8]) -> bool {
             | PeerRequest::TransferLeader(_)
             | PeerRequest::Snapshot(_),
         ) => true,
-        Ok(PeerRequest::Propose(all)) => all.iter().all(|one| one.key.is_some()),
         Ok(
-            PeerRequest::ReadIndex(_)
+            PeerRequest::Propose(_)
+            | PeerRequest::ReadIndex(_)
             | PeerRequest::GetVote
             | PeerRequest::Status
             | PeerRequest::Hello

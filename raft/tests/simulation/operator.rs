@@ -62,6 +62,20 @@ pub(crate) fn move_node(cluster: &Arc<SimCluster>, slot: usize) {
     cluster.start(slot);
 }
 
+/// Restarts each of these nodes whose configuration has the address of no other one of them. After
+/// several moves, the manual asks for that.
+pub(crate) fn update_configurations(cluster: &Arc<SimCluster>, slots: &[usize]) {
+    for &slot in slots {
+        let configured = cluster.slot(slot).configured.clone();
+        let is_listed = |other: usize| configured.contains(&cluster.slot(other).member(other).peer);
+        if !configured.is_empty() && !slots.iter().any(|&other| other != slot && is_listed(other)) {
+            cluster.trace.event(format!("{} gets the new addresses", host(slot)));
+            cluster.crash(slot, End::Kill);
+            cluster.start(slot);
+        }
+    }
+}
+
 /// Starts a node with an empty directory and `--join`.
 pub(crate) fn join_again(cluster: &Arc<SimCluster>, slot: usize) {
     cluster.kill(slot, End::Kill);

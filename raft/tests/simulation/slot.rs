@@ -32,6 +32,8 @@ pub(crate) struct Slot {
     pub(crate) moves: u64,
     /// Whether its configuration has an address at which it does not listen.
     pub(crate) has_wrong_address: bool,
+    /// The addresses of all slots at its last start, from its configuration.
+    pub(crate) configured: Vec<String>,
     /// Whether it starts with `--join`.
     pub(crate) joins: bool,
     /// Whether its removal was requested, or an interrupted join may remove it.
