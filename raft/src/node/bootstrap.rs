@@ -6,7 +6,7 @@
 //! mistaken for a member: without a cluster id it gets no vote requests and no entries.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Weak},
     time::Duration,
 };
@@ -183,13 +183,17 @@ pub(super) async fn join<E: Environment, T: Transport>(
 ) -> Result<(ClusterId, NodeId), StartError> {
     let proof = SecretProof::new(&settings.cluster_name, &settings.secret);
     let anonymous = Credentials::new(0, None, proof, settings.level);
-    let known = settings.bootstrap.iter().map(|(_, member)| member.peer.clone());
-    let mut addresses: Vec<String> = known.filter(|peer| *peer != settings.member.peer).collect();
     let mut logged_at: Option<InstantOf<TypeConfig<E>>> = None;
     loop {
         let mut reasons = Vec::new();
-        let mut leader = None;
-        for address in &addresses {
+        // Every hint is followed: a member that lags may name a former leader or a former address.
+        let configured = settings.bootstrap.iter().rev().map(|(_, member)| member.peer.clone());
+        let mut next: Vec<String> = configured.collect();
+        let mut called = BTreeSet::from([settings.member.peer.clone()]);
+        while let Some(address) = &next.pop() {
+            if !called.insert(address.clone()) {
+                continue;
+            }
             let request = PeerRequest::<E>::Join(settings.member.clone());
             match call(&transport, &anonymous, 0, address, &request, JOIN_TIMEOUT).await {
                 Ok(PeerResponse::Join(Ok(ids))) => return Ok(ids),
@@ -198,7 +202,7 @@ pub(super) async fn join<E: Environment, T: Transport>(
                         Some((_, member)) => format!("{address}: its leader is {}", member.name),
                         None => format!("{address}: no member leads; start a majority of them"),
                     });
-                    leader = hint.leader.map(|(_, member)| member.peer).or(leader);
+                    next.extend(hint.leader.map(|(_, member)| member.peer));
                 }
                 Ok(PeerResponse::Join(Err(error @ MembershipError::Failed(_)))) => {
                     reasons.push(format!("{address}: {error}"));
@@ -212,13 +216,6 @@ pub(super) async fn join<E: Environment, T: Transport>(
                 }
                 Err(error) => reasons.push(error.to_string()),
             }
-        }
-        if let Some(leader) = leader
-            && addresses.first() != Some(&leader)
-        {
-            addresses.retain(|address| *address != leader);
-            addresses.insert(0, leader);
-            continue;
         }
         let now = TypeConfig::<E>::now();
         if logged_at.is_none_or(|at| now - at >= LOG_INTERVAL) {

@@ -56,6 +56,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let namesakes: Vec<&MemberStatus> =
             status.members.iter().filter(|m| m.member.name == member.name).collect();
         self.expect_down(&status, &namesakes).await?;
+        // Before any removal: after an interruption, the id of a removed learner would be free.
+        let at_least = status.members.iter().map(|m| m.id).max().unwrap_or(0) + 1;
+        let Outcome::NodeId(id) = self.reserve_node_id(at_least).await.map_err(failed)? else {
+            return Err(MembershipError::Failed("no id could be reserved".to_owned()));
+        };
         let stale: BTreeSet<NodeId> = namesakes.iter().filter(|m| !m.voter).map(|m| m.id).collect();
         if !stale.is_empty() {
             tracing::info!(name = member.name, ?stale, "removing learners of an earlier join");
@@ -64,10 +69,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 .await
                 .map_err(failed)?;
         }
-        let at_least = status.members.iter().map(|m| m.id).max().unwrap_or(0) + 1;
-        let Outcome::NodeId(id) = self.reserve_node_id(at_least).await.map_err(failed)? else {
-            return Err(MembershipError::Failed("no id could be reserved".to_owned()));
-        };
         tracing::info!(name = member.name, id, "adding a new member");
         self.raft.add_learner(id, member, false).await.map_err(failed)?;
         Ok((cluster, id))
