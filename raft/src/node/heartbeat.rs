@@ -18,12 +18,14 @@ use crate::{
     types::TypeConfig,
 };
 
-/// Runs until the node is dropped or its Raft core has stopped.
+/// Runs until the node is dropped or stops.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     loop {
         let Some(node) = node.upgrade() else { return };
-        if node.raft.metrics().borrow_watched().running_state.is_err() {
-            return;
+        // A stopping leader refuses writes. Its heartbeats would prevent an election for as long as
+        // its last checkpoint waits for the disk.
+        if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
+            return node.raft.runtime_config().heartbeat(false);
         }
         node.update_quorum_ack();
         if node.is_leader() && node.raft.trigger().heartbeat().await.is_err() {

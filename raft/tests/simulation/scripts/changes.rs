@@ -178,3 +178,38 @@ fn demotion_of_joining_member_is_refused() {
         assert!(is_refused, "{result:?}");
     });
 }
+
+/// The last member of the configuration names the former address of the leader.
+#[test]
+fn join_finds_moved_leader_despite_stale_hint() {
+    check(Profile::quiet(5), |cluster| async move {
+        cluster.set_hanging(4, true);
+        buy_many(&cluster, 0, "before", 3).await;
+        cluster.isolate(1, true, true);
+        operator::join_again(&cluster, 1);
+        Runtime::sleep(SECOND).await;
+        operator::move_node(&cluster, 0);
+        buy_many(&cluster, 0, "moved", 1).await;
+        within(20, "the moved member leads", || async {
+            change(&cluster, Action::Transfer, 0).await.is_ok()
+        })
+        .await;
+        cluster.reconnect(1);
+        await_voter(&cluster, 1).await;
+    });
+}
+
+/// The transfer has failed, and the last checkpoint waits for the disk.
+#[test]
+fn stopping_leader_with_hanging_disk_is_replaced() {
+    check(Profile::quiet(3), |cluster| async move {
+        cluster.set_hanging(0, true);
+        let stopping = cluster.clone();
+        drop(cluster.scope.spawn(async move {
+            let stopped = stopping.ask(0, |node| async move { node.stop().await }).await;
+            panic!("the node has stopped without its disk: {stopped:?}");
+        }));
+        Runtime::sleep(SECOND).await;
+        buy_many(&cluster, 1, "after", 1).await;
+    });
+}
