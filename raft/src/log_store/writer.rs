@@ -10,7 +10,6 @@ use std::{
     time::Duration,
 };
 
-use futures_util::future::BoxFuture;
 use openraft::{entry::RaftEntry, storage::IOFlushed, type_config::TypeConfigExt};
 use pygmy_storage::{
     Result, blob,
@@ -91,6 +90,11 @@ pub(super) async fn coalesce_ops<E: Environment>(
     }
 }
 
+/// Hides the type of a future, like [`Environment::offload`] but without an allocation.
+fn sendable<T>(future: impl Future<Output = T> + Send) -> impl Future<Output = T> + Send {
+    future
+}
+
 /// Runs until the log store is dropped, or until a write fails. After a failure all pending
 /// operations get the error, and later ones find the channel closed.
 pub(super) async fn run<E: Environment>(
@@ -113,9 +117,7 @@ pub(super) async fn run<E: Environment>(
         };
         shared.write_steps.fetch_add(1, Ordering::Relaxed);
         let began = TypeConfig::<E>::now();
-        // Boxed for the same reason as `Environment::offload`.
-        let writing: BoxFuture<'static, _> = Box::pin(E::blocking_in_writer(write));
-        let (kept, waiters, synced, written, result) = writing.await;
+        let (kept, waiters, synced, written, result) = sendable(E::blocking_in_writer(write)).await;
         shared.write_steps.fetch_add(1, Ordering::Relaxed);
         records = kept;
         match result {
