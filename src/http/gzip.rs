@@ -25,6 +25,7 @@ use http::{
 
 use super::{
     event_stream::takes_gzip,
+    offload,
     problem::{ApiError, Code},
 };
 
@@ -65,13 +66,31 @@ pub(crate) async fn compress(response: Response, is_accepted: bool) -> Response 
         false => Ok(pack(&bytes)),
         true => {
             let bytes = bytes.clone();
-            tokio::task::spawn_blocking(move || pack(&bytes)).await
+            offload::CPU.run(move || Bytes::from_owner(Packed::new(bytes))).await
         }
     };
     // The runtime is shutting down if the blocking thread returns nothing.
     let Ok(packed) = packed else { return Response::from_parts(head, bytes.into()) };
     mark_packed(&mut head.headers);
     Response::from_parts(head, packed.into())
+}
+
+/// A compressed reply. It keeps the plain one, which a node counts until it is dropped.
+struct Packed {
+    bytes: Bytes,
+    _plain: Bytes,
+}
+
+impl Packed {
+    fn new(plain: Bytes) -> Self {
+        Self { bytes: pack(&plain), _plain: plain }
+    }
+}
+
+impl AsRef<[u8]> for Packed {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
 }
 
 /// Whether a body has a length for which compression is useful.

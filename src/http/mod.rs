@@ -13,6 +13,7 @@ pub mod legacy_removed;
 pub(crate) mod lifecycle;
 pub(crate) mod metrics;
 pub mod node;
+mod offload;
 pub mod origin;
 pub mod problem;
 pub mod rate_limit;

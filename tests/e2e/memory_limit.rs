@@ -1,17 +1,23 @@
-//! Small workbooks that expand, at a node and a command whose memory is limited.
+//! Short requests that expand, at a node and a command whose memory is limited.
 
 use std::{
+    collections::BTreeSet,
     fs,
     io::{Cursor, Write},
 };
 
 use reqwest::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpSocket, TcpStream},
+};
 use zip::{ZipWriter, write::SimpleFileOptions};
 
 use crate::harness::{
     cluster::{Cluster, Spec},
     process::Process,
+    until,
 };
 
 /// 600 MiB of data, for `ulimit`.
@@ -72,4 +78,70 @@ async fn small_workbooks_end_neither_node_nor_load() {
         assert_eq!(Process::start_limited(LIMIT, args, &log).wait().await.code(), Some(2));
         assert!(fs::read_to_string(log).unwrap().contains("item 1 is not unique"));
     }
+}
+
+/// Sends a request on each of many connections, which read nothing.
+async fn leave_unread(cluster: &Cluster, count: usize, request: &str) -> Vec<TcpStream> {
+    let address = cluster.node("node1", "").replace("http://", "").parse().unwrap();
+    let mut streams = Vec::new();
+    for _ in 0..count {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.set_recv_buffer_size(4096).unwrap();
+        let mut stream = socket.connect(address).await.unwrap();
+        stream.write_all(request.as_bytes()).await.unwrap();
+        streams.push(stream);
+    }
+    streams
+}
+
+/// The status of the reply on each connection. The rest of the replies stays unread.
+async fn statuses(streams: &mut [TcpStream]) -> BTreeSet<String> {
+    let mut statuses = BTreeSet::new();
+    for stream in streams {
+        let mut start = [0; 12];
+        stream.read_exact(&mut start).await.expect("the node replies");
+        statuses.insert(String::from_utf8_lossy(&start[9..]).into_owned());
+    }
+    statuses
+}
+
+#[tokio::test]
+async fn unread_replies_do_not_end_node() {
+    let mut cluster = Cluster::prepare(Spec::one());
+    cluster.start_node_limited("node1", LIMIT);
+    cluster.await_serving().await;
+    let mut lines = Vec::new();
+    for id in 1..=100 {
+        let item =
+            json!({ "title": "t".repeat(1000), "topic": "t", "price_cents": 1, "stock": 1000 });
+        let url = cluster.node("node1", &format!("/v1/items/{id}"));
+        let reply = cluster.http.request(Method::PUT, &url).json(&item).send().await.unwrap();
+        assert!(reply.status().is_success(), "{reply:?}");
+        lines.push(json!({ "item": id, "quantity": 1 }));
+    }
+    // Its reply has 10 MB, and so has that of each replay.
+    let batch = json!({ "atomic": true, "orders": vec![json!({ "lines": lines }); 100] });
+    let url = cluster.node("node1", "/v1/orders/batch");
+    assert_eq!(cluster.http.post(&url, &batch, Some("long")).await.status, 200);
+    let body = batch.to_string();
+    let replay = format!(
+        "POST /v1/orders/batch HTTP/1.1\r\nhost: localhost\r\nidempotency-key: long\r\n\
+         content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}",
+        body.len()
+    );
+    let mut unread = leave_unread(&cluster, 32, &replay).await;
+    let statuses = statuses(&mut unread).await;
+    assert!(
+        statuses.iter().all(|status| ["200", "503", "504"].contains(&status.as_str())),
+        "{statuses:?}"
+    );
+    let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
+    let reply = cluster.http.post(&cluster.node("node1", "/v1/orders"), &order, None).await;
+    assert_eq!(reply.status, 201, "a short reply needs no budget: {reply:?}");
+
+    drop(unread);
+    until("the replay gets its reply", async || {
+        (cluster.http.post(&url, &batch, Some("long")).await.status == 200).then_some(())
+    })
+    .await;
 }

@@ -4,7 +4,7 @@
 //! entry, and the error names the places. A failure of the store is the error of the whole request
 //! and says whether it was applied. The refusal of an order is part of that order's result.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc, time::Instant};
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, StatusCode};
@@ -16,12 +16,13 @@ use pygmy_storage::{
     },
     orders::Order,
 };
+use tokio::sync::SemaphorePermit;
 
 use super::{
-    blocking::read_blocking,
+    blocking::compute,
     errors::{self, rejection},
     extract::{Json, Params, parse_write},
-    node_api::Api,
+    node_api::{Api, remaining},
     openapi, orders,
     render::{self, json_reply},
     request_headers::{idempotency_key, is_idempotency_key},
@@ -38,6 +39,10 @@ const ERRORS_MAX: usize = 100;
 /// Replies with more order lines are rendered on a blocking thread. For shorter ones the change of
 /// threads would cost more than the rendering.
 const INLINE_LINES_MAX: usize = 250;
+
+/// The most lines of longer batches between their write and their reply. A line takes up to 4 kB:
+/// in its order, and twice in the reply.
+pub(super) const LINES_IN_FLIGHT_MAX: usize = 2 * BATCH_LINES_MAX;
 
 /// A valid batch.
 struct Batch {
@@ -69,7 +74,7 @@ struct Batch {
 )]
 pub(super) async fn create(
     State(api): State<Api>,
-    headers: HeaderMap,
+    mut headers: HeaderMap,
     params: Params,
     body: Result<Json<api::NewOrderBatchBody>, ApiError>,
 ) -> Result<Response, ApiError> {
@@ -78,10 +83,35 @@ pub(super) async fn create(
         let Json(body) = body?;
         parse(body, &headers, api.settings.max_batch_orders)
     })?;
+    let _turn = match line_count(&batch.orders) {
+        ..=INLINE_LINES_MAX => None,
+        lines => Some(wait_for_turn(&api, &mut headers, lines).await.map_err(errors::not_applied)?),
+    };
     match batch.atomic {
         true => place_atomically(&api, &headers, batch).await,
         false => place_independently(&api, &headers, batch).await,
     }
+}
+
+/// Waits until the lines of a long batch fit into [`LINES_IN_FLIGHT_MAX`]. Leaves the rest of the
+/// request's timeout in its headers.
+async fn wait_for_turn<'a>(
+    api: &'a Api,
+    headers: &mut HeaderMap,
+    lines: usize,
+) -> Result<SemaphorePermit<'a>, ApiError> {
+    let timeout = api.timeout(headers)?;
+    let deadline = Instant::now() + timeout;
+    // The other half is for the write: one that times out has an unknown outcome.
+    let turn = api.batch_lines.acquire_many(u32::try_from(lines).unwrap_or(u32::MAX));
+    let Ok(Ok(turn)) = tokio::time::timeout(timeout / 2, turn).await else {
+        let detail = "This node is at its limit of lines in long batches. Nothing was changed. \
+                      Retry later.";
+        return Err(ApiError::new(Code::Overloaded, detail));
+    };
+    let left_ms = u64::try_from(remaining(deadline).as_millis()).unwrap_or(u64::MAX);
+    headers.insert(header::TIMEOUT_MS, HeaderValue::from(left_ms.max(1)));
+    Ok(turn)
 }
 
 /// Places all orders or none, in one log entry.
@@ -116,9 +146,8 @@ async fn render_inline_or_blocking(
     if lines <= INLINE_LINES_MAX {
         return Ok(render());
     }
-    let rendered = read_blocking(move || Ok(render())).await;
     // The log has decided the orders; only the reply is lost.
-    rendered.map_err(|error| error.outcome(WriteOutcome::Unknown))
+    compute(render).await.map_err(|error| error.outcome(WriteOutcome::Unknown))
 }
 
 fn atomic_results(outcome: &BatchOutcome, reply: &Reply) -> Vec<api::OrderResultDetails> {

@@ -1,22 +1,31 @@
 //! Reads that may wait for the disk or take long, moved off the threads that serve requests.
 
+use tokio::task::JoinError;
+
 use crate::http::{
+    offload,
     problem::{ApiError, Code},
     request_id,
 };
 
-/// Runs a read on a blocking thread.
+/// Runs a read that may wait for the disk.
 pub(super) async fn read_blocking<T: Send + 'static>(
     read: impl FnOnce() -> pygmy_storage::Result<T> + Send + 'static,
 ) -> Result<T, ApiError> {
-    match tokio::task::spawn_blocking(move || read_in_place(read)).await {
-        Ok(read) => read,
-        Err(error) => {
-            tracing::error!(%error, request = request_id::text(), "a read was interrupted");
-            let detail = "This node is shutting down. Send the request to another node.";
-            Err(ApiError::new(Code::ShuttingDown, detail))
-        }
-    }
+    offload::DISK.run(move || read_in_place(read)).await.map_err(interrupted)?
+}
+
+/// Runs long work on data in memory.
+pub(super) async fn compute<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, ApiError> {
+    offload::CPU.run(work).await.map_err(interrupted)
+}
+
+fn interrupted(error: JoinError) -> ApiError {
+    tracing::error!(%error, request = request_id::text(), "a read was interrupted");
+    let detail = "This node is shutting down. Send the request to another node.";
+    ApiError::new(Code::ShuttingDown, detail)
 }
 
 /// Runs a read on the current thread. For data in memory only.

@@ -16,7 +16,7 @@ use pygmy_storage::{
 };
 
 use super::{
-    blocking::read_blocking,
+    blocking::{compute, read_blocking},
     conditions, errors,
     extract::{self, Id, Json, MergePatch, Params, parse_write},
     listing,
@@ -70,7 +70,7 @@ pub(super) async fn list(
     };
     let page = match listing.may_be_slow() {
         false => read(),
-        true => read_blocking(move || Ok(read())).await?,
+        true => compute(read).await?,
     };
     let items = page.rows.iter().map(|item| render::item(item)).collect();
     let next_cursor = page.next.map(|position| listing::cursor(&listing, &position));

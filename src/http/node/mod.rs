@@ -33,6 +33,7 @@ mod openapi;
 mod orders;
 mod policy;
 mod render;
+mod reply_budget;
 mod request_headers;
 mod reservations;
 mod routing;
@@ -80,7 +81,7 @@ use crate::{
         HEALTH,
         access::required_scope,
         app::{Answer, App},
-        event_stream,
+        event_stream, is_write,
         metrics::RequestMetrics,
         origin::Origins,
         problem::{ApiError, Code},
@@ -275,7 +276,8 @@ async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
         return refuse(ApiError::new(Code::Overloaded, detail), &request);
     };
     let _share = body::BodyShare::attach(&mut request);
-    authorize(api, router, request).await
+    let is_write = is_write(request.method(), request.uri().path());
+    api.replies.admit(authorize(api, router, request).await, is_write)
 }
 
 /// Routes a request, after the check of its token if it needs one or is audited.

@@ -9,7 +9,10 @@ use std::{
 
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, HeaderValue, StatusCode};
-use pygmy_raft::{node::Freshness, proposal::Reply};
+use pygmy_raft::{
+    node::Freshness,
+    proposal::{Reply, WriteError},
+};
 use pygmy_storage::{
     command::{Command, KeyClaim, Rejection},
     ids::LogIndex,
@@ -19,11 +22,12 @@ use serde::Serialize;
 use tokio::sync::{Semaphore, watch};
 
 use super::{
-    Node, Settings, body,
+    Node, Settings, batch, body,
     errors::{not_applied, read_error, rejection, write_error},
     feed::Feeds,
     metrics_history::sample_orders,
     render::json_reply,
+    reply_budget::ReplyBudget,
     request_headers::{idempotency_key, timeout},
 };
 use crate::{
@@ -47,7 +51,7 @@ const VERIFICATIONS_MAX: usize = 1;
 pub(super) struct Api(Arc<Shared>);
 
 /// See [`Api`]. Each semaphore bounds one kind of work. A request that gets no permit is refused
-/// with `overloaded`; nothing waits for one.
+/// with `overloaded`; only long batches wait for one.
 pub(super) struct Shared {
     pub(super) node: Arc<Node>,
     pub(super) settings: Settings,
@@ -59,6 +63,9 @@ pub(super) struct Shared {
     pub(super) in_flight: Semaphore,
     /// Bytes of request bodies.
     pub(super) bodies: Arc<Semaphore>,
+    /// Lines of long batches.
+    pub(super) batch_lines: Semaphore,
+    pub(super) replies: ReplyBudget,
     pub(super) imports: Arc<Semaphore>,
     pub(super) exports: Arc<Semaphore>,
     pub(super) backups: Arc<Semaphore>,
@@ -97,6 +104,8 @@ impl Api {
             feeds,
             in_flight: Semaphore::new(settings.max_in_flight),
             bodies: body::budget(settings.body_limit_bytes),
+            batch_lines: Semaphore::new(batch::LINES_IN_FLIGHT_MAX),
+            replies: ReplyBudget::default(),
             imports: Arc::new(Semaphore::new(settings.max_imports)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
@@ -257,7 +266,7 @@ impl Api {
         let span = CommitSpan::begin(headers);
         let written = self.node.write(claim, command, timeout).await;
         self.end_span(span, written.as_ref().ok());
-        written.map_err(|error| write_error(&error))
+        written.map_err(|error| self.write_error(&error))
     }
 
     /// Writes several commands, each with its claim, as separate log entries that are in flight
@@ -274,7 +283,16 @@ impl Api {
         let span = CommitSpan::begin(headers);
         let written = self.node.write_many(commands, timeout).await;
         self.end_span(span, written.iter().flatten().last());
-        written.map_err(|error| write_error(&error))
+        written.map_err(|error| self.write_error(&error))
+    }
+
+    /// The error of a write that got no outcome. A diverged node refuses writes like one that shuts
+    /// down, but needs other advice.
+    fn write_error(&self, error: &WriteError) -> ApiError {
+        match (error, check_divergence(&self.node)) {
+            (WriteError::ShuttingDown, Err(diverged)) => not_applied(diverged),
+            _ => write_error(error),
+        }
     }
 
     /// The timeout of a write: the configured one, or the request's if that is shorter.

@@ -11,7 +11,7 @@ use pygmy_storage::{
 };
 
 use super::{
-    blocking::read_blocking,
+    blocking::compute,
     charges,
     errors::{self, not_applied},
     extract::{self, Id, Json, OptionalJson, Params, parse_write},
@@ -306,7 +306,7 @@ pub(super) async fn list(
         let reservations = page.rows.iter().map(|row| render::reservation(row)).collect();
         let next_cursor = extract::cursor('r', page.next_after);
         let page = api::ReservationDetailsPage::new(reservations, next_cursor);
-        Ok(json_reply(StatusCode::OK, &page))
+        json_reply(StatusCode::OK, &page)
     };
-    Ok(reply.with_headers(read_blocking(read).await?))
+    Ok(reply.with_headers(compute(read).await?))
 }

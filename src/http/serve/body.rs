@@ -78,9 +78,9 @@ impl Body for TimedBody {
     }
 }
 
-/// The length of the chunks in which HTTP/2 replies are sent. The client must read each of them in
-/// time, and at most one is in the buffer of the stream.
-const CHUNK_BYTES: usize = 64 << 10;
+/// The length of the chunks in which replies are sent. hyper copies each into a buffer that lasts
+/// as long as the connection. On HTTP/2 the client must read each of them in time.
+const CHUNK_BYTES: usize = 32 << 10;
 
 /// The body of a reply. It keeps its request active until the last byte is sent, and notes when the
 /// client reads each chunk.
@@ -107,9 +107,6 @@ impl Body for ActiveBody {
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
         let this = &mut *self;
-        if !this.request.is_stream() {
-            return Pin::new(&mut this.inner).poll_frame(cx);
-        }
         this.request.chunk_taken();
         if this.rest.is_empty() {
             match ready!(Pin::new(&mut this.inner).poll_frame(cx)) {

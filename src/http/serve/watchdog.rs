@@ -207,11 +207,6 @@ impl ActiveRequest {
         self.activity.leave_unread();
     }
 
-    /// Whether it belongs to an HTTP/2 stream.
-    pub(super) fn is_stream(&self) -> bool {
-        self.stream.is_some()
-    }
-
     /// Notes that a chunk of the reply is ready for the client.
     pub(super) fn chunk_ready(&self) {
         if let Some(stream) = self.stream {
