@@ -87,7 +87,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// On the leader: the members that are up, each with the index that it has acknowledged.
-    fn members_up(&self) -> BTreeMap<NodeId, Option<u64>> {
+    pub(super) fn members_up(&self) -> BTreeMap<NodeId, Option<u64>> {
         let window = millis(self.settings.failure_window);
         let members = self.leader_status().into_iter().flat_map(|status| status.members);
         let up = members.filter(|m| m.last_heard_ms.is_some_and(|silent_ms| silent_ms <= window));
@@ -160,6 +160,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
             // leader. It reports no outcomes meanwhile.
             let last = self.log.last_index().unwrap_or(0);
             drop(TypeConfig::<E>::timeout(OUTCOMES_TIMEOUT, self.read_views.at_index(last)).await);
+        }
+        // The voters may have changed meanwhile. A transfer cannot be taken back, and if no other
+        // voter is left, no election would end it.
+        if self.voters().pop().is_none_or(|voters| !voters.contains(&to)) {
+            return false;
         }
         self.record_leader_exit(self.id(), LeaderExit::Transferred);
         if let Err(error) = self.raft.trigger().transfer_leader(to).await {

@@ -41,7 +41,7 @@ const REBUILD_PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::
 
 /// The state of a node's checks.
 pub(super) struct Scrub<E: Environment> {
-    transfers: Arc<SnapshotTransfers<E>>,
+    pub(super) transfers: Arc<SnapshotTransfers<E>>,
     /// The fault of the snapshot, until a check finds an intact one.
     snapshot_fault: Mutex<Option<String>>,
 }

@@ -4,7 +4,7 @@ use std::{
     collections::BTreeMap,
     io::Read,
     sync::{
-        Mutex, MutexGuard, PoisonError,
+        Arc, Mutex, MutexGuard, PoisonError, Weak,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -51,6 +51,15 @@ pub(crate) struct SnapshotTransfers<E: Environment> {
     /// Whether the node's snapshot is known to be damaged or missing.
     is_damaged: AtomicBool,
     failures: Mutex<BTreeMap<NodeId, Failures<E>>>,
+    receivers: Mutex<BTreeMap<NodeId, Receiver>>,
+}
+
+/// A member that catches up from a snapshot, and then needs the entries after it.
+struct Receiver {
+    /// The index of the snapshot.
+    index: u64,
+    /// Alive during the transfer.
+    transfer: Weak<()>,
 }
 
 /// The consecutive failed transfers to one member.
@@ -64,7 +73,7 @@ struct Failures<E: Environment> {
 impl<E: Environment> Default for SnapshotTransfers<E> {
     fn default() -> Self {
         let (is_suspect, is_damaged) = Default::default();
-        Self { is_suspect, is_damaged, failures: Mutex::default() }
+        Self { is_suspect, is_damaged, failures: Mutex::default(), receivers: Mutex::default() }
     }
 }
 
@@ -88,6 +97,24 @@ impl<E: Environment> SnapshotTransfers<E> {
         let failures = self.failures();
         let failing = failures.iter().filter(|(_, failed)| failed.count >= FAILURES_WARNED);
         failing.map(|(id, failed)| (*id, failed.error.clone())).collect()
+    }
+
+    /// The index after which the receivers of snapshots need the log. Otherwise they would need one
+    /// snapshot after the other. `lagging` has the members that are up and behind, each with the
+    /// index that it has acknowledged; the others are forgotten after their transfer.
+    pub(crate) fn needed_after(&self, lagging: &BTreeMap<NodeId, Option<u64>>) -> Option<u64> {
+        let mut receivers = self.receivers.lock().unwrap_or_else(PoisonError::into_inner);
+        receivers.retain(|id, r| r.transfer.strong_count() > 0 || lagging.contains_key(id));
+        let acknowledged = |id| lagging.get(id).copied().flatten().unwrap_or(0);
+        receivers.iter().map(|(id, receiver)| receiver.index.max(acknowledged(id))).min()
+    }
+
+    /// Records a transfer, which lasts as long as the returned value.
+    fn begin(&self, target: NodeId, index: u64) -> Arc<()> {
+        let transfer = Arc::new(());
+        let receiver = Receiver { index, transfer: Arc::downgrade(&transfer) };
+        self.receivers.lock().unwrap_or_else(PoisonError::into_inner).insert(target, receiver);
+        transfer
     }
 
     fn failures(&self) -> MutexGuard<'_, BTreeMap<NodeId, Failures<E>>> {
@@ -194,6 +221,8 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         if snapshot.snapshot.is_missing() {
             return Err(Unreadable("it is missing, or its header is damaged".to_owned()));
         }
+        let index = snapshot.meta.last_log_id.map_or(0, |id| id.index);
+        let _transfer = self.snapshots.begin(self.target, index);
         let file = snapshot.snapshot;
         let (total, transfer) = (file.bytes(), random_id::<E>());
         tracing::info!(to = self.address, bytes = total, "sending a snapshot");

@@ -142,11 +142,9 @@ fn text(data: &Path, member: &Address, members: &[Address], storage: Storage) ->
             "\n[storage]\ncheckpoint_interval_ms = 500\ncheckpoint_entries = 2000\n\
              snapshot_entries = 5000\nkeep_log_entries = 500\n"
         }
-        // The log must outlast the install of a snapshot, or the member needs the next one. That
-        // takes up to 7 s on a busy machine, at about 100 entries a second.
         Storage::Light => {
             "\n[storage]\ncheckpoint_interval_ms = 500\ncheckpoint_entries = 200\n\
-             snapshot_entries = 200\nkeep_log_entries = 2000\n\n\
+             snapshot_entries = 200\nkeep_log_entries = 400\n\n\
              [raft]\nheartbeat_ms = 200\nelection_min_ms = 4000\nelection_max_ms = 8000\n"
         }
     };
