@@ -92,10 +92,10 @@ impl<E: Environment, T: Transport> RaftNetworkFactory<TypeConfig<E>> for PeerNet
             credentials: self.credentials.clone(),
             target,
             address: node.peer.clone(),
-            append_timeout_min: APPEND_TIMEOUT,
             commit_index: self.commit_index.clone(),
             match_indexes: self.match_indexes.clone(),
-            quorum: None,
+            quorum: self.quorum.clone(),
+            is_for_heartbeats: false,
             refusals: self.refusals.clone(),
             snapshots: self.snapshots.clone(),
             append_order: tokio::sync::Mutex::new(None),
@@ -103,10 +103,8 @@ impl<E: Environment, T: Transport> RaftNetworkFactory<TypeConfig<E>> for PeerNet
     }
 
     async fn new_heartbeat_client(&mut self, target: NodeId, node: &Member) -> Self::Network {
-        // A late heartbeat is not repeated: the next one is due soon.
         let client = self.new_client(target, node).await;
-        let quorum = Some(self.quorum.clone());
-        PeerNetwork { append_timeout_min: Duration::ZERO, quorum, ..client }
+        PeerNetwork { is_for_heartbeats: true, ..client }
     }
 }
 
@@ -116,12 +114,11 @@ pub struct PeerNetwork<E: Environment, T> {
     credentials: Arc<Credentials>,
     target: NodeId,
     address: String,
-    /// The shortest timeout of an append. It overrides a shorter one of openraft.
-    append_timeout_min: Duration,
+    is_for_heartbeats: bool,
     commit_index: SentCommitIndex,
     match_indexes: MatchIndexes,
     /// The quorum's last acknowledgement of this leader. Only heartbeats carry it.
-    quorum: Option<Arc<QuorumContact<E>>>,
+    quorum: Arc<QuorumContact<E>>,
     refusals: Arc<LogThrottle<E>>,
     snapshots: Arc<SnapshotTransfers<E>>,
     /// Every append takes this lock before it is sent, so that appends keep their order. While the
@@ -149,16 +146,17 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
         rpc: AppendEntriesRequest<TypeConfig<E>>,
         timeout: Duration,
     ) -> Result<AppendEntriesResponse<TypeConfig<E>>, RPCError<TypeConfig<E>>> {
-        let timeout = timeout.max(self.append_timeout_min);
+        // A late heartbeat is not repeated: the next one is due soon.
+        let timeout = if self.is_for_heartbeats { timeout } else { timeout.max(APPEND_TIMEOUT) };
         self.commit_index.record_sent(rpc.leader_commit);
         let sent = self.match_indexes.sending(self.target, &rpc);
-        let quorum = self.quorum.as_ref();
+        let quorum = self.is_for_heartbeats.then_some(&self.quorum);
         let quorum_age = quorum.and_then(|quorum| quorum.age_for(self.target));
         let reply_time = quorum.and_then(|quorum| quorum.replace_reply_time(self.target, None));
         let request = PeerRequest::Append(rpc, quorum_age, reply_time);
         let result = match self.call(request, timeout).await {
             Ok(PeerResponse::Append(response, reply_time)) => {
-                if let Some(quorum) = &self.quorum {
+                if let Some(quorum) = quorum {
                     quorum.replace_reply_time(self.target, reply_time);
                 }
                 match self.match_indexes.detects_loss(&sent, &response) {
@@ -205,7 +203,12 @@ impl<E: Environment, T: Transport> PeerNetwork<E, T> {
                     let continues = result.is_ok() && !is_partial;
                     (Ok(result), continues)
                 }
-                Err(error) => (Err(error), false),
+                Err(error) => {
+                    if matches!(error, RPCError::Timeout(_)) && !self.is_for_heartbeats {
+                        self.quorum.keep_silent().await;
+                    }
+                    (Err(error), false)
+                }
             }
         })
     }

@@ -8,6 +8,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Mutex, PoisonError},
+    time::Duration,
 };
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
@@ -24,12 +25,16 @@ use crate::{
 pub(crate) const SENT_SINCE: Level = Level::new(3);
 /// The feature level that added the time of the follower's last reply.
 pub(crate) const REPLY_TIME_SINCE: Level = Level::new(4);
+/// The interval of checks whether a silent leader has a quorum again.
+const SILENCE_STEP: Duration = Duration::from_millis(50);
 
 /// The last time that a quorum acknowledged this node as the leader, and the last replies of its
 /// followers to heartbeats.
 pub(crate) struct QuorumContact<E: Environment> {
     acknowledged: Mutex<Option<QuorumAck<E>>>,
     reply_times: Mutex<BTreeMap<NodeId, ReplyTime>>,
+    /// See [`keep_silent`](Self::keep_silent). Zero unless this node leads without a quorum.
+    silence: Mutex<Duration>,
 }
 
 /// The last acknowledgement of a leader by a quorum.
@@ -43,7 +48,8 @@ pub(crate) struct QuorumAck<E: Environment> {
 
 impl<E: Environment> Default for QuorumContact<E> {
     fn default() -> Self {
-        Self { acknowledged: Mutex::default(), reply_times: Mutex::default() }
+        let (acknowledged, reply_times, silence) = Default::default();
+        Self { acknowledged, reply_times, silence }
     }
 }
 
@@ -52,6 +58,21 @@ impl<E: Environment> QuorumContact<E> {
     /// [`SENT_SINCE`].
     pub(crate) fn set(&self, acknowledged: Option<QuorumAck<E>>) {
         *self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner) = acknowledged;
+    }
+
+    pub(crate) fn set_silence(&self, silence: Duration) {
+        *self.silence.lock().unwrap_or_else(PoisonError::into_inner) = silence;
+    }
+
+    /// Waits before a leader without a quorum repeats an append that had no reply. The append may
+    /// have arrived, and each one restarts the election timeout of its receiver. openraft only
+    /// pauses the heartbeats.
+    pub(super) async fn keep_silent(&self) {
+        let began = TypeConfig::<E>::now();
+        let end = || began + *self.silence.lock().unwrap_or_else(PoisonError::into_inner);
+        while TypeConfig::<E>::now() < end() {
+            TypeConfig::<E>::sleep(SILENCE_STEP).await;
+        }
     }
 
     /// Replaces the time of a follower's last reply, and returns the one before it. Each time is

@@ -1,12 +1,18 @@
 //! Members that move to other addresses with their data.
 //!
-//! A member whose configured addresses differ from those in the membership announces them to all
-//! others, and to the leader, which its own log may not know.
+//! A member whose configured addresses differ from those in its membership, or in that of the
+//! leader, announces them to all others. So does every member without a leader: its log need not
+//! tell which addresses the others have.
+//!
 //! A receiver accepts them if the announcing process answers at the new address, and no
 //! other process at the old one: a copy of a data directory must not replace a running member. It
 //! uses the address at once, and the leader records it in the membership.
 
-use std::{collections::BTreeMap, sync::Weak, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Weak,
+    time::Duration,
+};
 
 use futures_util::future::{join, join_all};
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
@@ -53,9 +59,18 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
             return;
         }
         node.transport.refresh(node.members().into_iter().map(|(id, m, _)| (id, m.peer)));
-        if let Some(recorded) = node.member(node.id()) {
-            let members = node.members().into_iter().map(|(id, member, _)| (id, member)).collect();
-            node.announce_if_moved(&recorded, members, node.level(), &mut backoff).await;
+        let Some(recorded) = node.member(node.id()).filter(|_| backoff.is_due()) else { continue };
+        let mut members: Vec<_> = node.members().into_iter().map(|(id, m, _)| (id, m)).collect();
+        let is_alone = !node.is_in_contact();
+        if is_alone {
+            members.extend(node.configured_members().await);
+        }
+        if node.has_moved(&recorded) {
+            node.announce_move(&recorded, members, &mut backoff).await;
+        } else if is_alone && node.check_level_for_moves().is_ok() {
+            // A failure says no more than the missing leader does.
+            drop(node.announce(members).await);
+            backoff.pause();
         }
     }
 }
@@ -70,8 +85,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub(super) async fn compare_addresses(&self, status: &LeaderStatus, backoff: &mut Backoff<E>) {
         let Some(own) = status.members.iter().find(|member| member.id == self.id()) else { return };
         let Member { name, peer, .. } = &self.settings.member;
-        let is_new = self.log.is_pristine();
-        if is_new
+        if self.log.is_pristine()
             && own.member.peer == *peer
             && own.last_heard_ms.is_none()
             && self.since_start_ms() > millis(FIRST_CONTACT_TIMEOUT)
@@ -81,82 +95,83 @@ impl<E: Environment, T: Transport> Node<E, T> {
                  [[cluster.members]] and peer.listen, and restart {name}"
             ));
         }
-        // An empty log does not tell the cluster's level.
-        let level = if is_new { Level::new(status.available_level) } else { self.level() };
-        let members = status.members.iter().map(|m| (m.id, m.member.clone())).collect();
-        self.announce_if_moved(&own.member, members, level, backoff).await;
+        if self.has_moved(&own.member) && backoff.is_due() {
+            let members = status.members.iter().map(|m| (m.id, m.member.clone())).collect();
+            self.announce_move(&own.member, members, backoff).await;
+        }
     }
 
-    /// Announces the configured addresses to the members of a membership that has other ones for
-    /// this node.
-    async fn announce_if_moved(
+    fn has_moved(&self, recorded: &Member) -> bool {
+        let Member { api, peer, .. } = &self.settings.member;
+        (api, peer) != (&recorded.api, &recorded.peer)
+    }
+
+    /// Errors: as far as this node has applied the log, members may not know announcements.
+    fn check_level_for_moves(&self) -> Result<(), String> {
+        match self.level() >= ANNOUNCED_SINCE {
+            true => Ok(()),
+            false => Err(format!(
+                "that needs feature level {ANNOUNCED_SINCE}. Change the configuration back"
+            )),
+        }
+    }
+
+    /// Announces addresses that differ from the recorded ones, and warns after a failure.
+    async fn announce_move(
         &self,
         recorded: &Member,
         members: Vec<(NodeId, Member)>,
-        level: Level,
         backoff: &mut Backoff<E>,
     ) {
+        let Err(reason) = self.announce(members).await else { return };
         let Member { name, api, peer, .. } = &self.settings.member;
-        if (api, peer) == (&recorded.api, &recorded.peer) || !backoff.is_due() {
-            return;
-        }
-        let own = Announcement { api: api.clone(), peer: peer.clone(), process: self.process };
-        if let Err(reason) = self.announce(&own, members, level).await {
-            backoff.pause();
-            self.warnings.note(format!(
-                "the cluster has the addresses {} and {} for {name}, but its configuration has \
-                 {api} and {peer}. They cannot be changed: {reason}",
-                recorded.api, recorded.peer
-            ));
-        }
+        backoff.pause();
+        self.warnings.note(format!(
+            "the cluster has the addresses {} and {} for {name}, but its configuration has {api} \
+             and {peer}. They cannot be changed: {reason}",
+            recorded.api, recorded.peer
+        ));
     }
 
-    async fn announce(
-        &self,
-        own: &Announcement,
-        members: Vec<(NodeId, Member)>,
-        level: Level,
-    ) -> Result<(), String> {
-        if level < ANNOUNCED_SINCE {
-            return Err(format!(
-                "that needs feature level {ANNOUNCED_SINCE}. Change the configuration back"
-            ));
-        }
+    /// Announces the configured addresses. The receivers check the feature level, because this node
+    /// may not have applied its rise.
+    async fn announce(&self, members: Vec<(NodeId, Member)>) -> Result<(), String> {
+        let Member { api, peer, .. } = self.settings.member.clone();
+        let own = Announcement { api, peer, process: self.process };
         let others = members.into_iter().filter(|(id, _)| *id != self.id());
-        let replies = join_all(others.map(|(id, member)| self.announce_to(id, member, own))).await;
-        if !replies.is_empty() && replies.iter().all(Option::is_none) {
-            return Err("no other member answers; check [[cluster.members]]".to_owned());
+        let targets: BTreeSet<_> = others.flat_map(|(id, m)| self.addresses_of(id, m)).collect();
+        let (transport, request) = (self.transport.direct(), PeerRequest::<E>::Moved(own.clone()));
+        let calls: Vec<_> = (targets.iter())
+            .map(|(id, to)| call(transport, &self.credentials, *id, to, &request, ANNOUNCE_TIMEOUT))
+            .collect();
+        let mut has_answer = false;
+        for reply in join_all(calls).await {
+            if let Ok(PeerResponse::Moved(accepted)) = reply {
+                accepted?;
+                has_answer = true;
+            }
         }
-        replies.into_iter().flatten().collect::<Result<(), String>>()?;
-        self.record_addresses(self.id(), own).await;
+        if !has_answer {
+            self.check_level_for_moves()?;
+            if !targets.is_empty() {
+                return Err("no other member answers; check [[cluster.members]]".to_owned());
+            }
+        }
+        self.record_addresses(self.id(), &own).await;
         Ok(())
     }
 
-    /// The reply of one member, if it answers. It may have moved, too, so its configured address
-    /// and the one that it has announced are tried first.
-    async fn announce_to(
-        &self,
-        id: NodeId,
-        member: Member,
-        own: &Announcement,
-    ) -> Option<Result<(), String>> {
+    /// The addresses at which a member may answer: it may have moved, too.
+    fn addresses_of(&self, id: NodeId, member: Member) -> Vec<(NodeId, String)> {
         let configured = self.settings.bootstrap.iter().find(|(_, m)| m.name == member.name);
         let announced = self.transport.address(id).map(|address| address.to_string());
         let known = [configured.map(|(_, m)| m.peer.clone()), announced, Some(member.peer)];
-        let mut addresses: Vec<String> = known.into_iter().flatten().collect();
-        addresses.dedup();
-        let (transport, request) = (self.transport.direct(), PeerRequest::<E>::Moved(own.clone()));
-        for address in &addresses {
-            let reply = call(transport, &self.credentials, id, address, &request, ANNOUNCE_TIMEOUT);
-            if let Ok(PeerResponse::Moved(accepted)) = reply.await {
-                return Some(accepted);
-            }
-        }
-        None
+        known.into_iter().flatten().map(|address| (id, address)).collect()
     }
 
     /// Handles the announcement of another member.
     pub(super) async fn accept_move(&self, id: NodeId, new: Announcement) -> Result<(), String> {
+        self.check_level_for_moves()?;
         let old = self.member(id).ok_or_else(|| format!("node {id} is not a member"))?;
         let (at_old, at_new) =
             join(self.process_at(id, &old.peer), self.process_at(id, &new.peer)).await;

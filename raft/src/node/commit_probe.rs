@@ -13,8 +13,8 @@ use pygmy_storage::command::{Command, Proposal};
 
 use super::Node;
 use crate::{
-    environment::Environment, member::NodeId, network::Transport, proposal::EntryData,
-    types::TypeConfig,
+    disk_state::DiskState, environment::Environment, member::NodeId, network::Transport,
+    proposal::EntryData, types::TypeConfig,
 };
 
 /// How long a member may take to acknowledge the probe.
@@ -52,6 +52,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
         };
         let ended = TypeConfig::<E>::timeout(PROBE_TIMEOUT, acknowledged).await;
         (!matches!(ended, Ok(None))).then_some(able)
+    }
+
+    /// Some members without those whose disk is full: these acknowledge the probe from the reserve
+    /// of their log, but no writes for long. They stay if there is no quorum without them, so that
+    /// an operator can replace them.
+    pub(super) fn without_full_disks(&self, members: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+        let mut rest = members.clone();
+        rest.retain(|id| self.member_health(*id).is_none_or(|m| m.disk != DiskState::Full));
+        if has_quorum(&self.voters(), &rest) { rest } else { members.clone() }
     }
 }
 

@@ -24,7 +24,7 @@ use std::{
     collections::BTreeMap,
     sync::{
         Mutex, MutexGuard, OnceLock, PoisonError, Weak,
-        atomic::{AtomicBool, AtomicU8, Ordering},
+        atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -67,6 +67,8 @@ const LOG_RESERVE_BYTES: u64 = 1 << 20;
 pub(super) struct Disk {
     /// This node's [`DiskState`], as an index into [`DiskState::ALL`].
     own: AtomicU8,
+    /// The number of space checks that have begun.
+    space_checks: AtomicU64,
     /// Whether the log has space for votes only.
     log_is_full: AtomicBool,
     /// Whether the disk does not complete writes.
@@ -175,6 +177,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Updates the state of this node's disk, and preallocates space for the log.
     async fn check_space(&self) -> Option<Space> {
+        self.disk.space_checks.fetch_add(1, Ordering::Relaxed);
         let (volume, log) = (self.volume.clone(), self.log.clone());
         let check = E::offload(move || {
             // Any error counts as missing space.
@@ -250,11 +253,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Updates whether this node's disk hangs. Does not use the disk.
-    fn check_log_writer(&self, pending: &mut PendingWrite) {
+    fn check_log_writer(&self, write: &mut Pending, space_check: &mut Pending) {
         let lags = self.log.writer_lags();
-        let is_overdue = pending.is_overdue(self.log.pending_write());
-        // On a full disk, the log waits for space.
-        let hangs = lags || (is_overdue && self.disk.state() != DiskState::Full);
+        let is_overdue = write.is_overdue(self.log.pending_write());
+        let is_stuck = space_check.is_overdue(Some(self.disk.space_checks.load(Ordering::Relaxed)));
+        // On a full disk, the log waits for space. But such a disk still answers space checks.
+        let hangs = lags || (is_overdue && (self.disk.state() != DiskState::Full || is_stuck));
         self.disk.log_lags.store(lags, Ordering::Relaxed);
         self.disk.has_transferred.fetch_and(hangs, Ordering::Relaxed);
         match (self.disk.hangs.swap(hangs, Ordering::Relaxed), hangs) {
@@ -289,16 +293,16 @@ fn warn_early(space: Space, state: DiskState, warned: &mut bool) {
     }
 }
 
-/// The last observed write of the log that was pending.
+/// The last observed operation of the disk that was pending.
 #[derive(Debug, Default)]
-struct PendingWrite {
+struct Pending {
     number: Option<u64>,
     /// The number of checks in a row that found it pending, after the first one.
     checks: u32,
 }
 
-impl PendingWrite {
-    /// Records the pending write of the log, and returns whether it takes too long.
+impl Pending {
+    /// Records the number of the pending operation, and returns whether it takes too long.
     fn is_overdue(&mut self, number: Option<u64>) -> bool {
         self.checks = if number.is_some() && number == self.number { self.checks + 1 } else { 0 };
         self.number = number;
@@ -308,14 +312,14 @@ impl PendingWrite {
 
 /// Checks whether this node's disk hangs. Runs until the node is dropped or stops.
 pub(super) async fn run_hang_check<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
-    let mut pending = PendingWrite::default();
+    let (mut write, mut space_check) = Default::default();
     loop {
         TypeConfig::<E>::sleep(HANG_INTERVAL).await;
         let Some(node) = node.upgrade() else { return };
         if node.is_stopping() {
             return;
         }
-        node.check_log_writer(&mut pending);
+        node.check_log_writer(&mut write, &mut space_check);
     }
 }
 
@@ -344,7 +348,7 @@ mod tests {
 
     #[test]
     fn only_unchanged_pending_write_is_overdue() {
-        let mut pending = PendingWrite::default();
+        let mut pending = Pending::default();
         assert!((0..100).all(|_| !pending.is_overdue(None)), "an idle disk does not hang");
         assert!((0..100).all(|number| !pending.is_overdue(Some(number))), "a slow disk continues");
         let checks = (1..100).find(|_| pending.is_overdue(Some(7)));

@@ -132,10 +132,8 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
         if node.is_draining() || node.raft.metrics().borrow_watched().running_state.is_err() {
             return;
         }
-        let window = node.settings.failure_window;
-        let in_contact = node.staleness().is_some_and(|staleness| staleness <= window);
         let leads = node.leader_status().is_ok();
-        if leads || in_contact && node.has_recovered() || node.cluster().is_none() {
+        if leads || node.is_in_contact() && node.has_recovered() || node.cluster().is_none() {
             continue;
         }
         let Some(status) = node.find_leader().await else { continue };
@@ -159,23 +157,20 @@ fn contradicts(entry: LogId, committed: LogId) -> bool {
 impl<E: Environment, T: Transport> Node<E, T> {
     /// The cause for an exclusion that a leader's status proves.
     fn exclusion_by(&self, status: &LeaderStatus) -> Option<Cause> {
-        let own = status.members.iter().find(|member| member.id == self.id());
-        let log_lost = own.and_then(|own| self.compare_log(own.matched_index?));
-        // After the log was read: a later leader may have truncated it, or added this node.
-        if !self.is_current(status) {
-            return None;
-        }
-        if own.is_some() {
-            return log_lost;
+        if let Some(own) = status.members.iter().find(|member| member.id == self.id()) {
+            // In this order: a later leader may truncate the log.
+            return self.compare_log(own.matched_index?).filter(|_| self.is_current(status));
         }
         // A deposed leader may not know a node that has just joined, but it reports a status only
         // within the failure window.
         let was_member = self.members().iter().any(|(id, ..)| *id == self.id())
             || self.since_start_ms() > millis(self.settings.failure_window + CHECK_INTERVAL);
-        (was_member && status.membership_committed).then(|| Cause::Removed {
-            name: self.name().to_owned(),
-            id: self.id(),
-            location: self.volume.location(),
+        (was_member && status.membership_committed && self.knows_membership(status)).then(|| {
+            Cause::Removed {
+                name: self.name().to_owned(),
+                id: self.id(),
+                location: self.volume.location(),
+            }
         })
     }
 

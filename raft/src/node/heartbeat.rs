@@ -4,11 +4,11 @@
 //! openraft sends heartbeats, too, but its interval is also the timeout of their replies. Over a
 //! long distance that timeout must be longer than the interval.
 
-use std::sync::Weak;
+use std::{sync::Weak, time::Duration};
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 
-use super::Node;
+use super::{Node, staleness::quorum_age};
 use crate::{
     environment::Environment,
     network::{
@@ -47,7 +47,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
             voters: metrics.membership_config.membership().get_joint_config().clone(),
             sent_at: metrics.last_quorum_acked.as_deref().copied(),
         });
+        let config = self.raft.config();
+        let lease = Duration::from_millis(config.election_timeout_max);
+        let is_cut_off = metrics.current_leader == Some(self.id())
+            && quorum_age(&metrics).is_none_or(|age| age > lease);
         drop(metrics);
+        // Heartbeats pause in every second interval, so three contain a whole pause.
+        let interval_ms = config.quorum_loss_probe_interval.filter(|_| is_cut_off).unwrap_or(0);
+        self.quorum.set_silence(3 * Duration::from_millis(interval_ms));
         self.quorum.set(acknowledged);
     }
 }

@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use openraft::async_runtime::watch::WatchReceiver;
+
 use super::Node;
 use crate::{
     environment::Environment,
@@ -18,8 +20,8 @@ use crate::{
 const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// The status of a [current](Self::is_current) leader. Asks the members of this node's log, and
-    /// then the configured ones.
+    /// The status of a leader, which may just have been deposed. Asks the members of this node's
+    /// log, and then the configured ones.
     pub(super) async fn find_leader(&self) -> Option<LeaderStatus> {
         let announced = |(id, member, _): (NodeId, Member, bool)| match self.transport.address(id) {
             Some(peer) => (id, Member { peer: peer.to_string(), ..member }),
@@ -43,9 +45,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let (transport, credentials) = (self.transport.direct(), &self.credentials);
             let request = PeerRequest::<E>::Status;
             match call(transport, credentials, id, &member.peer, &request, STATUS_TIMEOUT).await {
-                Ok(PeerResponse::Status(Ok(status))) if self.is_current(&status) => {
-                    return Some(status);
-                }
+                Ok(PeerResponse::Status(Ok(status))) => return Some(status),
                 Ok(PeerResponse::Status(Err(NotLeader { leader: Some(leader) }))) => {
                     next.push(leader);
                 }
@@ -54,6 +54,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
         }
         None
+    }
+
+    /// Whether no later leader has written this node's membership. Its own candidacy does not
+    /// matter.
+    pub(super) fn knows_membership(&self, status: &LeaderStatus) -> bool {
+        let leader = LeaderId { term: status.term, node_id: status.leader };
+        let own = *self.raft.server_metrics().borrow_watched().membership_config.log_id();
+        own.is_none_or(|entry| entry.leader_id <= leader)
     }
 
     /// Whether this node has followed no later leader. Then this one has all entries that this node

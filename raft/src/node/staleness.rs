@@ -42,6 +42,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Some(Duration::from_millis(self.since_start_ms().saturating_sub(fresh_at)))
     }
 
+    /// Whether this node was up to date with a leader within the failure window.
+    pub(super) fn is_in_contact(&self) -> bool {
+        self.staleness().is_some_and(|staleness| staleness <= self.settings.failure_window)
+    }
+
     /// The time for the reply to a heartbeat. `None` if this node has the level of an earlier
     /// version.
     pub(super) fn reply_time(&self) -> Option<ReplyTime> {

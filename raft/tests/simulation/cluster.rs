@@ -13,7 +13,7 @@ use std::{
 
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
-    node::{Node, Settings, Timing},
+    node::{Node, Settings},
     state_machine::CheckpointPolicy,
 };
 use pygmy_storage::{
@@ -264,7 +264,8 @@ impl SimCluster {
         let describe = |node: Arc<SimNode>| {
             let members = node.members().into_iter().map(|(id, m, voter)| (id, m.peer, voter));
             let members: Vec<_> = members.collect();
-            format!("\n      {} {} {:?} {members:?}", node.name(), node.id(), node.status())
+            let (name, id, level) = (node.name(), node.id(), node.level());
+            format!("\n      {name} {id} level {level} {:?} {members:?}", node.status())
         };
         self.slots().filter_map(|slot| self.node(slot)).map(describe).collect()
     }
@@ -380,11 +381,7 @@ impl SimCluster {
             learner: false,
             cluster_name: CLUSTER_NAME.to_owned(),
             secret: SECRET.to_owned(),
-            timing: Timing {
-                heartbeat: Duration::from_millis(40),
-                election_min: Duration::from_millis(150),
-                election_max: Duration::from_millis(300),
-            },
+            timing: self.profile.timing,
             checkpoint: CheckpointPolicy { entries: 20, interval: Duration::from_millis(400) },
             snapshot_entries: 60,
             keep_log_entries: 10,

@@ -345,8 +345,7 @@ fn invariants_hold_for_all_seeds() {
         let least = match event {
             // A quarter of the seeds has two versions.
             "members upgraded" | "members downgraded" => count / 4,
-            // These succeed only between other faults. Most joins follow from them.
-            "joins" => count / 4,
+            // These succeed only between other faults.
             "old copies" | "voters removed or demoted" => count / 8,
             _ => count / 2,
         };

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use pygmy_raft::node::Timing;
 use pygmy_storage::level::Level;
 
 use crate::{Fault, runtime::Chance};
@@ -50,7 +51,7 @@ const KINDS: [(Kind, usize, bool); 19] = [
     (Kind::Transfer, 2, false),
     (Kind::WrongClocks, 5, true),
     (Kind::OldCopy, 8, true),
-    (Kind::LostDisk, 1, true),
+    (Kind::LostDisk, 4, true),
     (Kind::ChangeOfVoters, 4, true),
     (Kind::Drain, 2, true),
     (Kind::Move, 2, true),
@@ -59,9 +60,16 @@ const KINDS: [(Kind, usize, bool); 19] = [
 /// The voters that no change of the voters takes away, if the cluster has more.
 const LASTING_VOTERS: usize = 3;
 
+const TIMING: Timing = Timing {
+    heartbeat: Duration::from_millis(40),
+    election_min: Duration::from_millis(150),
+    election_max: Duration::from_millis(300),
+};
+
 #[derive(Debug)]
 pub(crate) struct Profile {
     pub(crate) nodes: usize,
+    pub(crate) timing: Timing,
     /// The feature level of the earlier version that some members start with, if any do.
     pub(crate) old_level: Option<Level>,
     /// The time that the transfer of a snapshot takes.
@@ -85,6 +93,7 @@ impl Profile {
         };
         let mut profile = Self {
             nodes: if chance.percent(45) { 5 } else { 3 },
+            timing: TIMING,
             old_level,
             snapshot_time: chance.millis(0, if chance.percent(30) { 3000 } else { 0 }),
             wrong_clocks: Vec::new(),
@@ -104,7 +113,14 @@ impl Profile {
     /// A profile without faults, for a script.
     pub(crate) fn quiet(nodes: usize) -> Self {
         let (snapshot_time, wrong_clocks) = (Duration::ZERO, Vec::new());
-        Self { nodes, old_level: None, snapshot_time, wrong_clocks, kinds: Vec::new() }
+        Self {
+            nodes,
+            timing: TIMING,
+            old_level: None,
+            snapshot_time,
+            wrong_clocks,
+            kinds: Vec::new(),
+        }
     }
 
     pub(crate) fn has(&self, kind: Kind) -> bool {

@@ -2,21 +2,27 @@
 
 use std::time::Duration;
 
+use openraft::{Vote, raft::TransferLeaderRequest};
 use openraft_rt::AsyncRuntime;
-use pygmy_raft::member_change::{Action, ChangeError, Control, MemberChange};
+use pygmy_raft::{
+    credentials::{CallHeader, SecretProof},
+    member_change::{Action, ChangeError, Control, MemberChange},
+    network::wire::PeerRequest,
+};
+use pygmy_storage::{codec, level::Level};
 
 use super::{SECOND, buy_many, change, check, cut, order_count, warns, within};
 use crate::{
-    cluster::{End, SimCluster},
+    cluster::{CLUSTER_NAME, End, SECRET, SimCluster},
     disk::{FULL_FREE_BYTES, LOW_FREE_BYTES},
     operator,
     profile::Profile,
-    runtime::Runtime,
+    runtime::{Runtime, Sim},
     slot::host,
 };
 
 /// Waits until a node that has joined has replaced the member with its name.
-async fn await_voter(cluster: &SimCluster, slot: usize) {
+pub(super) async fn await_voter(cluster: &SimCluster, slot: usize) {
     within(20, "the new member is a voter", || async {
         cluster.node(slot).is_some_and(|node| {
             let members = node.members();
@@ -77,19 +83,6 @@ fn hanging_leader_yields_to_majority_with_laggard() {
         cluster.set_hanging(0, true);
         cluster.start(2);
         buy_many(&cluster, 1, "after", 1).await;
-    });
-}
-
-#[test]
-fn moved_member_finds_leader_that_joined_meanwhile() {
-    check(Profile::quiet(5), |cluster| async move {
-        cluster.kill(2, End::Kill);
-        operator::join_again(&cluster, 1);
-        await_voter(&cluster, 1).await;
-        change(&cluster, Action::Transfer, 1).await.unwrap();
-        cluster.slot(2).moves += 1;
-        cluster.start(2);
-        assert_eq!(order_count(&cluster, 2).await, 0);
     });
 }
 
@@ -179,26 +172,6 @@ fn demotion_of_joining_member_is_refused() {
     });
 }
 
-/// The last member of the configuration names the former address of the leader.
-#[test]
-fn join_finds_moved_leader_despite_stale_hint() {
-    check(Profile::quiet(5), |cluster| async move {
-        cluster.set_hanging(4, true);
-        buy_many(&cluster, 0, "before", 3).await;
-        cluster.isolate(1, true, true);
-        operator::join_again(&cluster, 1);
-        Runtime::sleep(SECOND).await;
-        operator::move_node(&cluster, 0);
-        buy_many(&cluster, 0, "moved", 1).await;
-        within(20, "the moved member leads", || async {
-            change(&cluster, Action::Transfer, 0).await.is_ok()
-        })
-        .await;
-        cluster.reconnect(1);
-        await_voter(&cluster, 1).await;
-    });
-}
-
 /// The transfer has failed, and the last checkpoint waits for the disk.
 #[test]
 fn stopping_leader_with_hanging_disk_is_replaced() {
@@ -211,5 +184,98 @@ fn stopping_leader_with_hanging_disk_is_replaced() {
         }));
         Runtime::sleep(SECOND).await;
         buy_many(&cluster, 1, "after", 1).await;
+    });
+}
+
+/// A full disk takes the probe, which may use the reserve of the log.
+#[test]
+fn change_does_not_count_on_full_disk() {
+    check(Profile::quiet(3), |cluster| async move {
+        cluster.set_free_bytes(2, Some(FULL_FREE_BYTES[1]));
+        within(5, "the disk is full", || warns(&cluster, 0, "node3 is full")).await;
+        let result = change(&cluster, Action::Demote, 1).await;
+        let names_it = matches!(&result, Err(ChangeError::Refused(why)) if why.contains("node3"));
+        assert!(names_it, "{result:?}");
+        buy_many(&cluster, 0, "after", 3).await;
+    });
+}
+
+/// The last check of its space says that the log waits for more.
+#[test]
+fn leader_whose_full_disk_hangs_is_replaced() {
+    check(Profile::quiet(3), |cluster| async move {
+        cluster.slots().for_each(|slot| cluster.set_free_bytes(slot, Some(FULL_FREE_BYTES[1])));
+        within(5, "the disks are full", || warns(&cluster, 0, "node3 is full")).await;
+        let leader = cluster.leader().unwrap();
+        cluster.set_hanging(leader, true);
+        cluster.slots().for_each(|slot| cluster.set_free_bytes(slot, None));
+        within(15, "it is reported", || warns(&cluster, leader, "does not complete writes")).await;
+        buy_many(&cluster, (leader + 1) % 3, "after", 1).await;
+    });
+}
+
+/// The transfer has waited for a better successor, which was removed meanwhile.
+#[test]
+fn transfer_skips_successor_that_was_demoted_meanwhile() {
+    check(Profile::quiet(3), |cluster| async move {
+        cluster.set_free_bytes(1, Some(LOW_FREE_BYTES));
+        within(5, "the disk is low", || warns(&cluster, 0, "node2 is nearly full")).await;
+        cluster.set_hanging(2, true);
+        let transfer = cluster.ask(0, |node| async move { node.transfer_leadership().await });
+        let changes = async {
+            change(&cluster, Action::Demote, 2).await.unwrap();
+            change(&cluster, Action::Demote, 1).await.unwrap();
+        };
+        futures_util::future::join(transfer, changes).await.0.unwrap();
+        buy_many(&cluster, 0, "after", 1).await;
+    });
+}
+
+/// Its vote for itself is higher than that of the leader, and nobody calls it any more.
+#[test]
+fn removed_candidate_stops() {
+    check(Profile::quiet(5), |cluster| async move {
+        Runtime::sleep(SECOND).await;
+        let term = cluster.node(4).unwrap().status().term;
+        (0..4).for_each(|slot| cluster.network.cut(host(4), host(slot)));
+        send_transfer(&cluster, 4).await;
+        within(1, "it campaigns", || async { cluster.node(4).unwrap().status().term > term }).await;
+        let starts = cluster.slot(4).starts;
+        cluster.slot(4).may_be_removed = true;
+        cluster.isolate(4, true, true);
+        change(&cluster, Action::Remove, 4).await.unwrap();
+        cluster.reconnect(4);
+        within(10, "it stops", || async { cluster.slot(4).starts > starts }).await;
+    });
+}
+
+/// Tells only one member that slot 0 transfers leadership to it.
+async fn send_transfer(cluster: &SimCluster, slot: usize) {
+    let leader = cluster.node(0).unwrap();
+    let (from, target) = (leader.id(), cluster.node(slot).unwrap().id());
+    let vote = Vote::new_committed(leader.status().term, from);
+    let request =
+        PeerRequest::<Sim>::TransferLeader(TransferLeaderRequest::new(vote, target, None));
+    let proof = SecretProof::new(CLUSTER_NAME, SECRET);
+    let header =
+        CallHeader { cluster: leader.cluster(), from, target, proof, level: Level::LATEST };
+    let body = codec::seal(&request).into();
+    cluster.ask(slot, |node| node.handle_peer(header, body)).await.unwrap().unwrap();
+}
+
+/// The removal of the demoted member reaches one follower, and then the leader ends.
+#[test]
+fn interrupted_join_frees_no_id() {
+    check(Profile::quiet(5), |cluster| async move {
+        change(&cluster, Action::Demote, 4).await.unwrap();
+        cluster.network.cut_at_membership(host(0), (2..4).map(host).collect());
+        operator::join_again(&cluster, 4);
+        within(10, "the removal arrives", || async {
+            cluster.node(1).unwrap().members().len() < 5
+        })
+        .await;
+        cluster.kill(0, End::Kill);
+        await_voter(&cluster, 4).await;
+        assert!(cluster.node(4).unwrap().id() > 5);
     });
 }

@@ -2,6 +2,7 @@
 
 mod changes;
 mod copies;
+mod moves;
 mod replicas;
 
 use std::{sync::Arc, time::Duration};

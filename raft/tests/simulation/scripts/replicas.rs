@@ -102,3 +102,42 @@ fn replicas_without_majority_warn_and_continue() {
         within(3, "the other is cleared", || async { !has_diverged(0) }).await;
     });
 }
+
+/// The leader builds several snapshots during one transfer.
+#[test]
+fn member_catches_up_from_one_snapshot_under_load() {
+    let mut profile = Profile::quiet(3);
+    profile.snapshot_time = 2 * SECOND;
+    check(profile, |cluster| async move {
+        cluster.kill(2, End::Kill);
+        buy_many(&cluster, 0, "missed", 200).await;
+        Runtime::sleep(SECOND).await;
+        cluster.start(2);
+        let applied = |slot| cluster.node(slot).and_then(|node| node.status().applied_index);
+        let until = cluster.trace.now() + 5 * SECOND;
+        for round in 0.. {
+            let before = applied(0);
+            buy_many(&cluster, 0, &format!("round-{round}"), 5).await;
+            if applied(2) >= before {
+                break;
+            }
+            assert!(cluster.trace.is_before(until), "it is at {:?} of {before:?}", applied(2));
+        }
+        let before = applied(0);
+        buy_many(&cluster, 0, "after", 100).await;
+        let purged = || cluster.node(0).unwrap().status().purged_index;
+        within(5, "purges continue", || async { purged() > before }).await;
+    });
+}
+
+/// Its appends time out sooner than an election, and each one that it repeats arrives.
+#[test]
+fn leader_that_hears_nobody_is_replaced() {
+    let mut profile = Profile::quiet(3);
+    (profile.timing.election_min, profile.timing.election_max) = (SECOND, 2 * SECOND);
+    check(profile, |cluster| async move {
+        cluster.isolate(0, false, true);
+        assert_eq!(buy(&cluster, 0, "pending").await, None);
+        buy_many(&cluster, 1, "after", 1).await;
+    });
+}
