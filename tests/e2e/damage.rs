@@ -209,3 +209,19 @@ async fn node_stops_without_its_data_directory() {
     cluster.await_serving().await;
     cluster.verify().await;
 }
+
+#[tokio::test]
+async fn diverged_node_gives_reads_and_writes_same_advice() {
+    let (mut cluster, down) = with_stopped_follower(Spec::three()).await;
+    fs::write(cluster.data(&down).join("files/diverged"), "its state differs").unwrap();
+    cluster.start_node(&down);
+    let item = cluster.node(&down, "/v1/items/1");
+    let read = until("the node answers", async || cluster.http.try_get(&item).await).await;
+    let order = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
+    let write = cluster.http.post(&cluster.node(&down, "/v1/orders"), &order, None).await;
+    for reply in [&read, &write] {
+        assert_eq!(reply.status, 503);
+        assert_eq!(reply.json()["detail"], "Send the request to another node: its state differs.");
+    }
+    assert_eq!(write.json()["outcome"], "not_applied");
+}

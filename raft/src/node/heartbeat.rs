@@ -8,7 +8,7 @@ use std::{sync::Weak, time::Duration};
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 
-use super::{Node, staleness::quorum_age};
+use super::{Node, commit_probe::has_quorum, staleness::quorum_age};
 use crate::{
     environment::Environment,
     network::{
@@ -28,6 +28,7 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
             return node.raft.runtime_config().heartbeat(false);
         }
         node.update_quorum_ack();
+        node.quorum.set_silence(node.silence());
         if node.is_leader() && node.raft.trigger().heartbeat().await.is_err() {
             return;
         }
@@ -47,14 +48,24 @@ impl<E: Environment, T: Transport> Node<E, T> {
             voters: metrics.membership_config.membership().get_joint_config().clone(),
             sent_at: metrics.last_quorum_acked.as_deref().copied(),
         });
+        drop(metrics);
+        self.quorum.set(acknowledged);
+    }
+
+    /// How long an append without a reply is not repeated: zero unless this node leads, and no
+    /// quorum answers its appends or its surveys.
+    fn silence(&self) -> Duration {
         let config = self.raft.config();
         let lease = Duration::from_millis(config.election_timeout_max);
-        let is_cut_off = metrics.current_leader == Some(self.id())
-            && quorum_age(&metrics).is_none_or(|age| age > lease);
-        drop(metrics);
-        // Heartbeats pause in every second interval, so three contain a whole pause.
-        let interval_ms = config.quorum_loss_probe_interval.filter(|_| is_cut_off).unwrap_or(0);
-        self.quorum.set_silence(3 * Duration::from_millis(interval_ms));
-        self.quorum.set(acknowledged);
+        let age = quorum_age(&self.raft.metrics().borrow_watched());
+        if !self.is_leader() || age.is_some_and(|age| age <= lease) {
+            return Duration::ZERO;
+        }
+        let answering = self.answers().keys().copied().collect();
+        match has_quorum(&self.voters(), &answering) {
+            true => Duration::ZERO,
+            // Heartbeats pause in every second interval, so three contain a whole pause.
+            false => 3 * Duration::from_millis(config.quorum_loss_probe_interval.unwrap_or(0)),
+        }
     }
 }

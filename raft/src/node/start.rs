@@ -381,8 +381,9 @@ fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::
         // A node that was isolated must not depose a working leader with its higher term.
         enable_pre_vote: Some(true),
         // Without this, a leader that lost its quorum would go on sending heartbeats to the members
-        // that it still reaches, and these would refuse to vote for another candidate.
-        quorum_loss_probe_interval: Some(election_max * 4),
+        // that it still reaches, and these would refuse to vote for another candidate. A member
+        // that has seen a longer log waits for up to four election timeouts and a tick.
+        quorum_loss_probe_interval: Some(election_max * 6),
         // Sends entries to the followers before the leader has synced them.
         broadcast_submitted_on_append: Some(true),
         // Must be off: premise 4 of `node::read`. With the line above, replicas would diverge: a

@@ -5,6 +5,7 @@ use std::{sync::Arc, time::Duration};
 
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
+    disk_state::DiskState,
     member_change::{Action, Control},
     node::Freshness,
 };
@@ -13,6 +14,7 @@ use pygmy_storage::command::Command;
 use crate::{
     cluster::{End, SimCluster},
     disk::{FULL_FREE_BYTES, LOW_FREE_BYTES},
+    network::SimNode,
     operator,
     runtime::{Runtime, lock},
     slot::host,
@@ -24,6 +26,8 @@ pub(crate) const RECOVERY_MAX: Duration = Duration::from_secs(30);
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
 /// The longest time until a node has noticed that its disk is full.
 const FULL_DISK_NOTICED: Duration = Duration::from_millis(400);
+/// The longest time until all members know that a disk has space: a check and a slow survey.
+const SPACE_NOTICED: Duration = Duration::from_secs(3);
 const POLL: Duration = Duration::from_millis(20);
 
 /// Repairs a majority, breaks the others for good, and expects progress: before and after an
@@ -101,6 +105,23 @@ fn break_for_good(cluster: &SimCluster, slot: usize) {
         4 => cluster.set_free_bytes(slot, Some(FULL_FREE_BYTES[0])),
         _ => cluster.set_hanging(slot, true),
     }
+}
+
+/// Waits until no node takes a disk for full any more, at most [`SPACE_NOTICED`].
+pub(crate) async fn notice_space(cluster: &SimCluster) -> bool {
+    let until = cluster.trace.now() + SPACE_NOTICED;
+    let sees_full_disk = |node: Arc<SimNode>| {
+        let mut health = node.members().into_iter().filter_map(|(id, ..)| node.member_health(id));
+        health.any(|member| member.disk == DiskState::Full)
+    };
+    while cluster.slots().filter_map(|slot| cluster.node(slot)).any(sees_full_disk) {
+        if !cluster.trace.is_before(until) {
+            cluster.trace.violation("a repaired disk still counts as full");
+            return false;
+        }
+        Runtime::sleep(POLL).await;
+    }
+    true
 }
 
 /// Waits until one of these nodes confirms a write, at most [`RECOVERY_MAX`].

@@ -111,7 +111,7 @@ async fn run_scenario(cluster: Arc<SimCluster>) {
         return;
     }
     heal(&cluster);
-    if !recover(&cluster).await {
+    if !recover(&cluster).await || !liveness::notice_space(&cluster).await {
         return;
     }
     resolve(&cluster, &ledger).await;

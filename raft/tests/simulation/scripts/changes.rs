@@ -11,7 +11,7 @@ use pygmy_raft::{
 };
 use pygmy_storage::{codec, level::Level};
 
-use super::{SECOND, buy_many, change, check, cut, order_count, warns, within};
+use super::{SECOND, buy_many, change, check, cut, warns, within};
 use crate::{
     cluster::{CLUSTER_NAME, End, SECRET, SimCluster},
     disk::{FULL_FREE_BYTES, LOW_FREE_BYTES},
