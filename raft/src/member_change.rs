@@ -128,7 +128,7 @@ impl MemberChange {
             Action::Transfer if !target.is_able => {
                 return refuse(format!(
                     "{name} does not acknowledge new entries; wait until it has caught up, or \
-                     check its disk"
+                     check that its disk works and has space"
                 ));
             }
             Action::Demote if target.is_joining && !target.voter => {

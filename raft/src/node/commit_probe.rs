@@ -4,6 +4,9 @@
 //! Replies to heartbeats prove little: they also come from a member that is far behind, or whose
 //! disk hangs while the store is idle. So the leader appends an entry without effect, the *probe*.
 //! A member is able to commit if it acknowledges that entry in time.
+//!
+//! A full disk takes the probe from the reserve of its log, but no writes for long. Its member
+//! counts only if there is no quorum without such members, so that an operator can replace them.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -27,6 +30,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
         &self,
         enough: impl Fn(&BTreeSet<NodeId>) -> bool + Send + Sync,
     ) -> Option<BTreeSet<NodeId>> {
+        let answering = self.answers().keys().copied().collect();
+        let may_do_without = has_quorum(&self.voters(), &self.with_space(&answering));
         let mut metrics = self.raft.metrics();
         let vote = metrics.borrow_watched().vote;
         // The probe gets this index or a higher one. No earlier entry proves anything.
@@ -44,23 +49,23 @@ impl<E: Environment, T: Transport> Node<E, T> {
                         matched.iter().filter(|(_, id)| id.map(|id| id.index) >= Some(index));
                     has_probe.map(|(member, _)| *member).collect()
                 };
-                if enough(&able) {
+                if enough(&self.with_space(&able)) || !may_do_without && enough(&able) {
                     return Some(());
                 }
                 metrics.changed().await.ok()?;
             }
         };
         let ended = TypeConfig::<E>::timeout(PROBE_TIMEOUT, acknowledged).await;
-        (!matches!(ended, Ok(None))).then_some(able)
+        let with_space = self.with_space(&able);
+        let needs_full = !enough(&with_space) && !has_quorum(&self.voters(), &with_space);
+        (!matches!(ended, Ok(None))).then_some(if needs_full { able } else { with_space })
     }
 
-    /// Some members without those whose disk is full: these acknowledge the probe from the reserve
-    /// of their log, but no writes for long. They stay if there is no quorum without them, so that
-    /// an operator can replace them.
-    pub(super) fn without_full_disks(&self, members: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
-        let mut rest = members.clone();
-        rest.retain(|id| self.member_health(*id).is_none_or(|m| m.disk != DiskState::Full));
-        if has_quorum(&self.voters(), &rest) { rest } else { members.clone() }
+    /// Some members, without those whose disk was full at the last survey.
+    fn with_space(&self, members: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+        let answers = self.answers();
+        let is_full = |id| answers.get(id).is_some_and(|a| a.hello.disk == DiskState::Full);
+        members.iter().filter(|id| !is_full(*id)).copied().collect()
     }
 }
 

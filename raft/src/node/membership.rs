@@ -130,13 +130,16 @@ impl<E: Environment, T: Transport> Node<E, T> {
             .filter(|m| m.id == id || (m.voter && !is_namesake(m)))
             .map(|m| m.id)
             .collect();
+        // For the state of the learner's disk.
+        self.survey().await;
         let mut configurations = self.voters();
         configurations.push(voters.clone());
         let enough =
             |able: &BTreeSet<NodeId>| able.contains(&id) && has_quorum(&configurations, able);
         if !self.able_to_commit(enough).await.as_ref().is_some_and(enough) {
             return Err(MembershipError::Failed(format!(
-                "node {id} or a quorum of the voters does not acknowledge new entries"
+                "node {id} or a quorum of the voters does not acknowledge new entries, or has a \
+                 full disk"
             )));
         }
         tracing::info!(id, ?voters, "promoting a learner to a voter");

@@ -149,10 +149,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let (members, voters): (Vec<_>, _) =
             (status.members.iter().map(observed).collect(), self.voters());
         let up: BTreeSet<NodeId> = members.iter().filter(|m| m.up).map(|m| m.id).collect();
-        let lasting = self.without_full_disks(&up);
         let with = |able: &BTreeSet<NodeId>| -> Vec<Observed> {
-            let is_able = |id| able.contains(&id) && lasting.contains(&id);
-            members.iter().map(|m| Observed { is_able: is_able(m.id), ..m.clone() }).collect()
+            members
+                .iter()
+                .map(|m| Observed { is_able: able.contains(&m.id), ..m.clone() })
+                .collect()
         };
         // A change that fails even if all of these are able needs no probe.
         if change.check(&with(&up)).is_err() || sabotage::active(sabotage::COUNT_UNABLE_VOTERS) {

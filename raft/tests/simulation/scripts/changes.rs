@@ -200,6 +200,35 @@ fn change_does_not_count_on_full_disk() {
     });
 }
 
+/// With it, two of four voters would be full.
+#[test]
+fn join_waits_for_space_on_its_own_disk() {
+    check(Profile::quiet(5), |cluster| async move {
+        cluster.kill(3, End::Kill);
+        cluster.kill(4, End::Kill);
+        for slot in [3, 4] {
+            change(&cluster, Action::Remove, slot).await.unwrap();
+        }
+        [2, 3].into_iter().for_each(|n| cluster.set_free_bytes(n, Some(FULL_FREE_BYTES[1])));
+        operator::join_again(&cluster, 3);
+        Runtime::sleep(5 * SECOND).await;
+        buy_many(&cluster, 0, "after", 3).await;
+        cluster.set_free_bytes(3, None);
+        let voters = || cluster.node(0).unwrap().members().iter().filter(|m| m.2).count();
+        within(10, "it is a voter", || async { voters() == 4 }).await;
+    });
+}
+
+#[test]
+fn hanging_member_can_be_removed_beside_full_one() {
+    check(Profile::quiet(3), |cluster| async move {
+        cluster.set_free_bytes(1, Some(FULL_FREE_BYTES[1]));
+        within(5, "the disk is full", || warns(&cluster, 0, "node2 is full")).await;
+        cluster.set_hanging(2, true);
+        change(&cluster, Action::Remove, 2).await.unwrap();
+    });
+}
+
 /// The last check of its space says that the log waits for more.
 #[test]
 fn leader_whose_full_disk_hangs_is_replaced() {
