@@ -7,18 +7,21 @@
 //! A receiver accepts them if the announcing process answers at the new address, and no
 //! other process at the old one: a copy of a data directory must not replace a running member. It
 //! uses the address at once, and the leader records it in the membership.
+//!
+//! Voters cannot tell a copy from its member, and would elect both. So a node at another address
+//! campaigns only after a quorum has looked for its member in vain.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Weak,
+    sync::{MutexGuard, PoisonError, Weak},
     time::Duration,
 };
 
-use futures_util::future::{join, join_all};
+use futures_util::future::{join_all, join3};
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::level::Level;
 
-use super::Node;
+use super::{Node, commit_probe::has_quorum};
 use crate::{
     backoff::Backoff,
     environment::{Environment, millis},
@@ -43,6 +46,8 @@ const ANNOUNCE_TIMEOUT: Duration = Duration::from_secs(3);
 const PAUSE_MAX: Duration = Duration::from_secs(4);
 /// A node that has joined warns if the leader has not reached it after this time.
 const FIRST_CONTACT_TIMEOUT: Duration = Duration::from_secs(3);
+/// The end of the refusal of a copy. Its receiver recognizes it, so it must not change.
+const IS_COPY: &str = "stop one of the two";
 
 /// The pauses after failed announcements.
 pub(super) const fn backoff<E: Environment>() -> Backoff<E> {
@@ -59,6 +64,7 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
             return;
         }
         node.transport.refresh(node.members().into_iter().map(|(id, m, _)| (id, m.peer)));
+        node.update_campaigning();
         let Some(recorded) = node.member(node.id()).filter(|_| backoff.is_due()) else { continue };
         let mut members: Vec<_> = node.members().into_iter().map(|(id, m, _)| (id, m)).collect();
         let is_alone = !node.is_in_contact();
@@ -99,6 +105,20 @@ impl<E: Environment, T: Transport> Node<E, T> {
             let members = status.members.iter().map(|m| (m.id, m.member.clone())).collect();
             self.announce_move(&own.member, members, backoff).await;
         }
+    }
+
+    /// Whether this node is known to be no copy of a running member.
+    pub(super) fn is_sole_process(&self) -> bool {
+        if self.member(self.id()).is_none_or(|own| own.peer == self.settings.member.peer) {
+            return true;
+        }
+        let mut witnesses = self.move_witnesses().clone();
+        witnesses.insert(self.id());
+        has_quorum(&self.voters(), &witnesses)
+    }
+
+    fn move_witnesses(&self) -> MutexGuard<'_, BTreeSet<NodeId>> {
+        self.move_witnesses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn has_moved(&self, recorded: &Member) -> bool {
@@ -144,14 +164,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let calls: Vec<_> = (targets.iter())
             .map(|(id, to)| call(transport, &self.credentials, *id, to, &request, ANNOUNCE_TIMEOUT))
             .collect();
-        let mut has_answer = false;
-        for reply in join_all(calls).await {
-            if let Ok(PeerResponse::Moved(accepted)) = reply {
-                accepted?;
-                has_answer = true;
-            }
+        let replies = targets.iter().zip(join_all(calls).await);
+        let replies: BTreeMap<_, _> = replies
+            .filter_map(|((id, _), reply)| match reply {
+                Ok(PeerResponse::Moved(accepted)) => Some((*id, accepted)),
+                Ok(_) | Err(_) => None,
+            })
+            .collect();
+        let mut refusals = replies.values().filter_map(|accepted| accepted.as_ref().err());
+        let as_copy = refusals.clone().find(|reason| reason.ends_with(IS_COPY));
+        *self.move_witnesses() = replies.keys().copied().filter(|_| as_copy.is_none()).collect();
+        self.update_campaigning();
+        if let Some(reason) = as_copy.or_else(|| refusals.next()) {
+            return Err(reason.clone());
         }
-        if !has_answer {
+        if replies.is_empty() {
             self.check_level_for_moves()?;
             if !targets.is_empty() {
                 return Err("no other member answers; check [[cluster.members]]".to_owned());
@@ -171,13 +198,18 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Handles the announcement of another member.
     pub(super) async fn accept_move(&self, id: NodeId, new: Announcement) -> Result<(), String> {
-        self.check_level_for_moves()?;
         let old = self.member(id).ok_or_else(|| format!("node {id} is not a member"))?;
-        let (at_old, at_new) =
-            join(self.process_at(id, &old.peer), self.process_at(id, &new.peer)).await;
-        if at_old.is_some_and(|process| process != new.process) {
-            return Err(format!("{} is up at {}; stop one of the two", old.name, old.peer));
+        // An earlier announcement may not be recorded yet.
+        let used = self.transport.address(id).map_or(old.peer.clone(), |used| used.to_string());
+        let [at_old, at_used, at_new] =
+            [&old.peer, &used, &new.peer].map(|a| self.process_at(id, a));
+        let (at_old, at_used, at_new) = join3(at_old, at_used, at_new).await;
+        for (process, address) in [(at_old, &old.peer), (at_used, &used)] {
+            if process.is_some_and(|process| process != new.process) {
+                return Err(format!("{} is up at {address}; {IS_COPY}", old.name));
+            }
         }
+        self.check_level_for_moves()?;
         if at_new != Some(new.process) {
             return Err(format!("{} cannot reach it at {}", self.name(), new.peer));
         }
@@ -188,6 +220,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// The random number of the process that answers for a member at an address.
     async fn process_at(&self, id: NodeId, address: &str) -> Option<u64> {
+        // A pending lookup would hide a running process.
+        self.transport.resolve(address).await;
         let (transport, request) = (self.transport.direct(), PeerRequest::<E>::GetProcess(()));
         match call(transport, &self.credentials, id, address, &request, PROBE_TIMEOUT).await {
             Ok(PeerResponse::GetProcess(process)) => Some(process),

@@ -2,7 +2,8 @@
 //!
 //! It may from the end of its start check until it is [excluded](super::exclusion). In the start
 //! check it asks all members up to which index they know it to have synced the log. Its log does
-//! not change meanwhile, so an older copy of its directory is found before it has any effect.
+//! not change meanwhile, so an older copy of its directory is found before it has any effect. At
+//! [another address](super::address_change) it does not campaign until it is known to be no copy.
 //!
 //! The check is one [survey](super::survey), after the members' host names were resolved. It waits
 //! for no majority and for no particular member, so a minority that stays down delays it by its
@@ -88,8 +89,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Ends the start check. The Raft core starts no election before.
     pub(super) fn end_start_check(&self) {
-        self.raft.runtime_config().elect(self.excluded.get().is_none());
         self.start_check.has_ended.store(true, Ordering::Release);
+        self.update_campaigning();
         self.start_check.ended.notify_waiters();
+    }
+
+    /// Tells the Raft core whether it may start elections.
+    pub(super) fn update_campaigning(&self) {
+        let is_admitted = self.start_check.has_ended() && self.excluded.get().is_none();
+        self.raft.runtime_config().elect(is_admitted && self.is_sole_process());
     }
 }

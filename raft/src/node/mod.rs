@@ -37,7 +37,7 @@ mod warnings;
 mod write;
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{
         Arc, Mutex, OnceLock,
         atomic::{AtomicBool, Ordering},
@@ -212,6 +212,8 @@ pub struct Node<E: Environment, T: Transport> {
     warnings: warnings::Warnings<E>,
     answers: Mutex<survey::Answers<E>>,
     start_check: admission::StartCheck,
+    /// The members that found no other process of this member at its last announcement.
+    move_witnesses: Mutex<BTreeSet<NodeId>>,
     /// Why this node must not take part in the cluster any more.
     excluded: OnceLock<exclusion::Exclusion>,
     /// The members that have reported their exclusion, each with the reason.

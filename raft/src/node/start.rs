@@ -238,6 +238,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             excluded: OnceLock::new(),
             excluded_members: Mutex::default(),
             is_disputed: AtomicBool::new(false),
+            move_witnesses: Mutex::default(),
             is_joining: AtomicBool::new(awaits_promotion),
             membership_change: tokio::sync::Mutex::new(()),
             settings,

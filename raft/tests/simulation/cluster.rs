@@ -366,7 +366,7 @@ impl SimCluster {
         self.scope.kill();
     }
 
-    fn settings(&self, slot: usize) -> Settings {
+    pub(crate) fn settings(&self, slot: usize) -> Settings {
         let mut member = self.slot(slot).member(slot);
         if self.slot(slot).has_wrong_address {
             member.peer.push_str("-wrong");

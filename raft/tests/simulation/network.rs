@@ -55,8 +55,8 @@ struct Faults {
     cut_at_membership: BTreeSet<(String, String)>,
     /// Hosts that get each command as one without effect, like a flipped bit in their memory.
     garbled: Vec<String>,
-    /// A host that an old copy reaches only after a lookup, which ends at this time.
-    slow_name: Option<(String, Duration)>,
+    /// A host that reaches another one only after a lookup, which ends at this time.
+    slow_name: Option<([String; 2], Duration)>,
     /// The percentage of lost messages.
     loss: u64,
     /// The percentage of repeatable messages that arrive twice.
@@ -152,9 +152,9 @@ impl Network {
         is_garbled
     }
 
-    /// Makes the lookup of a host name take some time from now on, for old copies.
-    pub(crate) fn delay_lookup(&self, host: String, time: Duration) {
-        lock(&self.faults).slow_name = Some((host, self.scope.trace.now() + time));
+    /// Makes the lookup of a host name take some time from now on, for one host.
+    pub(crate) fn delay_lookup(&self, from: String, host: String, time: Duration) {
+        lock(&self.faults).slow_name = Some(([from, host], self.scope.trace.now() + time));
     }
 
     /// Keeps the link between two hosts free of losses.
@@ -299,7 +299,7 @@ impl SimTransport {
     /// The time until the name of an address is resolved.
     fn lookup_time(&self, address: &str) -> Duration {
         let slow = lock(&self.network.faults).slow_name.clone();
-        let slow = slow.filter(|(host, _)| self.is_old_copy && *host == host_of(address));
+        let slow = slow.filter(|([from, host], _)| *from == self.from && *host == host_of(address));
         slow.map_or(Duration::ZERO, |(_, end)| end.saturating_sub(self.network.scope.trace.now()))
     }
 }

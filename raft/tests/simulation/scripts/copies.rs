@@ -66,7 +66,7 @@ fn old_copy_waits_for_name_of_witness() {
     check(Profile::quiet(3), |cluster| async move {
         let copy = lose_orders(&cluster).await;
         cluster.slot(0).restore(copy);
-        cluster.network.delay_lookup(host(1), 5 * SECOND);
+        cluster.network.delay_lookup(host(0), host(1), 5 * SECOND);
         cut(&cluster, 1, 2);
         cluster.start(2);
         cluster.start(0);

@@ -4,6 +4,7 @@ mod changes;
 mod copies;
 mod moves;
 mod replicas;
+mod twins;
 
 use std::{sync::Arc, time::Duration};
 
