@@ -6,7 +6,14 @@
 //! trailing bytes, and lengths over [`RECORD_BYTES_MAX`]. It never panics, and allocates no more
 //! than the input justifies.
 
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use std::{
+    cell::RefCell,
+    collections::BTreeSet,
+    io::{self, BufReader, BufWriter, IntoInnerError, Read, Write},
+    sync::Arc,
+};
+
+use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128_with_seed};
 
 use crate::{
@@ -56,11 +63,51 @@ impl Record {
 
     /// Decodes a value that a [`Packer`] encoded.
     pub fn unpack<T: DeserializeOwned>(&self, what: &str) -> Result<T> {
+        if let Ok(Some(length)) = zstd::zstd_safe::get_frame_content_size(&self.bytes)
+            && length > BUFFERED_BYTES_MAX as u64
+            && length <= RECORD_BYTES_MAX as u64
+        {
+            return self.unpack_stream().map_err(|e| Error::corrupt(what, e.to_string()));
+        }
         // A frame with a larger content size is refused before memory is allocated.
         let bytes = zstd::bulk::decompress(&self.bytes, RECORD_BYTES_MAX)
             .map_err(|e| Error::corrupt(what, e.to_string()))?;
         decode_form(self.level, &bytes, what)
     }
+
+    /// Decodes a long value while it is decompressed. Its equal [texts](shared_text) share memory.
+    fn unpack_stream<T: DeserializeOwned>(&self) -> io::Result<T> {
+        let mut input = BufReader::new(zstd::Decoder::with_buffer(&self.bytes[..])?);
+        let read = || bincode::serde::decode_from_std_read(&mut input, config());
+        TEXTS.set(Some(BTreeSet::new()));
+        let value = level::read_form(self.level, read);
+        TEXTS.set(None);
+        let value = value.map_err(io::Error::other)?;
+        match input.read(&mut [0])? {
+            0 => Ok(value),
+            _ => Err(io::Error::other("it has bytes after its value")),
+        }
+    }
+}
+
+thread_local! {
+    /// The shared texts of the value that [`Record::unpack_stream`] decodes. Serde's derives pass
+    /// no context.
+    static TEXTS: RefCell<Option<BTreeSet<Arc<str>>>> = const { RefCell::new(None) };
+}
+
+/// For `#[serde(deserialize_with)]`: a text that many rows repeat. A long packed value keeps it
+/// once, as the state did in which the rows were made.
+pub(crate) fn shared_text<'de, D: Deserializer<'de>>(from: D) -> Result<Arc<str>, D::Error> {
+    let text = String::deserialize(from)?;
+    Ok(TEXTS.with_borrow_mut(|texts| {
+        let Some(texts) = texts else { return text.into() };
+        texts.get(text.as_str()).cloned().unwrap_or_else(|| {
+            let text = Arc::<str>::from(text);
+            texts.insert(Arc::clone(&text));
+            text
+        })
+    }))
 }
 
 /// Encodes a value without the level of its form: for hashes, and for types that never change. A
@@ -90,8 +137,8 @@ pub fn encode_into<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Lev
     }
 }
 
-fn encode_form<T: Serialize + ?Sized>(level: Level, value: &T, bytes: &mut Vec<u8>) -> Written {
-    // Cannot fail: a Vec accepts every write, the limit of the configuration applies to decoding,
+fn encode_form<T: Serialize + ?Sized>(level: Level, value: &T, bytes: &mut impl Write) -> Written {
+    // Cannot fail: memory accepts every write, the limit of the configuration applies to decoding,
     // and these types have no serializer that fails (no unsized sequences, no untagged enums).
     let write = || bincode::serde::encode_into_std_write(value, bytes, config());
     let (encoded, written) = level::write_form(level, write);
@@ -127,6 +174,35 @@ pub fn decode_form<'a, T: Deserialize<'a>>(level: Level, bytes: &'a [u8], what: 
 /// The compression level for history: the fastest of zstd's regular levels.
 const PACK_LEVEL: i32 = 1;
 
+/// Longer values are packed and unpacked as streams. The encoding of a chunk of orders repeats the
+/// title in each line, so it can have 100 MB where the orders take 4 MB.
+const BUFFERED_BYTES_MAX: usize = 1 << 20;
+
+/// Counts the bytes of an encoding, and keeps them up to [`BUFFERED_BYTES_MAX`].
+struct BoundedBuffer<'a> {
+    bytes: &'a mut Vec<u8>,
+    length: usize,
+}
+
+impl Write for BoundedBuffer<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.write_all(bytes).map(|()| bytes.len())
+    }
+
+    #[inline]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.length += bytes.len();
+        if self.length <= BUFFERED_BYTES_MAX {
+            self.bytes.extend_from_slice(bytes);
+        }
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 /// Encodes and compresses values that are written once, kept for long and similar to each other
 /// (RFC 8878). Reuses its tables, because their creation takes longer than the compression of
 /// several chunks.
@@ -145,12 +221,38 @@ impl Packer {
 
     /// Encodes and compresses a value, for [`Record::unpack`].
     pub fn pack<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<Record> {
-        self.encoded.clear();
-        let level = encode_into(value, &mut self.encoded);
-        let bytes = self.compressor.compress(&self.encoded);
+        let mut level = Level::FIRST;
+        let length = loop {
+            self.encoded.clear();
+            let mut buffer = BoundedBuffer { bytes: &mut self.encoded, length: 0 };
+            let Written { complete, .. } = encode_form(level, value, &mut buffer);
+            if complete <= level {
+                break buffer.length;
+            }
+            level = complete;
+        };
+        let bytes = match length <= BUFFERED_BYTES_MAX {
+            true => self.compressor.compress(&self.encoded),
+            false => pack_stream(level, value, length),
+        };
         let bytes = bytes.map_err(|e| Error::io("compressing a record", e))?;
         Ok(Record { level, bytes })
     }
+}
+
+/// Compresses a long value while it is encoded. `length` is that of its encoding.
+fn pack_stream<T: Serialize + ?Sized>(
+    level: Level,
+    value: &T,
+    length: usize,
+) -> io::Result<Vec<u8>> {
+    let mut encoder = zstd::Encoder::new(Vec::new(), PACK_LEVEL)?;
+    // Readers choose their buffer by the content size of the frame.
+    encoder.set_pledged_src_size(Some(length as u64))?;
+    let mut output = BufWriter::new(encoder);
+    let write = || bincode::serde::encode_into_std_write(value, &mut output, config());
+    level::write_form(level, write).0.map_err(io::Error::other)?;
+    output.into_inner().map_err(IntoInnerError::into_error)?.finish()
 }
 
 /// For `#[serde(with)]`: sixteen bytes with the same encoding as an array of them, which serde
@@ -266,6 +368,10 @@ pub fn hash64(tag: u8, bytes: &[u8]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{level::Since, orders::OrderLine};
+
+    #[derive(PartialEq, Serialize, Deserialize)]
+    struct Later(#[serde(with = "Since::<2>")] u8);
 
     #[test]
     fn hashes_are_stable_for_every_length() {
@@ -339,6 +445,38 @@ mod tests {
         for damaged in [&packed.bytes[..length - 1], b"no frame"] {
             let damaged = Record { bytes: damaged.to_vec(), ..packed };
             assert!(damaged.unpack::<Vec<String>>("it").unwrap_err().is_damage());
+        }
+    }
+
+    #[test]
+    fn long_value_is_streamed_and_shares_titles() {
+        let title = Arc::from("t".repeat(1000));
+        let line = OrderLine { item: 1, title, quantity: 1, unit_price_cents: 1 };
+        let value = (vec![line; 5000], Later(7));
+        let mut packer = Packer::new().unwrap();
+        let packed = packer.pack(&value).unwrap();
+        assert!(packer.encoded.capacity() <= 2 * BUFFERED_BYTES_MAX);
+
+        // The frame is interchangeable with one that is compressed as a whole.
+        let plain = Record::of(&value);
+        let length = zstd::zstd_safe::get_frame_content_size(&packed.bytes).unwrap();
+        assert_eq!((packed.level, length), (Level::new(2), Some(plain.bytes.len() as u64)));
+        assert!(zstd::bulk::decompress(&packed.bytes, RECORD_BYTES_MAX).unwrap() == plain.bytes);
+        let whole = |bytes: &[u8]| zstd::bulk::compress(bytes, PACK_LEVEL).unwrap();
+        let unpack = |bytes| Record { bytes, ..packed }.unpack::<(Vec<OrderLine>, Later)>("it");
+        for bytes in [packed.bytes.clone(), whole(&plain.bytes)] {
+            let unpacked = unpack(bytes).unwrap();
+            assert!(unpacked == value);
+            assert!(Arc::ptr_eq(&unpacked.0[0].title, &unpacked.0[4999].title));
+        }
+
+        for damaged in [
+            packed.bytes[..packed.bytes.len() - 1].to_vec(),
+            [&packed.bytes[..], b"no frame"].concat(),
+            whole(&plain.bytes[..plain.bytes.len() - 1]),
+            whole(&[&plain.bytes[..], &[0]].concat()),
+        ] {
+            assert!(unpack(damaged).is_err_and(|error| error.is_damage()));
         }
     }
 
