@@ -74,7 +74,9 @@ pub(crate) fn on_park() {
 /// Sets SCHED_OTHER for a new thread, which inherits the policy of the thread that started it.
 #[cfg(target_os = "linux")]
 pub(crate) fn on_start() {
-    linux::reset();
+    if linux::HAS_CHOSEN.load(std::sync::atomic::Ordering::Relaxed) {
+        linux::reset();
+    }
 }
 
 #[cfg(not(target_os = "linux"))]
@@ -90,6 +92,7 @@ mod linux {
         fs::File,
         io,
         os::unix::fs::FileExt as _,
+        sync::atomic::{AtomicBool, Ordering},
         time::{Duration, Instant},
     };
 
@@ -104,6 +107,9 @@ mod linux {
 
     /// The value of `thread_priority` for nice level 0, which it sets together with a policy.
     const NICE_0: u8 = 48;
+
+    /// Whether a thread has chosen its policy. Until then all have the policy of the process.
+    pub(super) static HAS_CHOSEN: AtomicBool = AtomicBool::new(false);
 
     thread_local! {
         static STATE: RefCell<State> = const { RefCell::new(State::New) };
@@ -134,7 +140,10 @@ mod linux {
     pub(super) fn choose() {
         STATE.with_borrow_mut(|state| {
             let chosen = match state {
-                State::New => Scheduling::start().map(|started| *state = State::Active(started)),
+                State::New => {
+                    HAS_CHOSEN.store(true, Ordering::Relaxed);
+                    Scheduling::start().map(|started| *state = State::Active(started))
+                }
                 State::Active(scheduling) => scheduling.choose(),
                 State::Off => Ok(()),
             };

@@ -69,7 +69,7 @@ pub(crate) async fn compress(response: Response, is_accepted: bool) -> Response 
             offload::CPU.run(move || Bytes::from_owner(Packed::new(bytes))).await
         }
     };
-    // The runtime is shutting down if the blocking thread returns nothing.
+    // If the compression has failed, the plain reply is still valid.
     let Ok(packed) = packed else { return Response::from_parts(head, bytes.into()) };
     mark_packed(&mut head.headers);
     Response::from_parts(head, packed.into())
