@@ -16,7 +16,7 @@ use pygmy_storage::{
     },
     orders::Order,
 };
-use tokio::sync::SemaphorePermit;
+use tokio::sync::OwnedSemaphorePermit;
 
 use super::{
     blocking::compute,
@@ -74,7 +74,7 @@ struct Batch {
 )]
 pub(super) async fn create(
     State(api): State<Api>,
-    mut headers: HeaderMap,
+    headers: HeaderMap,
     params: Params,
     body: Result<Json<api::NewOrderBatchBody>, ApiError>,
 ) -> Result<Response, ApiError> {
@@ -83,34 +83,31 @@ pub(super) async fn create(
         let Json(body) = body?;
         parse(body, &headers, api.settings.max_batch_orders)
     })?;
-    let _turn = match line_count(&batch.orders) {
+    let deadline = Instant::now() + api.timeout(&headers).map_err(errors::not_applied)?;
+    let turn = match line_count(&batch.orders) {
         ..=INLINE_LINES_MAX => None,
-        lines => Some(wait_for_turn(&api, &mut headers, lines).await.map_err(errors::not_applied)?),
+        lines => Some(wait_for_turn(&api, lines, deadline).await.map_err(errors::not_applied)?),
     };
     match batch.atomic {
-        true => place_atomically(&api, &headers, batch).await,
-        false => place_independently(&api, &headers, batch).await,
+        true => place_atomically(&api, &headers, batch, deadline, turn).await,
+        false => place_independently(&api, &headers, batch, deadline, turn).await,
     }
 }
 
-/// Waits until the lines of a long batch fit into [`LINES_IN_FLIGHT_MAX`]. Leaves the rest of the
-/// request's timeout in its headers.
-async fn wait_for_turn<'a>(
-    api: &'a Api,
-    headers: &mut HeaderMap,
-    lines: usize,
-) -> Result<SemaphorePermit<'a>, ApiError> {
-    let timeout = api.timeout(headers)?;
-    let deadline = Instant::now() + timeout;
+/// The lines of a long batch, counted towards [`LINES_IN_FLIGHT_MAX`] until this is dropped.
+type Turn = OwnedSemaphorePermit;
+
+/// Waits until the lines of a long batch fit into [`LINES_IN_FLIGHT_MAX`], for half of the time
+/// until the deadline.
+async fn wait_for_turn(api: &Api, lines: usize, deadline: Instant) -> Result<Turn, ApiError> {
+    let lines = u32::try_from(lines).unwrap_or(u32::MAX);
+    let turn = Arc::clone(&api.batch_lines).acquire_many_owned(lines);
     // The other half is for the write: one that times out has an unknown outcome.
-    let turn = api.batch_lines.acquire_many(u32::try_from(lines).unwrap_or(u32::MAX));
-    let Ok(Ok(turn)) = tokio::time::timeout(timeout / 2, turn).await else {
+    let Ok(Ok(turn)) = tokio::time::timeout(remaining(deadline) / 2, turn).await else {
         let detail = "This node is at its limit of lines in long batches. Nothing was changed. \
                       Retry later.";
         return Err(ApiError::new(Code::Overloaded, detail));
     };
-    let left_ms = u64::try_from(remaining(deadline).as_millis()).unwrap_or(u64::MAX);
-    headers.insert(header::TIMEOUT_MS, HeaderValue::from(left_ms.max(1)));
     Ok(turn)
 }
 
@@ -119,11 +116,12 @@ async fn place_atomically(
     api: &Api,
     headers: &HeaderMap,
     batch: Batch,
+    deadline: Instant,
+    turn: Option<Turn>,
 ) -> Result<Response, ApiError> {
-    let lines = line_count(&batch.orders);
     let command = Command::PlaceOrders(batch.orders);
     let claim = batch.key.map(|key| KeyClaim::new(&key, &command));
-    let reply = api.write_claimed(headers, claim, command).await?;
+    let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let render = move || match &reply.applied.outcome {
         Outcome::Batch(outcome) => {
             batch_reply(atomic_results(outcome, &reply), reply.applied.index)
@@ -131,23 +129,23 @@ async fn place_atomically(
         // A batch is refused as a whole if its key belongs to another request, and in maintenance.
         _ => errors::refused(&reply),
     };
-    render_inline_or_blocking(lines, render).await
+    render_inline_or_blocking(turn, render).await
 }
 
 fn line_count(orders: &PlaceOrders) -> usize {
     orders.orders.iter().map(|order| order.order.lines.len()).sum()
 }
 
-/// Renders a reply, on a blocking thread if it has many lines: it may have 10 MB.
+/// Renders a reply, that of a long batch on a blocking thread: it may have 10 MB.
 async fn render_inline_or_blocking(
-    lines: usize,
+    turn: Option<Turn>,
     render: impl FnOnce() -> Response + Send + 'static,
 ) -> Result<Response, ApiError> {
-    if lines <= INLINE_LINES_MAX {
-        return Ok(render());
-    }
+    let Some(turn) = turn else { return Ok(render()) };
+    // The thread holds the turn, because it outlasts a cancelled request.
+    let rendered = compute(move || (render(), turn)).await;
     // The log has decided the orders; only the reply is lost.
-    compute(render).await.map_err(|error| error.outcome(WriteOutcome::Unknown))
+    rendered.map(|(response, _)| response).map_err(|error| error.outcome(WriteOutcome::Unknown))
 }
 
 fn atomic_results(outcome: &BatchOutcome, reply: &Reply) -> Vec<api::OrderResultDetails> {
@@ -171,10 +169,11 @@ async fn place_independently(
     api: &Api,
     headers: &HeaderMap,
     batch: Batch,
+    deadline: Instant,
+    turn: Option<Turn>,
 ) -> Result<Response, ApiError> {
-    let lines = line_count(&batch.orders);
     let commands = batch.orders.into_single_orders(batch.key.as_deref());
-    let replies = api.write_many(headers, commands).await?;
+    let replies = api.write_many(headers, commands, remaining(deadline)).await?;
     // A reused key of the batch, and maintenance, refuse all orders for the same reason: this is
     // the error of the whole request.
     if let Some(first) = replies.first()
@@ -184,7 +183,7 @@ async fn place_independently(
     {
         return Ok(errors::refused(first));
     }
-    render_inline_or_blocking(lines, move || independent_results(&replies)).await
+    render_inline_or_blocking(turn, move || independent_results(&replies)).await
 }
 
 fn independent_results(replies: &[Reply]) -> Response {

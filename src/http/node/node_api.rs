@@ -64,7 +64,7 @@ pub(super) struct Shared {
     /// Bytes of request bodies.
     pub(super) bodies: Arc<Semaphore>,
     /// Lines of long batches.
-    pub(super) batch_lines: Semaphore,
+    pub(super) batch_lines: Arc<Semaphore>,
     pub(super) replies: ReplyBudget,
     pub(super) imports: Arc<Semaphore>,
     pub(super) exports: Arc<Semaphore>,
@@ -104,7 +104,7 @@ impl Api {
             feeds,
             in_flight: Semaphore::new(settings.max_in_flight),
             bodies: body::budget(settings.body_limit_bytes),
-            batch_lines: Semaphore::new(batch::LINES_IN_FLIGHT_MAX),
+            batch_lines: Arc::new(Semaphore::new(batch::LINES_IN_FLIGHT_MAX)),
             replies: ReplyBudget::default(),
             imports: Arc::new(Semaphore::new(settings.max_imports)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
@@ -275,8 +275,8 @@ impl Api {
         &self,
         headers: &HeaderMap,
         commands: Vec<(Option<KeyClaim>, Command)>,
+        timeout: Duration,
     ) -> Result<Vec<Reply>, ApiError> {
-        let timeout = self.timeout(headers).map_err(not_applied)?;
         for (claim, command) in &commands {
             self.refuse_in_maintenance(claim.as_ref(), command)?;
         }

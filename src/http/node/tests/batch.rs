@@ -1,8 +1,14 @@
 //! `/v1/orders/batch`: atomic and independent batches, idempotency keys, refusals.
 
+use std::sync::Arc;
+
+use futures_util::{future::join_all, poll};
 use serde_json::{Value, json};
 
-use super::store::{Store, TestReply, TestRequest, buy, post, put, request, settings};
+use super::{
+    disk::PausableVolume,
+    store::{Store, TestReply, TestRequest, buy, post, put, request, settings},
+};
 use crate::{
     api::{Problem, WriteOutcome, header},
     http::problem::Code,
@@ -261,4 +267,34 @@ async fn batch_without_leader_fails_as_a_whole() {
         let short = batch(atomic, &[order(1, 1), order(1, 1)]).header(header::TIMEOUT_MS, "50");
         store.send(short).await.problem(Code::NoLeader, NOT_APPLIED);
     }
+}
+
+#[tokio::test]
+async fn batch_without_turn_is_not_applied() {
+    let volume = PausableVolume::default();
+    let store = Store::start_empty(Arc::new(volume.clone()), settings()).await;
+    let item = json!({ "title": "t", "topic": "t", "price_cents": 1, "stock": 100_000 });
+    let before = store.send(put("/v1/items/1", &item)).await.index();
+    let long = json!({ "lines": vec![json!({ "item": 1, "quantity": 1 }); 100] });
+    let late = |atomic| batch(atomic, &vec![long.clone(); 3]).key("late");
+
+    // Two batches with the most lines take all turns, and keep them while the disk hangs.
+    volume.pause_syncs();
+    let longest = || store.send(batch(true, &vec![long.clone(); 100]));
+    let mut first = join_all([longest(), longest()]);
+    let is_pending = poll!(&mut first).is_pending();
+    let refused = [true, false].map(|atomic| late(atomic).header(header::TIMEOUT_MS, "100"));
+    let refused = join_all(refused.map(|request| store.send(request))).await;
+    volume.resume_syncs();
+    assert!(is_pending);
+    for reply in refused {
+        reply.problem(Code::Overloaded, NOT_APPLIED);
+    }
+    assert!(first.await.iter().all(|reply| reply.status == 200));
+    assert_eq!(store.item(1).await["stock"], 80_000);
+    assert_eq!(store.position().0, before + 2);
+
+    let again = store.send(late(true)).await;
+    assert_eq!(results(&again), ["201", "202", "203"]);
+    assert!(!again.replayed());
 }
