@@ -4,7 +4,7 @@
 //! entry, and the error names the places. A failure of the store is the error of the whole request
 //! and says whether it was applied. The refusal of an order is part of that order's result.
 
-use std::{collections::BTreeMap, sync::Arc, time::Instant};
+use std::{collections::BTreeMap, slice, sync::Arc, time::Instant};
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, StatusCode};
@@ -24,7 +24,7 @@ use super::{
     extract::{Json, Params, parse_write},
     node_api::{Api, remaining},
     openapi, orders,
-    render::{self, json_reply},
+    render::{self, sized_json_reply},
     request_headers::{idempotency_key, is_idempotency_key},
     validation::Validator,
 };
@@ -124,7 +124,7 @@ async fn place_atomically(
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let render = move || match &reply.applied.outcome {
         Outcome::Batch(outcome) => {
-            batch_reply(atomic_results(outcome, &reply), reply.applied.index)
+            batch_reply(atomic_results(outcome, &reply), slice::from_ref(&reply))
         }
         // A batch is refused as a whole if its key belongs to another request, and in maintenance.
         _ => errors::refused(&reply),
@@ -187,7 +187,6 @@ async fn place_independently(
 }
 
 fn independent_results(replies: &[Reply]) -> Response {
-    let index = replies.iter().map(|reply| reply.applied.index).max().unwrap_or(0);
     let mut results = Vec::with_capacity(replies.len());
     for reply in replies {
         results.push(match &reply.applied.outcome {
@@ -196,7 +195,7 @@ fn independent_results(replies: &[Reply]) -> Response {
             _ => return errors::refused(reply),
         });
     }
-    batch_reply(results, index)
+    batch_reply(results, replies)
 }
 
 fn placed(order: Option<&Arc<Order>>, replayed: bool) -> api::OrderResultDetails {
@@ -211,9 +210,13 @@ fn refused(why: &Rejection, replayed: bool) -> api::OrderResultDetails {
     result
 }
 
-fn batch_reply(results: Vec<api::OrderResultDetails>, index: u64) -> Response {
+fn batch_reply(results: Vec<api::OrderResultDetails>, replies: &[Reply]) -> Response {
+    let index = replies.iter().map(|reply| reply.applied.index).max().unwrap_or(0);
+    let orders = replies.iter().flat_map(|reply| &reply.orders);
+    let size = orders.map(|order| render::order_bytes(order, None)).sum();
     let replayed = results.iter().all(|result| result.replayed);
-    let mut response = json_reply(StatusCode::OK, &api::OrderBatchDetails::new(results));
+    let mut response =
+        sized_json_reply(StatusCode::OK, &api::OrderBatchDetails::new(results), size);
     let headers = response.headers_mut();
     headers.insert(header::INDEX, HeaderValue::from(index));
     if replayed {

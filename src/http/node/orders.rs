@@ -313,7 +313,8 @@ pub(super) async fn list(
         };
         let amendment = |order: &Order| view.state.amendment(order.id).map(|found| &**found);
         let sizes = page.rows.iter().map(|order| render::order_bytes(order, amendment(order)));
-        let fitting = render::rows_of_page(sizes);
+        let fitting = render::rows_of_page(sizes.clone());
+        let size = sizes.take(fitting).sum();
         if fitting < page.rows.len() {
             page.rows.truncate(fitting);
             page.next_after = page.rows.last().map(|order| order.id);
@@ -324,7 +325,7 @@ pub(super) async fn list(
             .map(|(order, cancelled)| render::order(order, cancelled.as_deref(), amendment(order)));
         let next_cursor = extract::cursor(kind, page.next_after);
         let page = api::OrderDetailsPage::new(orders.collect(), next_cursor);
-        Ok(json_reply(StatusCode::OK, &page))
+        Ok(render::sized_json_reply(StatusCode::OK, &page, size))
     };
     Ok(reply.with_headers(read_blocking(read).await?))
 }

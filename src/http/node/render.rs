@@ -38,6 +38,8 @@ use crate::{
 /// the reply to a frame: for a longer one a facade must send the request again over HTTP.
 const PAGE_BYTES_MAX: usize = 768 << 10;
 const _: () = assert!((PAGE_BYTES_MAX as u64) < REPLY_BODY_MAX);
+/// The first capacity of a reply whose size is not estimated.
+const SHORT_REPLY_BYTES: usize = 128;
 /// The estimated JSON size of an order or a reservation without its lines.
 const ROW_BYTES: usize = 256;
 /// The estimated JSON size of an order line without its title.
@@ -51,8 +53,15 @@ const RETURNED_LINE_BYTES: usize = 40;
 
 /// A JSON reply.
 pub(super) fn json_reply(status: StatusCode, body: &impl Serialize) -> Response {
-    match serde_json::to_vec(body) {
-        Ok(bytes) => {
+    sized_json_reply(status, body, SHORT_REPLY_BYTES)
+}
+
+/// A JSON reply of about this size. A buffer that grows to a long reply takes up to three times its
+/// memory.
+pub(super) fn sized_json_reply(status: StatusCode, body: &impl Serialize, size: usize) -> Response {
+    let mut bytes = Vec::with_capacity(size);
+    match serde_json::to_writer(&mut bytes, body) {
+        Ok(()) => {
             let mut response = Response::new(Body::from(bytes));
             *response.status_mut() = status;
             let json = HeaderValue::from_static("application/json");

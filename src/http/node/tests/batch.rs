@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use futures_util::{future::join_all, poll};
+use axum::body::Body;
+use futures_util::{StreamExt, future::join_all, poll};
+use http::Request;
 use serde_json::{Value, json};
 
 use super::{
@@ -297,4 +299,21 @@ async fn batch_without_turn_is_not_applied() {
     let again = store.send(late(true)).await;
     assert_eq!(results(&again), ["201", "202", "203"]);
     assert!(!again.replayed());
+}
+
+/// The budget for replies counts lengths, so a buffer must not be much longer than its reply.
+#[tokio::test]
+async fn long_replies_have_little_spare_capacity() {
+    let store = Store::start().await;
+    let item = json!({ "title": "t".repeat(1000), "topic": "t", "price_cents": 1, "stock": 100 });
+    assert_eq!(store.send(put("/v1/items/4", &item)).await.status, 201);
+    let body = json!({ "atomic": true, "orders": vec![order(4, 1); 17] }).to_string();
+    let place = Request::post("/v1/orders/batch").header("content-type", "application/json");
+    for request in [place.body(Body::from(body)), Request::get("/v1/orders").body(Body::empty())] {
+        let reply = store.app.answer(request.unwrap()).await;
+        assert_eq!(reply.status(), 200);
+        let bytes = reply.into_body().into_data_stream().next().await.unwrap().unwrap();
+        let (length, capacity) = (bytes.len(), bytes.try_into_mut().unwrap().capacity());
+        assert!(capacity < length + length / 4, "{capacity} bytes for {length}");
+    }
 }
