@@ -78,9 +78,11 @@ impl Body for TimedBody {
     }
 }
 
-/// The length of the chunks in which replies are sent. hyper copies each into a buffer that lasts
-/// as long as the connection. On HTTP/2 the client must read each of them in time.
-const CHUNK_BYTES: usize = 32 << 10;
+/// The length of the chunks in which replies are sent on HTTP/1. hyper copies each into a buffer
+/// that lasts as long as the connection. With its framing a chunk has less than 8 KiB.
+const HTTP1_CHUNK_BYTES: usize = 8_000;
+/// The same on HTTP/2, where the client must read each chunk in time.
+const HTTP2_CHUNK_BYTES: usize = 32 << 10;
 
 /// The body of a reply. It keeps its request active until the last byte is sent, and notes when the
 /// client reads each chunk.
@@ -118,7 +120,8 @@ impl Body for ActiveBody {
             }
         }
         this.request.chunk_ready();
-        let chunk = this.rest.split_to(this.rest.len().min(CHUNK_BYTES));
+        let length = if this.request.is_http2() { HTTP2_CHUNK_BYTES } else { HTTP1_CHUNK_BYTES };
+        let chunk = this.rest.split_to(this.rest.len().min(length));
         Poll::Ready(Some(Ok(Frame::data(chunk))))
     }
 

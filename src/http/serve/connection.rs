@@ -74,9 +74,12 @@ impl Server {
         stopped: watch::Receiver<bool>,
     ) -> Self {
         let mut protocol = Builder::new(TokioExecutor::new());
-        // A header section above the limit is refused by this module, one above twice the limit by
+        // A header section above the limit is refused by this module, one above these sizes by
         // hyper.
-        let read_max = (2 * limits.header_bytes_max).max(READ_BUFFER_MIN);
+        let list_max = (2 * limits.header_bytes_max).max(READ_BUFFER_MIN);
+        // hyper adds chunks to its write buffer up to the same size. By default that buffer thus
+        // stays within 32 KiB; one more byte would double it for the life of the connection.
+        let buffer_max = (limits.header_bytes_max / 2 * 3).max(READ_BUFFER_MIN);
         protocol
             .http1()
             // The watchdog has this timeout: it starts at the first byte and does not affect idle
@@ -85,11 +88,11 @@ impl Server {
             // Replies are short: copying one behind its header section costs less than a vectored
             // write.
             .writev(false)
-            .max_buf_size(read_max);
+            .max_buf_size(buffer_max);
         protocol
             .http2()
             .timer(TokioTimer::new())
-            .max_header_list_size(u32::try_from(read_max).unwrap_or(u32::MAX))
+            .max_header_list_size(u32::try_from(list_max).unwrap_or(u32::MAX))
             .max_concurrent_streams(limits.http2_streams_max)
             .keep_alive_interval(Some(limits.idle_timeout.min(Duration::from_secs(20))))
             .keep_alive_timeout(Duration::from_secs(10));

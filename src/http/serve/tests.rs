@@ -262,13 +262,24 @@ async fn unread_reply_aborts_connection() {
     timeout(TIMEOUT, aborted).await.expect("the server aborts the connection");
 }
 
+/// With longer chunks the write buffer of a connection would grow beyond 32 KiB.
+#[tokio::test]
+async fn http1_chunks_are_short() {
+    let server = Running::start(long_limits(), LONG).await;
+    let mut stream = server.send(b"GET /endless HTTP/1.1\r\nhost: x\r\n\r\n").await;
+    let mut start = vec![0; 40 << 10];
+    timeout(TIMEOUT, stream.read_exact(&mut start)).await.unwrap().unwrap();
+    let longest = start.split(|byte| *byte == b'\n').map(<[u8]>::len).max().unwrap();
+    assert!(longest < 8 << 10, "{longest}");
+}
+
 #[tokio::test]
 async fn large_header_section_gets_problem() {
     let limits = Limits { header_bytes_max: 8192, header_count_max: 20, ..long_limits() };
     let server = Running::start(limits, LONG).await;
     let long = |bytes| format!("a: {}\r\n", "x".repeat(bytes));
     let many = |count| (0..count).map(|n| format!("h{n}: x\r\n")).collect::<String>();
-    // hyper refuses sections of more than twice the limit, and the server shorter ones.
+    // hyper refuses sections of more than 1.5 times the limit, and the server shorter ones.
     for headers in [long(9_000), long(100_000), many(30), many(200)] {
         let request = format!("GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n{headers}\r\n");
         let reply = read_all(server.send(request.as_bytes()).await).await;

@@ -197,6 +197,10 @@ pub(super) struct ActiveRequest {
 }
 
 impl ActiveRequest {
+    pub(super) fn is_http2(&self) -> bool {
+        self.stream.is_some()
+    }
+
     /// Notes that only a regular end of the connection completes the reply.
     pub(super) fn reply_ends_with_connection(&self) {
         self.activity.unfinished.store(true, Ordering::Relaxed);
