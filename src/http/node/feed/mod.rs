@@ -52,12 +52,22 @@ const PAUSE_PER_SUBSCRIBER: Duration = Duration::from_millis(1);
 /// A segment ends at this size. The next one follows without a pause.
 const SEGMENT_BYTES_MAX: usize = 256 << 10;
 
+/// The most changes in long pages of the history that subscribers have not read yet. A change has
+/// less than 100 bytes.
+const UNREAD_CHANGES_MAX: u32 = 100_000;
+
+/// Pages of at most this many changes are not counted, so that subscribers that read nothing cannot
+/// stop the others.
+const FREE_CHANGES: usize = 100;
+
 /// All live feeds of a node.
 pub(super) struct Feeds {
     node: Arc<Node>,
     comment_interval: Duration,
     /// One permit for each subscriber.
     permits: Arc<Semaphore>,
+    /// One permit for each of [`UNREAD_CHANGES_MAX`].
+    unread: Arc<Semaphore>,
     draining: watch::Receiver<bool>,
     channels: Mutex<BTreeMap<FeedOptions, Arc<Channel>>>,
 }
@@ -95,7 +105,8 @@ impl Feeds {
     ) -> Arc<Self> {
         let permits = Arc::new(Semaphore::new(subscribers_max.min(Semaphore::MAX_PERMITS)));
         let channels = Mutex::default();
-        Arc::new(Self { node, comment_interval, permits, draining, channels })
+        let unread = Arc::new(Semaphore::new(UNREAD_CHANGES_MAX as usize));
+        Arc::new(Self { node, comment_interval, permits, unread, draining, channels })
     }
 
     /// Returns the body of a live feed that begins after an index.
@@ -118,7 +129,7 @@ impl Feeds {
         let (channel, wake) = self.join(options);
         let comments = *wake.borrow();
         let subscriber = Subscriber {
-            node: Arc::clone(&self.node),
+            feeds: Arc::clone(self),
             options,
             channel,
             wake,
@@ -126,6 +137,7 @@ impl Feeds {
             position: after,
             stage: Stage::Opening,
             checksum: Checksum::default(),
+            share: None,
             _permit: permit,
         };
         let events = stream::unfold(subscriber, |mut subscriber| async {
@@ -275,7 +287,7 @@ enum Stage {
 
 /// One connected client.
 struct Subscriber {
-    node: Arc<Node>,
+    feeds: Arc<Feeds>,
     options: FeedOptions,
     channel: Arc<Channel>,
     wake: watch::Receiver<u64>,
@@ -286,6 +298,8 @@ struct Subscriber {
     stage: Stage,
     /// The checksum of all data sent, for a compressed stream.
     checksum: Checksum,
+    /// The part of [`Feeds::unread`] for the page that is being sent.
+    share: Option<OwnedSemaphorePermit>,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -293,6 +307,7 @@ impl Subscriber {
     /// The next bytes to send, or `None` at the end. Called only when the connection can send more,
     /// so nothing accumulates in memory.
     async fn next_bytes(&mut self) -> Option<Bytes> {
+        self.share = None;
         match self.stage {
             Stage::Ended => return None,
             Stage::Ending => return self.end(),
@@ -342,6 +357,7 @@ impl Subscriber {
                     if let Some(bytes) = self.read_history(last).await {
                         return Some(bytes);
                     }
+                    tokio::task::yield_now().await;
                 }
                 Next::Ended(End::Draining) => return self.end(),
                 Next::Ended(End::Failed(event)) => {
@@ -352,22 +368,44 @@ impl Subscriber {
         }
     }
 
-    /// Reads the next page from the history, up to an index. `None` if no change is of the
-    /// requested kinds.
+    /// Reads the next page from the history, up to an index. `None` if there is nothing to send
+    /// yet.
     async fn read_history(&mut self, last: LogIndex) -> Option<Bytes> {
-        match read_changes(&self.node, self.position, PAGE_LIMIT_MAX).await {
-            Ok(page) => {
-                let end = page.changes.partition_point(|change| change.index <= last);
-                self.position = page.next_after.min(last);
-                let mut bytes = Vec::new();
-                render_events(&page.changes[..end], self.options.kinds, &mut bytes)?;
-                Some(self.encode(&bytes))
-            }
+        let awaited = self.share.take();
+        let page = match read_changes(&self.feeds.node, self.position, PAGE_LIMIT_MAX).await {
+            Ok(page) => page,
             Err(error) => {
                 self.stage = Stage::Ending;
-                Some(self.encode(error_event(&error).as_bytes()))
+                return Some(self.encode(error_event(&error).as_bytes()));
+            }
+        };
+        let (mut changes, mut last) = (page.changes, page.next_after.min(last));
+        changes.retain(|change| change.index <= last && self.options.kinds.has(change.kind));
+        if let Some(beyond) = changes.get(FREE_CHANGES).map(|change| change.index) {
+            let count = u32::try_from(changes.len()).unwrap_or(u32::MAX).min(UNREAD_CHANGES_MAX);
+            let unread = || Arc::clone(&self.feeds.unread);
+            let awaited = awaited.filter(|share| share.num_permits() >= count as usize);
+            self.share = awaited.or_else(|| unread().try_acquire_many_owned(count).ok());
+            if self.share.is_none() {
+                changes.retain(|change| change.index < beyond);
+                last = beyond - 1;
+            }
+            // An event cannot be divided, so a long one waits. It is read again afterwards.
+            if changes.is_empty() {
+                drop(changes);
+                self.position = last;
+                let mut draining = self.feeds.draining.clone();
+                self.share = tokio::select! {
+                    share = unread().acquire_many_owned(count) => share.ok(),
+                    _ = draining.wait_for(|draining| *draining) => None,
+                };
+                return None;
             }
         }
+        self.position = last;
+        let mut bytes = Vec::new();
+        render_events(&changes, self.options.kinds, &mut bytes)?;
+        Some(self.encode(&bytes))
     }
 
     /// Encodes data for this stream only.

@@ -3,7 +3,7 @@
 use std::{io::Write, time::Duration};
 
 use axum::body::{Body, BodyDataStream};
-use futures_util::{StreamExt, future::join_all};
+use futures_util::{StreamExt, future::join_all, poll};
 use http::Request;
 use pygmy_storage::command::Command;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ use tokio::{
     net::{TcpListener, TcpSocket},
 };
 
-use super::store::{Store, TIMEOUT, TestRequest, buy, get, post, request, settings};
+use super::store::{Store, TIMEOUT, TestRequest, buy, get, post, put, request, settings};
 use crate::{
     api::{Change, header},
     http::{
@@ -388,4 +388,44 @@ async fn slow_subscriber_is_disconnected() {
     // The connection may be reset or closed.
     let _ = tokio::time::timeout(TIMEOUT, idle.read_to_end(&mut rest)).await.expect("the end");
     serving.abort();
+}
+
+/// Beyond the budget for unread history, pages are short, and only a long event waits.
+#[tokio::test]
+async fn unread_history_is_bounded() {
+    let mut many = settings();
+    many.max_feeds = 100;
+    let store = Store::start_with(many).await;
+    let item = json!({ "title": "t", "topic": "t", "price_cents": 1, "stock": 2000 });
+    let start = store.send(put("/v1/items/4", &item)).await.index();
+    let order = json!({ "lines": [{ "item": 4, "quantity": 1 }] });
+    // 60 events of 2 changes, and one of 1,001.
+    for (atomic, count) in [(false, 60), (true, 1000)] {
+        let batch = json!({ "atomic": atomic, "orders": vec![&order; count] });
+        assert_eq!(store.send(post("/v1/orders/batch", &batch)).await.status, 200);
+    }
+    let all = pages(&store, start, "").await;
+    let mut stalled = Vec::new();
+    for _ in 0..100_000 / all.len() {
+        let mut feed = Feed::open(&store, "", Some(start)).await;
+        feed.event().await;
+        stalled.push(feed);
+    }
+
+    let mut feeds = Vec::new();
+    for _ in 0..2 {
+        let mut feed = Feed::open(&store, "", Some(start)).await;
+        for expected in all[..120].chunks(2) {
+            assert_eq!(feed.event().await.1, expected);
+        }
+        assert!(feed.text.is_empty(), "the long event was rendered");
+        assert!(poll!(feed.chunks.next()).is_pending());
+        feeds.push(feed);
+    }
+    // The part of one subscriber is enough for the first long event only.
+    stalled.pop();
+    assert_eq!(feeds[0].event().await.1, all[120..]);
+    assert!(poll!(feeds[1].chunks.next()).is_pending());
+    store.drain.send_replace(true);
+    assert_eq!(feeds[1].block().await, None);
 }
