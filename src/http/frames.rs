@@ -5,9 +5,11 @@
 //! section 7.8) at [`PATH`]. The requests on it are answered by the same app as all others. Long
 //! bodies, and those of unknown length, are sent by HTTP.
 
+mod unwritten;
+
 use std::{
     net::SocketAddr,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicUsize},
     time::Duration,
 };
 
@@ -30,6 +32,7 @@ use pygmy_storage::codec;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeSeq};
 use tokio::{sync::watch, task::JoinSet};
 
+use self::unwritten::{CountedStream, Unwritten};
 use super::{
     access::IDENTITY,
     app::{Answer, App},
@@ -96,6 +99,8 @@ struct Shared {
     require_token: bool,
     stopping: watch::Sender<bool>,
     connections: Mutex<JoinSet<()>>,
+    /// The bytes of the unwritten answers on all connections.
+    unwritten: Arc<AtomicUsize>,
 }
 
 /// Wraps an app so that it also accepts requests as frames.
@@ -106,9 +111,9 @@ pub fn with_frames(app: App) -> (App, Frames) {
 /// [`with_frames`] for an app that may require tokens. Then the upgrade needs one, too, so that
 /// anonymous clients cannot use up the connections. Each request still carries its own token.
 pub(crate) fn with_guarded_frames(app: App, require_token: bool) -> (App, Frames) {
-    let connections = Mutex::default();
+    let (connections, unwritten) = Default::default();
     let stopping = watch::Sender::new(false);
-    let shared = Arc::new(Shared { app, require_token, stopping, connections });
+    let shared = Arc::new(Shared { app, require_token, stopping, connections, unwritten });
     (App::new(FrameUpgrade(Arc::clone(&shared))), Frames(shared))
 }
 
@@ -168,12 +173,14 @@ async fn open(frames: Arc<Shared>, mut request: Request) -> Response {
         return ApiError::new(Code::Overloaded, detail).into_response();
     }
     let (app, mut stopping) = (frames.app.clone(), frames.stopping.subscribe());
+    let unwritten = Unwritten::new(Arc::clone(&frames.unwritten));
     connections.spawn(async move {
         let stream = match upgrade.await {
-            Ok(stream) => TokioIo::new(stream),
+            Ok(stream) => CountedStream::new(TokioIo::new(stream), Arc::clone(&unwritten)),
             Err(error) => return tracing::debug!(%error, "cannot upgrade a connection"),
         };
-        let answer = |frame: Bytes| Some(answer(app.clone(), frame, peer).boxed());
+        let answer =
+            |frame: Bytes| Some(answer(app.clone(), frame, peer, Arc::clone(&unwritten)).boxed());
         let limits = Limits {
             calls_max: REQUESTS_MAX,
             call_bytes_max: REQUEST_BYTES_MAX,
@@ -199,6 +206,7 @@ async fn answer(
     app: App,
     frame: Bytes,
     peer: Option<ConnectInfo<SocketAddr>>,
+    unwritten: Arc<Unwritten>,
 ) -> Result<Vec<u8>, Vec<u8>> {
     let mut request =
         decode_request(&frame).ok_or_else(|| b"the frame is not a request".to_vec())?;
@@ -212,7 +220,7 @@ async fn answer(
     }
     let body = Limited::new(body, REPLY_BYTES_MAX / 2).collect().await;
     let body = body.map_err(|error| error.to_string().into_bytes())?.to_bytes();
-    Ok(encode_reply(head.status, &head.headers, &body))
+    unwritten.admit(encode_reply(head.status, &head.headers, &body), is_read)
 }
 
 #[derive(Serialize)]
@@ -343,7 +351,60 @@ fn decode_headers(frame: &Bytes, lines: &[(&str, Octets<'_>)]) -> Option<HeaderM
 
 #[cfg(test)]
 mod tests {
+    use axum::{Router, routing::get};
+    use pygmy_raft::network::link::Link;
+    use tokio::{
+        io::{AsyncReadExt, AsyncWriteExt},
+        net::{TcpListener, TcpStream},
+        time::timeout,
+    };
+
     use super::*;
+    use crate::http::serve;
+
+    async fn upgraded(address: SocketAddr) -> TcpStream {
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        let request = format!(
+            "GET {PATH} HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: {PROTOCOL}\r\n\r\n"
+        );
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let mut head = Vec::new();
+        while !head.ends_with(b"\r\n\r\n") {
+            head.push(stream.read_u8().await.unwrap());
+        }
+        stream
+    }
+
+    #[tokio::test]
+    async fn unread_answers_count_for_all_connections() {
+        let router = Router::new().route("/long", get(async || vec![0u8; 1 << 20]));
+        let (app, _frames) = with_frames(router.into());
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let (limits, never) = (serve::Limits::default(), std::future::pending());
+        tokio::spawn(serve::serve(listener, app, limits, never, Duration::ZERO));
+        let last = (&header::TIMEOUT_MS, &HeaderValue::from(1000));
+        let read = |path| encode_request(&http::Method::GET, path, &HeaderMap::new(), last, b"");
+
+        let mut stalled = upgraded(address).await;
+        for number in 0..64 {
+            let frame = read("/long");
+            stalled.write_u32_le(frame.len().try_into().unwrap()).await.unwrap();
+            stalled.write_u64_le(number).await.unwrap();
+            stalled.write_all(&frame).await.unwrap();
+        }
+        let link = Link::new(upgraded(address).await, REPLY_BYTES_MAX, Writes::Coalesced);
+        let is_answered = async |path| {
+            matches!(link.send(read(path)).unwrap().await.unwrap(), link::Answer::Reply(_))
+        };
+        let checks = async {
+            while is_answered("/long").await {}
+            assert!(is_answered("/short").await);
+            drop(stalled);
+            while !is_answered("/long").await {}
+        };
+        timeout(Duration::from_secs(15), checks).await.expect("the budget fills and empties");
+    }
 
     #[test]
     fn request_is_decoded_with_replaced_header() {
