@@ -38,6 +38,7 @@ use super::{
     app::{Answer, App},
     is_write,
     problem::{ApiError, Code},
+    reply_budget,
 };
 use crate::api::header;
 
@@ -214,13 +215,25 @@ async fn answer(
     if let Some(peer) = peer {
         request.extensions_mut().insert(peer);
     }
-    let (head, body) = app.answer(request).await.into_parts();
+    let reply = encode_response(app.answer(request).await, is_read).await?;
+    let reply = match unwritten.has_room(reply.len(), is_read) {
+        true => reply,
+        false if is_read => return Err(b"too many answers are unread".to_vec()),
+        // After a refusal, a facade would take a failed repetition for a write without effect.
+        false => encode_response(reply_budget::refusal(true).into_response(), false).await?,
+    };
+    unwritten.add(reply.len());
+    Ok(reply)
+}
+
+async fn encode_response(response: Response, is_read: bool) -> Result<Vec<u8>, Vec<u8>> {
+    let (head, body) = response.into_parts();
     if is_read && body.size_hint().exact().is_none_or(|length| length > REPLY_BODY_MAX) {
         return Err(b"the reply is too long".to_vec());
     }
     let body = Limited::new(body, REPLY_BYTES_MAX / 2).collect().await;
     let body = body.map_err(|error| error.to_string().into_bytes())?.to_bytes();
-    unwritten.admit(encode_reply(head.status, &head.headers, &body), is_read)
+    Ok(encode_reply(head.status, &head.headers, &body))
 }
 
 #[derive(Serialize)]
@@ -351,7 +364,10 @@ fn decode_headers(frame: &Bytes, lines: &[(&str, Octets<'_>)]) -> Option<HeaderM
 
 #[cfg(test)]
 mod tests {
-    use axum::{Router, routing::get};
+    use axum::{
+        Router,
+        routing::{get, post},
+    };
     use pygmy_raft::network::link::Link;
     use tokio::{
         io::{AsyncReadExt, AsyncWriteExt},
@@ -404,6 +420,22 @@ mod tests {
             while !is_answered("/long").await {}
         };
         timeout(Duration::from_secs(15), checks).await.expect("the budget fills and empties");
+    }
+
+    #[tokio::test]
+    async fn write_beyond_budget_has_unknown_outcome() {
+        let router = Router::new().route("/long", post(async || vec![0u8; 1 << 20]));
+        let unwritten = Unwritten::new(Arc::default());
+        unwritten.add(1 << 30);
+        let last = (&header::TIMEOUT_MS, &HeaderValue::from(1000));
+        let write = encode_request(&http::Method::POST, "/long", &HeaderMap::new(), last, b"");
+        let reply = answer(router.into(), write.into(), None, unwritten).await.unwrap();
+        let (status, _, body) = decode_reply(&reply.into()).unwrap();
+        assert_eq!(status, StatusCode::GATEWAY_TIMEOUT);
+        assert_eq!(
+            serde_json::from_slice::<serde_json::Value>(&body).unwrap()["outcome"],
+            "unknown"
+        );
     }
 
     #[test]

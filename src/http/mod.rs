@@ -17,6 +17,7 @@ mod offload;
 pub mod origin;
 pub mod problem;
 pub mod rate_limit;
+mod reply_budget;
 pub mod request_id;
 pub mod serve;
 pub(crate) mod ui;

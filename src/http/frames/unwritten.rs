@@ -19,7 +19,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// From this many unwritten bytes on all connections, answers to reads are refused.
 const READ_BUDGET_BYTES: usize = 16 << 20;
-/// The same for writes. It is higher, because the repetition of a write is marked as a replay.
+/// The same for writes. It is higher, so that unread pages cost no write its reply.
 const WRITE_BUDGET_BYTES: usize = 48 << 20;
 /// This much on a connection is never refused, so that a stalled facade leaves others their orders.
 const FREE_BYTES: usize = 128 << 10;
@@ -35,18 +35,15 @@ impl Unwritten {
         Arc::new(Self { own: AtomicUsize::new(0), total })
     }
 
-    /// Counts an answer until it is written.
-    ///
-    /// Errors: the refusal that replaces it. A facade then repeats the request by HTTP.
-    pub(super) fn admit(&self, answer: Vec<u8>, is_read: bool) -> Result<Vec<u8>, Vec<u8>> {
-        let bytes = answer.len();
+    pub(super) fn has_room(&self, bytes: usize, is_read: bool) -> bool {
         let budget = if is_read { READ_BUDGET_BYTES } else { WRITE_BUDGET_BYTES };
-        if self.total.load(Relaxed) >= budget && self.own.load(Relaxed) + bytes > FREE_BYTES {
-            return Err(b"too many answers are unread".to_vec());
-        }
+        self.total.load(Relaxed) < budget || self.own.load(Relaxed) + bytes <= FREE_BYTES
+    }
+
+    /// Counts an answer until it is written.
+    pub(super) fn add(&self, bytes: usize) {
         self.total.fetch_add(bytes, Relaxed);
         self.own.fetch_add(bytes, Release);
-        Ok(answer)
     }
 
     /// Refusals and the headers of frames are written too, but were not counted.
@@ -121,10 +118,12 @@ mod tests {
     async fn connections_share_budget_until_written_or_closed() {
         let total = Arc::default();
         let [stalled, other] = [(); 2].map(|()| Unwritten::new(Arc::clone(&total)));
-        let fits = |bytes| other.admit(vec![0; bytes], true).is_ok();
-        assert!(stalled.admit(vec![0; READ_BUDGET_BYTES], true).is_ok());
-        assert!(!fits(FREE_BYTES + 1) && fits(FREE_BYTES) && !fits(1));
-        assert!(other.admit(vec![0], false).is_ok(), "writes have a higher budget");
+        let fits = |bytes| other.has_room(bytes, true);
+        stalled.add(READ_BUDGET_BYTES);
+        assert!(!fits(FREE_BYTES + 1) && fits(FREE_BYTES));
+        other.add(FREE_BYTES);
+        assert!(!fits(1));
+        assert!(other.has_room(1, false), "writes have a higher budget");
 
         let mut stream = CountedStream::new(sink(), Arc::clone(&other));
         stream.write_all(&vec![0; 2 * FREE_BYTES]).await.unwrap();

@@ -33,7 +33,6 @@ mod openapi;
 mod orders;
 mod policy;
 mod render;
-mod reply_budget;
 mod request_headers;
 mod reservations;
 mod routing;

@@ -27,7 +27,6 @@ use super::{
     feed::Feeds,
     metrics_history::sample_orders,
     render::json_reply,
-    reply_budget::ReplyBudget,
     request_headers::{idempotency_key, timeout},
 };
 use crate::{
@@ -35,6 +34,7 @@ use crate::{
     http::{
         metrics::{History, RequestMetrics},
         problem::{ApiError, Code},
+        reply_budget::ReplyBudget,
     },
     traces::CommitSpan,
 };

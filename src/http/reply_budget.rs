@@ -51,7 +51,8 @@ impl ReplyBudget {
     }
 }
 
-fn refusal(is_write: bool) -> ApiError {
+/// The error that replaces a reply.
+pub(super) fn refusal(is_write: bool) -> ApiError {
     if !is_write {
         let detail = "This node is at its limit of memory for replies. Retry later, request a \
                       shorter page, or send the request to another node.";
