@@ -235,7 +235,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let Ok(_change) = self.membership_change.try_lock() else { return };
         let Some(old) = self.member(id).filter(|_| self.is_leader()) else { return };
         let member = Member { api: new.api.clone(), peer: new.peer.clone(), ..old.clone() };
-        if member == old {
+        if member == old || self.expect_single_configuration().is_err() {
             return;
         }
         let change = ChangeMembers::SetNodes(BTreeMap::from([(id, member)]));

@@ -53,6 +53,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let (Ok(status), Some(cluster)) = (self.leader_status(), self.credentials.cluster()) else {
             return Err(MembershipError::NotLeader(NotLeader { leader: self.leader() }));
         };
+        self.expect_single_configuration()?;
         let namesakes: Vec<&MemberStatus> =
             status.members.iter().filter(|m| m.member.name == member.name).collect();
         self.expect_down(&status, &namesakes).await?;
@@ -72,6 +73,15 @@ impl<E: Environment, T: Transport> Node<E, T> {
         tracing::info!(name = member.name, id, "adding a new member");
         self.raft.add_learner(id, member, false).await.map_err(failed)?;
         Ok((cluster, id))
+    }
+
+    /// Checks that no interrupted change of the voters is pending. Any further change would end it,
+    /// and keep the voters that it replaces or removes.
+    pub(super) fn expect_single_configuration(&self) -> Result<(), MembershipError> {
+        match self.voters().len() {
+            ..=1 => Ok(()),
+            _ => Err(MembershipError::Failed("another change of the voters is pending".to_owned())),
+        }
     }
 
     /// On the leader: reserves a node id. No later member gets this id or a lower one.
@@ -113,6 +123,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let Ok(status) = self.leader_status() else {
             return Err(MembershipError::NotLeader(NotLeader { leader: self.leader() }));
         };
+        self.expect_single_configuration()?;
         let Some(learner) = status.members.iter().find(|m| m.id == id) else {
             return Err(MembershipError::Failed(format!("node {id} is no member")));
         };

@@ -80,8 +80,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     async fn execute(&self, change: &MemberChange) -> Result<(), ChangeError> {
         let _change = self.membership_change.lock().await;
         let status = self.acknowledged_status().await.map_err(|_| RETRY)?;
-        let membership = self.raft.server_metrics().borrow_watched().membership_config.clone();
-        if !status.membership_committed || membership.membership().get_joint_config().len() > 1 {
+        if !status.membership_committed || self.expect_single_configuration().is_err() {
             return Err(RETRY);
         }
         let members = self.observe(&status, change).await.ok_or(RETRY)?;

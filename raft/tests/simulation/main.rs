@@ -69,7 +69,7 @@ fn run(seed: u64, fault: Fault) -> Run {
         let cluster = SimCluster::new(seed, Profile::new(seed, fault), fault);
         let scenario = cluster.scope.spawn(run_scenario(cluster.clone()));
         if Runtime::timeout(RUN_MAX, scenario).await.is_err() {
-            cluster.trace.violation("the run does not end");
+            cluster.trace.violation(format!("the run does not end; {}", cluster.describe()));
         }
         cluster.end();
         cluster.trace.to_run()

@@ -6,6 +6,7 @@ use openraft::{Vote, raft::TransferLeaderRequest};
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
     credentials::{CallHeader, SecretProof},
+    member::Member,
     member_change::{Action, ChangeError, Control, MemberChange},
     network::wire::PeerRequest,
 };
@@ -280,16 +281,38 @@ fn removed_candidate_stops() {
 
 /// Tells only one member that slot 0 transfers leadership to it.
 async fn send_transfer(cluster: &SimCluster, slot: usize) {
-    let leader = cluster.node(0).unwrap();
-    let (from, target) = (leader.id(), cluster.node(slot).unwrap().id());
-    let vote = Vote::new_committed(leader.status().term, from);
-    let request =
-        PeerRequest::<Sim>::TransferLeader(TransferLeaderRequest::new(vote, target, None));
-    let proof = SecretProof::new(CLUSTER_NAME, SECRET);
-    let header =
-        CallHeader { cluster: leader.cluster(), from, target, proof, level: Level::LATEST };
-    let body = codec::seal(&request).into();
+    let (leader, target) = (cluster.node(0).unwrap(), cluster.node(slot).unwrap().id());
+    let vote = Vote::new_committed(leader.status().term, leader.id());
+    let request = TransferLeaderRequest::new(vote, target, None);
+    send(cluster, slot, &PeerRequest::TransferLeader(request)).await;
+}
+
+/// Lets a node serve a request in the name of slot 0.
+async fn send(cluster: &SimCluster, slot: usize, request: &PeerRequest<Sim>) {
+    let (node, proof) = (cluster.node(slot).unwrap(), SecretProof::new(CLUSTER_NAME, SECRET));
+    let (target, level) = (node.id(), Level::LATEST);
+    let header = CallHeader { cluster: node.cluster(), from: 1, target, proof, level };
+    let body = codec::seal(request).into();
     cluster.ask(slot, |node| node.handle_peer(header, body)).await.unwrap().unwrap();
+}
+
+/// The leader ends between the two entries of a replacement. Another node joins at once.
+#[test]
+fn join_does_not_complete_interrupted_replacement() {
+    check(Profile::quiet(5), |cluster| async move {
+        operator::join_again(&cluster, 4);
+        within(10, "it has joined", || async { cluster.node(4).is_some() }).await;
+        Runtime::sleep(Duration::from_millis(100)).await;
+        cluster.network.cut_at_membership(host(0), (2..4).map(host).collect());
+        within(5, "the change begins", || warns(&cluster, 1, "voters are changing")).await;
+        cluster.kill(0, End::Kill);
+        [(2, 3), (2, 4), (3, 4)].into_iter().for_each(|(one, other)| cut(&cluster, one, other));
+        within(5, "another member leads", || async { cluster.leader() == Some(1) }).await;
+        let other = Member { name: "other".to_owned(), ..Member::default() };
+        send(&cluster, 1, &PeerRequest::Join(other)).await;
+        let has_old_id = || cluster.node(1).unwrap().members().iter().any(|(id, ..)| *id == 5);
+        within(5, "the old member is removed", || async { !has_old_id() }).await;
+    });
 }
 
 /// The removal of the demoted member reaches one follower, and then the leader ends.
