@@ -110,6 +110,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         drop(excluded);
         *self.answers() = answers;
         self.record_versions(&versions);
+        self.compare_disks();
         versions
     }
 
@@ -202,7 +203,6 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if !self.start_check.has_ended() && (has_answer || is_awaited || is_alone) {
             self.end_start_check();
         }
-        self.compare_disks();
         self.check_clocks();
     }
 }
