@@ -261,7 +261,7 @@ fn transfer_skips_successor_that_was_demoted_meanwhile() {
     });
 }
 
-/// Its vote for itself is higher than that of the leader, and nobody calls it any more.
+/// Its vote for itself is higher than that of the leader, and no member calls it any more.
 #[test]
 fn removed_candidate_stops() {
     check(Profile::quiet(5), |cluster| async move {

@@ -132,7 +132,7 @@ fn member_catches_up_from_one_snapshot_under_load() {
 
 /// Its appends time out sooner than an election, and each one that it repeats arrives.
 #[test]
-fn leader_that_hears_nobody_is_replaced() {
+fn leader_without_replies_is_replaced() {
     let mut profile = Profile::quiet(3);
     (profile.timing.election_min, profile.timing.election_max) = (SECOND, 2 * SECOND);
     check(profile, |cluster| async move {
