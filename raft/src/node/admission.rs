@@ -94,9 +94,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
         self.start_check.ended.notify_waiters();
     }
 
-    /// Tells the Raft core whether it may start elections.
+    /// Whether this node may start an election: after a timeout, in a fast fail-over, or for a
+    /// transfer.
+    pub(super) fn may_campaign(&self) -> bool {
+        self.start_check.has_ended() && self.excluded.get().is_none() && self.is_sole_process()
+    }
+
+    /// Tells the Raft core whether it may start elections after a timeout.
     pub(super) fn update_campaigning(&self) {
-        let is_admitted = self.start_check.has_ended() && self.excluded.get().is_none();
-        self.raft.runtime_config().elect(is_admitted && self.is_sole_process());
+        self.raft.runtime_config().elect(self.may_campaign());
     }
 }

@@ -90,6 +90,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         for _ in 0..RETRIES_MAX {
             // The pre-vote fails if the other members still hear from the leader.
             if metrics.borrow_and_update().vote != old_vote
+                || !self.may_campaign()
                 || self.raft.trigger().elect(true).await.is_err()
             {
                 return;

@@ -207,6 +207,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
             PeerRequest::PreVote(rpc) => {
                 PeerResponse::Vote(self.raft.pre_vote(rpc).await.map_err(stopped)?)
             }
+            PeerRequest::TransferLeader(rpc)
+                if *rpc.to_node_id() == self.id() && !self.may_campaign() =>
+            {
+                return Err(Refusal::Stopped("its new address is not confirmed yet".to_owned()));
+            }
             PeerRequest::TransferLeader(rpc) => {
                 self.record_leader_exit(
                     rpc.from_leader().leader_id.node_id,

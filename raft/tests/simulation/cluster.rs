@@ -176,10 +176,16 @@ impl SimCluster {
         }
     }
 
-    /// Crashes a node, if it is running and not protected.
+    /// Crashes a node, if it is running and not protected. If its host survives, the others notice
+    /// the exit, and a leader is replaced by a fast fail-over.
     pub(crate) fn crash(&self, slot: usize, end: End) {
-        if !self.slot(slot).is_protected {
-            self.kill(slot, end);
+        if self.slot(slot).is_protected {
+            return;
+        }
+        let id = self.node(slot).map(|node| node.id());
+        self.kill(slot, end);
+        if let (Some(id), End::Kill) = (id, end) {
+            self.network.close_connections(&host(slot), id);
         }
     }
 

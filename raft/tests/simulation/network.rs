@@ -107,6 +107,16 @@ impl Network {
         lock(&self.listeners).remove(address);
     }
 
+    /// Tells the nodes that a host reaches that the connections of its exited process have closed.
+    pub(crate) fn close_connections(&self, from: &str, id: NodeId) {
+        let listeners = lock(&self.listeners).clone();
+        for (address, Listener { node, scope, .. }) in listeners {
+            if !lock(&self.faults).cut.contains(&(from.to_owned(), host_of(&address))) {
+                drop(scope.spawn(node.peer_disconnected(id)));
+            }
+        }
+    }
+
     fn listener(&self, address: &str) -> Option<Listener> {
         lock(&self.listeners).get(address).cloned()
     }
@@ -307,6 +317,10 @@ impl SimTransport {
 impl Transport for SimTransport {
     async fn resolve(&self, address: &str) {
         Runtime::sleep(self.lookup_time(address)).await;
+    }
+
+    async fn is_refused(&self, address: &str) -> bool {
+        self.network.listener(address).is_none()
     }
 
     async fn call(

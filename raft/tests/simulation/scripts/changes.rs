@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use openraft::{Vote, raft::TransferLeaderRequest};
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
     credentials::{CallHeader, SecretProof},
-    member::Member,
+    member::{Member, NodeId},
     member_change::{Action, ChangeError, Control, MemberChange},
     network::wire::PeerRequest,
 };
@@ -16,6 +17,7 @@ use super::{SECOND, buy_many, change, check, cut, warns, within};
 use crate::{
     cluster::{CLUSTER_NAME, End, SECRET, SimCluster},
     disk::{FULL_FREE_BYTES, LOW_FREE_BYTES},
+    network::SimNode,
     operator,
     profile::Profile,
     runtime::{Runtime, Sim},
@@ -281,19 +283,29 @@ fn removed_candidate_stops() {
 
 /// Tells only one member that slot 0 transfers leadership to it.
 async fn send_transfer(cluster: &SimCluster, slot: usize) {
-    let (leader, target) = (cluster.node(0).unwrap(), cluster.node(slot).unwrap().id());
+    send(cluster, slot, &transfer_request(cluster, cluster.node(slot).unwrap().id())).await;
+}
+
+/// The request with which slot 0 transfers leadership.
+pub(super) fn transfer_request(cluster: &SimCluster, target: NodeId) -> PeerRequest<Sim> {
+    let leader = cluster.node(0).unwrap();
     let vote = Vote::new_committed(leader.status().term, leader.id());
-    let request = TransferLeaderRequest::new(vote, target, None);
-    send(cluster, slot, &PeerRequest::TransferLeader(request)).await;
+    PeerRequest::TransferLeader(TransferLeaderRequest::new(vote, target, None))
 }
 
 /// Lets a node serve a request in the name of slot 0.
 async fn send(cluster: &SimCluster, slot: usize, request: &PeerRequest<Sim>) {
-    let (node, proof) = (cluster.node(slot).unwrap(), SecretProof::new(CLUSTER_NAME, SECRET));
-    let (target, level) = (node.id(), Level::LATEST);
-    let header = CallHeader { cluster: node.cluster(), from: 1, target, proof, level };
-    let body = codec::seal(request).into();
+    let (header, body) = from_first_slot(&cluster.node(slot).unwrap(), request);
     cluster.ask(slot, |node| node.handle_peer(header, body)).await.unwrap().unwrap();
+}
+
+/// A call of a node in the name of slot 0.
+pub(super) fn from_first_slot(node: &SimNode, request: &PeerRequest<Sim>) -> (CallHeader, Bytes) {
+    let (target, level, proof) = (node.id(), Level::LATEST, SecretProof::new(CLUSTER_NAME, SECRET));
+    (
+        CallHeader { cluster: node.cluster(), from: 1, target, proof, level },
+        codec::seal(request).into(),
+    )
 }
 
 /// The leader ends between the two entries of a replacement. Another node joins at once.
