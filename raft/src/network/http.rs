@@ -330,8 +330,7 @@ impl Transport for HttpTransport {
     }
 
     async fn resolve(&self, address: &str) {
-        // A call reports the failure.
-        drop(self.resolver.resolve_address(address).await);
+        self.resolver.await_first_lookup(address).await;
     }
 
     async fn is_refused(&self, address: &str) -> bool {

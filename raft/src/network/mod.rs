@@ -165,7 +165,7 @@ pub trait Transport: Clone + Send + Sync + 'static {
         std::future::ready(Ok(()))
     }
 
-    /// Waits until the host name of an address is resolved, or its lookup has failed.
+    /// Waits until the first lookup of the host name of an address has ended.
     fn resolve(&self, _address: &str) -> impl Future<Output = ()> + Send {
         std::future::ready(())
     }

@@ -97,6 +97,15 @@ impl Resolver {
         Ok(addresses)
     }
 
+    /// Waits until a lookup of the name in `host:port` has ended, now or earlier. A call to the
+    /// address reports a failure.
+    pub(super) async fn await_first_lookup(&self, address: &str) {
+        let name = split(address).filter(|_| address.parse::<SocketAddr>().is_err());
+        let Some(Ok(mut state)) = name.map(|(host, _)| self.refresh(host)) else { return };
+        let ended = state.wait_for(|state| !state.addresses.is_empty() || state.error.is_some());
+        drop(tokio::time::timeout(LOOKUP_TIMEOUT, ended).await);
+    }
+
     /// Describes the lookup that connections to `host:port` are waiting for, if there is one.
     pub(super) fn pending(&self, address: &str) -> Option<String> {
         let (host, _) = split(address)?;
@@ -245,6 +254,17 @@ pub(super) mod tests {
                 tokio::time::advance(REFRESH_INTERVAL).await;
             }
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_first_lookup_is_awaited() {
+        let (resolver, answer) = scripted();
+        let has_ended = |address| resolver.await_first_lookup(address).now_or_never().is_some();
+        assert!(has_ended("[::1]:1") && !has_ended("node1:1"));
+        answer.send(Err(io::Error::other("no"))).unwrap();
+        settle(&resolver, "node1").await;
+        assert!(has_ended("node1:1"));
+        assert!(resolver.pending("node1:1").is_some(), "the next lookup is in flight");
     }
 
     #[tokio::test(start_paused = true)]
