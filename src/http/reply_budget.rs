@@ -13,6 +13,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures_util::FutureExt;
+use http::Version;
 use http_body_util::BodyExt;
 
 use crate::{
@@ -24,6 +25,8 @@ use crate::{
 const BUDGET_BYTES: usize = 64 << 20;
 /// Shorter replies are not counted. They fit into the buffer of a connection.
 const FREE_BYTES: u64 = 32 << 10;
+/// The same on HTTP/2, where a connection has hundreds of streams. A short order fits.
+const HTTP2_FREE_BYTES: u64 = 1 << 10;
 
 /// The bytes of the long replies of a node that are not sent yet.
 #[derive(Default)]
@@ -31,8 +34,9 @@ pub(super) struct ReplyBudget(Arc<AtomicUsize>);
 
 impl ReplyBudget {
     /// Counts a long reply until its last byte is dropped. Streams have limits of their own.
-    pub(super) fn admit(&self, response: Response, is_write: bool) -> Response {
-        if response.body().size_hint().exact().is_none_or(|bytes| bytes <= FREE_BYTES) {
+    pub(super) fn admit(&self, response: Response, is_write: bool, version: Version) -> Response {
+        let free = if version == Version::HTTP_2 { HTTP2_FREE_BYTES } else { FREE_BYTES };
+        if response.body().size_hint().exact().is_none_or(|bytes| bytes <= free) {
             return response;
         }
         let budget = if is_write { BUDGET_BYTES } else { BUDGET_BYTES / 2 };
@@ -92,7 +96,9 @@ mod tests {
     async fn reads_get_half_and_bytes_count_until_dropped() {
         let budget = ReplyBudget::default();
         let long = Bytes::from(vec![0; BUDGET_BYTES / 2]);
-        let admit = |bytes: &Bytes, is_write| budget.admit(bytes.clone().into_response(), is_write);
+        let admit = |bytes: &Bytes, is_write| {
+            budget.admit(bytes.clone().into_response(), is_write, Version::HTTP_11)
+        };
         let read = admit(&long, false).into_body();
         let last_byte = read.collect().await.unwrap().to_bytes().slice(long.len() - 1..);
         assert_eq!(admit(&long, false).status(), StatusCode::SERVICE_UNAVAILABLE);
@@ -101,6 +107,11 @@ mod tests {
         assert_eq!(written.status(), StatusCode::OK);
         assert_eq!(admit(&long, true).status(), StatusCode::GATEWAY_TIMEOUT);
         assert_eq!(admit(&long.slice(..32 << 10), false).status(), StatusCode::OK);
+
+        let stream =
+            |length| budget.admit(long.slice(..length).into_response(), false, Version::HTTP_2);
+        assert_eq!(stream(32 << 10).status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(stream(1 << 10).status(), StatusCode::OK);
 
         drop(written);
         assert_eq!(admit(&long, false).status(), StatusCode::SERVICE_UNAVAILABLE);

@@ -276,7 +276,8 @@ async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
     };
     let _share = body::BodyShare::attach(&mut request);
     let is_write = is_write(request.method(), request.uri().path());
-    api.replies.admit(authorize(api, router, request).await, is_write)
+    let version = request.version();
+    api.replies.admit(authorize(api, router, request).await, is_write, version)
 }
 
 /// Routes a request, after the check of its token if it needs one or is audited.

@@ -90,13 +90,27 @@ pub(super) struct ActiveBody {
     inner: AxumBody,
     /// The rest of a frame that was longer than a chunk.
     rest: Bytes,
-    request: ActiveRequest,
+    /// `None` after the last chunk on HTTP/2.
+    request: Option<ActiveRequest>,
+}
+
+/// The last chunk of a reply on HTTP/2. hyper drops the body when it has this chunk, which may then
+/// wait for the client's window.
+struct LastChunk {
+    bytes: Bytes,
+    _request: Option<ActiveRequest>,
+}
+
+impl AsRef<[u8]> for LastChunk {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
 }
 
 impl ActiveBody {
     pub(super) fn new(inner: AxumBody, request: ActiveRequest) -> Self {
         request.chunk_ready();
-        Self { inner, rest: Bytes::new(), request }
+        Self { inner, rest: Bytes::new(), request: Some(request) }
     }
 }
 
@@ -109,7 +123,8 @@ impl Body for ActiveBody {
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
         let this = &mut *self;
-        this.request.chunk_taken();
+        let Some(request) = &this.request else { return Poll::Ready(None) };
+        request.chunk_taken();
         if this.rest.is_empty() {
             match ready!(Pin::new(&mut this.inner).poll_frame(cx)) {
                 Some(Ok(frame)) => match frame.into_data() {
@@ -119,9 +134,12 @@ impl Body for ActiveBody {
                 ended => return Poll::Ready(ended),
             }
         }
-        this.request.chunk_ready();
-        let length = if this.request.is_http2() { HTTP2_CHUNK_BYTES } else { HTTP1_CHUNK_BYTES };
-        let chunk = this.rest.split_to(this.rest.len().min(length));
+        request.chunk_ready();
+        let length = if request.is_http2() { HTTP2_CHUNK_BYTES } else { HTTP1_CHUNK_BYTES };
+        let mut chunk = this.rest.split_to(this.rest.len().min(length));
+        if request.is_http2() && this.is_end_stream() {
+            chunk = Bytes::from_owner(LastChunk { bytes: chunk, _request: this.request.take() });
+        }
         Poll::Ready(Some(Ok(Frame::data(chunk))))
     }
 

@@ -250,6 +250,20 @@ async fn unread_http2_stream_closes_connection() {
 }
 
 #[tokio::test]
+async fn unread_last_http2_chunk_closes_connection() {
+    let server = Running::start(Limits { write_timeout: SHORT, ..long_limits() }, LONG).await;
+    let mut client = http2::Builder::new(TokioExecutor::new());
+    // The reply is one chunk of 5 bytes.
+    client.initial_stream_window_size(4);
+    let (mut sender, connection) =
+        client.handshake(TokioIo::new(server.connect().await)).await.unwrap();
+    let connection = tokio::spawn(connection);
+    let request = Request::get(format!("http://{}/", server.address)).body(Body::empty());
+    let _unread = sender.send_request(request.unwrap()).await.unwrap();
+    timeout(TIMEOUT, connection).await.expect("the connection ends").unwrap().ok();
+}
+
+#[tokio::test]
 async fn unread_reply_aborts_connection() {
     let server = Running::start(Limits { write_timeout: SHORT, ..long_limits() }, LONG).await;
     let mut stream = server.send(b"GET /flood HTTP/1.1\r\nhost: x\r\n\r\n").await;
