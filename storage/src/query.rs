@@ -310,6 +310,42 @@ impl View {
         }
     }
 
+    /// At most `limit` changes after an index, without the first `skip` of them. Unlike a page of
+    /// [`View::changes`], this may end within the changes of the index after `next_after`.
+    pub fn change_slice(&self, after: LogIndex, skip: u64, limit: usize) -> Result<Changes> {
+        let log = &self.state.changes;
+        if after < log.complete_after() {
+            return Ok(Changes::Gone { oldest: log.complete_after() });
+        }
+        // The view is old, and its changes were pruned.
+        let gone = |chunk| {
+            Ok(Changes::Gone { oldest: log.last_index_of(chunk).unwrap_or_else(|| self.index()) })
+        };
+        let is_earlier = |change: &Change| change.index <= after;
+        let first = if self.state.changes_are_in_memory(after) {
+            log.rows.partition_point(is_earlier)
+        } else {
+            let chunk = log.chunk_after(after);
+            let Some(packed) = self.history.change_chunk(chunk)? else { return gone(chunk) };
+            packed.first + packed.rows.partition_point(is_earlier) as u64
+        };
+        // One more change tells up to which index the slice is complete.
+        let (first, count) = (first.saturating_add(skip), limit.saturating_add(1));
+        let mut changes: Vec<Change> = Vec::new();
+        for chunk in first / CHUNK_ROWS..log.rows.base() / CHUNK_ROWS {
+            if changes.len() == count {
+                break;
+            }
+            let Some(packed) = self.history.change_chunk(chunk)? else { return gone(chunk) };
+            let rows = (packed.first..).zip(&packed.rows).filter(|(row, _)| *row >= first);
+            changes.extend(rows.map(|(_, change)| *change).take(count - changes.len()));
+        }
+        changes.extend(log.rows.from(first).take(count - changes.len()));
+        let next_after = changes.get(limit).map_or(self.index().max(after), |next| next.index - 1);
+        changes.truncate(limit);
+        Ok(Changes::Page(ChangePage { changes, next_after }))
+    }
+
     /// Prevents changes of this view's history until the pin is dropped.
     ///
     /// Errors: [`Error::Gone`] if some of it was deleted. The newest view always has all retained

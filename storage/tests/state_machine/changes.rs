@@ -2,12 +2,12 @@
 
 use pygmy_storage::{
     Error,
-    changes::{Change, ChangeAction, ChangeKind, Changes},
+    changes::{Change, ChangeAction, ChangeKind, ChangePage, Changes},
     command::{Command, DeleteItem, Policy, Precondition},
     store,
 };
 
-use super::{Machine, cancel, order, put, reserve};
+use super::{Machine, batch, cancel, order, put, reserve};
 
 /// All changes after an index, read page by page.
 fn follow(m: &Machine, mut after: u64, limit: usize) -> Vec<Change> {
@@ -102,6 +102,27 @@ fn packed_changes_survive_restart_and_snapshot() {
     m.install(&file);
     assert_eq!(follow(&m, 0, 1000), all, "a snapshot contains them");
     m.assert_consistent();
+}
+
+#[test]
+fn slices_divide_the_changes_of_an_index() {
+    let mut m = Machine::memory();
+    m.run(put(1, 1, 100_000));
+    for size in [3, 1000, 1, 1000, 1000, 900, 1000, 1000, 1000, 20] {
+        m.run(Command::PlaceOrders(batch(&vec![(None, 1, 1); size])));
+    }
+    m.checkpoint();
+    let (view, all) = (m.view(), follow(&m, 0, 1000));
+    assert!(!view.state.changes_are_in_memory(3));
+    for after in 0..=view.index() {
+        let later: Vec<_> = all.iter().filter(|change| change.index > after).copied().collect();
+        for (skip, limit) in [(0, 1), (0, 4), (7, 256), (1001, 2), (1020, 3000), (9000, 1)] {
+            let slice = view.change_slice(after, skip as u64, limit).unwrap();
+            let changes = later.iter().skip(skip).take(limit).copied().collect();
+            let next_after = later.get(skip + limit).map_or(view.index(), |next| next.index - 1);
+            assert_eq!(slice, Changes::Page(ChangePage { changes, next_after }));
+        }
+    }
 }
 
 #[test]

@@ -5,18 +5,16 @@ use std::sync::Arc;
 use pygmy_storage::{
     changes::{Change, ChangeKind, ChangePage, Changes},
     ids::LogIndex,
+    query::View,
 };
 
-use crate::{
-    api,
-    http::{
-        node::{
-            Node,
-            blocking::{read_blocking, read_in_place},
-            render,
-        },
-        problem::{ApiError, Code},
+use crate::http::{
+    node::{
+        Node,
+        blocking::{read_blocking, read_in_place},
+        render,
     },
+    problem::{ApiError, Code},
 };
 
 /// A set of kinds of changes, one bit for each.
@@ -45,10 +43,28 @@ pub(in crate::http::node) async fn read_changes(
     after: LogIndex,
     limit: usize,
 ) -> Result<ChangePage, ApiError> {
+    read(node, after, move |view| view.changes(after, limit)).await
+}
+
+/// Reads at most `limit` changes after an index, without the first `skip` of them.
+pub(super) async fn read_slice(
+    node: &Arc<Node>,
+    after: LogIndex,
+    skip: u64,
+    limit: usize,
+) -> Result<ChangePage, ApiError> {
+    read(node, after, move |view| view.change_slice(after, skip, limit)).await
+}
+
+async fn read(
+    node: &Arc<Node>,
+    after: LogIndex,
+    query: impl FnOnce(&View) -> pygmy_storage::Result<Changes> + Send + 'static,
+) -> Result<ChangePage, ApiError> {
     crate::http::node::node_api::check_divergence(node)?;
     let view = node.view();
     let is_in_memory = view.state.changes_are_in_memory(after);
-    let read = move || view.changes(after, limit);
+    let read = move || query(&view);
     let found = match is_in_memory {
         true => read_in_place(read)?,
         false => read_blocking(read).await?,
@@ -66,23 +82,50 @@ pub(in crate::http::node) async fn read_changes(
     }
 }
 
-/// Appends the changes of these kinds to `bytes`, as one event for each log index. Returns the
-/// first index, or `None` if no change is of these kinds.
-pub(super) fn render_events(
-    changes: &[Change],
-    kinds: Kinds,
-    bytes: &mut Vec<u8>,
-) -> Option<LogIndex> {
-    let mut first_index = None;
-    for changes in changes.chunk_by(|a, b| a.index == b.index) {
-        let wanted = changes.iter().filter(|change| kinds.has(change.kind));
-        let wanted: Vec<api::Change> = wanted.map(render::change).collect();
-        let Some(first) = wanted.first() else { continue };
-        first_index = first_index.or(Some(first.index));
-        bytes.extend_from_slice(format!("id: {}\ndata: ", first.index).as_bytes());
-        serde_json::to_writer(&mut *bytes, &wanted)
-            .expect("a change has string keys and plain values, and a Vec accepts every write");
-        bytes.extend_from_slice(b"\n\n");
+/// Renders changes as one event for each log index. An event may continue in the next call.
+#[derive(Default)]
+pub(super) struct Renderer {
+    /// The index of the event that is not complete yet.
+    open: Option<LogIndex>,
+}
+
+impl Renderer {
+    /// Appends the changes of these kinds to `bytes`, and ends the events up to the index
+    /// `complete`. Returns the first index, or `None` if no change is of these kinds.
+    pub(super) fn render(
+        &mut self,
+        changes: &[Change],
+        kinds: Kinds,
+        complete: LogIndex,
+        bytes: &mut Vec<u8>,
+    ) -> Option<LogIndex> {
+        let mut first_index = None;
+        for change in changes.iter().filter(|change| kinds.has(change.kind)) {
+            first_index = first_index.or(Some(change.index));
+            if self.open == Some(change.index) {
+                bytes.push(b',');
+            } else {
+                self.end_event(bytes);
+                self.open = Some(change.index);
+                bytes.extend_from_slice(format!("id: {}\ndata: [", change.index).as_bytes());
+            }
+            serde_json::to_writer(&mut *bytes, &render::change(change))
+                .expect("a change has string keys and plain values, and a Vec accepts every write");
+        }
+        if self.open.is_some_and(|index| index <= complete) {
+            self.end_event(bytes);
+        }
+        first_index
     }
-    first_index
+
+    /// Whether the bytes so far end within an event.
+    pub(super) fn is_open(&self) -> bool {
+        self.open.is_some()
+    }
+
+    fn end_event(&mut self, bytes: &mut Vec<u8>) {
+        if self.open.take().is_some() {
+            bytes.extend_from_slice(b"]\n\n");
+        }
+    }
 }

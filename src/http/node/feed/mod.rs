@@ -15,7 +15,7 @@ mod window;
 
 use std::{
     collections::BTreeMap,
-    convert::Infallible,
+    io,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -31,7 +31,7 @@ use tokio::{
 
 pub(super) use self::events::{Kinds, read_changes};
 use self::{
-    events::render_events,
+    events::{Renderer, read_slice},
     gzip::{Checksum, Compressor},
     window::{Chunk, End, Next, Segment, Window},
 };
@@ -52,13 +52,9 @@ const PAUSE_PER_SUBSCRIBER: Duration = Duration::from_millis(1);
 /// A segment ends at this size. The next one follows without a pause.
 const SEGMENT_BYTES_MAX: usize = 256 << 10;
 
-/// The most changes in long pages of the history that subscribers have not read yet. A change has
-/// less than 100 bytes.
-const UNREAD_CHANGES_MAX: u32 = 100_000;
-
-/// Pages of at most this many changes are not counted, so that subscribers that read nothing cannot
-/// stop the others.
-const FREE_CHANGES: usize = 100;
+/// The most changes that a subscriber reads from the history at a time, also within one event. It
+/// keeps them until its client has read them, in less than 100 bytes each.
+const SLICE_CHANGES: usize = 256;
 
 /// All live feeds of a node.
 pub(super) struct Feeds {
@@ -66,8 +62,6 @@ pub(super) struct Feeds {
     comment_interval: Duration,
     /// One permit for each subscriber.
     permits: Arc<Semaphore>,
-    /// One permit for each of [`UNREAD_CHANGES_MAX`].
-    unread: Arc<Semaphore>,
     draining: watch::Receiver<bool>,
     channels: Mutex<BTreeMap<FeedOptions, Arc<Channel>>>,
 }
@@ -105,8 +99,7 @@ impl Feeds {
     ) -> Arc<Self> {
         let permits = Arc::new(Semaphore::new(subscribers_max.min(Semaphore::MAX_PERMITS)));
         let channels = Mutex::default();
-        let unread = Arc::new(Semaphore::new(UNREAD_CHANGES_MAX as usize));
-        Arc::new(Self { node, comment_interval, permits, unread, draining, channels })
+        Arc::new(Self { node, comment_interval, permits, draining, channels })
     }
 
     /// Returns the body of a live feed that begins after an index.
@@ -129,7 +122,7 @@ impl Feeds {
         let (channel, wake) = self.join(options);
         let comments = *wake.borrow();
         let subscriber = Subscriber {
-            feeds: Arc::clone(self),
+            node: Arc::clone(&self.node),
             options,
             channel,
             wake,
@@ -137,12 +130,20 @@ impl Feeds {
             position: after,
             stage: Stage::Opening,
             checksum: Checksum::default(),
-            share: None,
+            skip: 0,
+            renderer: Renderer::default(),
             _permit: permit,
         };
         let events = stream::unfold(subscriber, |mut subscriber| async {
-            let bytes = subscriber.next_bytes().await?;
-            Some((Ok::<_, Infallible>(bytes), subscriber))
+            let next = match subscriber.next_bytes().await {
+                Some(bytes) => Ok(bytes),
+                // Like a lost connection, this makes the client discard the incomplete event.
+                None if std::mem::take(&mut subscriber.renderer).is_open() => {
+                    Err(io::Error::other("cannot read the rest of an event"))
+                }
+                None => return None,
+            };
+            Some((next, subscriber))
         });
         Ok(Body::from_stream(events))
     }
@@ -233,7 +234,8 @@ impl Feeds {
         let is_full = loop {
             let page = read_changes(&self.node, segment.last, PAGE_LIMIT_MAX).await?;
             segment.last = page.next_after;
-            first = first.or(render_events(&page.changes, kinds, &mut bytes));
+            let index = Renderer::default().render(&page.changes, kinds, segment.last, &mut bytes);
+            first = first.or(index);
             let is_full = bytes.len() >= SEGMENT_BYTES_MAX;
             if is_full || page.changes.len() < PAGE_LIMIT_MAX {
                 break is_full;
@@ -287,7 +289,7 @@ enum Stage {
 
 /// One connected client.
 struct Subscriber {
-    feeds: Arc<Feeds>,
+    node: Arc<Node>,
     options: FeedOptions,
     channel: Arc<Channel>,
     wake: watch::Receiver<u64>,
@@ -298,8 +300,9 @@ struct Subscriber {
     stage: Stage,
     /// The checksum of all data sent, for a compressed stream.
     checksum: Checksum,
-    /// The part of [`Feeds::unread`] for the page that is being sent.
-    share: Option<OwnedSemaphorePermit>,
+    /// The number of changes that were read of the index after `position`.
+    skip: u64,
+    renderer: Renderer,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -307,7 +310,6 @@ impl Subscriber {
     /// The next bytes to send, or `None` at the end. Called only when the connection can send more,
     /// so nothing accumulates in memory.
     async fn next_bytes(&mut self) -> Option<Bytes> {
-        self.share = None;
         match self.stage {
             Stage::Ended => return None,
             Stage::Ending => return self.end(),
@@ -321,6 +323,12 @@ impl Subscriber {
             Stage::CatchingUp | Stage::Live => {}
         }
         loop {
+            if self.skip > 0 {
+                match self.read_history(self.position + 1).await {
+                    None if self.stage != Stage::Ended => continue,
+                    bytes => return bytes,
+                }
+            }
             let comments = *self.wake.borrow_and_update();
             let is_comment_due = std::mem::replace(&mut self.comments, comments) != comments;
             let next = self.channel.window().next_after(self.position);
@@ -351,13 +359,11 @@ impl Subscriber {
                     if let Some(bytes) = self.read_history(LogIndex::MAX).await {
                         return Some(bytes);
                     }
-                    tokio::task::yield_now().await;
                 }
                 Next::Partial(last) => {
                     if let Some(bytes) = self.read_history(last).await {
                         return Some(bytes);
                     }
-                    tokio::task::yield_now().await;
                 }
                 Next::Ended(End::Draining) => return self.end(),
                 Next::Ended(End::Failed(event)) => {
@@ -368,43 +374,33 @@ impl Subscriber {
         }
     }
 
-    /// Reads the next page from the history, up to an index. `None` if there is nothing to send
-    /// yet.
+    /// Reads the next slice of the history, up to an index. `None` if there is nothing to send.
     async fn read_history(&mut self, last: LogIndex) -> Option<Bytes> {
-        let awaited = self.share.take();
-        let page = match read_changes(&self.feeds.node, self.position, PAGE_LIMIT_MAX).await {
-            Ok(page) => page,
+        let mut slice = match read_slice(&self.node, self.position, self.skip, SLICE_CHANGES).await
+        {
+            Ok(slice) => slice,
+            // The client gets the error when it resumes.
+            Err(_) if self.renderer.is_open() => {
+                self.stage = Stage::Ended;
+                return None;
+            }
             Err(error) => {
                 self.stage = Stage::Ending;
                 return Some(self.encode(error_event(&error).as_bytes()));
             }
         };
-        let (mut changes, mut last) = (page.changes, page.next_after.min(last));
-        changes.retain(|change| change.index <= last && self.options.kinds.has(change.kind));
-        if let Some(beyond) = changes.get(FREE_CHANGES).map(|change| change.index) {
-            let count = u32::try_from(changes.len()).unwrap_or(u32::MAX).min(UNREAD_CHANGES_MAX);
-            let unread = || Arc::clone(&self.feeds.unread);
-            let awaited = awaited.filter(|share| share.num_permits() >= count as usize);
-            self.share = awaited.or_else(|| unread().try_acquire_many_owned(count).ok());
-            if self.share.is_none() {
-                changes.retain(|change| change.index < beyond);
-                last = beyond - 1;
-            }
-            // An event cannot be divided, so a long one waits. It is read again afterwards.
-            if changes.is_empty() {
-                drop(changes);
-                self.position = last;
-                let mut draining = self.feeds.draining.clone();
-                self.share = tokio::select! {
-                    share = unread().acquire_many_owned(count) => share.ok(),
-                    _ = draining.wait_for(|draining| *draining) => None,
-                };
-                return None;
-            }
+        slice.changes.retain(|change| change.index <= last);
+        let complete = slice.next_after.min(last);
+        if complete > self.position {
+            (self.position, self.skip) = (complete, 0);
         }
-        self.position = last;
+        self.skip += slice.changes.iter().filter(|change| change.index > complete).count() as u64;
         let mut bytes = Vec::new();
-        render_events(&changes, self.options.kinds, &mut bytes)?;
+        self.renderer.render(&slice.changes, self.options.kinds, complete, &mut bytes);
+        if bytes.is_empty() {
+            tokio::task::yield_now().await;
+            return None;
+        }
         Some(self.encode(&bytes))
     }
 

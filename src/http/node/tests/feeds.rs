@@ -3,7 +3,7 @@
 use std::{io::Write, time::Duration};
 
 use axum::body::{Body, BodyDataStream};
-use futures_util::{StreamExt, future::join_all, poll};
+use futures_util::{StreamExt, future::join_all};
 use http::Request;
 use pygmy_storage::command::Command;
 use serde_json::{Value, json};
@@ -390,42 +390,62 @@ async fn slow_subscriber_is_disconnected() {
     serving.abort();
 }
 
-/// Beyond the budget for unread history, pages are short, and only a long event waits.
-#[tokio::test]
-async fn unread_history_is_bounded() {
-    let mut many = settings();
-    many.max_feeds = 100;
-    let store = Store::start_with(many).await;
-    let item = json!({ "title": "t", "topic": "t", "price_cents": 1, "stock": 2000 });
+/// Stores 60 events of 2 changes and two of 1,001. Returns the index before them.
+async fn short_and_long_events(store: &Store) -> u64 {
+    let item = json!({ "title": "t", "topic": "t", "price_cents": 1, "stock": 100_000 });
     let start = store.send(put("/v1/items/4", &item)).await.index();
     let order = json!({ "lines": [{ "item": 4, "quantity": 1 }] });
-    // 60 events of 2 changes, and one of 1,001.
-    for (atomic, count) in [(false, 60), (true, 1000)] {
+    for (atomic, count) in [(false, 60), (true, 1000), (true, 1000)] {
         let batch = json!({ "atomic": atomic, "orders": vec![&order; count] });
         assert_eq!(store.send(post("/v1/orders/batch", &batch)).await.status, 200);
     }
-    let all = pages(&store, start, "").await;
+    start
+}
+
+/// Subscribers that read nothing keep a short chunk each, and delay no other one.
+#[tokio::test]
+async fn unread_history_is_bounded() {
+    let mut many = settings();
+    many.max_feeds = 200;
+    let store = Store::start_with(many).await;
+    let start = short_and_long_events(&store).await;
     let mut stalled = Vec::new();
-    for _ in 0..100_000 / all.len() {
+    for _ in 0..150 {
         let mut feed = Feed::open(&store, "", Some(start)).await;
         feed.event().await;
+        assert!(feed.text.len() < 25_600, "{} bytes", feed.text.len());
         stalled.push(feed);
     }
-
-    let mut feeds = Vec::new();
-    for _ in 0..2 {
-        let mut feed = Feed::open(&store, "", Some(start)).await;
-        for expected in all[..120].chunks(2) {
-            assert_eq!(feed.event().await.1, expected);
+    for kinds in ["kinds=item,order", "kinds=order", "kinds=item"] {
+        let mut feed = Feed::open(&store, &format!("?{kinds}"), Some(start)).await;
+        let all = pages(&store, start, &format!("&{kinds}")).await;
+        for expected in all.chunk_by(|a, b| a.index == b.index) {
+            assert_eq!(feed.event().await, (expected[0].index, expected.to_vec()));
         }
-        assert!(feed.text.is_empty(), "the long event was rendered");
-        assert!(poll!(feed.chunks.next()).is_pending());
-        feeds.push(feed);
     }
-    // The part of one subscriber is enough for the first long event only.
-    stalled.pop();
-    assert_eq!(feeds[0].event().await.1, all[120..]);
-    assert!(poll!(feeds[1].chunks.next()).is_pending());
+}
+
+#[tokio::test]
+async fn draining_feed_completes_its_event() {
+    let store = Store::start().await;
+    let start = short_and_long_events(&store).await;
+    let mut feed = Feed::open(&store, "", Some(start)).await;
+    feed.event().await;
+    assert!(!feed.text.ends_with("\n\n"));
     store.drain.send_replace(true);
-    assert_eq!(feeds[1].block().await, None);
+    // It panics at an end within a block.
+    while feed.block().await.is_some() {}
+}
+
+#[tokio::test]
+async fn feed_is_aborted_within_pruned_event() {
+    let store = Store::start().await;
+    let start = short_and_long_events(&store).await;
+    let mut feed = Feed::open(&store, "", Some(start)).await;
+    feed.event().await;
+    let mut policy = store.node.view().state.policy().clone();
+    policy.change_history = 1;
+    store.node.write(None, Command::SetPolicy(policy), TIMEOUT).await.unwrap();
+    assert!(store.node.view().state.changes_complete_after() > start);
+    assert!(feed.chunks.next().await.unwrap().is_err());
 }
