@@ -58,6 +58,11 @@ const CHECKPOINT_THROTTLE: Throttle = Throttle { ratio: 2, total_max: Duration::
 pub(crate) const SNAPSHOT_THROTTLE: Throttle = Throttle { ratio: 8, total_max: Duration::MAX };
 const INSTALL_THROTTLE: Throttle = Throttle { ratio: 4, total_max: Duration::from_secs(15) };
 
+/// With this many [bytes of titles](pygmy_storage::apply_state::ApplyState::take_title_bytes) a
+/// checkpoint starts at once, because it is written from memory. Until the previous one has ended,
+/// no further entry is applied.
+const CHECKPOINT_TITLE_BYTES: usize = 16 << 20;
+
 /// The interval at which an install without disk space is tried again.
 const SPACE_RETRY: Duration = Duration::from_secs(1);
 
@@ -78,6 +83,8 @@ pub struct StateMachine<E: Environment> {
     read_views: Arc<ReadViews>,
     /// The changes since the last checkpoint began.
     dirty: DirtyPages,
+    /// The bytes of titles in these changes.
+    title_bytes: usize,
     /// The checkpoint that is being written.
     running: Option<RunningCheckpoint>,
     /// The last checkpoint found no disk space. The next one waits its full interval.
@@ -131,6 +138,7 @@ impl<E: Environment> StateMachine<E> {
             last_checkpoint: (head.next(), TypeConfig::<E>::now()),
             read_views: Arc::new(ReadViews::new(head)),
             dirty: DirtyPages::default(),
+            title_bytes: 0,
             running: None,
             postponed: false,
             policy,
@@ -262,6 +270,7 @@ impl<E: Environment> StateMachine<E> {
         let store = self.store.clone();
         let state = self.read_views.view().state.clone();
         let dirty = std::mem::take(&mut self.dirty);
+        self.title_bytes = 0;
         self.running =
             Some(RunningCheckpoint { from: self.last_checkpoint.0, covers: next, ended });
         self.last_checkpoint = (next, TypeConfig::<E>::now());
@@ -469,15 +478,22 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
             let (entry, responder) = item?;
             let (entry, history) = {
                 let mut head = self.read_views.head()?;
-                (head.apply(&entry, self.level, &mut effects)?, head.history.clone())
+                let applied = head.apply(&entry, self.level, &mut effects)?;
+                self.title_bytes += head.apply_state.take_title_bytes();
+                (applied, head.history.clone())
             };
             if let Some(responder) = responder {
                 replies.push((responder, entry.and_then(|entry| entry.reply(&history))));
             }
             unpublished += 1;
-            if unpublished >= APPLY_BATCH_MAX {
+            let is_heavy = self.title_bytes >= CHECKPOINT_TITLE_BYTES && !self.postponed;
+            if unpublished >= APPLY_BATCH_MAX || is_heavy {
                 self.publish_batch(&mut effects, &mut replies)?;
                 unpublished = 0;
+            }
+            if is_heavy {
+                Box::pin(self.await_checkpoint()).await?;
+                self.start_checkpoint(self.read_views.next());
             }
         }
         self.publish_batch(&mut effects, &mut replies)?;

@@ -24,6 +24,7 @@ use pygmy_raft::{
     },
 };
 use pygmy_storage::{
+    command::{Command, PlaceOrder, PlaceOrderLine, Proposal, PutItem},
     engine::Engine,
     volume::{DirVolume, MemoryVolume, Volume},
 };
@@ -286,6 +287,28 @@ async fn install_waits_for_disk_space() {
     volume.fail_new_data(Some(ErrorKind::StorageFull));
     log.fail_when_full();
     machine.install_snapshot(&built.meta, built.snapshot).await.unwrap_err();
+}
+
+/// As in the replay at a start, all entries come in one call.
+#[tokio::test]
+async fn apply_waits_for_checkpoints_of_long_titles() {
+    let policy = CheckpointPolicy { entries: u64::MAX, ..POLICY };
+    let (mut machine, _) =
+        StateMachine::<Tokio>::open(Arc::new(MemoryVolume::new()), policy).unwrap();
+    let item =
+        |id| PutItem { id, title: "t".repeat(1000), stock: Some(1000), ..PutItem::default() };
+    let line = |item| PlaceOrderLine { item, quantity: 1, ..PlaceOrderLine::default() };
+    let order = PlaceOrder { lines: (1..=100).map(line).collect(), ..PlaceOrder::default() };
+    let commands =
+        (1..=100).map(item).map(Command::PutItem).chain(vec![Command::PlaceOrder(order); 400]);
+    let entries = (0..).zip(commands).map(|(index, command)| {
+        let data = Proposal { stamp_ms: 1, key: None, command }.encode();
+        Entry { log_id: id(1, index), payload: Payload::Normal(EntryData(data.into())) }
+    });
+    machine.apply(entries_stream(entries.collect())).await.unwrap();
+    // 175 orders have 16 MiB of titles. The checkpoint of the next 175 may still be running.
+    let checkpointed = machine.read_views().checkpointed();
+    assert!([275, 450].contains(&checkpointed), "{checkpointed}");
 }
 
 #[tokio::test]

@@ -42,6 +42,12 @@ impl ApplyState {
         self.state.evict_packed(packed);
     }
 
+    /// The bytes that titles may add to a checkpoint, beyond the memory of their lines: for the
+    /// orders and reservations that were made or changed since the last call.
+    pub fn take_title_bytes(&mut self) -> usize {
+        std::mem::take(&mut self.state.title_bytes)
+    }
+
     /// The record of a key.
     pub(crate) fn key(&self, key: &KeyHash) -> Option<&KeyRecord> {
         self.state.keys.get(self.index.get(key)?)

@@ -22,8 +22,10 @@ pub struct Item {
     /// The item's number.
     pub id: ItemId,
     /// The title.
+    #[serde(deserialize_with = "crate::texts::shared")]
     pub title: Arc<str>,
     /// The topic.
+    #[serde(deserialize_with = "crate::texts::shared")]
     pub topic: Arc<str>,
     /// Price of a unit in cents.
     pub price_cents: u64,

@@ -26,12 +26,13 @@ use crate::{
     level::{Level, Since},
     orders::{Cancellation, UsedFields},
     prices::PriceHistory,
-    reservations::Reservation,
+    reservation_page,
     sequence::{CHUNK_ROWS, Chunk, Sequence},
     state::{
         PAGE_IDS, Packed, RECENT_CANCELLATIONS, RECENT_CHANGES, RECENT_LEDGER, RECENT_ORDERS, State,
     },
     state_hash::StateHash,
+    texts,
     tokens::Tokens,
 };
 
@@ -127,7 +128,7 @@ pub fn page_of(id: u64) -> u64 {
     id / PAGE_IDS
 }
 
-fn ids_of(page: u64) -> RangeInclusive<u64> {
+pub(crate) fn ids_of(page: u64) -> RangeInclusive<u64> {
     let first = page * PAGE_IDS;
     first..=first + (PAGE_IDS - 1)
 }
@@ -141,23 +142,17 @@ pub struct ItemPage {
     pub prices: Vec<(ItemId, Arc<PriceHistory>)>,
 }
 
-/// An item page of a state; `None` if it is empty.
-pub(crate) fn item_page(state: &State, page: u64) -> Option<ItemPage> {
+/// The record of an item page of a state; `None` if the page is empty.
+pub(crate) fn item_page(state: &State, page: u64) -> Option<Record> {
     let items: Vec<_> = state.items.range(ids_of(page)).map(|(_, item)| item.clone()).collect();
     let prices = state.prices.range(ids_of(page)).map(|(id, prices)| (*id, prices.clone()));
-    (!items.is_empty()).then(|| ItemPage { items, prices: prices.collect() })
+    (!items.is_empty()).then(|| Record::of(&ItemPage { items, prices: prices.collect() }))
 }
 
-/// A reservation page of a state; `None` if it is empty.
-pub(crate) fn reservation_page(state: &State, page: u64) -> Option<Vec<&Arc<Reservation>>> {
-    let rows: Vec<_> = state.reservations.range(ids_of(page)).map(|(_, row)| row).collect();
-    (!rows.is_empty()).then_some(rows)
-}
-
-/// A page of amendments of a state; `None` if it is empty.
-pub(crate) fn amendment_page(state: &State, page: u64) -> Option<Vec<&Arc<Amendment>>> {
+/// The record of a page of amendments of a state; `None` if the page is empty.
+pub(crate) fn amendment_page(state: &State, page: u64) -> Option<Record> {
     let rows: Vec<_> = state.amendments.range(ids_of(page)).map(|(_, row)| row).collect();
-    (!rows.is_empty()).then_some(rows)
+    (!rows.is_empty()).then(|| Record::of(&rows))
 }
 
 /// The pages and chunks that changed since the last checkpoint.
@@ -214,16 +209,17 @@ pub fn write(
 ) -> Result<Packed> {
     let (engine, index) = (&**history.engine(), history.index());
     let changes_from = history.prune_changes(state.changes.first_chunk());
-    let packer = codec::Packer::new()?;
+    let packer = codec::Packer::for_readers(state.level)?;
     let mut writer = BatchWriter { engine, batch: Batch::default(), packer, pages: 0, throttle };
     for &page in &dirty.items {
-        writer.page(Key::ItemPage(page), item_page(state, page).as_ref())?;
+        writer.page(Key::ItemPage(page), item_page(state, page))?;
     }
     for &page in &dirty.reservations {
-        writer.page(Key::ReservationPage(page), reservation_page(state, page).as_ref())?;
+        let record = reservation_page::of(state, page, &mut writer.packer)?;
+        writer.page(Key::ReservationPage(page), record)?;
     }
     for &page in &dirty.amendments {
-        writer.page(Key::AmendmentPage(page), amendment_page(state, page).as_ref())?;
+        writer.page(Key::AmendmentPage(page), amendment_page(state, page))?;
     }
     writer.pack(&state.orders, packed.orders, Key::Orders)?;
     writer.pack(&state.ledger, packed.ledger, Key::Ledger)?;
@@ -290,7 +286,7 @@ struct BatchWriter<'a> {
 }
 
 impl BatchWriter<'_> {
-    fn page<T: Serialize>(&mut self, key: Key, page: Option<&T>) -> Result<()> {
+    fn page(&mut self, key: Key, page: Option<Record>) -> Result<()> {
         self.pages += 1;
         if self.pages >= PAGES_PER_PAUSE {
             self.pages = 0;
@@ -298,7 +294,7 @@ impl BatchWriter<'_> {
         }
         match page {
             None => blob::delete(self.engine, &mut self.batch, key),
-            Some(page) => blob::put(self.engine, &mut self.batch, key, &Record::of(page)),
+            Some(page) => blob::put(self.engine, &mut self.batch, key, &page),
         }
     }
 
@@ -348,6 +344,11 @@ impl BatchWriter<'_> {
 ///
 /// Errors: [`Error::Corrupt`] if anything is missing or damaged, or does not match the stored hash.
 pub fn load(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<(State, Packed)>> {
+    // Otherwise the loaded state could take many times the memory of the one that was written.
+    texts::sharing(|| read_state(engine, throttle))
+}
+
+fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<(State, Packed)>> {
     let Some(record) = blob::get(engine, Key::Meta)? else { return Ok(None) };
     let meta = Meta::read(&record, "the meta record")?;
     let mut state = State {
@@ -381,8 +382,8 @@ pub fn load(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<(S
     }
     for page in blob::scan(engine, Key::ReservationPage(0)) {
         let (key, record) = page?;
-        let rows: Vec<Arc<Reservation>> = record.decode(&format!("{key:?}"))?;
-        rows.into_iter().for_each(|row| state.put_reservation(row));
+        let rows = reservation_page::decode(key, &record)?;
+        rows.into_iter().for_each(|row| state.put_reservation(Arc::new(row)));
     }
     for (count, page) in (1..).zip(blob::scan(engine, Key::AmendmentPage(0))) {
         let (key, record) = page?;

@@ -6,19 +6,15 @@
 //! trailing bytes, and lengths over [`RECORD_BYTES_MAX`]. It never panics, and allocates no more
 //! than the input justifies.
 
-use std::{
-    cell::RefCell,
-    collections::BTreeSet,
-    io::{self, BufReader, BufWriter, IntoInnerError, Read, Write},
-    sync::Arc,
-};
+use std::io::{self, BufReader, BufWriter, IntoInnerError, Read, Write};
 
-use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128_with_seed};
 
 use crate::{
     error::{Error, Result},
     level::{self, Level, Written},
+    texts,
 };
 
 /// The largest record that decoders accept, in bytes. Larger values are split before they are
@@ -72,42 +68,20 @@ impl Record {
         // A frame with a larger content size is refused before memory is allocated.
         let bytes = zstd::bulk::decompress(&self.bytes, RECORD_BYTES_MAX)
             .map_err(|e| Error::corrupt(what, e.to_string()))?;
-        decode_form(self.level, &bytes, what)
+        texts::unpacking(self.level, || decode_form(self.level, &bytes, what))
     }
 
-    /// Decodes a long value while it is decompressed. Its equal [texts](shared_text) share memory.
+    /// Decodes a long value while it is decompressed. Its equal [texts] share memory.
     fn unpack_stream<T: DeserializeOwned>(&self) -> io::Result<T> {
         let mut input = BufReader::new(zstd::Decoder::with_buffer(&self.bytes[..])?);
         let read = || bincode::serde::decode_from_std_read(&mut input, config());
-        TEXTS.set(Some(BTreeSet::new()));
-        let value = level::read_form(self.level, read);
-        TEXTS.set(None);
-        let value = value.map_err(io::Error::other)?;
+        let read = || texts::unpacking(self.level, || level::read_form(self.level, read));
+        let value = texts::sharing(read).map_err(io::Error::other)?;
         match input.read(&mut [0])? {
             0 => Ok(value),
             _ => Err(io::Error::other("it has bytes after its value")),
         }
     }
-}
-
-thread_local! {
-    /// The shared texts of the value that [`Record::unpack_stream`] decodes. Serde's derives pass
-    /// no context.
-    static TEXTS: RefCell<Option<BTreeSet<Arc<str>>>> = const { RefCell::new(None) };
-}
-
-/// For `#[serde(deserialize_with)]`: a text that many rows repeat. A long packed value keeps it
-/// once, as the state did in which the rows were made.
-pub(crate) fn shared_text<'de, D: Deserializer<'de>>(from: D) -> Result<Arc<str>, D::Error> {
-    let text = String::deserialize(from)?;
-    Ok(TEXTS.with_borrow_mut(|texts| {
-        let Some(texts) = texts else { return text.into() };
-        texts.get(text.as_str()).cloned().unwrap_or_else(|| {
-            let text = Arc::<str>::from(text);
-            texts.insert(Arc::clone(&text));
-            text
-        })
-    }))
 }
 
 /// Encodes a value without the level of its form: for hashes, and for types that never change. A
@@ -128,7 +102,7 @@ pub fn encode_into<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Lev
     let begin = bytes.len();
     let mut level = Level::FIRST;
     loop {
-        let Written { complete, .. } = encode_form(level, value, bytes);
+        let (_, Written { complete, .. }) = encode_form(level, value, bytes);
         if complete <= level {
             return level;
         }
@@ -137,13 +111,17 @@ pub fn encode_into<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) -> Lev
     }
 }
 
-fn encode_form<T: Serialize + ?Sized>(level: Level, value: &T, bytes: &mut impl Write) -> Written {
+/// Returns the length of the encoding, and the levels that the value needs.
+fn encode_form<T: Serialize + ?Sized>(
+    level: Level,
+    value: &T,
+    bytes: &mut impl Write,
+) -> (usize, Written) {
     // Cannot fail: memory accepts every write, the limit of the configuration applies to decoding,
     // and these types have no serializer that fails (no unsized sequences, no untagged enums).
     let write = || bincode::serde::encode_into_std_write(value, bytes, config());
     let (encoded, written) = level::write_form(level, write);
-    encoded.expect("encoding one of our own types into memory cannot fail");
-    written
+    (encoded.expect("encoding one of our own types into memory cannot fail"), written)
 }
 
 /// Decodes the output of [`encode`] for a type that never changes. The value may borrow from the
@@ -174,66 +152,61 @@ pub fn decode_form<'a, T: Deserialize<'a>>(level: Level, bytes: &'a [u8], what: 
 /// The compression level for history: the fastest of zstd's regular levels.
 const PACK_LEVEL: i32 = 1;
 
-/// Longer values are packed and unpacked as streams. The encoding of a chunk of orders repeats the
-/// title in each line, so it can have 100 MB where the orders take 4 MB.
+/// Longer values get numbered [texts] if their readers allow it. What is still longer is packed and
+/// unpacked as a stream: a chunk of orders can have 100 MB.
 const BUFFERED_BYTES_MAX: usize = 1 << 20;
-
-/// Counts the bytes of an encoding, and keeps them up to [`BUFFERED_BYTES_MAX`].
-struct BoundedBuffer<'a> {
-    bytes: &'a mut Vec<u8>,
-    length: usize,
-}
-
-impl Write for BoundedBuffer<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.write_all(bytes).map(|()| bytes.len())
-    }
-
-    #[inline]
-    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.length += bytes.len();
-        if self.length <= BUFFERED_BYTES_MAX {
-            self.bytes.extend_from_slice(bytes);
-        }
-        Ok(())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-}
 
 /// Encodes and compresses values that are written once, kept for long and similar to each other
 /// (RFC 8878). Reuses its tables, because their creation takes longer than the compression of
 /// several chunks.
 pub struct Packer {
     compressor: zstd::bulk::Compressor<'static>,
-    encoded: Vec<u8>,
+    /// [`BUFFERED_BYTES_MAX`] bytes.
+    buffer: Vec<u8>,
+    /// The level that all readers support.
+    readers: Level,
 }
 
 impl Packer {
     /// A packer for the first value.
     pub fn new() -> Result<Self> {
+        Self::for_readers(Level::FIRST)
+    }
+
+    /// A packer that may use the forms up to a level to make records shorter.
+    pub(crate) fn for_readers(readers: Level) -> Result<Self> {
         let compressor = zstd::bulk::Compressor::new(PACK_LEVEL);
         let compressor = compressor.map_err(|e| Error::io("preparing to compress records", e))?;
-        Ok(Self { compressor, encoded: Vec::new() })
+        Ok(Self { compressor, buffer: vec![0; BUFFERED_BYTES_MAX], readers })
     }
 
     /// Encodes and compresses a value, for [`Record::unpack`].
     pub fn pack<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<Record> {
-        let mut level = Level::FIRST;
-        let length = loop {
-            self.encoded.clear();
-            let mut buffer = BoundedBuffer { bytes: &mut self.encoded, length: 0 };
-            let Written { complete, .. } = encode_form(level, value, &mut buffer);
-            if complete <= level {
-                break buffer.length;
+        self.pack_from(Level::FIRST, value)
+    }
+
+    /// Like [`pack`](Self::pack), in the form of this level or a later one.
+    pub(crate) fn pack_from<T: Serialize + ?Sized>(
+        &mut self,
+        mut level: Level,
+        value: &T,
+    ) -> Result<Record> {
+        let bytes = loop {
+            let write = || bincode::serde::encode_into_slice(value, &mut self.buffer, config());
+            let (length, written) = match texts::packing(level, || level::write_form(level, write))
+            {
+                (Ok(length), written) => (length, written),
+                // The buffer is too small.
+                (Err(_), _) => texts::packing(level, || encode_form(level, value, &mut io::sink())),
+            };
+            match self.buffer.get(..length) {
+                _ if written.complete > level => level = written.complete,
+                Some(encoded) => break self.compressor.compress(encoded),
+                None if level < texts::NUMBERED && self.readers >= texts::NUMBERED => {
+                    level = texts::NUMBERED
+                }
+                None => break texts::packing(level, || pack_stream(level, value, length)),
             }
-            level = complete;
-        };
-        let bytes = match length <= BUFFERED_BYTES_MAX {
-            true => self.compressor.compress(&self.encoded),
-            false => pack_stream(level, value, length),
         };
         let bytes = bytes.map_err(|e| Error::io("compressing a record", e))?;
         Ok(Record { level, bytes })
@@ -291,7 +264,7 @@ pub fn seal_for<T: Serialize + ?Sized>(reader: Level, value: &T) -> Option<Vec<u
     if level > reader {
         bytes.truncate(HEADER_BYTES);
         level = reader;
-        if encode_form(reader, value, &mut bytes).readable > reader {
+        if encode_form(reader, value, &mut bytes).1.readable > reader {
             return None;
         }
     }
@@ -367,6 +340,8 @@ pub fn hash64(tag: u8, bytes: &[u8]) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use super::*;
     use crate::{level::Since, orders::OrderLine};
 
@@ -455,7 +430,6 @@ mod tests {
         let value = (vec![line; 5000], Later(7));
         let mut packer = Packer::new().unwrap();
         let packed = packer.pack(&value).unwrap();
-        assert!(packer.encoded.capacity() <= 2 * BUFFERED_BYTES_MAX);
 
         // The frame is interchangeable with one that is compressed as a whole.
         let plain = Record::of(&value);
@@ -477,6 +451,48 @@ mod tests {
             whole(&[&plain.bytes[..], &[0]].concat()),
         ] {
             assert!(unpack(damaged).is_err_and(|error| error.is_damage()));
+        }
+    }
+
+    #[test]
+    fn numbered_titles_have_golden_bytes() {
+        let line = |title: &str| OrderLine {
+            item: 1,
+            title: title.into(),
+            quantity: 2,
+            unit_price_cents: 3,
+        };
+        let lines = ["A", "B", "B", "A"].map(line).to_vec();
+        let packed = Packer::new().unwrap().pack_from(texts::NUMBERED, &lines).unwrap();
+        let mut bytes = zstd::bulk::decompress(&packed.bytes, 100).unwrap();
+        assert_eq!(
+            bytes,
+            [4, 1, 0, 1, b'A', 2, 3, 1, 0, 1, b'B', 2, 3, 1, 1, 1, 2, 3, 1, 1, 0, 2, 3]
+        );
+        assert_eq!(packed.unpack::<Vec<OrderLine>>("it").unwrap(), lines);
+        // Outside of a packed record a title has no number.
+        assert_eq!(encode(&lines[0]), [1, 1, b'A', 2, 3]);
+
+        bytes[20] = 2;
+        let bytes = zstd::bulk::compress(&bytes, PACK_LEVEL).unwrap();
+        assert!(Record { bytes, ..packed }.unpack::<Vec<OrderLine>>("it").unwrap_err().is_damage());
+    }
+
+    #[test]
+    fn long_value_numbers_titles_if_readers_allow_it() {
+        // With the greater number of titles, the numbered form is a stream too.
+        for titles in [10, 2000] {
+            let title = |n: u64| format!("{:1000}", n % titles).into();
+            let line = |n| OrderLine { item: 1, title: title(n), quantity: 1, unit_price_cents: 1 };
+            let lines: Vec<_> = (0..5000).map(line).collect();
+            for (readers, count, form) in [(5, 5000, 1), (6, 5000, 6), (6, 1000, 1)] {
+                let mut packer = Packer::for_readers(Level::new(readers)).unwrap();
+                let packed = packer.pack(&lines[..count]).unwrap();
+                assert_eq!(packed.level, Level::new(form));
+                assert!(packed.unpack::<Vec<OrderLine>>("it").unwrap() == lines[..count]);
+                let length = zstd::zstd_safe::get_frame_content_size(&packed.bytes).unwrap();
+                assert!(form == 1 || length.unwrap() < titles * 1000 + 50_000, "{length:?}");
+            }
         }
     }
 

@@ -22,6 +22,7 @@ use crate::{
     ids::LogTimeMs,
     key::Key,
     orders::{Cancellation, Order},
+    reservation_page,
     reservations::Reservation,
     sequence::Chunk,
     state_hash::{RecordKind, StateHash, record_hash},
@@ -99,8 +100,11 @@ impl Correction {
         match key {
             Key::ItemPage(_) => self.item_page(key, record),
             Key::ReservationPage(_) => {
-                let mut rows: Vec<Reservation> = record.decode(&format!("{key:?}"))?;
-                Ok(self.rows(&mut rows).then(|| Record::of(&rows)))
+                let mut rows = reservation_page::decode(key, record)?;
+                let is_changed = self.rows(&mut rows);
+                is_changed
+                    .then(|| reservation_page::encode(&rows, record.level, packer))
+                    .transpose()
             }
             Key::AmendmentPage(_) => {
                 let mut rows: Vec<Amendment> = record.decode(&format!("{key:?}"))?;
@@ -129,7 +133,7 @@ impl Correction {
         packer: &mut Packer,
     ) -> Result<Option<Record>> {
         let mut chunk: Chunk<T> = record.unpack(&format!("{key:?}"))?;
-        self.rows(&mut chunk.rows).then(|| packer.pack(&chunk)).transpose()
+        self.rows(&mut chunk.rows).then(|| packer.pack_from(record.level, &chunk)).transpose()
     }
 
     fn item_page(&mut self, key: Key, record: &Record) -> Result<Option<Record>> {

@@ -16,7 +16,9 @@ pub const METADATA_BYTES_MAX: usize = 4_096;
 /// One allocation holds all entries, and `None` stands for no entries, because most records have
 /// none.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Metadata(Option<Arc<[Entry]>>);
+pub struct Metadata(
+    #[serde(deserialize_with = "crate::texts::shared_metadata")] Option<Arc<[Entry]>>,
+);
 
 /// A key and its value.
 type Entry = (Box<str>, Box<str>);

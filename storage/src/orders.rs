@@ -123,7 +123,7 @@ pub struct OrderLine {
     /// The item's number.
     pub item: ItemId,
     /// Title at the time of the sale.
-    #[serde(deserialize_with = "crate::codec::shared_text")]
+    #[serde(with = "crate::texts::numbered")]
     pub title: Arc<str>,
     /// Units sold.
     pub quantity: u64,

@@ -19,7 +19,7 @@ use serde::Serialize;
 use self::frames::{Frame, FrameReader, FrameWriter, damaged};
 use crate::{
     blob,
-    checkpoint::{Meta, amendment_page, item_page, page_of, reservation_page},
+    checkpoint::{Meta, amendment_page, item_page, page_of},
     chunk_index::{Indexed, Summaries, Summary},
     codec::{self, Record},
     correction::Correction,
@@ -29,6 +29,7 @@ use crate::{
     key::Key,
     level::Level,
     query::View,
+    reservation_page,
     sequence::{CHUNK_ROWS, Sequence},
     state::PAGE_IDS,
 };
@@ -57,26 +58,27 @@ pub struct Header {
 /// Errors: [`Gone`](crate::Error::Gone) for a view that is too old; see [`View::pin`].
 pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     let _pin = view.pin()?;
-    let mut writer = FrameWriter::begin(out)?;
+    let mut writer = FrameWriter::begin(out, view.state.level)?;
     let state = &view.state;
     writer.frame(Key::Meta, &Record::of(&Meta::of(state)))?;
 
     let mut next = Some(0);
     while let Some((&id, _)) = next.and_then(|next| state.items.range(next..).next()) {
         let page = page_of(id);
-        writer.page(Key::ItemPage(page), item_page(state, page).as_ref())?;
+        writer.page(Key::ItemPage(page), item_page(state, page))?;
         next = first_id_after(page);
     }
     next = Some(0);
     while let Some((&id, _)) = next.and_then(|next| state.reservations.range(next..).next()) {
         let page = page_of(id);
-        writer.page(Key::ReservationPage(page), reservation_page(state, page).as_ref())?;
+        let record = reservation_page::of(state, page, &mut writer.packer)?;
+        writer.page(Key::ReservationPage(page), record)?;
         next = first_id_after(page);
     }
     next = Some(0);
     while let Some((&id, _)) = next.and_then(|next| state.amendments.range(next..).next()) {
         let page = page_of(id);
-        writer.page(Key::AmendmentPage(page), amendment_page(state, page).as_ref())?;
+        writer.page(Key::AmendmentPage(page), amendment_page(state, page))?;
         next = first_id_after(page);
     }
     let order_summaries = export_orders(view, &mut writer)?;
@@ -230,7 +232,8 @@ pub fn rewrite_corrected(
     correction: Option<&Correction>,
 ) -> Result<u64> {
     let mut reader = FrameReader::new(input)?;
-    let mut writer = FrameWriter::begin(out)?;
+    // Each record keeps its form.
+    let mut writer = FrameWriter::begin(out, Level::FIRST)?;
     let mut repeated = correction.map(Correction::restarted);
     loop {
         match reader.next()? {

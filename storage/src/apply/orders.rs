@@ -137,6 +137,7 @@ pub(super) fn add_order(
 
 pub(super) fn push_order(state: &mut State, order: Order) {
     state.push_change(order.index, ChangeKind::Order, order.id, ChangeAction::Created);
+    state.count_titles(&order.lines);
     state.push_order(Arc::new(order));
 }
 

@@ -24,8 +24,9 @@ pub(super) struct FrameWriter<'a> {
 }
 
 impl<'a> FrameWriter<'a> {
-    pub(super) fn begin(out: &'a mut dyn Write) -> Result<Self> {
-        let (hasher, packer) = (blake3::Hasher::new(), codec::Packer::new()?);
+    /// `readers` is the level that all readers of the file support.
+    pub(super) fn begin(out: &'a mut dyn Write, readers: Level) -> Result<Self> {
+        let (hasher, packer) = (blake3::Hasher::new(), codec::Packer::for_readers(readers)?);
         let mut writer = Self { out, hasher, packer, bytes: 0, frames: 0 };
         writer.raw(MAGIC)?;
         Ok(writer)
@@ -46,11 +47,8 @@ impl<'a> FrameWriter<'a> {
         Ok(())
     }
 
-    pub(super) fn page<T: Serialize>(&mut self, key: Key, page: Option<&T>) -> Result<()> {
-        match page {
-            Some(page) => self.frame(key, &Record::of(page)),
-            None => Ok(()),
-        }
+    pub(super) fn page(&mut self, key: Key, page: Option<Record>) -> Result<()> {
+        page.map_or(Ok(()), |page| self.frame(key, &page))
     }
 
     pub(super) fn chunk<T: Serialize>(&mut self, key: Key, chunk: &Chunk<T>) -> Result<()> {

@@ -6,6 +6,7 @@ use pygmy_storage::{
     apply_state::ApplyState,
     catalog::Item,
     command::{CancelOrder, Command, Outcome, Policy},
+    level::Level,
     orders::{Cancellation, Order},
     query::{OrderFilter, View},
     reservations::{Reservation, ReservationStatus},
@@ -185,8 +186,12 @@ fn corrected_keys_have_full_retention() {
 
 #[test]
 fn corrected_reservations_keep_the_time_left() {
-    for ahead_ms in JUMPS {
-        let jumped = jumped(ahead_ms, 0);
+    // The pages of the latest level are compressed.
+    for (ahead_ms, level) in
+        JUMPS.into_iter().flat_map(|ms| [(ms, Level::FIRST), (ms, Level::LATEST)])
+    {
+        let mut jumped = jumped(ahead_ms, 0);
+        jumped.run(Command::RaiseLevel(level));
         let log_time_ms = jumped.state().log_time_ms();
         let mut m = corrected(&jumped);
         let reservation = |m: &Machine, id| Reservation::clone(m.view().reservation(id).unwrap());

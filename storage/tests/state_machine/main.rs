@@ -19,6 +19,7 @@ mod random_commands;
 mod recovery;
 mod reservations;
 mod returns;
+mod titles;
 
 use std::sync::Arc;
 

@@ -1,0 +1,38 @@
+//! The record of a page of reservations, in checkpoints and snapshots. From the form [`NUMBERED`]
+//! on it is packed, because its lines repeat [titles](crate::texts).
+
+use serde::Serialize;
+
+use crate::{
+    checkpoint::ids_of,
+    codec::{Packer, Record},
+    error::Result,
+    key::Key,
+    level::Level,
+    reservations::Reservation,
+    state::State,
+    texts::NUMBERED,
+};
+
+/// The record of a page of a state; `None` if the page is empty.
+pub(crate) fn of(state: &State, page: u64, packer: &mut Packer) -> Result<Option<Record>> {
+    let rows: Vec<_> = state.reservations.range(ids_of(page)).map(|(_, row)| row).collect();
+    (!rows.is_empty()).then(|| encode(&rows, state.level, packer)).transpose()
+}
+
+/// Encodes reservations for readers that support a level.
+pub(crate) fn encode<T: Serialize>(
+    rows: &[T],
+    readers: Level,
+    packer: &mut Packer,
+) -> Result<Record> {
+    match readers >= NUMBERED {
+        true => packer.pack_from(NUMBERED, rows),
+        false => Ok(Record::of(rows)),
+    }
+}
+
+pub(crate) fn decode(key: Key, record: &Record) -> Result<Vec<Reservation>> {
+    let what = format!("{key:?}");
+    if record.level >= NUMBERED { record.unpack(&what) } else { record.decode(&what) }
+}
