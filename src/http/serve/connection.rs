@@ -1,6 +1,8 @@
 //! Serves one connection: its protocol, its watchdog and its end.
 
-use std::{convert::Infallible, io::Write, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
+use std::{
+    convert::Infallible, io::Write, mem::take, net::SocketAddr, pin::pin, sync::Arc, time::Duration,
+};
 
 use axum::{
     body::Body,
@@ -8,7 +10,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures_util::{StreamExt, stream::FuturesUnordered};
-use http::{Request, Version, header::CONTENT_LENGTH};
+use http::{Method, Request, Version, header::CONTENT_LENGTH};
 use hyper::{
     body::{Body as _, Incoming},
     server::conn::http1,
@@ -253,7 +255,8 @@ impl Server {
         active: ActiveRequest,
     ) -> Result<Response<ActiveBody>, Infallible> {
         let is_http10 = request.version() == Version::HTTP_10;
-        let response = match host::check(&request).and_then(|()| self.check_headers(&request)) {
+        let is_http2_head = active.is_http2() && request.method() == Method::HEAD;
+        let mut response = match host::check(&request).and_then(|()| self.check_headers(&request)) {
             Ok(()) => {
                 let mut request = request.map(|body| match body.is_end_stream() {
                     true => Body::empty(),
@@ -270,6 +273,10 @@ impl Server {
             }
             Err(error) => request_id_of(&request).answers(|| error.into_response()),
         };
+        // hyper leaves the body out only on HTTP/1.
+        if is_http2_head && let Some(length @ 1..) = take(response.body_mut()).size_hint().exact() {
+            response.headers_mut().entry(CONTENT_LENGTH).or_insert(length.into());
+        }
         let has_length = response.headers().contains_key(CONTENT_LENGTH)
             || response.body().size_hint().exact().is_some();
         if is_http10 && !has_length {

@@ -9,8 +9,10 @@ use axum::{
     Router,
     body::{Body, Bytes},
     extract::Request,
+    response::Response,
     routing::{get, post},
 };
+use futures_util::future::BoxFuture;
 use hyper::client::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio::{
@@ -22,6 +24,7 @@ use tokio::{
 };
 
 use super::*;
+use crate::http::app::{Answer, App};
 
 /// Far longer than any limit below: if a test reaches it, the server did nothing.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -101,6 +104,15 @@ fn stream(is_complete: bool) -> axum::body::Body {
 fn endless() -> axum::body::Body {
     let chunk = || Ok::<_, Error>(vec![b'x'; 64 << 10]);
     axum::body::Body::from_stream(futures_util::stream::repeat_with(chunk))
+}
+
+fn http2_client() -> reqwest::Client {
+    reqwest::Client::builder()
+        .tls_certs_only([])
+        .http2_prior_knowledge()
+        .no_proxy()
+        .build()
+        .unwrap()
 }
 
 fn long_limits() -> Limits {
@@ -239,12 +251,7 @@ async fn unread_http2_stream_closes_connection() {
     assert_eq!(unread.status(), 200);
     timeout(TIMEOUT, connection).await.expect("the connection ends").unwrap().ok();
     // A client that reads gets all chunks.
-    let client = reqwest::Client::builder()
-        .tls_certs_only([])
-        .http2_prior_knowledge()
-        .no_proxy()
-        .build()
-        .unwrap();
+    let client = http2_client();
     let reply = client.get(format!("http://{}/flood", server.address)).send().await.unwrap();
     assert_eq!(reply.bytes().await.unwrap().len(), 64 << 20);
 }
@@ -358,15 +365,27 @@ async fn stop_closes_requests_after_drain_timeout() {
 #[tokio::test]
 async fn http2_is_served_on_the_same_port() {
     let server = Running::start(long_limits(), LONG).await;
-    let client = reqwest::Client::builder()
-        .tls_certs_only([])
-        .http2_prior_knowledge()
-        .no_proxy()
-        .build()
-        .unwrap();
+    let client = http2_client();
     let reply = client.get(format!("http://{}/", server.address)).send().await.unwrap();
     assert_eq!(reply.version(), http::Version::HTTP_2);
     assert_eq!(reply.text().await.unwrap(), "hello");
+}
+
+#[tokio::test]
+async fn reply_to_head_has_no_body_on_http2() {
+    /// Unlike a router, it does not look at the method.
+    struct Hello;
+    impl Answer for Hello {
+        fn answer(&self, _: Request) -> BoxFuture<'static, Response> {
+            Box::pin(async { Response::new("hello".into()) })
+        }
+    }
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}/", listener.local_addr().unwrap());
+    tokio::spawn(serve(listener, App::new(Hello), long_limits(), std::future::pending(), LONG));
+    let reply = http2_client().head(url).send().await.unwrap();
+    assert_eq!(reply.headers()["content-length"], "5");
+    assert_eq!(reply.text().await.unwrap(), "");
 }
 
 /// Over HTTP/1.0 a reply of unknown length ends with the connection.
