@@ -479,7 +479,8 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
             let (entry, history) = {
                 let mut head = self.read_views.head()?;
                 let applied = head.apply(&entry, self.level, &mut effects)?;
-                self.title_bytes += head.apply_state.take_title_bytes();
+                self.title_bytes +=
+                    head.apply_state.take_title_bytes(&mut effects, &mut self.dirty);
                 (applied, head.history.clone())
             };
             if let Some(responder) = responder {

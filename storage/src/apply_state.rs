@@ -7,6 +7,8 @@
 use std::sync::Arc;
 
 use crate::{
+    apply::Effects,
+    checkpoint::DirtyPages,
     command::KeyHash,
     idempotency::{KeyIndex, KeyRecord},
     state::{Packed, State},
@@ -42,10 +44,12 @@ impl ApplyState {
         self.state.evict_packed(packed);
     }
 
-    /// The bytes that titles may add to a checkpoint, beyond the memory of their lines: for the
-    /// orders and reservations that were made or changed since the last call.
-    pub fn take_title_bytes(&mut self) -> usize {
-        std::mem::take(&mut self.state.title_bytes)
+    /// The bytes that long titles may add to the next checkpoint since the last call. Moves the
+    /// changed reservations from `effects` to `dirty`, because their pages are written whole.
+    pub fn take_title_bytes(&mut self, effects: &mut Effects, dirty: &mut DirtyPages) -> usize {
+        let changed = effects.reservations.drain(..);
+        let reservations: usize = changed.map(|id| dirty.add_reservation(&self.state, id)).sum();
+        reservations + std::mem::take(&mut self.state.title_bytes)
     }
 
     /// The record of a key.

@@ -178,6 +178,12 @@ impl DirtyPages {
         self.keys.extend(effects.keys.drain(..).map(|row| row / CHUNK_ROWS));
     }
 
+    /// Adds the page of a reservation. Returns the bytes of titles that this may add.
+    pub(crate) fn add_reservation(&mut self, state: &State, id: ReservationId) -> usize {
+        let ids = if self.reservations.insert(page_of(id)) { ids_of(page_of(id)) } else { id..=id };
+        state.reservations.range(ids).map(|(_, row)| texts::title_bytes(&row.lines)).sum()
+    }
+
     /// Adds the pages of another set.
     pub fn merge(&mut self, other: Self) {
         self.items.extend(other.items);

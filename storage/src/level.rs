@@ -126,6 +126,12 @@ pub(crate) fn read_form<T>(level: Level, read: impl FnOnce() -> T) -> T {
     write_form(level, read).0
 }
 
+/// The form of the current encoding or decoding.
+#[inline]
+pub(crate) fn form() -> Level {
+    FORM.get().level
+}
+
 fn require(level: Level) {
     let form = FORM.get();
     if level > form.readable {

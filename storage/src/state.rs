@@ -19,7 +19,7 @@ use crate::{
     idempotency::KeyRecord,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     level::{Level, Since},
-    orders::{Cancellation, Order, OrderLine, UsedFields},
+    orders::{Cancellation, Order, UsedFields},
     prices::{PriceHistory, PriceSpan},
     reservations::Reservation,
     sequence::Sequence,
@@ -107,7 +107,7 @@ pub struct State {
     pub(crate) keys: Sequence<KeyRecord>,
     pub(crate) hash: StateHash,
     pub(crate) ring: imbl::Vector<(LogIndex, u128)>,
-    /// Not part of the content: the count for `ApplyState::take_title_bytes`.
+    /// Not part of the content: the share of new orders in `ApplyState::take_title_bytes`.
     pub(crate) title_bytes: usize,
 }
 
@@ -483,12 +483,6 @@ impl State {
         self.hash.orders = self.hash.orders.wrapping_add(record_hash(RecordKind::Order, &order));
         self.order_fields.add(&order);
         self.orders.push(order);
-    }
-
-    /// Counts the titles of lines that the next checkpoint has to write.
-    pub(crate) fn count_titles(&mut self, lines: &[OrderLine]) {
-        let excess = |line: &OrderLine| line.title.len().saturating_sub(size_of::<OrderLine>());
-        self.title_bytes = self.title_bytes.saturating_add(lines.iter().map(excess).sum());
     }
 
     /// Adds a ledger row.

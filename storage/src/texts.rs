@@ -10,7 +10,10 @@ use std::{cell::RefCell, hash::Hash, sync::Arc, thread::LocalKey};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
-use crate::level::Level;
+use crate::{
+    level::{self, Level},
+    orders::OrderLine,
+};
 
 /// The first form in which a packed record numbers its titles.
 pub(crate) const NUMBERED: Level = Level::new(6);
@@ -52,6 +55,11 @@ fn with_table<T: Default, R>(table: Table<T>, is_needed: bool, work: impl FnOnce
         Scope(table)
     });
     work()
+}
+
+/// The bytes that the titles of lines may take in a record, beyond the memory of the lines.
+pub(crate) fn title_bytes(lines: &[OrderLine]) -> usize {
+    lines.iter().map(|line| line.title.len().saturating_sub(size_of::<OrderLine>())).sum()
 }
 
 /// Encodes one packed record in the form of a level.
@@ -107,7 +115,14 @@ pub(crate) mod numbered {
         Repeated(usize),
     }
 
+    #[inline]
     pub(crate) fn serialize<S: Serializer>(text: &Arc<str>, to: S) -> Result<S::Ok, S::Error> {
+        // Each sale encodes its lines twice, and the form is quicker to check than the table.
+        if level::form() < NUMBERED { to.serialize_str(text) } else { number(text, to) }
+    }
+
+    #[inline(never)]
+    fn number<S: Serializer>(text: &Arc<str>, to: S) -> Result<S::Ok, S::Error> {
         let numbered = WRITTEN.with_borrow_mut(|numbers| {
             let numbers = numbers.as_mut()?;
             Some(numbers.get(text).copied().map(Text::Repeated).unwrap_or_else(|| {

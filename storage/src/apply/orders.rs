@@ -11,6 +11,7 @@ use crate::{
     ids::{ItemId, LogIndex, OrderId},
     orders::{Order, OrderLine},
     state::State,
+    texts::title_bytes,
 };
 
 /// The lines of an order for the same item, merged into one.
@@ -137,7 +138,7 @@ pub(super) fn add_order(
 
 pub(super) fn push_order(state: &mut State, order: Order) {
     state.push_change(order.index, ChangeKind::Order, order.id, ChangeAction::Created);
-    state.count_titles(&order.lines);
+    state.title_bytes = state.title_bytes.wrapping_add(title_bytes(&order.lines));
     state.push_order(Arc::new(order));
 }
 

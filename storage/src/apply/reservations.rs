@@ -257,7 +257,6 @@ pub(super) fn put(
 ) -> Arc<Reservation> {
     state.push_change(index, ChangeKind::Reservation, reservation.id, action);
     effects.reservations.push(reservation.id);
-    state.count_titles(&reservation.lines);
     let reservation = Arc::new(reservation);
     state.put_reservation(reservation.clone());
     reservation

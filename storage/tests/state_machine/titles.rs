@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use pygmy_storage::{
+    apply::{Effects, apply},
     blob,
     catalog::Item,
     command::{Command, Outcome, PutItem},
     key::Key,
     level::Level,
+    orders::OrderLine,
     store,
 };
 use rand::{
@@ -16,7 +18,7 @@ use rand::{
 };
 use rand_chacha::ChaCha8Rng;
 
-use super::{Machine, keyed, order, reserve};
+use super::{Machine, at, keyed, order, reserve};
 
 const ITEMS: u64 = 100;
 const TITLE_BYTES: usize = 1000;
@@ -109,6 +111,21 @@ fn long_chunk_of_orders_has_each_title_once() {
     let mut m = restarted(&m);
     m.install(&name);
     m.assert_consistent();
+}
+
+#[test]
+fn changed_reservation_counts_its_whole_page_once() {
+    let mut m = shop(5);
+    // Reservations 1 to 31 are on the first page.
+    reserve_all_items(&mut m, 40);
+    let counted = [1, 2, 40].map(|id| {
+        let (index, mut effects) = (m.view().index() + 1, Effects::default());
+        let release = at(1000, Command::ReleaseReservation { id });
+        apply(&mut m.apply_state, index, &release, &mut effects);
+        m.apply_state.take_title_bytes(&mut effects, &mut m.dirty)
+    });
+    let one = 100 * (TITLE_BYTES - size_of::<OrderLine>());
+    assert_eq!(counted, [31 * one, one, 9 * one]);
 }
 
 #[test]
