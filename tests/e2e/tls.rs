@@ -181,8 +181,10 @@ async fn peer_port_accepts_only_certificates_of_members() {
         let error = client.build().unwrap().get(&url).send().await.unwrap_err();
         // The alert can arrive before hyper has taken the request, and is then lost.
         assert!(tls::explain(&error).is_none_or(|text| text.contains(reason)), "{error:?}");
+        // Only the first failure is logged. The node logs after its alert, so the next handshake
+        // could overtake it.
+        cluster.await_log("node1", 0, "needs the certificate of a member").await;
     }
-    cluster.await_log("node1", 0, "needs the certificate of a member").await;
     // The certificate does not replace the secret.
     let member = ca.client().identity(ca.identity("node1")).build().unwrap();
     assert_eq!(member.get(&url).send().await.unwrap().status(), 401);
