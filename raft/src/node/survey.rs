@@ -100,7 +100,13 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let members = self.members();
         let calls = members.iter().map(|(id, member, _)| self.ask(*id, member));
         let answers = join_all(calls).await.into_iter().flatten();
-        let answers: Answers<E> = answers.map(|answer| (answer.hello.node_id, answer)).collect();
+        let mut answers: Answers<E> = answers.map(|a| (a.hello.node_id, a)).collect();
+        // A survey that waits for a silent member can end after a later one.
+        for (id, Answer { hello, round_trip, at }) in self.answers().iter() {
+            if let Some(older) = answers.get_mut(id).filter(|answer| answer.at < *at) {
+                *older = Answer { hello: hello.clone(), round_trip: *round_trip, at: *at };
+            }
+        }
         let versions = self.compare_clocks(&answers);
         // Kept while the member is silent, so that the status says why.
         let mut excluded = self.excluded_members();

@@ -7,6 +7,7 @@ use openraft::{Vote, raft::TransferLeaderRequest};
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
     credentials::{CallHeader, SecretProof},
+    disk_state::DiskState,
     member::{Member, NodeId},
     member_change::{Action, ChangeError, Control, MemberChange},
     network::wire::PeerRequest,
@@ -341,5 +342,27 @@ fn interrupted_join_frees_no_id() {
         cluster.kill(0, End::Kill);
         await_voter(&cluster, 4).await;
         assert!(cluster.node(4).unwrap().id() > 5);
+    });
+}
+
+/// A survey waits 1 s for a silent member. Meanwhile a change makes another one.
+#[test]
+fn late_survey_keeps_newer_replies() {
+    check(Profile::quiet(3), |cluster| async move {
+        let leader = cluster.node(0).unwrap();
+        let is_full = || leader.member_health(2).is_some_and(|m| m.disk == DiskState::Full);
+        cluster.network.cut(host(0), host(2));
+        Runtime::sleep(3 * SECOND).await;
+        cluster.set_free_bytes(1, Some(FULL_FREE_BYTES[0]));
+        within(10, "a survey has ended", || async { is_full() }).await;
+        Runtime::sleep(Duration::from_millis(1100)).await;
+        cluster.set_free_bytes(1, None);
+        cluster.network.restore_all();
+        Runtime::sleep(Duration::from_millis(300)).await;
+        change(&cluster, Action::Transfer, 0).await.unwrap();
+        for _ in 0..20 {
+            assert!(!is_full());
+            Runtime::sleep(Duration::from_millis(100)).await;
+        }
     });
 }
