@@ -1,14 +1,22 @@
 //! Forwards writes from a follower to the leader, in batches.
+//!
+//! The leader refuses a call as a whole. So a call has only requests that it would refuse for the
+//! same reasons.
 
 use std::{
     collections::VecDeque,
+    pin::pin,
     sync::{Arc, Weak},
     time::Duration,
 };
 
 use openraft::type_config::TypeConfigExt;
-use pygmy_storage::command::{Command, PutItemsRow};
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use pygmy_storage::{
+    codec::Record,
+    command::{Command, PutItemsRow},
+    level::Level,
+};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::{Node, write::Results};
 use crate::{
@@ -43,11 +51,19 @@ const RESERVED_LINES_MAX: usize = 100;
 /// The most calls in flight. Meanwhile further writes queue up and form larger batches.
 const FORWARD_CALLS_MAX: usize = 4;
 
+/// The interval at which a pending call checks whether its receiver still leads.
+const LEADER_CHECK: Duration = Duration::from_millis(50);
+
+/// How long a call to a former leader continues. After a transfer its reply may be on the way.
+const FORMER_LEADER_TIMEOUT: Duration = Duration::from_millis(500);
+
 /// The writes of one request, in the queue to the leader.
 pub(super) struct Forward {
     proposed: Vec<Proposed>,
     /// An upper bound of the bytes that the writes or their replies take in a call.
     bytes: usize,
+    /// Whether they get a call of their own, because they may need a higher feature level.
+    is_alone: bool,
     /// Signals that the writes are about to be sent. They must not be sent if the receiver is gone.
     sending: oneshot::Sender<()>,
     reply: oneshot::Sender<Results>,
@@ -58,22 +74,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let (reply, results) = oneshot::channel();
         let (sending, mut sent) = oneshot::channel();
         let bytes = proposed.iter().map(|one| wire_bytes(&one.command)).sum();
-        if self.forward.try_send(Forward { proposed, bytes, sending, reply }).is_err() {
+        // The level never falls, so the leader refuses no other write for this reason.
+        let level = self.level();
+        let is_alone = level < Level::LATEST && Record::of(&proposed).level > level;
+        if self.forward.try_send(Forward { proposed, bytes, is_alone, sending, reply }).is_err() {
             return vec![Err(WriteError::Overloaded)];
         }
-        match TypeConfig::<E>::timeout(deadline, results).await {
-            Ok(Ok(results)) => results,
-            // The forwarder was dropped, perhaps after it had sent the request.
-            Ok(Err(_)) => vec![Err(WriteError::LeadershipLost)],
-            Err(_) => {
-                sent.close();
-                vec![Err(match sent.try_recv() {
-                    Ok(()) => WriteError::Timeout,
-                    // There was no connection to the leader, and the request will not be sent.
-                    Err(_) => WriteError::NoLeader,
-                })]
-            }
-        }
+        let if_sent = match TypeConfig::<E>::timeout(deadline, results).await {
+            Ok(Ok(results)) => return results,
+            // The call was given up, or the forwarder was dropped.
+            Ok(Err(_)) => WriteError::LeadershipLost,
+            Err(_) => WriteError::Timeout,
+        };
+        sent.close();
+        // Without the signal, the request was not sent and will not be.
+        vec![Err(if sent.try_recv().is_ok() { if_sent } else { WriteError::NoLeader })]
     }
 }
 
@@ -97,12 +112,29 @@ pub(super) async fn run_forwarder<E: Environment, T: Transport>(
         }
         let Some(node) = node.upgrade() else { return };
         let batch = take_batch(&mut waiting);
-        let send = async move {
-            send_batch(&node, batch, timeout).await;
-            drop(permit);
-        };
+        let send = async move { send_while_leading(&node, batch, timeout, permit).await };
         drop(TypeConfig::<E>::spawn(send));
     }
+}
+
+/// Sends a batch to the leader, and gives the call up when another member leads: the former leader
+/// may be paused. The permit is free for calls to the new one at once.
+async fn send_while_leading<E: Environment, T: Transport>(
+    node: &Node<E, T>,
+    batch: Vec<Forward>,
+    timeout: Duration,
+    permit: OwnedSemaphorePermit,
+) {
+    // The requests of a batch that is dropped unsent end with `NoLeader`.
+    let Some((id, leader)) = node.leader() else { return };
+    let mut sending = pin!(send_batch(node, (id, &leader), batch, timeout));
+    while node.leader_id().is_none_or(|now| now == id) {
+        if TypeConfig::<E>::timeout(LEADER_CHECK, &mut sending).await.is_ok() {
+            return;
+        }
+    }
+    drop(permit);
+    drop(TypeConfig::<E>::timeout(FORMER_LEADER_TIMEOUT, sending).await);
 }
 
 /// An upper bound of the bytes that a write or its reply takes in a call.
@@ -144,7 +176,8 @@ fn take_batch(waiting: &mut VecDeque<Forward>) -> Vec<Forward> {
         writes += next.proposed.len();
         bytes += next.bytes;
         let fits = writes <= FORWARD_BATCH_MAX && bytes <= FORWARD_BYTES_MAX;
-        if !fits && !batch.is_empty() {
+        let is_alone = next.is_alone || batch.first().is_some_and(|first: &Forward| first.is_alone);
+        if (!fits || is_alone) && !batch.is_empty() {
             break;
         }
         batch.extend(waiting.pop_front());
@@ -154,16 +187,14 @@ fn take_batch(waiting: &mut VecDeque<Forward>) -> Vec<Forward> {
 
 async fn send_batch<E: Environment, T: Transport>(
     node: &Node<E, T>,
+    (id, leader): (NodeId, &Member),
     batch: Vec<Forward>,
     timeout: Duration,
 ) {
-    let Some((id, leader)) = reach_leader(node, timeout).await else {
-        for Forward { proposed, reply, .. } in batch {
-            // The receiver is gone if the request timed out.
-            let _ = reply.send(vec![Err(WriteError::NoLeader); proposed.len()]);
-        }
-        return;
-    };
+    let header = node.credentials.header(id);
+    if let Err(error) = node.transport.reach(&leader.peer, &header, timeout).await {
+        return tracing::debug!(%error, "the leader is unreachable for forwarded writes");
+    }
     let mut proposed = Vec::new();
     let mut replies = Vec::with_capacity(batch.len());
     for Forward { proposed: writes, sending, reply, .. } in batch {
@@ -176,7 +207,7 @@ async fn send_batch<E: Environment, T: Transport>(
         return;
     }
     let count = proposed.len();
-    let results = call_leader(node, id, &leader, proposed, timeout).await;
+    let results = call_leader(node, id, leader, proposed, timeout).await;
     let mut results = match results {
         Ok(results) if results.len() == count => results,
         Ok(_) => vec![Err(WriteError::LeadershipLost); count],
@@ -185,22 +216,6 @@ async fn send_batch<E: Environment, T: Transport>(
     for (count, reply) in replies {
         let rest = results.split_off(count);
         let _ = reply.send(std::mem::replace(&mut results, rest));
-    }
-}
-
-/// The leader, with a connection to it.
-async fn reach_leader<E: Environment, T: Transport>(
-    node: &Node<E, T>,
-    timeout: Duration,
-) -> Option<(NodeId, Member)> {
-    let (id, leader) = node.leader()?;
-    let header = node.credentials.header(id);
-    match node.transport.reach(&leader.peer, &header, timeout).await {
-        Ok(()) => Some((id, leader)),
-        Err(error) => {
-            tracing::debug!(%error, "the leader is unreachable for forwarded writes");
-            None
-        }
     }
 }
 
@@ -241,6 +256,7 @@ mod tests {
         let forwards = (0..count).map(|_| Forward {
             proposed: vec![Proposed { key: None, command: command.clone() }],
             bytes: wire_bytes(command),
+            is_alone: false,
             sending: oneshot::channel().0,
             reply: oneshot::channel().0,
         });

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use futures_util::future::join_all;
 use pygmy_raft::{
     credentials::{CallHeader, SecretProof},
     environment::Tokio,
@@ -15,7 +16,7 @@ use pygmy_storage::{
     level::Level,
 };
 
-use crate::harness::{Cluster, DEADLINE, ITEM, Load, eventually, refused};
+use crate::harness::{Cluster, DEADLINE, ITEM, Load, eventually, purchase, refused};
 
 /// Waits until every running node has applied the command that raised the level.
 pub(crate) async fn await_level(cluster: &Cluster, level: Level) {
@@ -155,6 +156,26 @@ async fn new_field_is_refused_below_its_level() {
         assert_eq!(item.sku.as_deref(), Some("RR-1"));
     }
     cluster.assert_equal().await;
+}
+
+/// A follower forwards concurrent writes in one call.
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_field_fails_no_other_write() {
+    let cluster = Cluster::stopped(3).await;
+    cluster.adjust(3, |settings| settings.level = Level::FIRST);
+    cluster.start_all().await;
+    cluster.put_item(100).await;
+    let sku = Some(Some("RR-1".to_owned()));
+    let patch = Command::PatchItem(PatchItem { id: ITEM, sku, ..PatchItem::default() });
+    let follower = cluster.others(cluster.leader().await)[0];
+    let results = cluster.ask(follower, move |node| async move {
+        let commands = (0..20).map(|n| if n % 4 == 1 { patch.clone() } else { purchase("plain") });
+        join_all(commands.map(|command| node.write(None, command, DEADLINE))).await
+    });
+    for (n, result) in results.await.into_iter().enumerate() {
+        let is_refused = matches!(result, Err(WriteError::LevelTooLow(_)));
+        assert!(if n % 4 == 1 { result.is_err() } else { !is_refused }, "{n}: {result:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

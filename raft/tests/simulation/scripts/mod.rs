@@ -2,6 +2,7 @@
 
 mod changes;
 mod copies;
+mod forwarding;
 mod moves;
 mod replicas;
 mod twins;
