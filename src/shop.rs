@@ -283,9 +283,10 @@ impl<I: Input, W: Write> Shop<I, W> {
                     if reply.as_deref().map(str::trim) == Some("") {
                         continue;
                     }
+                    let since = self.client.retry_since(&key).unwrap_or(0);
                     self.say(format_args!(
                         "It is unknown whether item {number} was bought. To find out later, and to \
-                         buy it if it was not: pygmy buy {number} --key {key}"
+                         buy it if it was not: pygmy buy {number} --key {key} --since {since}"
                     ))?;
                     if reply.is_none() {
                         return Ok(Next::Leave);

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::api::Problem;
+use crate::{api::Problem, attempts::KEY_FORGOTTEN};
 
 /// The error of a call.
 #[derive(Debug, thiserror::Error)]
@@ -19,7 +19,8 @@ pub enum ClientError {
     #[error("the idempotency key must be 1 to 255 visible ASCII characters")]
     Key,
     /// The store refused the request, and would refuse it again: out of stock, not found, a failed
-    /// precondition, an invalid request. Nothing was changed.
+    /// precondition, an invalid request. Nothing was changed, unless the call documents another
+    /// `outcome` in the problem.
     #[error("{}", .0.detail)]
     Refused(Box<Problem>),
     /// The store did not answer in time. A write was not applied.
@@ -38,9 +39,9 @@ pub enum ClientError {
     /// A write may have been applied, or may yet be. A retry *with the same key* returns its
     /// result, and cannot apply it twice.
     #[error(
-        "the store at {url} may or may not have applied the write{}: {last}; retry with the \
-         idempotency key {key}, which cannot apply it twice",
-        retries(*.attempts, *.waited_ms)
+        "the store at {url} may or may not have applied the write{}: {last}{}",
+        retries(*.attempts, *.waited_ms),
+        advice(.key, .last)
     )]
     OutcomeUnknown {
         /// The store's address.
@@ -71,6 +72,14 @@ fn retries(attempts: u32, waited_ms: u128) -> String {
     match attempts {
         0 | 1 => String::new(),
         _ => format!(" ({attempts} attempts in {waited_ms} ms)"),
+    }
+}
+
+/// What to do about an unknown outcome. If no retry can settle it, the store's message says so.
+fn advice(key: &str, last: &Failure) -> String {
+    match last {
+        Failure::Problem(problem) if problem.code == KEY_FORGOTTEN => String::new(),
+        _ => format!("; retry with the idempotency key {key}, which cannot apply it twice"),
     }
 }
 

@@ -1,6 +1,13 @@
 //! Import, export and backup. Files are streamed, because they may be larger than the memory.
 
-use std::{io, time::Duration};
+use std::{
+    io,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
 
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt};
@@ -11,9 +18,10 @@ use reqwest::{
 
 use crate::{
     Client, ClientError, Failure, add_query,
-    api::{Import, ImportReport, WriteOutcome, header},
+    api::{Import, ImportReport, Problem, WriteOutcome, header},
+    attempts::without_assurance,
     decode, is_key,
-    send::{Reply, Verdict, judge, read_body},
+    send::{Verdict, judge, read_body},
 };
 
 /// The longest transfer of a file, from the first byte to the last: a day.
@@ -138,8 +146,8 @@ impl ImportFile {
 
 impl Client {
     /// Creates or replaces items from a file. It is not retried: after an error a part of the rows
-    /// may have been imported, and another import of the same file continues. With the same key it
-    /// repeats the known results.
+    /// may have been imported. Another import of the same file with the same key continues, and
+    /// repeats no row.
     pub async fn import(
         &self,
         file: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
@@ -159,7 +167,8 @@ impl Client {
     }
 
     /// [`Client::import`] with all options. If the store refuses a part of the file, the error is
-    /// [`ClientError::Refused`], and its detail names the rows that are stored.
+    /// [`ClientError::Refused`] with the outcome `unknown`, and its detail names the rows that are
+    /// stored.
     pub async fn import_file(
         &self,
         file: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
@@ -177,10 +186,20 @@ impl Client {
         add_query(&mut url, "map", file_options.map.as_ref());
         add_query(&mut url, "encoding", file_options.encoding.as_ref());
         add_query(&mut url, "decimal", file_options.decimal.as_ref());
+        let mut write = self.begin_write(key).await;
+        let mut headers = self.credentials();
+        let attempt = write.attempts.begin(&mut headers);
+        let chunks = Arc::new(AtomicU64::new(0));
+        let counted = Arc::clone(&chunks);
+        let file = file.inspect_ok(move |_| {
+            counted.fetch_add(1, Ordering::Relaxed);
+        });
+        let address = self.addresses.choose(false);
+        self.addresses.redirect(address, &mut url);
         let mut request = self
             .http
             .post(url.clone())
-            .headers(self.credentials())
+            .headers(headers)
             .timeout(FILE_TIMEOUT)
             .header(ACCEPT, HeaderValue::from_static("application/json"))
             .header(CONTENT_TYPE, HeaderValue::from_static(options.format.media_type()))
@@ -189,24 +208,25 @@ impl Client {
         if let Some(length) = file_options.length {
             request = request.header(CONTENT_LENGTH, length);
         }
-        let unknown = |last| self.unknown(key, last);
-        let response = match request.send().await {
-            Ok(response) => response,
-            Err(error) if error.is_connect() => {
-                return Err(self.unavailable(Failure::Transport(error)));
+        let livez = self.path_at(address, &["livez"]);
+        let verdict = tokio::select! {
+            (verdict, _) = self.exchange(request, Some(attempt)) => verdict,
+            failure = self.until_silent(&livez, || chunks.load(Ordering::Relaxed)) => {
+                self.addresses.leave(address);
+                Verdict::Retry(failure, None)
             }
-            Err(error) => return Err(unknown(Failure::Transport(error))),
         };
-        self.update_session(response.headers());
-        let status = response.status();
-        let body = read_body(response).await.map_err(unknown)?;
-        if status.is_success() {
-            return decode(&url, &Reply { status, etag: None, body }, Some(key));
+        // An error within the file, after the rows that the detail names.
+        if let Verdict::Refused(problem) = &verdict
+            && problem.outcome == Some(WriteOutcome::Unknown)
+        {
+            let detail = without_assurance(&problem.detail);
+            return Err(ClientError::Refused(Box::new(Problem { detail, ..*problem.clone() })));
         }
-        Err(self.error_of(&url, judge(status, None, None, &body, true), unknown))
+        decode(&url, &verdict.into_result(&url, Some(&write), (1, 0))?, Some(key))
     }
 
-    fn unknown(&self, key: &str, last: Failure) -> ClientError {
+    pub(super) fn unknown(&self, key: &str, last: Failure) -> ClientError {
         let (url, key) = (self.url().to_owned(), key.to_owned());
         ClientError::OutcomeUnknown { url, key, attempts: 1, waited_ms: 0, last }
     }
@@ -297,8 +317,15 @@ impl Client {
         let status = response.status();
         if status != StatusCode::OK {
             let body = read_body(response).await.map_err(|failure| self.unavailable(failure))?;
-            let verdict = judge(status, None, None, &body, false);
-            return Err(self.error_of(&url, verdict, |last| self.unavailable(last)));
+            return Err(match judge(status, None, &body) {
+                Verdict::Refused(problem) => ClientError::Refused(problem),
+                Verdict::Retry(last, _) => self.unavailable(last),
+                Verdict::Failed(last) => ClientError::Unexpected { url: url.to_string(), last },
+                Verdict::Done(_) => {
+                    let last = Failure::Status { status: status.as_u16(), body: String::new() };
+                    ClientError::Unexpected { url: url.to_string(), last }
+                }
+            });
         }
         Ok(response)
     }
@@ -313,24 +340,5 @@ impl Client {
 
     fn unavailable(&self, last: Failure) -> ClientError {
         ClientError::Unavailable { url: self.url().to_owned(), attempts: 1, waited_ms: 0, last }
-    }
-
-    fn error_of(
-        &self,
-        url: &Url,
-        verdict: Verdict,
-        unknown: impl Fn(Failure) -> ClientError,
-    ) -> ClientError {
-        match verdict {
-            Verdict::Refused(problem) => ClientError::Refused(problem),
-            Verdict::Retry(last, _) => self.unavailable(last),
-            Verdict::RetryUnknown(last, _) | Verdict::Failed(last) => unknown(last),
-            Verdict::NotAStore(last) => ClientError::Unexpected { url: url.to_string(), last },
-            Verdict::Done(reply) => {
-                let status = reply.status.as_u16();
-                let last = Failure::Status { status, body: String::new() };
-                ClientError::Unexpected { url: url.to_string(), last }
-            }
-        }
     }
 }

@@ -14,6 +14,7 @@ use futures_util::{
     StreamExt,
     stream::{self, BoxStream, Stream},
 };
+use reqwest::Url;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, HeaderValue};
 
 use crate::{
@@ -137,6 +138,8 @@ struct Feed {
 
 struct Connection {
     response: reqwest::Response,
+    /// The liveness check of its server.
+    livez: Url,
     /// Present if the store compresses the feed.
     gzip: Option<GzDecoder<Vec<u8>>>,
     events: Events,
@@ -147,7 +150,7 @@ impl Feed {
     async fn next(&mut self) -> Option<Result<(u64, Vec<Change>), ClientError>> {
         while !self.is_over {
             let event = match &mut self.connection {
-                Some(connection) => connection.next().await,
+                Some(connection) => connection.next(&self.client).await,
                 None => match self.connect().await {
                     Ok(connection) => {
                         self.connection = Some(connection);
@@ -231,7 +234,12 @@ impl Feed {
     async fn connect(&mut self) -> Result<Connection, ClientError> {
         self.client.check_cluster().await?;
         loop {
-            match self.try_to_connect().await {
+            let livez = self.client.livez();
+            let connected = tokio::select! {
+                connected = self.try_to_connect() => connected,
+                failure = self.client.until_replaceable(&livez) => Err(Verdict::Retry(failure, None)),
+            };
+            match connected {
                 Ok(response) => {
                     if let Some(cluster) = response.headers().get(header::CLUSTER_ID)
                         && *self.cluster.get_or_insert_with(|| cluster.clone()) != *cluster
@@ -240,13 +248,13 @@ impl Feed {
                                       feed is not valid. Read the current state again.";
                         return Err(refusal(410, "history_gone", "History gone", detail.into()));
                     }
-                    return Ok(Connection::new(response));
+                    return Ok(Connection::new(response, livez));
                 }
                 Err(Verdict::Refused(problem)) => return Err(ClientError::Refused(problem)),
-                Err(Verdict::Retry(failure, _) | Verdict::RetryUnknown(failure, _)) => {
+                Err(Verdict::Retry(failure, _)) => {
                     self.failed(failure).await?;
                 }
-                Err(Verdict::Failed(last) | Verdict::NotAStore(last)) => {
+                Err(Verdict::Failed(last)) => {
                     return Err(ClientError::Unexpected {
                         url: self.client.url().to_owned(),
                         last,
@@ -285,7 +293,7 @@ impl Feed {
         let response = match tokio::time::timeout(client.timeouts.attempt, request.send()).await {
             Ok(Ok(response)) => response,
             Ok(Err(error)) if error.is_builder() => {
-                return Err(Verdict::NotAStore(Failure::Transport(error)));
+                return Err(Verdict::Failed(Failure::Transport(error)));
             }
             Ok(Err(error)) => return Err(Verdict::Retry(Failure::Transport(error), None)),
             Err(_) => return Err(Verdict::Retry(late(), None)),
@@ -304,7 +312,7 @@ impl Feed {
             Ok(Ok(body)) if status.is_success() => {
                 Err(Verdict::Done(Reply { status, etag: None, body }))
             }
-            Ok(Ok(body)) => Err(judge(status, None, None, &body, false)),
+            Ok(Ok(body)) => Err(judge(status, None, &body)),
             Ok(Err(failure)) => Err(Verdict::Retry(failure, None)),
             Err(_) => Err(Verdict::Retry(late(), None)),
         }
@@ -312,11 +320,11 @@ impl Feed {
 }
 
 impl Connection {
-    fn new(response: reqwest::Response) -> Self {
+    fn new(response: reqwest::Response, livez: Url) -> Self {
         let coding = response.headers().get(CONTENT_ENCODING);
         let gzip =
             coding.is_some_and(|coding| coding == "gzip").then(|| GzDecoder::new(Vec::new()));
-        Self { response, gzip, events: Events::default() }
+        Self { response, livez, gzip, events: Events::default() }
     }
 
     fn decompress(&mut self, bytes: &[u8]) -> Result<(), Failure> {
@@ -327,12 +335,16 @@ impl Connection {
         result.map_err(|error| Failure::Body(format!("the feed cannot be decompressed: {error}")))
     }
 
-    async fn next(&mut self) -> Result<Event, Failure> {
+    async fn next(&mut self, client: &Client) -> Result<Event, Failure> {
         loop {
             if let Some(event) = self.events.next() {
                 return Ok(event);
             }
-            match tokio::time::timeout(SILENCE_MAX, self.response.chunk()).await {
+            let chunk = tokio::select! {
+                chunk = tokio::time::timeout(SILENCE_MAX, self.response.chunk()) => chunk,
+                failure = client.until_replaceable(&self.livez) => return Err(failure),
+            };
+            match chunk {
                 Ok(Ok(Some(bytes))) => self.decompress(&bytes)?,
                 Ok(Ok(None)) => return Err(Failure::Body("the feed ended".to_owned())),
                 Ok(Err(error)) => return Err(Failure::Transport(error)),
@@ -343,6 +355,14 @@ impl Connection {
 }
 
 impl Client {
+    /// Resolves when the server of a feed is silent, and there is another address to continue at.
+    async fn until_replaceable(&self, livez: &Url) -> Failure {
+        match self.addresses.count() {
+            1 => std::future::pending().await,
+            _ => self.until_silent(livez, || 0).await,
+        }
+    }
+
     /// A page of changes.
     pub async fn changes(&self, query: &ChangeQuery) -> Result<ChangePage, ClientError> {
         let mut url = self.path(&["v1", "changes"]);

@@ -3,7 +3,8 @@
 //! It retries calls until a deadline, a write always with the idempotency key of its first attempt.
 //! It stores the newest log index of all replies, so that session reads include the client's own
 //! writes on any replica. A write that may have been applied returns
-//! [`ClientError::OutcomeUnknown`] with its key: a retry with this key returns the result.
+//! [`ClientError::OutcomeUnknown`] with its key: a retry with this key returns the result. The
+//! client remembers such keys, so that a late retry is never a second write.
 //!
 //! ```no_run
 //! use pygmy_client::api::{NewOrder, NewOrderLine};
@@ -30,6 +31,8 @@
 //! ```
 
 pub mod api;
+#[doc(hidden)]
+pub mod attempts;
 pub mod event_stream;
 #[cfg(any(test, feature = "mock"))]
 #[doc(hidden)]
@@ -45,12 +48,14 @@ mod files;
 mod follow;
 mod items;
 mod legacy;
+mod liveness;
 mod orders;
 mod reservations;
 mod send;
 #[cfg(test)]
 mod tests;
 mod tokens;
+mod unsettled;
 
 use std::{
     collections::BTreeMap,
@@ -73,6 +78,7 @@ use self::{
     addresses::Addresses,
     api::{Cluster, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, Problem, WriteOutcome, header},
     send::{Call, Reply},
+    unsettled::Unsettled,
 };
 pub use self::{
     cluster::{PolicyInForce, Readiness},
@@ -107,6 +113,7 @@ pub struct Client {
     token: Option<Bearer>,
     /// The newest log index of all replies.
     session: Arc<AtomicU64>,
+    unsettled: Arc<Unsettled>,
 }
 
 /// The condition under which an item or the policy is changed.
@@ -159,6 +166,7 @@ impl Client {
             consistency: Consistency::default(),
             token: None,
             session: Arc::default(),
+            unsettled: Arc::default(),
         })
     }
 
@@ -281,8 +289,7 @@ impl Client {
         }
         call.headers.extend(self.credentials());
         let in_session = call.headers.contains_key(header::MIN_INDEX);
-        let on_reply = |headers: &HeaderMap| self.update_session(headers);
-        let sent = send::send(&self.http, &self.timeouts, &self.addresses, call, on_reply).await;
+        let sent = self.send_with_retries(call).await;
         if let Err(ClientError::Refused(problem)) = &sent
             && in_session
             && problem.code == "index_ahead"
@@ -346,11 +353,16 @@ impl Client {
 
     /// Moves the session to the log index of a reply.
     fn update_session(&self, headers: &HeaderMap) {
-        let index = headers.get(header::INDEX).and_then(|value| value.to_str().ok()?.parse().ok());
-        if let Some(index) = index {
+        if let Some(index) = log_index(headers) {
             self.session.fetch_max(index, Ordering::Relaxed);
+            self.unsettled.note_index(index);
         }
     }
+}
+
+/// The log index of a reply.
+fn log_index(headers: &HeaderMap) -> Option<u64> {
+    headers.get(header::INDEX)?.to_str().ok()?.parse().ok()
 }
 
 /// Whether a string can be an idempotency key.

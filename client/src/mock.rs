@@ -7,12 +7,33 @@ use std::{
 };
 
 use bytes::Bytes;
-use http::{Request, Response};
+use http::{HeaderMap, HeaderValue, Method, Request, Response};
 use http_body_util::{BodyExt, Full};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
+
+use crate::{Client, ClientError, api::header, send::Call};
+
+impl Client {
+    /// Sends any write as the typed calls do. An empty body is none.
+    pub async fn write_any(
+        &self,
+        method: Method,
+        path: &str,
+        body: &[u8],
+        key: &str,
+    ) -> Result<(), ClientError> {
+        let url = self.path(&path.split('/').skip(1).collect::<Vec<_>>());
+        let (body, key) = ((!body.is_empty()).then(|| body.to_vec()), Some(key.to_owned()));
+        let mut headers = HeaderMap::new();
+        if path == "/v1/orders/batch" {
+            headers.insert(header::KEY_MADE, HeaderValue::from_static("true"));
+        }
+        self.send(Call { method, url, headers, body, key }).await.map(drop)
+    }
+}
 
 /// A received request.
 #[derive(Debug, Clone)]
@@ -109,6 +130,10 @@ impl Mock {
                     let (log, answer) = (log.clone(), answer.clone());
                     async move {
                         let request = receive(request).await;
+                        // The client's own check, which no script expects.
+                        if request.line.starts_with("HEAD ") && request.line.ends_with("/livez") {
+                            return Ok(MockReply::text(200, "").into_response());
+                        }
                         let reply = answer(&request);
                         log.lock().expect("not poisoned").push(request);
                         Ok::<_, Infallible>(reply.into_response())

@@ -6,12 +6,13 @@ use reqwest::{
 };
 
 use crate::{
-    Client, ClientError, Precondition, add_query,
+    Client, ClientError, Failure, Precondition, add_query,
     api::{
         CancelOrder, EraseCustomer, ErasedCustomer, NewOrder, NewOrderBatch, NewOrderBatchBody,
         NewOrderBody, Order, OrderBatch, OrderBatchDetails, OrderDetails, OrderDetailsPage,
         OrderPage, PatchOrder, ReturnOrder, header,
     },
+    attempts::without_assurance,
 };
 
 /// The orders that [`Client::orders`] lists.
@@ -204,8 +205,16 @@ impl Client {
         loop {
             let url = self.path(&["v1", "customers", "erase"]);
             let key = Self::new_key();
-            let erased: ErasedCustomer =
-                self.write(Method::POST, url, &part, Precondition::None, &key).await?;
+            let erased = self.write(Method::POST, url, &part, Precondition::None, &key).await;
+            let erased: ErasedCustomer = erased.map_err(|error| match error {
+                // The earlier parts are applied.
+                error if all.orders + all.reservations > 0 => {
+                    let last = error.problem().map(|problem| without_assurance(&problem.detail));
+                    let last = last.unwrap_or_else(|| "no reply".to_owned());
+                    self.unknown(&key, Failure::Body(format!("a part is erased, then: {last}")))
+                }
+                error => error,
+            })?;
             all.orders += erased.orders;
             all.reservations += erased.reservations;
             match erased.next_cursor {

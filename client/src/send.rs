@@ -1,19 +1,22 @@
 //! A call with its retries.
 //!
-//! A write is retried only with the same idempotency key. Once an attempt may have reached the log,
-//! the outcome is unknown until a reply comes from the log itself.
+//! A write is retried only with the same idempotency key. A [`Verdict`] only says whether another
+//! attempt may succeed. The outcome is that of [`WriteAttempts`](crate::attempts::WriteAttempts).
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use reqwest::{
-    Method, StatusCode, Url,
+    Method, RequestBuilder, StatusCode, Url,
     header::{ACCEPT, CONTENT_TYPE, ETAG, HeaderMap, HeaderValue, RETRY_AFTER},
 };
+use tokio::time::Instant;
 
 use crate::{
-    addresses::Addresses,
+    Client,
     api::{Problem, WriteOutcome, header},
+    attempts::{Answered, Attempt, without_assurance},
     error::{ClientError, Failure},
+    unsettled::PendingWrite,
 };
 
 /// The longest body of a reply.
@@ -82,19 +85,15 @@ pub(super) struct Reply {
     pub(super) body: Vec<u8>,
 }
 
-/// The result of one attempt. `Option<Duration>` is the value of `Retry-After`.
+/// The result of one attempt.
 pub(super) enum Verdict {
     Done(Reply),
     /// The store refused the request.
     Refused(Box<Problem>),
-    /// A retry may succeed; this attempt changed nothing.
+    /// A retry may succeed. With the value of `Retry-After`.
     Retry(Failure, Option<Duration>),
-    /// A retry may succeed; this attempt may have changed something.
-    RetryUnknown(Failure, Option<Duration>),
-    /// A retry would fail too; this attempt may have changed something.
+    /// A retry would fail too, or the reply is not from a store.
     Failed(Failure),
-    /// The reply is not from a store, and nothing was changed.
-    NotAStore(Failure),
 }
 
 impl Verdict {
@@ -102,130 +101,153 @@ impl Verdict {
     fn is_about_the_address(&self) -> bool {
         match self {
             Self::Retry(Failure::Problem(problem), _) => problem.status != 429,
-            Self::Retry(..) | Self::RetryUnknown(..) => true,
-            Self::Done(_) | Self::Refused(_) | Self::Failed(_) | Self::NotAStore(_) => false,
+            Self::Retry(..) => true,
+            Self::Done(_) | Self::Refused(_) | Self::Failed(_) => false,
         }
+    }
+
+    /// The result of a call whose last attempt this was.
+    pub(super) fn into_result(
+        self,
+        url: &Url,
+        write: Option<&PendingWrite<'_>>,
+        (attempts, waited_ms): (u32, u128),
+    ) -> Result<Reply, ClientError> {
+        let origin = || url.origin().ascii_serialization();
+        let outcome = write.map(|write| (write.key, write.attempts.outcome()));
+        let unknown = |key: &str, mut last| {
+            if let Failure::Problem(problem) = &mut last {
+                problem.detail = without_assurance(&problem.detail);
+                problem.outcome = Some(WriteOutcome::Unknown);
+            }
+            let (url, key) = (origin(), key.to_owned());
+            ClientError::OutcomeUnknown { url, key, attempts, waited_ms, last }
+        };
+        Err(match (self, outcome) {
+            (Self::Done(reply), _) => return Ok(reply),
+            (Self::Refused(problem), Some((key, WriteOutcome::Unknown))) => {
+                unknown(key, Failure::Problem(problem))
+            }
+            (Self::Refused(problem), _) => ClientError::Refused(problem),
+            (
+                Self::Retry(last, _) | Self::Failed(last),
+                Some((key, WriteOutcome::Unknown | WriteOutcome::Applied)),
+            ) => unknown(key, last),
+            (Self::Retry(last, _), _) => {
+                ClientError::Unavailable { url: origin(), attempts, waited_ms, last }
+            }
+            (Self::Failed(last), _) => ClientError::Unexpected { url: url.to_string(), last },
+        })
     }
 }
 
-/// Sends a call until it has a final reply or its time is over. `on_reply` gets the headers of each
-/// reply.
-pub(super) async fn send(
-    http: &reqwest::Client,
-    timeouts: &Timeouts,
-    addresses: &Addresses,
-    mut call: Call,
-    on_reply: impl Fn(&HeaderMap),
-) -> Result<Reply, ClientError> {
-    let begun = Instant::now();
-    let mut attempts = 0_u32;
-    let mut is_unknown = false;
-    let mut was_connected = false;
-    let mut pause = PAUSE_MIN;
-    loop {
-        attempts += 1;
-        let address = addresses.choose(call.key.is_some());
-        addresses.redirect(address, &mut call.url);
-        let url = call.url.origin().ascii_serialization();
-        let left = timeouts.total.saturating_sub(begun.elapsed());
-        let verdict = attempt(http, &call, timeouts.attempt.min(left), &on_reply).await;
-        was_connected |=
-            !matches!(&verdict, Verdict::Retry(Failure::Transport(error), _) if error.is_connect());
-        if verdict.is_about_the_address() {
-            addresses.leave(address);
-        }
-        let (last, after) = match verdict {
-            Verdict::Done(reply) => return Ok(reply),
-            Verdict::Refused(problem) if !is_unknown || is_from_log(&problem) => {
-                return Err(ClientError::Refused(problem));
-            }
-            Verdict::Refused(problem) => (Failure::Problem(problem), None),
-            Verdict::Retry(last, after) => (last, Some(after)),
-            Verdict::RetryUnknown(last, after) => {
-                is_unknown = call.key.is_some();
-                (last, Some(after))
-            }
-            Verdict::Failed(last) => {
-                is_unknown |= call.key.is_some();
-                (last, None)
-            }
-            Verdict::NotAStore(last) => (last, None),
+impl Client {
+    /// Sends a call until it has a final reply or its time is over.
+    pub(super) async fn send_with_retries(&self, mut call: Call) -> Result<Reply, ClientError> {
+        let Self { timeouts, addresses, .. } = self;
+        let key = call.key.take();
+        let mut write = match &key {
+            Some(key) => Some(self.begin_write(key).await),
+            None => None,
         };
-        let limit = if was_connected { timeouts.total } else { timeouts.nobody_there };
-        let limit = limit.min(timeouts.total);
-        let left = limit.saturating_sub(begun.elapsed());
-        let waited_ms = begun.elapsed().as_millis();
-        match (after, &call.key) {
-            (Some(after), _) if left > pause_before_retry(after, pause) + ATTEMPT_MIN => {
-                let jittered = pause.mul_f64(rand::random_range(0.5..1.0));
-                tokio::time::sleep(pause_before_retry(after, jittered)).await;
-                pause = (pause * 2).min(PAUSE_MAX);
+        let begun = Instant::now();
+        let mut attempts = 0_u32;
+        let mut was_connected = false;
+        let mut pause = PAUSE_MIN;
+        loop {
+            attempts += 1;
+            let address = addresses.choose(write.is_some());
+            addresses.redirect(address, &mut call.url);
+            let left = timeouts.total.saturating_sub(begun.elapsed());
+            let attempt = write.as_mut().map(|write| write.attempts.begin(&mut call.headers));
+            let request = self.request(&call, key.as_deref()).timeout(timeouts.attempt.min(left));
+            let (verdict, answered) = self.exchange(request, attempt).await;
+            if let (Answered::Outdated, Some(write)) = (answered, &write) {
+                self.unsettled.reset_index(write.attempts.since());
+                continue;
             }
-            (_, Some(key)) if is_unknown => {
-                return Err(ClientError::OutcomeUnknown {
-                    url,
-                    key: key.clone(),
-                    attempts,
-                    waited_ms,
-                    last,
-                });
+            was_connected |= !matches!(
+                &verdict,
+                Verdict::Retry(Failure::Transport(error), _) if error.is_connect()
+            );
+            if verdict.is_about_the_address() {
+                addresses.leave(address);
             }
-            (None, _) => return Err(ClientError::Unexpected { url: call.url.into(), last }),
-            _ => return Err(ClientError::Unavailable { url, attempts, waited_ms, last }),
+            let limit = if was_connected { timeouts.total } else { timeouts.nobody_there };
+            let left = limit.min(timeouts.total).saturating_sub(begun.elapsed());
+            match verdict {
+                Verdict::Retry(_, after)
+                    if left > pause_before_retry(after, pause) + ATTEMPT_MIN =>
+                {
+                    let jittered = pause.mul_f64(rand::random_range(0.5..1.0));
+                    tokio::time::sleep(pause_before_retry(after, jittered)).await;
+                    pause = (pause * 2).min(PAUSE_MAX);
+                }
+                last => {
+                    let effort = (attempts, begun.elapsed().as_millis());
+                    return last.into_result(&call.url, write.as_ref(), effort);
+                }
+            }
         }
+    }
+
+    fn request(&self, call: &Call, key: Option<&str>) -> RequestBuilder {
+        let mut request = self
+            .http
+            .request(call.method.clone(), call.url.clone())
+            .headers(call.headers.clone())
+            .header(ACCEPT, HeaderValue::from_static("application/json"));
+        if let Some(key) = key {
+            request = request.header(header::IDEMPOTENCY_KEY, key);
+        }
+        if let Some(body) = &call.body {
+            request = request
+                .header(CONTENT_TYPE, HeaderValue::from_static("application/json"))
+                .body(body.clone());
+        }
+        request
+    }
+
+    /// Sends one request, which may be an attempt of a write.
+    pub(super) async fn exchange(
+        &self,
+        request: RequestBuilder,
+        attempt: Option<Attempt<'_>>,
+    ) -> (Verdict, Answered) {
+        let mut response = match request.send().await {
+            Ok(response) => response,
+            Err(error) => {
+                if let Some(attempt) = attempt.filter(|_| error.is_connect() || error.is_builder())
+                {
+                    attempt.not_sent();
+                }
+                let verdict = match error.is_builder() {
+                    true => Verdict::Failed(Failure::Transport(error)),
+                    false => Verdict::Retry(Failure::Transport(error), None),
+                };
+                return (verdict, Answered::Write);
+            }
+        };
+        let (status, headers) = (response.status(), std::mem::take(response.headers_mut()));
+        self.update_session(&headers);
+        let body = match read_body(response).await {
+            Ok(body) => body,
+            Err(failure) => return (Verdict::Retry(failure, None), Answered::Write),
+        };
+        let answered =
+            attempt.map_or(Answered::Write, |attempt| attempt.answered(status, &headers, &body));
+        if status.is_success() {
+            let etag = headers.get(ETAG).and_then(version_from);
+            return (Verdict::Done(Reply { status, etag, body }), answered);
+        }
+        let after = headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
+        (judge(status, after.map(Duration::from_secs), &body), answered)
     }
 }
 
 /// The longer one of the back-off and the server's `Retry-After`, which counts up to [`PAUSE_MAX`].
 fn pause_before_retry(after: Option<Duration>, pause: Duration) -> Duration {
     after.unwrap_or_default().min(PAUSE_MAX).max(pause)
-}
-
-/// Whether a refusal is the result of applying the write. Then it also holds for earlier attempts
-/// with the same key.
-fn is_from_log(problem: &Problem) -> bool {
-    matches!(problem.status, 404 | 409 | 412 | 422)
-}
-
-async fn attempt(
-    http: &reqwest::Client,
-    call: &Call,
-    timeout: Duration,
-    on_reply: &impl Fn(&HeaderMap),
-) -> Verdict {
-    let mut request = http
-        .request(call.method.clone(), call.url.clone())
-        .timeout(timeout)
-        .headers(call.headers.clone())
-        .header(ACCEPT, HeaderValue::from_static("application/json"));
-    if let Some(key) = &call.key {
-        request = request.header(header::IDEMPOTENCY_KEY, key);
-    }
-    if let Some(body) = &call.body {
-        request = request
-            .header(CONTENT_TYPE, HeaderValue::from_static("application/json"))
-            .body(body.clone());
-    }
-    let response = match request.send().await {
-        Ok(response) => response,
-        Err(error) if error.is_connect() => return Verdict::Retry(Failure::Transport(error), None),
-        Err(error) if error.is_builder() => return Verdict::NotAStore(Failure::Transport(error)),
-        Err(error) => return Verdict::RetryUnknown(Failure::Transport(error), None),
-    };
-    on_reply(response.headers());
-    let status = response.status();
-    let after = response
-        .headers()
-        .get(RETRY_AFTER)
-        .and_then(|value| value.to_str().ok()?.parse().ok())
-        .map(Duration::from_secs);
-    let outcome = response.headers().get(header::OUTCOME).and_then(outcome_from);
-    let etag = response.headers().get(ETAG).and_then(version_from);
-    match read_body(response).await {
-        Ok(body) if status.is_success() => Verdict::Done(Reply { status, etag, body }),
-        Ok(body) => judge(status, after, outcome, &body, call.key.is_some()),
-        Err(failure) => Verdict::RetryUnknown(failure, None),
-    }
 }
 
 pub(super) async fn read_body(mut response: reqwest::Response) -> Result<Vec<u8>, Failure> {
@@ -240,54 +262,18 @@ pub(super) async fn read_body(mut response: reqwest::Response) -> Result<Vec<u8>
 }
 
 /// Interprets a reply without a status of success.
-pub(super) fn judge(
-    status: StatusCode,
-    after: Option<Duration>,
-    outcome: Option<WriteOutcome>,
-    body: &[u8],
-    is_write: bool,
-) -> Verdict {
+pub(super) fn judge(status: StatusCode, after: Option<Duration>, body: &[u8]) -> Verdict {
     let problem = serde_json::from_slice::<Problem>(body).ok().map(Box::new);
-    let outcome = problem.as_ref().and_then(|problem| problem.outcome).or(outcome);
-    let retryable = problem.as_ref().is_none_or(|problem| problem.retryable);
-    let failure = |problem: Option<Box<Problem>>| match problem {
-        Some(problem) => Failure::Problem(problem),
-        None => Failure::Status { status: status.as_u16(), body: excerpt(body) },
-    };
-    match status.as_u16() {
-        429 => Verdict::Retry(failure(problem), after),
-        400..=499 => match problem {
-            Some(problem) => Verdict::Refused(problem),
-            None => Verdict::NotAStore(failure(None)),
-        },
-        500..=599 => match outcome {
-            Some(WriteOutcome::NotApplied) if !retryable => match problem {
-                Some(problem) => Verdict::Refused(problem),
-                None => Verdict::Failed(failure(None)),
-            },
-            Some(WriteOutcome::NotApplied) => Verdict::Retry(failure(problem), after),
-            Some(WriteOutcome::Unknown | WriteOutcome::Applied) => {
-                Verdict::RetryUnknown(failure(problem), after)
-            }
-            None if !is_write && retryable => Verdict::Retry(failure(problem), after),
-            None if !is_write => match problem {
-                Some(problem) => Verdict::Refused(problem),
-                None => Verdict::Failed(failure(None)),
-            },
-            None if retryable => Verdict::RetryUnknown(failure(problem), after),
-            None => Verdict::Failed(failure(problem)),
-        },
-        _ => Verdict::Failed(failure(problem)),
-    }
-}
-
-/// The outcome in a header: replies of the legacy API have no field for it.
-fn outcome_from(value: &HeaderValue) -> Option<WriteOutcome> {
-    match value.as_bytes() {
-        b"applied" => Some(WriteOutcome::Applied),
-        b"not_applied" => Some(WriteOutcome::NotApplied),
-        b"unknown" => Some(WriteOutcome::Unknown),
-        _ => None,
+    let may_pass = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
+    let foreign = || Failure::Status { status: status.as_u16(), body: excerpt(body) };
+    match problem {
+        Some(problem) if may_pass && problem.retryable => {
+            Verdict::Retry(Failure::Problem(problem), after)
+        }
+        Some(problem) if may_pass || status.is_client_error() => Verdict::Refused(problem),
+        Some(problem) => Verdict::Failed(Failure::Problem(problem)),
+        None if may_pass => Verdict::Retry(foreign(), after),
+        None => Verdict::Failed(foreign()),
     }
 }
 

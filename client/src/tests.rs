@@ -140,6 +140,7 @@ async fn outcome_is_unknown_until_log_answers() {
     for end in [
         MockReply::problem(503, "no_leader", Some("not_applied"), true),
         MockReply::problem(400, "malformed", Some("not_applied"), false),
+        MockReply::problem(409, "wrong_state", Some("not_applied"), false),
         MockReply::problem(500, "internal", None, false),
         MockReply::text(404, "nothing here"),
         MockReply::text(200, "<html>"),
@@ -157,7 +158,8 @@ async fn outcome_is_unknown_until_log_answers() {
     }
     let mock = Mock::script(vec![
         MockReply::problem(504, "timeout", Some("unknown"), true),
-        MockReply::problem(409, "out_of_stock", Some("not_applied"), false),
+        MockReply::problem(409, "out_of_stock", Some("not_applied"), false)
+            .with("pygmy-recorded", true),
     ])
     .await;
     let error = client(&mock, long()).await.place_order(&one_unit(2)).await.expect_err("refused");
@@ -165,6 +167,43 @@ async fn outcome_is_unknown_until_log_answers() {
         matches!(error, ClientError::Refused(_)),
         "the log answered under the same key: {error:?}"
     );
+}
+
+#[tokio::test]
+async fn unknown_outcome_is_read_for_every_status() {
+    for (status, code, retryable) in [(429, "rate_limited", true), (401, "unauthenticated", false)]
+    {
+        let mock =
+            Mock::script(vec![MockReply::problem(status, code, Some("unknown"), retryable)]).await;
+        let error =
+            client(&mock, short()).await.place_order(&one_unit(2)).await.expect_err("fails");
+        assert!(matches!(error, ClientError::OutcomeUnknown { .. }), "{error:?}");
+    }
+}
+
+#[tokio::test]
+async fn later_call_with_unsettled_key_is_a_retry() {
+    let refused = || MockReply::problem(401, "unauthenticated", Some("not_applied"), false);
+    let mock = Mock::script(vec![
+        MockReply::json(200, item(1, "T", 1)).with("pygmy-index", 40),
+        MockReply::problem(504, "timeout", Some("unknown"), true).with("pygmy-index", 50),
+        refused(),
+        refused(),
+        MockReply::json(201, order(7, 2)),
+    ])
+    .await;
+    let store = client(&mock, long()).await;
+    store.item(1).await.expect("found");
+    for _ in 0..2 {
+        let error = store.place_order_with_key(&one_unit(2), "k").await.expect_err("refused");
+        assert!(matches!(error, ClientError::OutcomeUnknown { .. }), "{error:?}");
+        assert_eq!(store.retry_since("k"), Some(40));
+    }
+    store.clone().place_order_with_key(&one_unit(2), "k").await.expect("placed");
+    assert_eq!(store.retry_since("k"), None);
+    let seen = mock.seen();
+    assert_eq!(seen[1].headers["pygmy-since"], "40");
+    assert!(seen[2..].iter().all(|seen| seen.headers["pygmy-retry-since"] == "40"), "{seen:?}");
 }
 
 #[tokio::test]
@@ -192,6 +231,8 @@ async fn lost_connection_is_retried_with_same_key() {
         requests
     });
     let store = Client::with_timeouts(&url, long()).expect("an address without http:// is fine");
+    // Otherwise it would request an index first.
+    store.unsettled.note_index(1);
     assert_eq!(store.place_order(&one_unit(2)).await.expect("placed").id, 9);
     let requests = server.await.expect("the server ends");
     let key = |request: &str| {

@@ -81,7 +81,7 @@ impl Client {
     }
 
     /// Creates a token. If the reply is lost, so is the secret: the retry is refused with
-    /// `wrong_state`, and the token must be revoked.
+    /// `wrong_state` and the outcome `applied`, and the token must be revoked.
     pub async fn create_token(&self, token: &CreateToken) -> Result<CreatedToken, ClientError> {
         let url = self.path(&["v1", "tokens"]);
         self.write(Method::POST, url, token, Precondition::None, &Self::new_key()).await

@@ -69,7 +69,7 @@ pub fn purchase(number: u64, items: u64) -> Proposal {
     let key = u128::from(number).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
     Proposal {
         stamp_ms: Inline::clock_ms(),
-        key: Some(KeyClaim { key: KeyHash(key.to_le_bytes()), fingerprint: [7; 16] }),
+        key: Some(KeyClaim::of(KeyHash(key.to_le_bytes()), [7; 16])),
         command: Command::PlaceOrder(PlaceOrder {
             lines: vec![PlaceOrderLine {
                 item: number.wrapping_mul(7_919) % items + 1,

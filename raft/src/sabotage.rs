@@ -47,8 +47,12 @@ pub(crate) const COUNT_UNABLE_VOTERS: &str = "count_unable_voters";
 /// Leadership is transferred to a voter with any lag, without back-off.
 pub(crate) const TRANSFER_TO_LAGGARD: &str = "transfer_to_laggard";
 
+/// A facade takes an attempt whose connection has failed for one that was not sent.
+#[doc(hidden)]
+pub const FORGET_LOST_ANSWER: &str = "forget_lost_answer";
+
 /// All switches.
-pub const ALL: [&str; 14] = [
+pub const ALL: [&str; 15] = [
     ACK_BEFORE_SYNC,
     NO_READ_INDEX,
     IGNORE_KEYS,
@@ -63,6 +67,7 @@ pub const ALL: [&str; 14] = [
     MINORITY_CLOCKS,
     COUNT_UNABLE_VOTERS,
     TRANSFER_TO_LAGGARD,
+    FORGET_LOST_ANSWER,
 ];
 
 /// Whether a known bug is active: the environment variable `PYGMY_SABOTAGE` names it.

@@ -3,7 +3,9 @@
 //! The whole file is parsed before the request is sent. The store refuses the whole batch if an
 //! order is invalid.
 
-use super::{CommandError, CommandOutput, Exit, args::OrderBatch, files, show};
+use super::{
+    CommandError, CommandOutput, Exit, args::OrderBatch, files, pending_write::PendingWrite, show,
+};
 use crate::{
     amount::cents,
     api::{NewBatchOrderBody, NewOrderBatchBody, OrderResultDetails, OrderResultStatus},
@@ -18,9 +20,9 @@ pub(super) async fn order_batch(args: OrderBatch) -> Result<CommandOutput, Comma
     let shown = args.orders.display().to_string();
     let file = files::read(&args.orders, FILE_BYTES_MAX, "split it")?;
     let orders = parse(&file).map_err(|what| CommandError::usage(format!("{shown}: {what}")))?;
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let batch = NewOrderBatchBody::new(args.atomic, orders);
-    let reply = client.place_orders_details(&batch, &args.writing.key()).await?;
+    let reply = write.finish(write.client.place_orders_details(&batch, &write.key).await)?;
     let total = reply.results.len();
     let placed = reply.results.iter().filter(|one| one.status == OrderResultStatus::Placed).count();
     let exit = if placed == total { Exit::Ok } else { Exit::No };

@@ -15,6 +15,7 @@ use tokio::sync::{Semaphore, mpsc};
 use super::{
     CommandError, CommandOutput, Exit,
     args::{Export, FileForm, Import},
+    pending_write::PendingWrite,
     show,
 };
 use crate::{
@@ -44,7 +45,7 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
         dry_run: args.dry_run,
         set_stock: args.stock == "set",
     };
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let path = args.file.clone();
     let opened = tokio::task::spawn_blocking(move || open(&path)).await;
     let opened = opened.map_err(io::Error::other).and_then(|opened| opened);
@@ -64,9 +65,9 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
     let chunks = chunks(source).inspect(move |chunk| {
         shown.inc(chunk.as_ref().map_or(0, |chunk| chunk.len() as u64));
     });
-    let result = client.import_file(chunks, &options, &args.writing.key()).await;
+    let result = write.client.import_file(chunks, &options, &write.key).await;
     progress.finish_and_clear();
-    let result = result.map_err(refused)?;
+    let result = finish(&write, result)?;
     let exit = if result.refused == 0 { Exit::Ok } else { Exit::No };
     if args.writing.reading.json {
         return Ok(CommandOutput::json(&result, exit));
@@ -74,13 +75,13 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
     Ok(CommandOutput { text: summary(&result), note: notes(&result), exit })
 }
 
-/// The error of an import. If the store gave the reason, the message is that reason alone.
-fn refused(error: ClientError) -> CommandError {
-    match error {
-        ClientError::Unavailable { last: Failure::Problem(problem), .. } => {
-            CommandError { message: problem.detail, exit: Exit::Unavailable }
+/// The result of an import. If the store gave the reason of an error, the message is that alone.
+fn finish<T>(write: &PendingWrite, result: Result<T, ClientError>) -> Result<T, CommandError> {
+    match result {
+        Err(ClientError::Unavailable { last: Failure::Problem(problem), .. }) => {
+            Err(CommandError { message: problem.detail, exit: Exit::Unavailable })
         }
-        error => error.into(),
+        result => write.finish(result),
     }
 }
 

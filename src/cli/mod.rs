@@ -16,6 +16,7 @@ mod layout;
 mod load;
 mod local;
 mod members;
+mod pending_write;
 mod policy;
 mod read;
 mod restore;
@@ -46,6 +47,7 @@ pub use self::args::Cli;
 use self::args::{ClusterCommand, Command, MaintenanceCommand, PolicyCommand};
 use crate::{
     api::MemberAction,
+    api::WriteOutcome,
     client::ClientError,
     config::ConfigError,
     partial_file::{FileError, cannot},
@@ -134,6 +136,10 @@ impl From<ClientError> for CommandError {
     fn from(error: ClientError) -> Self {
         let exit = match &error {
             ClientError::Address { .. } | ClientError::Key => Exit::Usage,
+            // An import that has stored a part of its rows.
+            ClientError::Refused(problem) if problem.outcome == Some(WriteOutcome::Unknown) => {
+                Exit::Unknown
+            }
             ClientError::Refused(problem) => match problem.status {
                 404 | 409 | 410 | 412 => Exit::No,
                 400..=499 => Exit::Usage,
@@ -148,9 +154,7 @@ impl From<ClientError> for CommandError {
                 message += "; nothing was changed. Retry, check `pygmy cluster status`, or name \
                             another store with --url";
             }
-            ClientError::OutcomeUnknown { key, .. } => {
-                message += &format!(". Run the same command again with --key {key}");
-            }
+            ClientError::OutcomeUnknown { .. } => message += ". Run the same command again",
             ClientError::Refused(problem) => {
                 // The message usually has the first one already.
                 let detail = message.to_lowercase();

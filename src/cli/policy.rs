@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::{
     CommandError, CommandOutput, Exit,
     args::{RaiseLevel, Reading, SetPolicy, Writing},
+    pending_write::PendingWrite,
     show,
 };
 use crate::{
@@ -64,8 +65,8 @@ async fn set_policy(
 }
 
 pub(super) async fn maintenance(args: Writing, on: bool) -> Result<CommandOutput, CommandError> {
-    let client = args.reading.remote.client()?;
-    let now = client.set_maintenance_with_key(on, &args.key()).await?;
+    let write = PendingWrite::new(&args)?;
+    let now = write.finish(write.client.set_maintenance_with_key(on, &write.key).await)?;
     if args.reading.json {
         return Ok(CommandOutput::json(&now, Exit::Ok));
     }

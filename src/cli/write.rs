@@ -6,6 +6,7 @@ use super::{
         Amounts, Buy, Cancel, Confirm, CreateItem, DeleteItem, EraseCustomer, Extend,
         OptionalFields, PatchItem, PatchOrder, PutItem, Reserve, Return, Stock, WriteNumber,
     },
+    pending_write::PendingWrite,
     show,
 };
 use crate::{
@@ -14,7 +15,7 @@ use crate::{
 };
 
 pub(super) async fn buy(args: Buy) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let mut line = api::NewOrderLineBody::default();
     (line.item, line.sku, line.quantity) = (args.number, args.sku, args.quantity);
     line.unit_price_cents = args.price;
@@ -25,34 +26,36 @@ pub(super) async fn buy(args: Buy) -> Result<CommandOutput, CommandError> {
     (order.discount_cents, order.shipping_cents) = (discount, shipping);
     (order.tax_cents, order.tax_included) = (tax.or(included_tax), included_tax.map(|_| true));
     order.expected_total_cents = total;
-    let placed =
-        client.place_order_details(&order, &args.writing.key()).await.map_err(out_of_stock)?;
+    let placed = write.client.place_order_details(&order, &write.key).await;
+    let placed = finish_single(&write, placed)?;
     Ok(show_new_order(placed, args.writing.reading.json))
 }
 
 pub(super) async fn cancel(args: Cancel) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let cancel = api::CancelOrder { reason: args.reason };
-    let order = client.cancel_order_details(args.number, &cancel, &args.writing.key()).await?;
+    let order =
+        write.finish(write.client.cancel_order_details(args.number, &cancel, &write.key).await)?;
     Ok(show_order(order, args.writing.reading.json))
 }
 
 pub(super) async fn return_units(args: Return) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let lines = args.lines.iter().map(|line| api::ReturnedLine::new(line.item, line.quantity));
     let mut returned = api::ReturnOrder::new(lines, !args.damaged);
     (returned.refund_cents, returned.reason) = (args.refund, args.reason);
-    let key = args.writing.key();
-    let order = client.return_order_with_key(args.number, &returned, &key).await?;
+    let order = write
+        .finish(write.client.return_order_with_key(args.number, &returned, &write.key).await)?;
     Ok(show_order(order, args.writing.reading.json))
 }
 
 pub(super) async fn patch_order(args: PatchOrder) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let mut patch = api::PatchOrder::default();
     patch.label = args.label.map(|label| Some(label).filter(|label| !label.is_empty()));
     patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
-    let order = client.patch_order_with_key(args.number, &patch, &args.writing.key()).await?;
+    let order =
+        write.finish(write.client.patch_order_with_key(args.number, &patch, &write.key).await)?;
     Ok(show_order(order, args.writing.reading.json))
 }
 
@@ -71,16 +74,16 @@ pub(super) async fn erase_customer(args: EraseCustomer) -> Result<CommandOutput,
 }
 
 pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let is_single = args.lines.len() + args.sku.len() == 1;
     let by_sku = args.sku.into_iter().map(|sku| api::NewOrderLineBody::of_sku(sku, 1));
     let lines = args.lines.into_iter().map(api::NewOrderLineBody::from).chain(by_sku);
     let mut wanted = api::NewReservationBody::new(lines).ttl_seconds(args.ttl);
     (wanted.customer, wanted.reference) = (args.customer, args.reference);
     wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
-    let held = client.reserve_details(&wanted, &args.writing.key()).await;
+    let held = write.client.reserve_details(&wanted, &write.key).await;
     // The store's message names all refused lines.
-    let held = held.map_err(|error| if is_single { out_of_stock(error) } else { error.into() })?;
+    let held = if is_single { finish_single(&write, held)? } else { write.finish(held)? };
     let id = held.id;
     let next = format!("`pygmy confirm {id}` sells the units, `pygmy release {id}` releases them.");
     let note = (!args.writing.reading.json).then_some(next);
@@ -88,26 +91,28 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
 }
 
 pub(super) async fn extend(args: Extend) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let extension = api::ExtendReservation::new(args.ttl);
-    let held = client.extend_details(args.number, &extension, &args.writing.key()).await?;
+    let held =
+        write.finish(write.client.extend_details(args.number, &extension, &write.key).await)?;
     Ok(show_reservation(&held, args.writing.reading.json))
 }
 
 pub(super) async fn confirm(args: Confirm) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let mut confirm = api::ConfirmReservation::default();
     let Amounts { discount, shipping, tax, included_tax, total } = args.amounts;
     (confirm.discount_cents, confirm.shipping_cents) = (discount, shipping);
     (confirm.tax_cents, confirm.tax_included) = (tax.or(included_tax), included_tax.map(|_| true));
     confirm.expected_total_cents = total;
-    let order = client.confirm_details(args.number, &confirm, &args.writing.key()).await?;
+    let order =
+        write.finish(write.client.confirm_details(args.number, &confirm, &write.key).await)?;
     Ok(show_new_order(order, args.writing.reading.json))
 }
 
 pub(super) async fn release(args: WriteNumber) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
-    let released = client.release_details(args.number, &args.writing.key()).await?;
+    let write = PendingWrite::new(&args.writing)?;
+    let released = write.finish(write.client.release_details(args.number, &write.key).await)?;
     Ok(show_reservation(&released, args.writing.reading.json))
 }
 
@@ -134,21 +139,26 @@ fn show_reservation(reservation: &api::ReservationDetails, json: bool) -> Comman
 }
 
 /// Replaces the message of the most frequent refusal of a single line by a shorter one.
-fn out_of_stock(error: ClientError) -> CommandError {
-    let message =
-        error.problem().filter(|problem| problem.code == "out_of_stock").and_then(|problem| {
-            let (item, available) = (problem.item?, problem.available?);
-            Some(format!(
-                "item {item} is out of stock: {} requested, {available} available",
-                problem.requested?
-            ))
-        });
-    let error = CommandError::from(error);
-    CommandError { message: message.unwrap_or(error.message), exit: error.exit }
+fn finish_single<T>(
+    write: &PendingWrite,
+    result: Result<T, ClientError>,
+) -> Result<T, CommandError> {
+    let message = match &result {
+        Err(ClientError::Refused(problem)) if problem.code == "out_of_stock" => {
+            let counts = problem.item.zip(problem.requested).zip(problem.available);
+            counts.map(|((item, requested), available)| {
+                format!("item {item} is out of stock: {requested} requested, {available} available")
+            })
+        }
+        _ => None,
+    };
+    let shortened =
+        |error: CommandError| CommandError { message: message.unwrap_or(error.message), ..error };
+    write.finish(result).map_err(shortened)
 }
 
 pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let condition = match args.if_version {
         Some(version) => Precondition::Version(version),
         None if args.create => Precondition::Absent,
@@ -157,7 +167,8 @@ pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandErro
     let mut item = api::PutItemBody::new(args.title, args.topic, args.price);
     (item.stock, item.sku) = (args.stock, args.sku);
     (item.metadata, item.backorder_limit) = optional_fields(args.optional);
-    let item = client.put_item_details(args.number, &item, condition, &args.writing.key()).await?;
+    let item = write
+        .finish(write.client.put_item_details(args.number, &item, condition, &write.key).await)?;
     Ok(show_item(&item, args.writing.reading.json))
 }
 
@@ -167,7 +178,7 @@ fn optional_fields(args: OptionalFields) -> (Option<api::Metadata>, Option<u64>)
 }
 
 pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let change = api::ChangeStock {
         delta: args.delta,
@@ -175,37 +186,39 @@ pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
         reason: args.reason,
         reference: args.reference,
     };
-    let item =
-        client.change_stock_details(args.number, &change, condition, &args.writing.key()).await?;
+    let item = write.finish(
+        write.client.change_stock_details(args.number, &change, condition, &write.key).await,
+    )?;
     Ok(show_item(&item, args.writing.reading.json))
 }
 
 pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let mut item = api::NewItemBody::new(args.title, args.topic, args.price).stock(args.stock);
     item.sku = args.sku;
     (item.metadata, item.backorder_limit) = optional_fields(args.optional);
-    let item = client.create_item_details(&item, &args.writing.key()).await?;
+    let item = write.finish(write.client.create_item_details(&item, &write.key).await)?;
     Ok(show_item(&item, args.writing.reading.json))
 }
 
 pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let patch = api::PatchItem { title: args.title, topic: args.topic, price_cents: args.price };
     let mut patch = api::PatchItemBody::from(patch);
     patch.sku = args.sku.map(|sku| Some(sku).filter(|sku| !sku.is_empty()));
     patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
     patch.backorder_limit = args.backorder_limit.map(Some);
-    let key = args.writing.key();
-    let item = client.patch_item_details(args.number, &patch, condition, &key).await?;
+    let item = write.finish(
+        write.client.patch_item_details(args.number, &patch, condition, &write.key).await,
+    )?;
     Ok(show_item(&item, args.writing.reading.json))
 }
 
 pub(super) async fn delete_item(args: DeleteItem) -> Result<CommandOutput, CommandError> {
-    let client = args.writing.reading.remote.client()?;
+    let write = PendingWrite::new(&args.writing)?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
-    client.delete_item_with_key(args.number, condition, &args.writing.key()).await?;
+    write.finish(write.client.delete_item_with_key(args.number, condition, &write.key).await)?;
     if args.writing.reading.json {
         return Ok(CommandOutput::json(&serde_json::json!({ "deleted": args.number }), Exit::Ok));
     }

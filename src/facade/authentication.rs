@@ -5,9 +5,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use bytes::Bytes;
 use http::{
-    HeaderMap, Method, StatusCode,
+    HeaderMap, StatusCode,
     header::{AUTHORIZATION, VIA},
     request::Parts,
 };
@@ -80,14 +79,17 @@ pub(super) async fn check(core: &Core, request: &Parts) -> Result<(), ApiError> 
 /// Asks a member for the client of a request. `None` if its token is invalid.
 async fn ask(core: &Core, sent: &HeaderMap, is_known: bool) -> Result<Option<Identity>, ApiError> {
     let unavailable = |code| ApiError::new(code, "The token cannot be checked now. Try again.");
-    let _permit = core.requests.try_acquire().map_err(|_| unavailable(Code::Overloaded))?;
+    // Without a majority, no member can call a token unknown.
+    let is_admitted = is_known || !core.is_at_stale_reserve();
+    let permit = core.requests.try_acquire().ok().filter(|_| is_admitted);
+    let _permit = permit.ok_or_else(|| unavailable(Code::Overloaded))?;
     let mut headers = core.own_headers();
     headers.insert(AUTHORIZATION, sent[AUTHORIZATION].clone());
-    let (method, target, body) = (Method::GET, IDENTITY.to_owned(), Bytes::new());
-    let request = UpstreamRequest { method, target, headers, body };
+    let request = UpstreamRequest::get(IDENTITY, headers);
     let read = Read { role: None, scope: None, legacy: false, long: false, changes: false };
     let deadline = Instant::now() + if is_known { TTL } else { core.settings.deadline };
-    let timeouts = Timeouts { attempt: core.settings.read_attempt_timeout, deadline };
+    let timeouts =
+        Timeouts { attempt: core.settings.read_attempt_timeout, deadline, end: deadline };
     let reply = ReplicaRead { read, request, is_feed: false }.send(core, timeouts, !is_known).await;
     let (reply, _) =
         reply.map_err(|failed| failed.no_cluster.unwrap_or_else(|| unavailable(Code::NoLeader)))?;

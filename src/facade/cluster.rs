@@ -2,24 +2,60 @@
 //!
 //! Each request to a member names the cluster ([`header::CLUSTER_ID`]), and a member of another one
 //! refuses it: after a restore from a backup, an address can belong to another cluster before the
-//! next poll.
-//!
-//! [`header::CLUSTER_ID`]: crate::api::header::CLUSTER_ID
+//! next poll. A client that names a cluster gets replies from that one only.
 
 use std::sync::atomic::Ordering;
 
 use http::HeaderValue;
 use tokio::time::{Instant, timeout_at};
 
-use super::{Core, view::ClusterView};
-use crate::http::problem::{ApiError, Code};
+use super::{Core, upstream::UpstreamRequest, view::ClusterView};
+use crate::{
+    api::header,
+    http::problem::{ApiError, Code},
+};
 
 impl Core {
+    /// Names the cluster in a request to a member. Errors: see [`Core::check_cluster`].
+    pub(super) async fn name_cluster(
+        &self,
+        request: &mut UpstreamRequest,
+        deadline: Instant,
+    ) -> Result<(), ApiError> {
+        let own = self.check_cluster(request.cluster.as_ref(), deadline).await?;
+        request.headers.insert(header::CLUSTER_ID, own);
+        Ok(())
+    }
+
+    /// [`Core::cluster`], and an error if a request names another one. The code is that of a node.
+    pub(super) async fn check_cluster(
+        &self,
+        named: Option<&HeaderValue>,
+        deadline: Instant,
+    ) -> Result<HeaderValue, ApiError> {
+        let own = self.cluster(deadline).await?;
+        if is_meant(named, &own) {
+            return Ok(own);
+        }
+        let detail = format!(
+            "The request is for another cluster: this facade uses cluster {}. Send it to a server \
+             of the cluster that Pygmy-Cluster-Id names.",
+            own.to_str().unwrap_or_default()
+        );
+        Err(ApiError::new(Code::NoLeader, detail))
+    }
+
+    /// Whether a request names no cluster, or the current one.
+    pub(super) fn is_own_cluster(&self, named: Option<&HeaderValue>) -> bool {
+        named.is_none()
+            || self.members.view().cluster_header().is_some_and(|own| is_meant(named, &own))
+    }
+
     /// The cluster id as the header value that each request to a member carries. Waits until a
     /// cluster is chosen.
     ///
     /// Errors: the seeds belong to several clusters, or none of them replies by the deadline.
-    pub(super) async fn cluster(&self, deadline: Instant) -> Result<HeaderValue, ApiError> {
+    async fn cluster(&self, deadline: Instant) -> Result<HeaderValue, ApiError> {
         if let Some(id) = self.members.view().cluster_header() {
             return Ok(id);
         }
@@ -54,6 +90,10 @@ impl Core {
         };
         ApiError::new(Code::NoLeader, detail)
     }
+}
+
+fn is_meant(named: Option<&HeaderValue>, own: &HeaderValue) -> bool {
+    named.is_none_or(|named| named.as_bytes().eq_ignore_ascii_case(own.as_bytes()))
 }
 
 /// The error if a seed is the address of the facade itself.

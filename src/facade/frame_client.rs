@@ -1,21 +1,22 @@
 //! Requests to a member as frames on one shared connection, or by HTTP if it does not support them.
 
 use std::{
+    pin::pin,
     sync::{
         Arc, Mutex, PoisonError,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
 
 use http::{
-    HeaderValue, Request, StatusCode, Uri,
+    HeaderMap, HeaderValue, Request, StatusCode, Uri,
     header::{CONNECTION, UPGRADE},
 };
 use http_body_util::Full;
 use hyper_util::rt::TokioIo;
 use pygmy_raft::network::link::{Answer, Link, Writes};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
 use super::{
     Core,
@@ -30,6 +31,22 @@ use crate::{
 /// How long a member counts as one that does not support frames.
 const UNSUPPORTED_TTL: Duration = Duration::from_secs(10);
 
+/// A connection is closed if no byte arrives for this time after a ping.
+const PING_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A long reply counts as making progress if bytes have arrived within this time.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The timeout of a request.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Timeout {
+    /// The time that the member has for its reply.
+    pub(super) idle: Duration,
+    /// Up to this time it is extended while a long reply makes progress: that of the request, or
+    /// one ahead of it on the connection.
+    pub(super) end: Instant,
+}
+
 /// The connection for frames to one member.
 #[derive(Debug, Default)]
 pub(super) struct FrameClient {
@@ -38,6 +55,8 @@ pub(super) struct FrameClient {
     connecting: tokio::sync::Mutex<()>,
     /// The number of failed attempts to connect.
     failures: AtomicU64,
+    /// Whether a ping is in flight.
+    is_pinging: Arc<AtomicBool>,
 }
 
 #[derive(Debug, Default, Clone)]
@@ -63,6 +82,25 @@ impl FrameClient {
 
     fn set(&self, state: State) {
         *self.state.lock().unwrap_or_else(PoisonError::into_inner) = state;
+    }
+
+    /// Closes the connection if it is dead, so that the next request opens a new one. The timeout
+    /// of a request does not show that: it may be short, or the member may hold the request.
+    fn ping(&self, link: Arc<Link>) {
+        if self.is_pinging.swap(true, Ordering::Relaxed) {
+            return;
+        }
+        let is_pinging = Arc::clone(&self.is_pinging);
+        tokio::spawn(async move {
+            let ping = encode(&UpstreamRequest::get("/readyz", HeaderMap::new()), PING_TIMEOUT);
+            let sent_at = Instant::now();
+            if let Ok(answer) = link.send(ping)
+                && tokio::time::timeout(PING_TIMEOUT, answer).await.is_err()
+            {
+                link.close_if_silent_since(sent_at);
+            }
+            is_pinging.store(false, Ordering::Relaxed);
+        });
     }
 
     /// The connection, opened if necessary; `None` if the member does not support frames.
@@ -125,14 +163,18 @@ async fn connect(core: &Core, address: &str) -> Result<Option<Link>, UpstreamErr
 }
 
 /// Sends a request to a member: as a frame if the member supports it and the body is short enough,
-/// or else by [`upstream::send`], with the same arguments. A reply in a frame is always buffered.
+/// or else by [`upstream::send`]. A reply in a frame is always buffered. A write is sent once.
 pub(super) async fn send(
     core: &Core,
     replica: &Replica,
     request: &UpstreamRequest,
-    timeout: Duration,
+    Timeout { idle: timeout, end }: Timeout,
     in_flight: Option<InFlight>,
 ) -> Result<UpstreamReply, UpstreamError> {
+    #[cfg(test)]
+    if let Some(network) = core.network.get() {
+        return network.exchange(core, request, None, timeout).await;
+    }
     let by_http =
         |in_flight| upstream::send(&core.client, &replica.address, request, timeout, in_flight);
     let is_write = is_write(&request.method, request.target.split('?').next().unwrap_or_default());
@@ -140,9 +182,8 @@ pub(super) async fn send(
     if request.body.len() > body_max {
         return by_http(in_flight).await;
     }
-    let deadline = Instant::now() + timeout;
-    let mut sent = None;
-    let call = async {
+    let mut deadline = Instant::now() + timeout;
+    let sending = async {
         let mut frame = None;
         loop {
             let Some(link) = replica.frames.connection(core, &replica.address).await? else {
@@ -151,23 +192,34 @@ pub(super) async fn send(
             // Connecting has used up a part of the timeout: the member is granted the rest.
             let left = || deadline.saturating_duration_since(Instant::now());
             match link.send(frame.take().unwrap_or_else(|| encode(request, left()))) {
-                Ok(answer) => {
-                    sent = Some((link, Instant::now()));
-                    return Ok(Some(answer.await));
-                }
+                Ok(answer) => return Ok(Some((link, answer))),
                 // The connection has just closed, and nothing was sent.
                 Err(unsent) => frame = Some(unsent),
             }
         }
     };
-    match tokio::time::timeout(timeout, call).await {
-        Ok(Ok(Some(Some(Answer::Reply(frame))))) => match frames::decode_reply(&frame.into()) {
-            Some((status, headers, body)) => {
-                Ok(UpstreamReply { status, headers, body: ReplyBody::Buffered(body) })
-            }
-            None => Err(UpstreamError::Disconnected),
-        },
-        Ok(Ok(Some(Some(Answer::Refusal(reason))))) => {
+    let sent = timeout_at(deadline, sending).await.unwrap_or(Err(UpstreamError::NotSent))?;
+    let Some((link, answer)) = sent else { return by_http(in_flight).await };
+    let mut answer = pin!(answer);
+    let answer = loop {
+        if let Ok(answer) = timeout_at(deadline, &mut answer).await {
+            break answer;
+        }
+        let now = Instant::now();
+        let recently = now.checked_sub(PROGRESS_INTERVAL).unwrap_or(now);
+        if now >= end || !link.was_receiving_since(recently) {
+            replica.frames.ping(link);
+            return Err(UpstreamError::TimedOut);
+        }
+        deadline = end.min(now + PROGRESS_INTERVAL);
+    };
+    match answer.ok_or(UpstreamError::Disconnected)? {
+        Answer::Reply(frame) => {
+            let reply = frames::decode_reply(&frame.into());
+            let (status, headers, body) = reply.ok_or(UpstreamError::Disconnected)?;
+            Ok(UpstreamReply { status, headers, body: ReplyBody::Buffered(body) })
+        }
+        Answer::Refusal(reason) => {
             let reason = String::from_utf8_lossy(&reason);
             tracing::debug!(
                 address = replica.address,
@@ -175,24 +227,9 @@ pub(super) async fn send(
                 %reason,
                 "request refused as a frame"
             );
-            // The member is healthy: only its reply is too long for a frame. Reads can be repeated,
-            // and writes with an idempotency key.
-            match is_write && !request.headers.contains_key(header::IDEMPOTENCY_KEY) {
-                true => Err(UpstreamError::Disconnected),
-                false => by_http(in_flight).await,
-            }
+            // The member is healthy: only its reply is too long for a frame.
+            if is_write { Err(UpstreamError::TooLong) } else { by_http(in_flight).await }
         }
-        Ok(Ok(Some(None))) => Err(UpstreamError::Disconnected),
-        Ok(Ok(None)) => by_http(in_flight).await,
-        Ok(Err(error)) => Err(error),
-        Err(_) => match sent {
-            Some((link, sent_at)) => {
-                // A silent connection may be dead: the next request opens a new one.
-                link.close_if_silent_since(sent_at);
-                Err(UpstreamError::TimedOut)
-            }
-            None => Err(UpstreamError::NotSent),
-        },
     }
 }
 

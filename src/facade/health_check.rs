@@ -131,9 +131,11 @@ fn apply(
     result: Result<ClusterStatus, PollError>,
 ) {
     let old = core.members.view();
+    let mut applied = None;
     match result {
         Ok(report) => {
             core.members.note_heard();
+            applied = report.members.iter().filter_map(|member| member.applied_index).max();
             // Its health check fails until the drain ends.
             if let Some(replica) = old.replica(&address)
                 && !replica.is_unavailable()
@@ -183,6 +185,11 @@ fn apply(
         core.members.publish(view);
     }
     let view = core.members.view();
+    if let Some(index) = applied
+        && reports.cluster_of(&address) == view.cluster_id.as_deref()
+    {
+        core.members.note_reported(index);
+    }
     if !view.conflict.is_empty() && repeats.due("conflict").is_some() {
         let clusters = describe_conflict(&view);
         let pinned = core.settings.cluster_id.as_deref();

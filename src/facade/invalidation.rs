@@ -7,15 +7,14 @@
 
 use std::{sync::Arc, time::Duration};
 
-use bytes::Bytes;
-use http::{HeaderValue, Method, StatusCode};
+use http::{HeaderValue, StatusCode};
 use tokio::time::{Instant, sleep};
 
 use super::{
     Core,
-    replica::{Backoff, Failure, Replica},
+    replica::{Backoff, Replica},
     route::Role,
-    upstream::{UpstreamError, UpstreamReply, UpstreamRequest, send},
+    upstream::{UpstreamReply, UpstreamRequest, send},
 };
 use crate::api::{ChangePage, PAGE_LIMIT_MAX, header};
 
@@ -206,16 +205,11 @@ async fn request(
     headers.insert(header::CLUSTER_ID, cluster);
     // The feed shows what this replica has applied, which takes no leader.
     headers.insert(header::CONSISTENCY, HeaderValue::from_static("stale"));
-    let request = UpstreamRequest { method: Method::GET, target, headers, body: Bytes::new() };
+    let request = UpstreamRequest::get(target, headers);
     let timeout = Duration::from_millis(wait_ms) + REPLY_TIMEOUT;
     // A held request costs the replica nothing, so it does not count as in flight.
     send(&core.client, &replica.address, &request, timeout, None).await.map_err(|error| {
-        match error {
-            UpstreamError::NotSent | UpstreamError::Disconnected => {
-                core.members.note_failure(replica, Failure::Unavailable);
-            }
-            UpstreamError::TimedOut => core.members.note_failure(replica, Failure::Ambiguous),
-        }
+        core.members.note_failure(replica, error.failure());
         Stop::ReplicaFailed
     })
 }

@@ -22,7 +22,7 @@ use super::{
     upstream::UpstreamReply,
 };
 use crate::{
-    api::WriteOutcome,
+    api::{WriteOutcome, header},
     http::{
         legacy_removed,
         problem::{ApiError, Code},
@@ -75,7 +75,7 @@ pub(super) async fn send_read(
 ) -> Result<ReplicaReply, NoReply> {
     read.set_session(core.members.newest_write());
     let deadline = timeouts.deadline.min(Instant::now() + core.settings.session_wait);
-    match read.send(core, Timeouts { deadline, ..timeouts }, false).await {
+    match read.send(core, Timeouts { deadline, end: deadline, ..timeouts }, false).await {
         Ok(reply) if !reply.0.is_index_ahead() => Ok(reply),
         result => {
             // The index came from this facade and not from the client.
@@ -103,19 +103,26 @@ pub(super) fn refuse_write(write: Write, error: ApiError) -> Response {
     }
 }
 
-/// Whether a reply to `GET /buy/{n}` says in the legacy form that nothing was sold.
-pub(super) fn is_refused_buy(write: Write, reply: &UpstreamReply) -> bool {
+/// Adds code and outcome to a reply to `GET /buy/{n}` that says in the legacy form alone that
+/// nothing was sold.
+pub(super) fn with_outcome(write: Write, mut reply: UpstreamReply) -> UpstreamReply {
     #[derive(Deserialize)]
     struct Buy {
         #[serde(rename = "Result")]
         result: String,
     }
-    write.legacy_buy
+    let is_refused = write.legacy_buy
         && reply.status == StatusCode::SERVICE_UNAVAILABLE
+        && !reply.headers.contains_key(header::CODE)
         && reply
             .buffered()
             .and_then(|body| serde_json::from_slice::<Buy>(body).ok())
-            .is_some_and(|buy| buy.result == "0")
+            .is_some_and(|buy| buy.result == "0");
+    if is_refused {
+        reply.headers.insert(header::CODE, HeaderValue::from_static(Code::NoLeader.as_str()));
+        reply.headers.insert(header::OUTCOME, HeaderValue::from_static("not_applied"));
+    }
+    reply
 }
 
 /// Answers the endpoints that are not forwarded.

@@ -32,6 +32,8 @@ pub(super) struct Members {
     newest_write: AtomicU64,
     /// The highest index in any reply.
     newest_seen: AtomicU64,
+    /// The highest index that a member has reported as applied.
+    newest_reported: AtomicU64,
     started: Instant,
     /// When a member was last heard from: milliseconds after `started`, plus one; 0 is never.
     heard: AtomicU64,
@@ -46,6 +48,7 @@ impl Members {
             round_robin: Default::default(),
             newest_write: AtomicU64::new(0),
             newest_seen: AtomicU64::new(0),
+            newest_reported: AtomicU64::new(0),
             started: Instant::now(),
             heard: AtomicU64::new(0),
         }
@@ -75,6 +78,7 @@ impl Members {
     pub(super) fn reset_indexes(&self) {
         self.newest_write.store(0, Ordering::SeqCst);
         self.newest_seen.store(0, Ordering::SeqCst);
+        self.newest_reported.store(0, Ordering::SeqCst);
     }
 
     /// Notes that a member was heard from.
@@ -108,6 +112,18 @@ impl Members {
     /// The highest log index in any reply, if there was one.
     pub(super) fn newest_seen(&self) -> Option<u64> {
         Some(self.newest_seen.load(Ordering::SeqCst)).filter(|index| *index > 0)
+    }
+
+    /// Notes an applied index from the report of a member.
+    pub(super) fn note_reported(&self, index: u64) {
+        self.newest_reported.fetch_max(index, Ordering::SeqCst);
+    }
+
+    /// The highest log index in any reply or report. It is recent also while no client sends
+    /// requests, so that it can date a write.
+    pub(super) fn newest_known(&self) -> Option<u64> {
+        let reported = Some(self.newest_reported.load(Ordering::SeqCst)).filter(|index| *index > 0);
+        self.newest_seen().max(reported)
     }
 
     /// Notes a failure that the replica itself may have caused, and polls the members.

@@ -3,7 +3,7 @@
 //! It learns the members from the cluster, balances reads over the healthy replicas of a role,
 //! sends writes to the leader and retries them through elections, and caches replies. It has no
 //! durable state, so any number of facades can run, and any of them can fail. It never decides the
-//! outcome of a write: only the reply of a member does.
+//! outcome of a write: only the replies of members do.
 //!
 //! A facade does not remember its cluster after a restart, because two facades that remembered
 //! different ones would sell from both. If its seeds belong to several clusters, it uses none until
@@ -49,7 +49,11 @@ use axum::{
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, Method, Uri, header::ALLOW, request::Parts};
-use tokio::{sync::Semaphore, task::AbortHandle, time::timeout};
+use tokio::{
+    sync::Semaphore,
+    task::AbortHandle,
+    time::{Instant, timeout},
+};
 
 pub use self::settings::Settings;
 use self::{
@@ -68,9 +72,11 @@ use crate::{
         around, is_write,
         metrics::RequestMetrics,
         node::{methods_of, paths},
+        outcome::{KeyMaker, WriteRequest},
         problem::{ApiError, Code},
         rate_limit::Counted,
-        ui,
+        reply_budget::ReplyBudget,
+        stale_reserve, ui,
     },
     tls::Tls,
 };
@@ -98,11 +104,15 @@ struct Core {
     feeds: Arc<Semaphore>,
     /// Memory for request bodies, in units of [`proxy::BODY_UNIT`].
     body_budget: Arc<Semaphore>,
+    replies: ReplyBudget,
     /// The unique name of this facade in `Via`: a request that carries it has returned to it.
     via: HeaderValue,
     /// Whether a request has returned: one of the seeds is the address of this facade.
     loop_detected: AtomicBool,
     stopping: tokio::sync::watch::Sender<bool>,
+    /// Replaces the connections to the members.
+    #[cfg(test)]
+    network: std::sync::OnceLock<Arc<tests::Network>>,
 }
 
 /// A running facade. Its background tasks end with [`Facade::shutdown`], or when it is dropped.
@@ -146,6 +156,9 @@ impl Facade {
             writes: semaphore(writes_max),
             feeds: semaphore(settings.max_feeds),
             body_budget: semaphore(body_budget / proxy::BODY_UNIT),
+            replies: ReplyBudget::default(),
+            #[cfg(test)]
+            network: std::sync::OnceLock::new(),
             via: HeaderValue::from_str(&via).expect("letters and digits are a header value"),
             loop_detected: AtomicBool::new(false),
             stopping: tokio::sync::watch::Sender::new(false),
@@ -204,6 +217,10 @@ impl Core {
         *self.stopping.borrow()
     }
 
+    fn is_at_stale_reserve(&self) -> bool {
+        stale_reserve::is_reached(&self.requests, self.settings.max_in_flight)
+    }
+
     /// Drops everything that depends on log indexes. The log of the store ends before an index that
     /// this facade has seen: the store was restored from a backup, or is another one.
     fn log_was_replaced(&self) {
@@ -236,7 +253,9 @@ fn classify(method: &Method, uri: &Uri) -> Route {
     legacy::classify(method, segments).unwrap_or_else(|| route::classify(method, segments))
 }
 
-async fn answer(core: &Arc<Core>, request: Request) -> Response {
+async fn answer(core: &Arc<Core>, mut request: Request) -> Response {
+    let index = core.members.newest_known().unwrap_or(0);
+    let write = WriteRequest::begin(&mut request, KeyMaker::Facade, index);
     let (parts, body) = request.into_parts();
     let route = classify(&parts.method, &parts.uri);
     let counted = core
@@ -245,7 +264,7 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
         .as_ref()
         .and_then(|limit| limit.count(parts.uri.path(), &parts.headers, &parts.extensions));
     let refusal = match counted.as_ref().and_then(Counted::refusal) {
-        None => authentication::check(core, &parts).await.err(),
+        None => admit(core, &parts).await.err(),
         limited => limited,
     };
     let mut response = match refusal {
@@ -259,7 +278,20 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
         core.cache_hits.fetch_add(1, Ordering::Relaxed);
     }
     add_headers(core, &mut response);
-    response
+    match write {
+        Some(write) => write.finish(response),
+        None => response,
+    }
+}
+
+/// Checks the token of a request, and the cluster that it names.
+async fn admit(core: &Core, request: &Parts) -> Result<(), ApiError> {
+    authentication::check(core, request).await?;
+    if let Some(named) = request.headers.get(header::CLUSTER_ID) {
+        // No request waits here, because it has no permit yet.
+        core.check_cluster(Some(named), Instant::now()).await?;
+    }
+    Ok(())
 }
 
 /// The reply to a request that was not processed.
@@ -301,7 +333,7 @@ fn add_headers(core: &Core, response: &mut Response) {
         headers.insert(header::NODE, name);
     }
     if !headers.contains_key(header::INDEX)
-        && let Some(index) = core.members.newest_seen()
+        && let Some(index) = core.members.newest_known()
     {
         headers.insert(header::INDEX, HeaderValue::from(index));
     }

@@ -24,13 +24,14 @@ use super::{
     legacy, read,
     route::{Read, Write},
     upstream::UpstreamRequest,
-    write::PendingWrite,
+    write,
 };
 use crate::{
-    api::WriteOutcome,
+    api::{WriteOutcome, header},
     http::{
         event_stream,
         problem::{ApiError, Code},
+        stale_reserve,
     },
 };
 
@@ -74,7 +75,11 @@ pub(super) async fn forward(
     }
     let is_feed = matches!(operation, Operation::Read(Read { changes: true, .. }))
         && event_stream::is_wanted(&parts.headers);
-    let permits = if is_feed { Permits::feed(core) } else { Permits::request(core, operation) };
+    let permits = if is_feed {
+        Permits::feed(core)
+    } else {
+        Permits::request(core, operation, &parts, &body)
+    };
     let Some(permits) = permits else {
         let limit = if is_feed { "live feeds" } else { "requests in flight" };
         return operation.refuse(overloaded(&format!("has reached its limit of {limit}")));
@@ -95,14 +100,20 @@ pub(super) async fn forward(
     {
         return operation.refuse(error);
     }
+    let version = parts.version;
     let response = match operation {
         Operation::Read(read) => read::answer(core, read, parts, body, is_feed).await,
         Operation::Write(write) => {
             let request = UpstreamRequest::forward(parts, body, &core.via);
-            PendingWrite { write, request }.complete(core).await
+            write::complete(core, write, request).await
         }
     };
-    permits.hold_until_end_of(response)
+    // Replies from the cache share its memory.
+    if response.headers().contains_key(header::X_CACHE) {
+        return response;
+    }
+    let is_write = matches!(operation, Operation::Write(_));
+    permits.hold_until_end_of(core.replies.admit(response, is_write, version))
 }
 
 fn overloaded(reason: &str) -> ApiError {
@@ -121,7 +132,13 @@ struct Permits {
 }
 
 impl Permits {
-    fn request(core: &Core, operation: Operation) -> Option<Self> {
+    fn request(core: &Core, operation: Operation, parts: &Parts, body: &Body) -> Option<Self> {
+        let Parts { method, uri, headers, .. } = parts;
+        if core.is_at_stale_reserve()
+            && !(body.is_end_stream() && stale_reserve::admits(method, uri, headers))
+        {
+            return None;
+        }
         let _write = match operation {
             Operation::Read(_) => None,
             Operation::Write(_) => Some(Arc::clone(&core.writes).try_acquire_owned().ok()?),

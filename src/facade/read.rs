@@ -21,7 +21,7 @@ use super::{
     legacy,
     read_index::{confirmed, is_caught_up},
     read_retry::{NoReply, ReplicaRead, Timeouts},
-    route::{Read, Scope, query_value},
+    route::{Read, Scope},
     upstream::{UpstreamReply, UpstreamRequest},
 };
 use crate::{
@@ -29,6 +29,7 @@ use crate::{
     http::{
         gzip, is_tracking,
         problem::{ApiError, Code},
+        query_value,
     },
 };
 
@@ -58,6 +59,8 @@ pub(super) async fn answer(
     let accepts_gzip = gzip::accepted(parts.uri.path(), &parts.headers) == Some(true);
     if let Some((key, _)) = &cacheable
         && let Some(response) = from_cache(core, consistency, key, accepts_gzip).await
+        // The cluster may have been replaced since the request arrived.
+        && core.is_own_cluster(parts.headers.get(header::CLUSTER_ID))
     {
         return response;
     }
@@ -147,8 +150,8 @@ fn cache_key(
     let is_ignored = |pair: &str| {
         pair.is_empty() || pair == level || is_tracking(pair.split('=').next().unwrap_or_default())
     };
-    for pair in parameters.filter(|pair| !is_ignored(pair)) {
-        key.push('?');
+    for (place, pair) in parameters.filter(|pair| !is_ignored(pair)).enumerate() {
+        key.push(if place == 0 { '?' } else { '&' });
         key.push_str(pair);
     }
     Some((key, scope))

@@ -19,14 +19,18 @@ use std::{
     time::Duration,
 };
 
-use bytes::Bytes;
-use http::{Method, StatusCode};
+use http::StatusCode;
 use tokio::{
     sync::{mpsc, oneshot},
     time::Instant,
 };
 
-use super::{Core, cache::Entry, frame_client, upstream::UpstreamRequest};
+use super::{
+    Core,
+    cache::Entry,
+    frame_client::{self, Timeout},
+    upstream::UpstreamRequest,
+};
 use crate::api::header;
 
 /// A linearizable read with a short reply. Only its index is used.
@@ -115,11 +119,10 @@ async fn fetch(core: &Core) -> Option<u64> {
     let leader = view.leader()?;
     let mut headers = core.own_headers();
     headers.insert(header::CLUSTER_ID, view.cluster_header()?);
-    let target = TARGET.to_owned();
-    let request = UpstreamRequest { method: Method::GET, target, headers, body: Bytes::new() };
+    let request = UpstreamRequest::get(TARGET, headers);
     let known = core.cache.known_up_to();
     // The timeout is short, because the reads can still be sent to a member.
-    let timeout = core.settings.session_wait;
+    let timeout = Timeout { idle: core.settings.session_wait, end: Instant::now() };
     let reply = frame_client::send(core, leader, &request, timeout, None).await.ok()?;
     let index = reply.index().filter(|_| reply.status == StatusCode::OK)?;
     if index < known {

@@ -6,14 +6,18 @@ use http::{HeaderValue, Uri};
 use tokio::time::Instant;
 
 use super::{
-    Core, frame_client,
+    Core,
+    frame_client::{self, Timeout},
     replica::{Backoff, Failure, Replica},
-    route::{Read, query_value},
+    route::Read,
     upstream::{self, UpstreamError, UpstreamReply, UpstreamRequest},
 };
 use crate::{
     api::header,
-    http::problem::{ApiError, Code},
+    http::{
+        problem::{ApiError, Code},
+        query_value,
+    },
 };
 
 /// The timeout of reads whose reply takes long.
@@ -46,6 +50,8 @@ pub(super) struct Timeouts {
     pub(super) attempt: Duration,
     /// For all of them.
     pub(super) deadline: Instant,
+    /// For an attempt whose reply makes progress.
+    pub(super) end: Instant,
 }
 
 /// Why no replica gave a reply for the client.
@@ -60,17 +66,18 @@ pub(super) struct NoReply {
 impl Timeouts {
     pub(super) fn new(core: &Core, read: Read, uri: &Uri) -> Self {
         let settings = &core.settings;
-        let (attempt, deadline) = if read.long {
-            (LONG_TIMEOUT, LONG_TIMEOUT)
+        let (attempt, deadline, end) = if read.long {
+            (LONG_TIMEOUT, LONG_TIMEOUT, LONG_TIMEOUT)
         } else if uri.path() == "/clusterz" {
             let timeout = CLUSTERZ_TIMEOUT.min(settings.deadline);
-            (timeout, timeout)
+            (timeout, timeout, timeout)
         } else {
             let held = query_value(uri, "wait_ms").and_then(|ms| ms.parse().ok()).unwrap_or(0);
             let held = Duration::from_millis(WAIT_MS_MAX.min(held));
-            (settings.read_attempt_timeout + held, settings.deadline + held)
+            (settings.read_attempt_timeout + held, settings.deadline + held, LONG_TIMEOUT)
         };
-        Self { attempt, deadline: Instant::now() + deadline }
+        let now = Instant::now();
+        Self { attempt, deadline: now + deadline, end: now + end }
     }
 }
 
@@ -107,13 +114,10 @@ impl ReplicaRead {
                 no_reply.timed_out = true;
                 return Err(no_reply);
             }
-            match core.cluster(timeouts.deadline).await {
-                Ok(cluster) => self.request.headers.insert(header::CLUSTER_ID, cluster),
-                Err(error) => {
-                    no_reply.no_cluster = Some(error);
-                    return Err(no_reply);
-                }
-            };
+            if let Err(error) = core.name_cluster(&mut self.request, timeouts.deadline).await {
+                no_reply.no_cluster = Some(error);
+                return Err(no_reply);
+            }
             let Some(replica) = core.members.pick(self.read.role, &tried) else {
                 if !repeat || (!may_change && !tried.is_empty()) {
                     return Err(no_reply);
@@ -125,7 +129,7 @@ impl ReplicaRead {
                 continue;
             };
             let timeout = timeouts.attempt.min(left);
-            match self.send_to(core, &replica, timeout).await {
+            match self.send_to(core, &replica, Timeout { idle: timeout, end: timeouts.end }).await {
                 Ok(reply) if is_final(&reply) => {
                     replica.note_success();
                     // For changes, members of an earlier version repeat the client's `after` here.
@@ -141,15 +145,9 @@ impl ReplicaRead {
                 Err(error) => {
                     may_change = true;
                     no_reply.timed_out |= error == UpstreamError::TimedOut;
-                    match error {
-                        UpstreamError::NotSent | UpstreamError::Disconnected => {
-                            core.members.note_failure(&replica, Failure::Unavailable);
-                        }
-                        // The deadline cut the attempt short: the replica is not to blame.
-                        UpstreamError::TimedOut if timeout < timeouts.attempt => {}
-                        UpstreamError::TimedOut => {
-                            core.members.note_failure(&replica, Failure::Ambiguous);
-                        }
+                    // If the deadline cut the attempt short, the replica is not to blame.
+                    if timeout == timeouts.attempt || Instant::now() < timeouts.deadline {
+                        core.members.note_failure(&replica, error.failure());
                     }
                 }
             }
@@ -161,14 +159,15 @@ impl ReplicaRead {
         &self,
         core: &Core,
         replica: &Arc<Replica>,
-        timeout: Duration,
+        timeout: Timeout,
     ) -> Result<UpstreamReply, UpstreamError> {
         // A live feed is idle most of the time, so it does not count as in flight.
         let in_flight = (!self.is_feed).then(|| replica.start_request());
         let request = &self.request;
         match self.is_feed || self.read.long {
             true => {
-                upstream::send(&core.client, &replica.address, request, timeout, in_flight).await
+                upstream::send(&core.client, &replica.address, request, timeout.idle, in_flight)
+                    .await
             }
             false => frame_client::send(core, replica, request, timeout, in_flight).await,
         }

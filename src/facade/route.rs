@@ -3,7 +3,7 @@
 //! Only the method and the path decide, never the body. A write must never be classified as a read,
 //! because reads are retried freely.
 
-use http::{Method, Uri};
+use http::Method;
 pub(super) use pygmy_raft::member::Role;
 
 /// The data that a reply depends on.
@@ -50,8 +50,8 @@ pub(super) enum Invalidates {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Write {
     pub(super) invalidates: Invalidates,
-    /// Whether an idempotency key makes a retry safe. False for membership changes, imports and new
-    /// tokens.
+    /// Whether an idempotency key makes a retry safe. False for membership changes, and for imports,
+    /// whose body is not kept.
     pub(super) keyed: bool,
     /// Whether it is `GET /buy/{n}` of the legacy API.
     pub(super) legacy_buy: bool,
@@ -185,7 +185,7 @@ fn write(method: &Method, segments: &[&str]) -> Write {
     };
     let keyed = match segments {
         ["v1", "cluster", "maintenance" | "level"] => true,
-        ["v1", "cluster" | "import", ..] | ["v1", "tokens"] => false,
+        ["v1", "cluster" | "import", ..] => false,
         _ => true,
     };
     // Any other method is forwarded as usual, and a member refuses it.
@@ -197,27 +197,5 @@ impl Invalidates {
     /// The item with the id in a segment.
     pub(super) fn item(segment: &str) -> Self {
         segment.parse().map_or(Self::Everything, Self::Item)
-    }
-}
-
-/// The value of a query parameter, not decoded.
-pub(super) fn query_value<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
-    uri.query()?.split('&').find_map(|pair| match pair.split_once('=') {
-        Some((key, value)) => (key == name).then_some(value),
-        None => (pair == name).then_some(""),
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn query_value_is_found_by_exact_name() {
-        let uri: Uri = "/x?min_index=5&verbose&a=b=c".parse().unwrap();
-        assert_eq!(query_value(&uri, "min_index"), Some("5"));
-        assert_eq!(query_value(&uri, "verbose"), Some(""));
-        assert_eq!(query_value(&uri, "a"), Some("b=c"));
-        assert_eq!(query_value(&uri, "index"), None);
     }
 }

@@ -1,8 +1,13 @@
-//! Decisions of the facade that need no members.
+//! Decisions of the facade that need no members, and the outcomes of writes.
+
+mod network;
+mod outcomes;
+mod writes;
 
 use axum::body::{Body, to_bytes};
 use http::Request;
 
+pub(super) use self::network::Network;
 use super::{
     route::{Invalidates, LegacyEndpoint, Role, Write},
     *,

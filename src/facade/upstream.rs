@@ -19,11 +19,16 @@ use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::{TokioExecutor, TokioTimer},
 };
-use serde::Deserialize;
 
-use super::{connector::Connector, replica::InFlight, resolver::NameService};
+use super::{
+    Core,
+    connector::Connector,
+    replica::{Failure, InFlight},
+    resolver::NameService,
+};
 use crate::{
     api::{WriteOutcome, header},
+    client::attempts::Stated,
     http::{event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody},
     tls::Tls,
 };
@@ -36,6 +41,9 @@ const BUFFERED_BYTES_MAX: u64 = 1024 * 1024;
 /// The longest pause within a reply. Live feeds send a comment every 15 seconds: this is more than
 /// two of them.
 const READ_TIMEOUT: Duration = Duration::from_secs(35);
+
+/// The shortest pause that fails a buffered reply, however short the timeout of its request is.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
 
 /// How long an idle connection to a member is kept. Well below the idle timeout of the servers, so
 /// that the facade closes it first and no request meets a connection that is being closed.
@@ -55,6 +63,8 @@ pub(super) struct UpstreamRequest {
     pub(super) target: String,
     pub(super) headers: HeaderMap,
     pub(super) body: Bytes,
+    /// The only cluster that may answer, if the client has named one.
+    pub(super) cluster: Option<HeaderValue>,
 }
 
 /// The reply of a member.
@@ -80,9 +90,28 @@ pub(super) enum UpstreamError {
     Disconnected,
     /// No reply in time. The member may have processed the request.
     TimedOut,
+    /// The member may have processed a write, and cannot send its reply as a frame.
+    TooLong,
+}
+
+impl UpstreamError {
+    /// What the error says about the member.
+    pub(super) fn failure(self) -> Failure {
+        match self {
+            Self::NotSent | Self::Disconnected => Failure::Unavailable,
+            // A healthy member without a quorum holds requests, too: a health check decides.
+            Self::TimedOut | Self::TooLong => Failure::Ambiguous,
+        }
+    }
 }
 
 impl UpstreamRequest {
+    /// A read of the facade itself.
+    pub(super) fn get(target: impl Into<String>, headers: HeaderMap) -> Self {
+        let (target, body) = (target.into(), Bytes::new());
+        Self { method: Method::GET, target, headers, body, cluster: None }
+    }
+
     /// The request of a client as it is forwarded to a member. `via` names this facade.
     pub(super) fn forward(parts: Parts, body: Bytes, via: &HeaderValue) -> Self {
         let mut headers = forwarded_headers(&parts.headers, via);
@@ -94,7 +123,8 @@ impl UpstreamRequest {
             headers.insert(header::REQUEST_ID, id.header_value());
         }
         let target = parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
-        Self { method: parts.method, target, headers, body }
+        let cluster = headers.remove(header::CLUSTER_ID);
+        Self { method: parts.method, target, headers, body, cluster }
     }
 }
 
@@ -159,8 +189,8 @@ const REPLY_RESERVE_PART: u32 = 8;
 /// be delivered late, however short the timeout is.
 pub(super) const REPLY_RESERVE_MIN: Duration = Duration::from_millis(250);
 
-/// Sends a request to the member at `address`. Short replies are complete within `timeout`; of long
-/// ones the header section is. `in_flight` ends with the last byte of the reply.
+/// Sends a request to the member at `address`. The header section arrives within `timeout`, and the
+/// body may take as long as it makes progress. `in_flight` ends with the last byte of the reply.
 pub(super) async fn send(
     client: &HttpClient,
     address: &str,
@@ -169,39 +199,42 @@ pub(super) async fn send(
     in_flight: Option<InFlight>,
 ) -> Result<UpstreamReply, UpstreamError> {
     let http_request = http_request(address, request, Full::new(request.body.clone()), timeout)?;
-    let exchange = async {
-        let response = client.request(http_request).await.map_err(|error| client_error(&error))?;
-        let (head, body) = response.into_parts();
-        let headers = end_to_end(&head.headers, &[]);
-        // The length of a reply to HEAD is that of a body which is not sent.
-        let is_short = request.method == Method::HEAD
-            || body.size_hint().exact().is_some_and(|length| length <= BUFFERED_BYTES_MAX);
-        let body = if is_short {
-            let read = body.collect().await.map_err(|error| disconnected(&error))?;
-            ReplyBody::Buffered(read.to_bytes())
-        } else {
-            let body = TimedBody::new(body, READ_TIMEOUT);
-            ReplyBody::Stream(Body::new(body.map_frame(move |frame| {
-                let _until_the_stream_ends = &in_flight;
-                frame
-            })))
-        };
-        Ok(UpstreamReply { status: head.status, headers, body })
+    let response = tokio::time::timeout(timeout, client.request(http_request)).await;
+    let response = response.map_err(|_| UpstreamError::TimedOut)?;
+    let (head, body) = response.map_err(|error| client_error(&error))?.into_parts();
+    let headers = end_to_end(&head.headers, &[]);
+    // The length of a reply to HEAD is that of a body which is not sent.
+    let is_short = request.method == Method::HEAD
+        || body.size_hint().exact().is_some_and(|length| length <= BUFFERED_BYTES_MAX);
+    let body = if is_short {
+        let read = TimedBody::new(body, timeout.max(PAUSE_MIN)).collect().await;
+        ReplyBody::Buffered(read.map_err(|error| disconnected(&*error))?.to_bytes())
+    } else {
+        let body = TimedBody::new(body, READ_TIMEOUT);
+        ReplyBody::Stream(Body::new(body.map_frame(move |frame| {
+            let _until_the_stream_ends = &in_flight;
+            frame
+        })))
     };
-    tokio::time::timeout(timeout, exchange).await.unwrap_or(Err(UpstreamError::TimedOut))
+    Ok(UpstreamReply { status: head.status, headers, body })
 }
 
 /// Sends a request and streams `body` in place of its own. `timeout` is granted to the member for
 /// each step; the whole takes as long as the body. The reply is buffered.
 pub(super) async fn send_stream(
-    client: &StreamClient,
+    core: &Core,
     address: &str,
     request: &UpstreamRequest,
     body: Body,
     timeout: Duration,
 ) -> Result<UpstreamReply, UpstreamError> {
+    #[cfg(test)]
+    if let Some(network) = core.network.get() {
+        return network.exchange(core, request, Some(body), timeout).await;
+    }
     let request = http_request(address, request, body, timeout)?;
-    let response = client.request(request).await.map_err(|error| client_error(&error))?;
+    let response = core.stream_client.request(request).await;
+    let response = response.map_err(|error| client_error(&error))?;
     let (head, body) = response.into_parts();
     let headers = end_to_end(&head.headers, &[]);
     let read = Limited::new(TimedBody::new(body, READ_TIMEOUT), STREAM_REPLY_BYTES_MAX).collect();
@@ -273,19 +306,9 @@ impl UpstreamReply {
 
     /// The code and the outcome, from the headers or the problem document.
     pub(super) fn problem(&self) -> ReplyProblem {
-        #[derive(Deserialize, Default)]
-        struct Document {
-            code: Option<String>,
-            outcome: Option<WriteOutcome>,
-        }
-        let text = |name| self.headers.get(name).and_then(|value| value.to_str().ok());
-        // Any other body has neither.
-        let document: Document =
-            self.buffered().and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
-        ReplyProblem {
-            code: text(header::CODE).or(document.code.as_deref()).and_then(Code::parse),
-            outcome: text(header::OUTCOME).and_then(parse_outcome).or(document.outcome),
-        }
+        let body = self.buffered().map_or(&[][..], |body| body);
+        let Stated { code, outcome } = Stated::of(&self.headers, body);
+        ReplyProblem { code: code.as_deref().and_then(Code::parse), outcome }
     }
 
     /// Whether the request named an index beyond the end of the store's log.
@@ -310,15 +333,6 @@ impl UpstreamReply {
         *response.status_mut() = self.status;
         *response.headers_mut() = headers;
         response
-    }
-}
-
-fn parse_outcome(text: &str) -> Option<WriteOutcome> {
-    match text {
-        "applied" => Some(WriteOutcome::Applied),
-        "not_applied" => Some(WriteOutcome::NotApplied),
-        "unknown" => Some(WriteOutcome::Unknown),
-        _ => None,
     }
 }
 

@@ -1,29 +1,34 @@
 //! Writes: sent to the leader, and retried through elections with one idempotency key.
 //!
 //! The key makes each retry safe: the first attempt that reaches the log is applied, and the others
-//! get the same reply. Any reply of the store is final, also a refusal. After the deadline the
-//! outcome is `not_applied` only if no attempt can have reached the log, and otherwise `unknown`.
+//! get the same reply. This file decides whether and where to retry. The outcome is that of
+//! [`WriteAttempts`].
 
 use std::{sync::Arc, time::Duration};
 
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
+use http::header::RETRY_AFTER;
+use pygmy_raft::sabotage;
 use serde::Deserialize;
 use tokio::time::Instant;
 
 use super::{
-    Core, frame_client, legacy,
+    Core,
+    frame_client::{self, Timeout},
+    legacy,
     replica::{Backoff, Failure, Replica},
     route::{Invalidates, Write},
-    upstream::{REPLY_RESERVE_MIN, ReplyBody, UpstreamError, UpstreamReply, UpstreamRequest},
+    upstream::{self, REPLY_RESERVE_MIN, UpstreamError, UpstreamReply, UpstreamRequest},
     view::ClusterView,
 };
 use crate::{
     api::{Problem, WriteOutcome, header},
+    client::attempts::{Answered, Attempt, WriteAttempts},
     http::{
         node,
-        problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
+        outcome::{Date, as_unknown},
+        problem::{ApiError, Code},
     },
 };
 
@@ -45,92 +50,118 @@ const ATTEMPT_MIN_PART: u32 = 4;
 const INTERNAL_ERRORS_MAX: u32 = 3;
 
 /// A client's write.
-pub(super) struct PendingWrite {
-    pub(super) write: Write,
-    pub(super) request: UpstreamRequest,
+struct PendingWrite {
+    write: Write,
+    request: UpstreamRequest,
+    attempts: WriteAttempts,
+    /// The date that the client has named.
+    date: Option<Date>,
+    /// Whether the reply is too long for a frame.
+    needs_http: bool,
 }
 
-/// The result of one attempt.
-enum Attempt {
-    /// The reply of the store, which is final.
-    Final(UpstreamReply),
-    /// A temporary refusal. Nothing was applied.
-    NotApplied,
-    /// The member is overloaded. Nothing was applied.
+/// What to do after an attempt.
+enum Next {
+    /// Return this reply.
+    Finish(UpstreamReply),
+    /// Retry at once.
+    Repeat,
+    /// Retry at another member.
+    Avoid,
+    /// Retry once at the same member, which is overloaded.
     Overloaded(UpstreamReply),
-    /// Another member leads now, and there is no reply yet. The write may still be applied.
-    Superseded,
-    /// The write may be applied.
-    Unknown,
-    /// An internal error. The write may be applied.
+    /// Retry at another member, up to [`INTERNAL_ERRORS_MAX`].
     InternalError(UpstreamReply),
 }
 
+/// Sends a write until there is a final reply or the deadline passes.
+pub(super) async fn complete(core: &Core, mut write: Write, request: UpstreamRequest) -> Response {
+    write.keyed &= request.headers.contains_key(header::IDEMPOTENCY_KEY);
+    match (node::timeout(&request.headers, core.settings.deadline), attempts_of(core, &request)) {
+        (Ok(limit), Ok((attempts, date))) => {
+            let mut write = PendingWrite { write, request, attempts, date, needs_http: false };
+            write.retry(core, limit).await
+        }
+        (Err(error), _) | (_, Err(error)) => {
+            legacy::refuse_write(write, error.outcome(WriteOutcome::NotApplied))
+        }
+    }
+}
+
+/// The attempts that precede those of the facade, and the date that the client has named.
+pub(super) fn attempts_of(
+    core: &Core,
+    request: &UpstreamRequest,
+) -> Result<(WriteAttempts, Option<Date>), ApiError> {
+    let date = Date::of(&request.headers)?;
+    let own = || WriteAttempts::first(core.members.newest_known().unwrap_or(0));
+    Ok((date.map_or_else(own, Date::attempts), date))
+}
+
+/// Ends an attempt with the result of its exchange.
+pub(super) fn note_attempt(
+    attempt: Attempt<'_>,
+    sent: &Result<UpstreamReply, UpstreamError>,
+) -> Answered {
+    match sent {
+        Ok(reply) => {
+            let body = reply.buffered().map_or(&[][..], |body| body);
+            return attempt.answered(reply.status, &reply.headers, body);
+        }
+        Err(UpstreamError::NotSent) => attempt.not_sent(),
+        Err(UpstreamError::Disconnected) if sabotage::active(sabotage::FORGET_LOST_ANSWER) => {
+            attempt.not_sent();
+        }
+        Err(_) => {}
+    }
+    Answered::Write
+}
+
 impl PendingWrite {
-    /// Sends the write until there is a final reply or the deadline passes.
-    pub(super) async fn complete(mut self, core: &Core) -> Response {
-        let limit = match node::timeout(&self.request.headers, core.settings.deadline) {
-            Ok(limit) => limit,
-            Err(error) => {
-                return legacy::refuse_write(self.write, error.outcome(WriteOutcome::NotApplied));
-            }
-        };
-        let key = self.ensure_key();
+    async fn retry(&mut self, core: &Core, limit: Duration) -> Response {
         let deadline = Instant::now() + limit;
         let attempt_min = ATTEMPT_MIN.min(limit / ATTEMPT_MIN_PART);
-        let mut may_be_applied = false;
         let mut was_overloaded = false;
         let mut internal_errors = 0;
         let mut avoid = None;
         let mut attempts = 0;
         let epoch = core.cache.epoch();
         while attempts == 0 || Instant::now() + attempt_min < deadline {
-            match core.cluster(deadline).await {
-                Ok(cluster) => self.request.headers.insert(header::CLUSTER_ID, cluster),
-                Err(_) if may_be_applied => break,
-                Err(error) => {
-                    let error = error.outcome(WriteOutcome::NotApplied);
-                    return legacy::refuse_write(self.write, error);
-                }
-            };
+            if let Err(error) = core.name_cluster(&mut self.request, deadline).await {
+                return self.refuse(error);
+            }
+            attempts += 1;
             let Some((replica, view)) = target(core, avoid.as_ref()) else {
                 // Not even a seed is known: only a report can change that.
                 core.wait_for_change(RETRY.max).await;
-                attempts += 1;
                 continue;
             };
-            let attempt = self.attempt(core, &replica, &view, deadline).await;
-            match attempt {
-                Attempt::Final(reply) => return self.finish(core, reply, may_be_applied, epoch),
-                Attempt::Overloaded(reply) if was_overloaded => {
-                    return self.finish(core, reply, may_be_applied, epoch);
+            let next = self.attempt(core, &replica, &view, deadline).await;
+            let is_unknown = self.attempts.outcome() == WriteOutcome::Unknown;
+            if is_unknown && self.request.cluster.is_none() {
+                // Another cluster does not have the key.
+                self.request.cluster = self.request.headers.get(header::CLUSTER_ID).cloned();
+            }
+            let may_retry = self.write.keyed || !is_unknown;
+            match next {
+                Next::Overloaded(_) if may_retry && !was_overloaded => {
+                    (was_overloaded, avoid) = (true, None);
                 }
-                Attempt::Overloaded(_) => {
-                    was_overloaded = true;
+                Next::InternalError(_)
+                    if may_retry && internal_errors + 1 < INTERNAL_ERRORS_MAX =>
+                {
+                    (internal_errors, avoid) = (internal_errors + 1, Some(replica));
+                }
+                Next::Finish(reply) | Next::Overloaded(reply) | Next::InternalError(reply) => {
+                    return self.finish(core, reply, epoch);
+                }
+                Next::Repeat | Next::Avoid if !may_retry => break,
+                Next::Repeat => {
                     avoid = None;
-                }
-                Attempt::NotApplied => avoid = Some(replica),
-                Attempt::Superseded => {
-                    // The new leader gets the write at once. It may already have it in its log.
-                    (may_be_applied, avoid) = (true, None);
-                    attempts += 1;
                     continue;
                 }
-                Attempt::InternalError(reply)
-                    if internal_errors + 1 == INTERNAL_ERRORS_MAX || !self.write.keyed =>
-                {
-                    return self.finish(core, reply, true, epoch);
-                }
-                Attempt::Unknown | Attempt::InternalError(_) => {
-                    internal_errors += u32::from(matches!(attempt, Attempt::InternalError(_)));
-                    may_be_applied = true;
-                    avoid = Some(replica);
-                    if !self.write.keyed {
-                        break;
-                    }
-                }
+                Next::Avoid => avoid = Some(replica),
             }
-            attempts += 1;
             let left = deadline.saturating_duration_since(Instant::now());
             let now = core.members.view();
             // A leader that was elected during the attempt gets the write at once.
@@ -139,141 +170,71 @@ impl PendingWrite {
                 core.wait_for_change_since(&now, backoff.pause(attempts).min(left)).await;
             }
         }
-        self.deadline_error(may_be_applied, key)
-    }
-
-    /// Adds an idempotency key, unless the client sent one.
-    fn ensure_key(&mut self) -> Option<HeaderValue> {
-        if !self.write.keyed {
-            return None;
-        }
-        let name = header::IDEMPOTENCY_KEY;
-        if let Some(key) = self.request.headers.get(&name) {
-            return Some(key.clone());
-        }
-        let key = HeaderValue::from_str(&format!("facade-{:032x}", rand::random::<u128>()))
-            .expect("letters and digits are a header value");
-        self.request.headers.insert(name, key.clone());
-        // A batch may have keys in its body, which the facade does not parse. This header gives
-        // them precedence.
-        self.request.headers.insert(header::KEY_MADE, HeaderValue::from_static("true"));
-        Some(key)
+        self.refuse(self.deadline_error())
     }
 
     async fn attempt(
-        &self,
+        &mut self,
         core: &Core,
         replica: &Arc<Replica>,
         view: &ClusterView,
         deadline: Instant,
-    ) -> Attempt {
-        let left = deadline.saturating_duration_since(Instant::now());
+    ) -> Next {
+        let began = Instant::now();
+        let left = deadline.saturating_duration_since(began);
+        let settings = &core.settings;
         // Without a key there is no retry, so the first attempt gets all the time that is left.
-        let limit = if self.write.keyed { core.settings.attempt_timeout } else { left };
-        let timeout = limit.min(left);
+        let timeout = if self.write.keyed { settings.attempt_timeout.min(left) } else { left };
         let in_flight = Some(replica.start_request());
-        let sent = tokio::select! {
-            sent = frame_client::send(core, replica, &self.request, timeout, in_flight) => sent,
-            () = superseded(core, replica, view), if self.write.keyed => {
-                tracing::debug!(address = replica.address, "leader changed during a write");
-                return Attempt::Superseded;
+        let attempt = self.attempts.begin(&mut self.request.headers);
+        let request = &self.request;
+        let exchange = async {
+            match self.needs_http {
+                // Boxed, so that this rare case does not enlarge the future of each write.
+                true => {
+                    let address = &replica.address;
+                    Box::pin(upstream::send(&core.client, address, request, timeout, in_flight))
+                        .await
+                }
+                false => {
+                    let timeout = Timeout { idle: timeout, end: deadline };
+                    frame_client::send(core, replica, request, timeout, in_flight).await
+                }
             }
         };
+        let sent = tokio::select! {
+            sent = exchange => sent,
+            () = superseded(core, replica, view), if self.write.keyed => {
+                tracing::debug!(address = replica.address, "leader changed during a write");
+                // The new leader gets the write at once. It may already have it in its log.
+                return Next::Repeat;
+            }
+        };
+        let sent = sent.map(|reply| legacy::with_outcome(self.write, reply));
+        // Only the client knows that its request has not waited somewhere.
+        if note_attempt(attempt, &sent) == Answered::Outdated && self.date.is_none() {
+            return Next::Repeat;
+        }
         match sent {
-            Ok(reply) => {
-                let attempt = self.judge(core, replica, reply);
-                if matches!(attempt, Attempt::Final(_)) {
-                    replica.note_success();
-                }
-                attempt
+            Ok(reply) => judge(core, replica, reply),
+            Err(UpstreamError::TooLong) => {
+                self.needs_http = true;
+                Next::Repeat
             }
-            Err(UpstreamError::NotSent) => {
-                core.members.note_failure(replica, Failure::Unavailable);
-                Attempt::NotApplied
+            // The client's deadline cut the attempt short: the member is not to blame.
+            Err(_) if timeout < settings.attempt_timeout && began.elapsed() >= timeout => {
+                Next::Avoid
             }
-            Err(UpstreamError::Disconnected) => {
-                core.members.note_failure(replica, Failure::Unavailable);
-                Attempt::Unknown
-            }
-            Err(UpstreamError::TimedOut) => {
-                // A healthy member without a quorum holds writes, too: a health check decides.
-                core.members.note_failure(replica, Failure::Ambiguous);
-                Attempt::Unknown
-            }
-        }
-    }
-
-    /// The result of an attempt that brought a reply.
-    fn judge(&self, core: &Core, replica: &Replica, reply: UpstreamReply) -> Attempt {
-        if !reply.status.is_server_error() {
-            return Attempt::Final(reply);
-        }
-        let problem = reply.problem();
-        let is_not_applied =
-            problem.outcome.unwrap_or(WriteOutcome::NotApplied) == WriteOutcome::NotApplied;
-        if problem.outcome == Some(WriteOutcome::Applied) {
-            return Attempt::Final(reply);
-        }
-        match problem.code {
-            Some(Code::Maintenance | Code::DiskFull) => Attempt::Final(reply),
-            Some(Code::Overloaded) => Attempt::Overloaded(reply),
-            Some(Code::NoLeader) => {
-                core.members.poll_now.notify_one();
-                if is_not_applied { Attempt::NotApplied } else { Attempt::Unknown }
-            }
-            Some(Code::ShuttingDown | Code::Recovering) => {
-                core.members.note_failure(replica, Failure::Unavailable);
-                if is_not_applied { Attempt::NotApplied } else { Attempt::Unknown }
-            }
-            Some(Code::LeadershipLost | Code::Timeout) => {
-                core.members.poll_now.notify_one();
-                Attempt::Unknown
-            }
-            None if legacy::is_refused_buy(self.write, &reply) => {
-                core.members.poll_now.notify_one();
-                Attempt::NotApplied
-            }
-            Some(
-                Code::Internal
-                | Code::TooStale
-                | Code::Malformed
-                | Code::IndexAhead
-                | Code::Unauthenticated
-                | Code::Forbidden
-                | Code::CrossOrigin
-                | Code::NotFound
-                | Code::MethodNotAllowed
-                | Code::NotAcceptable
-                | Code::TooLarge
-                | Code::UnsupportedMediaType
-                | Code::HeadersTooLarge
-                | Code::OutOfStock
-                | Code::WrongState
-                | Code::PriceChanged
-                | Code::SkuTaken
-                | Code::Replaced
-                | Code::HistoryGone
-                | Code::VersionMismatch
-                | Code::IdempotencyKeyReused
-                | Code::Invalid
-                | Code::RateLimited,
-            )
-            | None => {
-                core.members.note_failure(replica, Failure::Ambiguous);
-                Attempt::InternalError(reply)
+            Err(error) => {
+                core.members.note_failure(replica, error.failure());
+                Next::Avoid
             }
         }
     }
 
     /// Returns the store's reply to the client, after the cache and the indexes of this facade
     /// reflect it.
-    fn finish(
-        &self,
-        core: &Core,
-        mut reply: UpstreamReply,
-        may_be_applied: bool,
-        epoch: u64,
-    ) -> Response {
+    fn finish(&self, core: &Core, reply: UpstreamReply, epoch: u64) -> Response {
         // Reads would wait in vain for an index of a cluster that was replaced meanwhile.
         if let Some(index) = reply.index()
             && core.cache.epoch() == epoch
@@ -284,10 +245,42 @@ impl PendingWrite {
                 self.invalidate(core, &reply, index);
             }
         }
-        if may_be_applied {
-            set_outcome_unknown(&mut reply);
+        if self.attempts.outcome() != WriteOutcome::Unknown {
+            return reply.into_response(&self.request.method);
         }
-        reply.into_response(&self.request.method)
+        // Programs take a status of 4xx for a write without effect, unless they sent a retry.
+        let is_expected = self.date.is_some_and(|date| date.is_retry);
+        if is_expected || !reply.status.is_client_error() {
+            return self.unknown(reply.into_response(&self.request.method));
+        }
+        let problem =
+            reply.buffered().and_then(|body| serde_json::from_slice::<Problem>(body).ok());
+        let why = problem.map_or_else(|| reply.status.to_string(), |problem| problem.code);
+        let detail = format!(
+            "An attempt got no reply, and its retry was refused: {why}. The write may have been \
+             applied."
+        );
+        let mut response = self.refuse(ApiError::new(Code::Timeout, detail));
+        response
+            .headers_mut()
+            .extend(reply.headers.get(RETRY_AFTER).map(|s| (RETRY_AFTER, s.clone())));
+        response
+    }
+
+    /// An error of the facade itself, with the outcome of the write.
+    fn refuse(&self, error: ApiError) -> Response {
+        match self.attempts.outcome() {
+            WriteOutcome::Unknown => self.unknown(error.into_response()),
+            outcome => legacy::refuse_write(self.write, error.outcome(outcome)),
+        }
+    }
+
+    fn unknown(&self, response: Response) -> Response {
+        let mut response = as_unknown(response);
+        if self.write.keyed {
+            response.headers_mut().insert(header::RETRY_SINCE, self.attempts.since().into());
+        }
+        response
     }
 
     fn invalidate(&self, core: &Core, reply: &UpstreamReply, index: u64) {
@@ -304,30 +297,72 @@ impl PendingWrite {
         }
     }
 
-    fn deadline_error(&self, may_be_applied: bool, key: Option<HeaderValue>) -> Response {
-        if !may_be_applied {
+    fn deadline_error(&self) -> ApiError {
+        if self.attempts.outcome() == WriteOutcome::NotApplied {
             let detail = "No leader accepted the write within the deadline. Nothing was changed. \
                           Try again shortly.";
-            let error = ApiError::new(Code::NoLeader, detail).outcome(WriteOutcome::NotApplied);
-            return legacy::refuse_write(self.write, error);
+            return ApiError::new(Code::NoLeader, detail);
         }
-        let detail = match &key {
-            Some(_) => {
-                "No reply within the deadline. The write may have been applied. Send it again with \
-                 its own keys, or else with the Idempotency-Key of this reply: it is never applied \
-                 twice."
-            }
-            None => {
-                "No reply within the deadline. The write may have been applied. Check that before \
-                 you repeat it."
-            }
-        };
-        let error = ApiError::new(Code::Timeout, detail).outcome(WriteOutcome::Unknown);
-        let mut response = error.into_response();
-        if let Some(key) = key {
-            response.headers_mut().insert(header::IDEMPOTENCY_KEY, key);
+        let advice = if self.write.keyed { "" } else { " Check that before you repeat it." };
+        let detail =
+            format!("No reply within the deadline. The write may have been applied.{advice}");
+        ApiError::new(Code::Timeout, detail)
+    }
+}
+
+/// What to do after a reply.
+fn judge(core: &Core, replica: &Replica, reply: UpstreamReply) -> Next {
+    let finish = |reply| {
+        replica.note_success();
+        Next::Finish(reply)
+    };
+    if !reply.status.is_server_error() {
+        return finish(reply);
+    }
+    let problem = reply.problem();
+    if problem.outcome == Some(WriteOutcome::Applied) {
+        return finish(reply);
+    }
+    match problem.code {
+        Some(Code::Maintenance | Code::DiskFull) => finish(reply),
+        Some(Code::Overloaded) => Next::Overloaded(reply),
+        Some(Code::NoLeader | Code::LeadershipLost | Code::Timeout) => {
+            core.members.poll_now.notify_one();
+            Next::Avoid
         }
-        response
+        Some(Code::ShuttingDown | Code::Recovering) => {
+            core.members.note_failure(replica, Failure::Unavailable);
+            Next::Avoid
+        }
+        Some(
+            Code::Internal
+            | Code::TooStale
+            | Code::Malformed
+            | Code::IndexAhead
+            | Code::Unauthenticated
+            | Code::Forbidden
+            | Code::CrossOrigin
+            | Code::NotFound
+            | Code::MethodNotAllowed
+            | Code::NotAcceptable
+            | Code::TooLarge
+            | Code::UnsupportedMediaType
+            | Code::HeadersTooLarge
+            | Code::OutOfStock
+            | Code::WrongState
+            | Code::PriceChanged
+            | Code::SkuTaken
+            | Code::Replaced
+            | Code::HistoryGone
+            | Code::VersionMismatch
+            | Code::IdempotencyKeyReused
+            | Code::Invalid
+            | Code::RateLimited,
+        )
+        | None => {
+            core.members.note_failure(replica, Failure::Ambiguous);
+            Next::InternalError(reply)
+        }
     }
 }
 
@@ -410,27 +445,6 @@ fn ordered_items(body: &Bytes) -> Option<Vec<u64>> {
     items.sort_unstable();
     items.dedup();
     Some(items)
-}
-
-/// Changes the outcome of a refusal to `unknown`, after an earlier attempt that may have been
-/// applied. A refusal before the write reached the log is only about its own attempt.
-fn set_outcome_unknown(reply: &mut UpstreamReply) {
-    let is_before_log =
-        reply.status.is_server_error() || reply.status == StatusCode::TOO_MANY_REQUESTS;
-    if !is_before_log || reply.problem().outcome == Some(WriteOutcome::Applied) {
-        return;
-    }
-    reply.headers.remove(header::OUTCOME);
-    let document = reply.buffered().and_then(|body| serde_json::from_slice::<Problem>(body).ok());
-    let document = document.unwrap_or_else(|| {
-        let code = reply.problem().code.unwrap_or(Code::Timeout);
-        ApiError::new(code, "An earlier attempt of this write may have been applied.").to_problem()
-    });
-    let document = Problem { outcome: Some(WriteOutcome::Unknown), ..document };
-    let body =
-        serde_json::to_vec(&document).expect("a problem has string keys and plain values only");
-    reply.body = ReplyBody::Buffered(body.into());
-    reply.headers.insert(CONTENT_TYPE, HeaderValue::from_static(CONTENT_TYPE_PROBLEM));
 }
 
 #[cfg(test)]

@@ -15,16 +15,18 @@ pub(crate) mod metrics;
 pub mod node;
 mod offload;
 pub mod origin;
+pub(crate) mod outcome;
 pub mod problem;
 pub mod rate_limit;
-mod reply_budget;
+pub(crate) mod reply_budget;
 pub mod request_id;
 pub mod serve;
+pub(crate) mod stale_reserve;
 pub(crate) mod ui;
 pub mod unread;
 
 use axum::{extract::Request, response::Response};
-use http::{HeaderValue, Method, header::CACHE_CONTROL};
+use http::{HeaderValue, Method, Uri, header::CACHE_CONTROL};
 
 use self::{metrics::RequestMetrics, origin::Origins};
 use crate::traces::RequestSpan;
@@ -36,6 +38,14 @@ pub(crate) const BUY: &str = "/buy/";
 pub(crate) fn is_write(method: &Method, path: &str) -> bool {
     // A facade treats several leading slashes as one.
     !method.is_safe() || path.trim_start_matches('/').starts_with(&BUY[1..])
+}
+
+/// The value of a query parameter, not decoded.
+pub(crate) fn query_value<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
+    uri.query()?.split('&').find_map(|pair| match pair.split_once('=') {
+        Some((key, value)) => (key == name).then_some(value),
+        None => (pair == name).then_some(""),
+    })
 }
 
 /// Query parameters that programs add to any URL, to bypass caches or to track visitors.
@@ -105,4 +115,18 @@ pub(crate) const HEALTH: [&str; 4] = ["/livez", "/readyz", "/clusterz", "/metric
 #[deprecated(note = "use `http::legacy_removed`")]
 pub mod seed_gone {
     pub use super::legacy_removed::{buy_switched_off, buy_unavailable, replaced};
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn query_value_is_found_by_exact_name() {
+        let uri: Uri = "/x?min_index=5&verbose&a=b=c".parse().unwrap();
+        assert_eq!(query_value(&uri, "min_index"), Some("5"));
+        assert_eq!(query_value(&uri, "verbose"), Some(""));
+        assert_eq!(query_value(&uri, "a"), Some("b=c"));
+        assert_eq!(query_value(&uri, "index"), None);
+    }
 }

@@ -16,6 +16,7 @@ use http::{
 
 use crate::{
     api::{FieldError, LineProblem, Problem, ProblemDetails, WriteOutcome, header},
+    client::attempts,
     http::request_id,
 };
 
@@ -237,6 +238,26 @@ impl Code {
     }
 }
 
+/// A code that was added after [`Code`] was closed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct AddedCode {
+    pub(crate) name: &'static str,
+    pub(crate) title: &'static str,
+    /// The code whose status and retry rule it shares.
+    pub(crate) like: Code,
+}
+
+impl AddedCode {
+    /// The store may have forgotten the key of an earlier attempt.
+    pub(crate) const KEY_FORGOTTEN: Self = Self {
+        name: attempts::KEY_FORGOTTEN,
+        title: "Idempotency key forgotten",
+        like: Code::IdempotencyKeyReused,
+    };
+
+    pub(crate) const ALL: [Self; 1] = [Self::KEY_FORGOTTEN];
+}
+
 /// An error for a client. Boxed, so that a `Result` with it stays small.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApiError(Box<Fields>);
@@ -244,6 +265,10 @@ pub struct ApiError(Box<Fields>);
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Fields {
     code: Code,
+    /// Replaces the name and the title of `code`.
+    added_code: Option<AddedCode>,
+    /// Whether the record of the write's key decides the refusal.
+    is_recorded: bool,
     detail: String,
     outcome: Option<WriteOutcome>,
     item: Option<u64>,
@@ -266,6 +291,8 @@ impl ApiError {
     pub fn new(code: Code, detail: impl Into<String>) -> Self {
         Self(Box::new(Fields {
             code,
+            added_code: None,
+            is_recorded: false,
             detail: detail.into(),
             outcome: None,
             item: None,
@@ -282,6 +309,30 @@ impl ApiError {
             retry_after_s: None,
             allow: None,
         }))
+    }
+
+    /// [`ApiError::new`] with a code that was added later.
+    pub(crate) fn added(code: AddedCode, detail: impl Into<String>) -> Self {
+        let mut error = Self::new(code.like, detail);
+        error.0.added_code = Some(code);
+        error
+    }
+
+    /// Sets whether the record of the write's key decides the refusal.
+    #[must_use]
+    pub(crate) fn recorded(mut self, is_recorded: bool) -> Self {
+        self.0.is_recorded = is_recorded;
+        self
+    }
+
+    pub(crate) fn is_recorded(&self) -> bool {
+        self.0.is_recorded
+    }
+
+    /// The name and the title of the code.
+    fn names(&self) -> (&'static str, &'static str) {
+        let Fields { code, added_code, .. } = *self.0;
+        added_code.map_or((code.as_str(), code.title()), |added| (added.name, added.title))
     }
 
     /// Sets whether the write was applied.
@@ -425,14 +476,14 @@ impl ApiError {
 
     /// The problem document. `instance` is the id of the current request, if there is one.
     pub fn to_problem(&self) -> Problem {
-        let fields = &self.0;
+        let (fields, (name, title)) = (&self.0, self.names());
         Problem {
-            kind: format!("about:blank#{}", fields.code.as_str()),
-            title: fields.code.title().to_owned(),
+            kind: format!("about:blank#{name}"),
+            title: title.to_owned(),
             status: fields.code.status().as_u16(),
             detail: fields.detail.clone(),
             instance: request_id::current().map(|id| id.as_str().to_owned()),
-            code: fields.code.as_str().to_owned(),
+            code: name.to_owned(),
             outcome: fields.outcome,
             retryable: fields.code.retryable(),
             item: fields.item,
@@ -449,7 +500,7 @@ impl ApiError {
 
 impl std::fmt::Display for ApiError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}: {}", self.0.code.as_str(), self.0.detail)
+        write!(f, "{}: {}", self.names().0, self.0.detail)
     }
 }
 
@@ -476,6 +527,9 @@ impl IntoResponse for ApiError {
         }
         if let Some(index) = self.0.index {
             headers.insert(header::INDEX, HeaderValue::from(index));
+        }
+        if self.0.is_recorded {
+            headers.insert(header::RECORDED, HeaderValue::from_static("true"));
         }
         if self.0.code == Code::Unauthenticated {
             headers.insert(http::header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));

@@ -97,7 +97,7 @@ impl Store {
     fn next_claim(&mut self) -> KeyClaim {
         self.requests += 1;
         let key = u128::from(self.requests).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
-        KeyClaim { key: KeyHash(key.to_le_bytes()), fingerprint: [7; 16] }
+        KeyClaim::of(KeyHash(key.to_le_bytes()), [7; 16])
     }
 }
 

@@ -21,6 +21,7 @@ use crate::{
     apply_state::ApplyState,
     changes::{ChangeAction, ChangeKind},
     command::{Applied, Command, Outcome, Policy, Proposal, Rejection},
+    idempotency::DATED_CLAIMS,
     ids::{ItemId, LogIndex, OrderId, ReservationId},
     sequence::CHUNK_ROWS,
     state::State,
@@ -62,7 +63,7 @@ struct RecordCounts {
 impl RecordCounts {
     fn of(state: &State) -> Self {
         let ended = state.ended.len() as u64;
-        Self { keys: state.keys.next(), ended, changes: state.changes.next() }
+        Self { keys: state.keys.stored(), ended, changes: state.changes.next() }
     }
 }
 
@@ -123,8 +124,8 @@ fn is_refused_in_maintenance(target: &ApplyState, command: &Command) -> bool {
 fn prune(target: &mut ApplyState, before: &RecordCounts, effects: &mut Effects) {
     let at_most = |added: u64| PRUNED_PER_ENTRY.max(added * PRUNED_PER_ADDED);
     let now = RecordCounts::of(&target.state);
-    idempotency::prune_keys(target, at_most(now.keys - before.keys));
     let state = &mut target.state;
+    idempotency::prune_keys(state, at_most(now.keys - before.keys));
     reservations::prune(state, at_most(now.ended - before.ended), effects);
     for _ in 0..=(now.changes - before.changes) * PRUNED_PER_ADDED / CHUNK_ROWS {
         if !state.pop_changes() {
@@ -183,6 +184,9 @@ fn execute(
             .map(Outcome::TokenChanged),
         Command::Tick => Ok(Outcome::Ticked),
         Command::RaiseLevel(level) => {
+            if state.level < DATED_CLAIMS && *level >= DATED_CLAIMS {
+                idempotency::begin_dating(state, index);
+            }
             state.level = state.level.max(*level);
             Ok(Outcome::Level(state.level))
         }

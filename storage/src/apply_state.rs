@@ -10,7 +10,7 @@ use crate::{
     apply::Effects,
     checkpoint::DirtyPages,
     command::KeyHash,
-    idempotency::{KeyIndex, KeyRecord},
+    idempotency::{KeyIndex, KeyRecord, Pool},
     state::{Packed, State},
 };
 
@@ -63,23 +63,37 @@ impl ApplyState {
         keys.filter(|key| self.index.get(key).is_some()).count() > 0
     }
 
-    /// Adds an idempotency record.
-    pub(crate) fn push_key(&mut self, record: KeyRecord) {
-        let key = record.key;
-        let number = self.state.push_key(record);
-        self.index.insert(key, number, self.state.keys.base());
+    /// The pool for a new record of a key: that of its expired record, if it has one. Otherwise the
+    /// newer record could be pruned first, and only a rebuilt index would find the older one.
+    fn pool_of(&self, key: &KeyHash, is_generated: bool) -> Pool {
+        let keys = &self.state.keys;
+        if !is_generated && keys.count(Pool::Generated) == 0 {
+            return Pool::Client;
+        }
+        match self.index.get(key).filter(|number| !keys.is_pruned(*number)) {
+            Some(number) => Pool::of(number),
+            None if is_generated => Pool::Generated,
+            None => Pool::Client,
+        }
     }
 
-    /// Adds idempotency records. Updates the index in a loop of its own, for the reason given at
-    /// [`ApplyState::may_have_any_key`].
+    /// Adds an idempotency record.
+    pub(crate) fn push_key(&mut self, record: KeyRecord, is_generated: bool) {
+        let key = record.key;
+        let number = self.state.push_key(self.pool_of(&key, is_generated), record);
+        self.index.insert(key, number, &self.state.keys);
+    }
+
+    /// Adds idempotency records of different keys of clients. Updates the index in a loop of its
+    /// own, for the reason given at [`ApplyState::may_have_any_key`].
     pub(crate) fn push_keys(&mut self, records: Vec<KeyRecord>) {
-        let keys: Vec<KeyHash> = records.iter().map(|record| record.key).collect();
-        let first = self.state.keys.next();
+        let mut numbers = Vec::with_capacity(records.len());
         for record in records {
-            self.state.push_key(record);
+            let key = record.key;
+            numbers.push((key, self.state.push_key(self.pool_of(&key, false), record)));
         }
-        for (number, key) in (first..).zip(keys) {
-            self.index.insert(key, number, self.state.keys.base());
+        for (key, number) in numbers {
+            self.index.insert(key, number, &self.state.keys);
         }
     }
 

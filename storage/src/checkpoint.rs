@@ -4,7 +4,11 @@
 //! one meta record with everything else, including the last applied entry and the membership. After
 //! a crash the newest checkpoint is loaded, and the log replays the entries after it.
 
-use std::{collections::BTreeSet, ops::RangeInclusive, sync::Arc};
+use std::{
+    collections::BTreeSet,
+    ops::{Range, RangeInclusive},
+    sync::Arc,
+};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
@@ -21,6 +25,7 @@ use crate::{
     erasure::{Rewrite, unfinished},
     error::{Error, Result},
     history::History,
+    idempotency::{KeyCounters, KeyRecords, Pool},
     ids::{ItemId, LogIndex, LogTimeMs, ReservationId},
     key::Key,
     level::{Level, Since},
@@ -65,6 +70,8 @@ pub(crate) struct Meta {
     pub(crate) order_fields: UsedFields,
     #[serde(with = "Since::<4>")]
     pub(crate) tokens: Arc<Tokens>,
+    #[serde(with = "Since::<7>")]
+    pub(crate) key_counters: KeyCounters,
 }
 
 /// The highest count or log index that is accepted. No store reaches it, and sums with it do not
@@ -81,6 +88,8 @@ impl Meta {
             meta.ledger_next,
             meta.keys_base,
             meta.keys_next,
+            meta.key_counters.generated_pruned,
+            meta.key_counters.generated,
             meta.reservation_count,
             meta.cancellations_next,
             meta.changes_first_chunk,
@@ -105,8 +114,8 @@ impl Meta {
             item_count: state.items.len() as u64,
             orders_next: state.orders.next(),
             ledger_next: state.ledger.next(),
-            keys_base: state.keys.base(),
-            keys_next: state.keys.next(),
+            keys_base: state.keys[Pool::Client].base(),
+            keys_next: state.keys[Pool::Client].next(),
             hash: state.hash,
             ring: state.ring.iter().copied().collect(),
             next_item_id: state.next_item_id,
@@ -119,6 +128,7 @@ impl Meta {
             level: state.level,
             order_fields: state.order_fields,
             tokens: state.tokens.clone(),
+            key_counters: state.keys.counters(),
         }
     }
 }
@@ -231,15 +241,16 @@ pub fn write(
     writer.pack(&state.ledger, packed.ledger, Key::Ledger)?;
     writer.pack(&state.cancellations, packed.cancellations, Key::Cancellations)?;
     // Whole chunks of these may have been pruned since the last checkpoint, packed or not.
-    writer.delete_chunks(state.keys.base() / CHUNK_ROWS, Key::Keys)?;
     let changes_begin = state.changes.first_chunk();
-    writer.delete_chunks(changes_from.min(changes_begin), Key::Changes)?;
+    writer.delete_chunks(0..changes_from.min(changes_begin), Key::Changes)?;
     let unpacked = packed.changes.max(changes_begin * CHUNK_ROWS);
     writer.pack(&state.changes.rows, unpacked, Key::Changes)?;
-    writer.pack(&state.keys, packed.keys.max(state.keys.base()), Key::Keys)?;
-    for number in state.keys.chunks_from(state.keys.base()) {
-        if dirty.keys.contains(&number) {
-            writer.chunk(&state.keys, number, Key::Keys(number))?;
+    for (pool, packed) in Pool::ALL.into_iter().zip([packed.keys, packed.generated_keys]) {
+        let keys = &state.keys[pool];
+        writer.delete_chunks(pool.first() / CHUNK_ROWS..keys.base() / CHUNK_ROWS, Key::Keys)?;
+        writer.pack(keys, packed.max(keys.base()), Key::Keys)?;
+        for number in keys.chunks_from(keys.base()).filter(|number| dirty.keys.contains(number)) {
+            writer.chunk(keys, number, Key::Keys(number))?;
         }
     }
     let BatchWriter { mut batch, mut packer, throttle, .. } = writer;
@@ -272,7 +283,8 @@ fn all_packed(state: &State) -> Packed {
     Packed {
         orders: state.orders.next(),
         ledger: state.ledger.next(),
-        keys: state.keys.next(),
+        keys: state.keys[Pool::Client].next(),
+        generated_keys: state.keys[Pool::Generated].next(),
         cancellations: state.cancellations.next(),
         changes: state.changes.next(),
     }
@@ -331,14 +343,15 @@ impl BatchWriter<'_> {
         Ok(())
     }
 
-    /// Deletes the chunks below one. Their numbers have no gaps.
-    fn delete_chunks(&mut self, below: u64, key: impl Fn(u64) -> Key) -> Result<()> {
-        let oldest = self.engine.scan(&key(0).family()).next().transpose()?;
+    /// Deletes the chunks in a range. The numbers of those that exist have no gaps.
+    fn delete_chunks(&mut self, chunks: Range<u64>, key: impl Fn(u64) -> Key) -> Result<()> {
+        let keys = key(chunks.start).encode(0)..=*key(0).family().end();
+        let oldest = self.engine.scan(&keys).next().transpose()?;
         let Some((first, _)) = oldest else { return Ok(()) };
         let Some((oldest, _)) = Key::decode(&first) else {
             return Err(Error::corrupt("a key of the state database", format!("{first:?}")));
         };
-        for chunk in oldest.number()..below {
+        for chunk in oldest.number()..chunks.end {
             blob::delete(self.engine, &mut self.batch, key(chunk))?;
         }
         Ok(())
@@ -373,7 +386,7 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
         order_fields: meta.order_fields,
         tokens: meta.tokens,
         ledger: load_tail(engine, meta.ledger_next, RECENT_LEDGER, Key::Ledger)?,
-        keys: Sequence::with_rows(meta.keys_base, []),
+        keys: KeyRecords::starting_at(meta.keys_base, meta.key_counters),
         ring: meta.ring.into_iter().collect(),
         ..State::default()
     };
@@ -406,28 +419,44 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
     load_whole_history(engine, &mut state, (meta.cancellations_next, meta.changes_next), throttle)?;
     // Loaded items are not changes: a search index starts from the whole state.
     state.changed_items = ChangedItems::default();
-    // Without records, the open chunk may never have been written.
-    let key_chunks = meta.keys_base / CHUNK_ROWS..meta.keys_next.div_ceil(CHUNK_ROWS);
-    for chunk in key_chunks.take_while(|_| meta.keys_base < meta.keys_next) {
-        let chunk = Chunk::read(engine, Key::Keys(chunk))?;
-        for (number, row) in (chunk.first..).zip(chunk.rows) {
-            if number == state.keys.next() {
-                state.push_key(row);
-            }
-        }
-        throttle();
+    let keys_next = [meta.keys_next, Pool::Generated.first() + meta.key_counters.generated];
+    for (pool, next) in Pool::ALL.into_iter().zip(keys_next) {
+        load_keys(engine, &mut state, pool, next, throttle)?;
     }
     // The other sums were computed again above. Those over orders and ledger rows are taken from
     // the record, because most of the rows were not read; `verify` checks them.
     state.hash = StateHash { orders: meta.hash.orders, ledger: meta.hash.ledger, ..state.hash };
-    let next = (state.keys.next(), state.cancellations.next(), state.changes.next());
-    let stored = (meta.keys_next, meta.cancellations_next, meta.changes_next);
+    let keys = Pool::ALL.map(|pool| state.keys[pool].next());
+    let next = (keys, state.cancellations.next(), state.changes.next());
+    let stored = (keys_next, meta.cancellations_next, meta.changes_next);
     let found = (state.items.len() as u64, next, state.hash);
     if found != (meta.item_count, stored, meta.hash) {
         return Err(Error::corrupt("the state", "its records do not match the stored hash"));
     }
     let packed = all_packed(&state);
     Ok(Some((state, packed)))
+}
+
+/// Reads the idempotency records of a pool, up to the number `next`.
+fn load_keys(
+    engine: &dyn Engine,
+    state: &mut State,
+    pool: Pool,
+    next: u64,
+    throttle: &mut dyn FnMut(),
+) -> Result<()> {
+    let base = state.keys[pool].base();
+    // Without records, the open chunk may never have been written.
+    for chunk in (base / CHUNK_ROWS..next.div_ceil(CHUNK_ROWS)).take_while(|_| base < next) {
+        let chunk = Chunk::read(engine, Key::Keys(chunk))?;
+        for (number, row) in (chunk.first..).zip(chunk.rows) {
+            if number == state.keys[pool].next() {
+                state.push_key(pool, row);
+            }
+        }
+        throttle();
+    }
+    Ok(())
 }
 
 /// Reads the histories that derived fields depend on, from their start.

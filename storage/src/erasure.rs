@@ -155,8 +155,7 @@ impl View {
         let reservations = self.state.reservations.iter().filter(|(_, row)| is_theirs(row));
         let reservations: Vec<ReservationId> =
             reservations.map(|(id, _)| *id).take(ERASED_PER_ENTRY + 1).collect();
-        let records = (self.state.keys.base()..).zip(self.state.keys.from(0));
-        let keys = records.filter(
+        let keys = self.state.keys.numbered().filter(
             |(_, record)| matches!(&record.outcome, Outcome::Reservation(row) if is_theirs(row)),
         );
         let keys: Vec<u64> = keys.map(|(number, _)| number).take(ERASED_PER_ENTRY + 1).collect();

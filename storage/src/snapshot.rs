@@ -25,6 +25,7 @@ use crate::{
     correction::Correction,
     engine::{Batch, Engine},
     error::Result,
+    idempotency::Pool,
     ids::LogTimeMs,
     key::Key,
     level::Level,
@@ -89,8 +90,10 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     export_history(view, &mut writer, &state.cancellations, 0, Key::Cancellations)?;
     let first_chunk = state.changes.first_chunk();
     export_history(view, &mut writer, &state.changes.rows, first_chunk, Key::Changes)?;
-    for number in state.keys.chunks_from(state.keys.base()) {
-        writer.chunk(Key::Keys(number), &state.keys.chunk(number))?;
+    for keys in Pool::ALL.map(|pool| &state.keys[pool]) {
+        for number in keys.chunks_from(keys.base()) {
+            writer.chunk(Key::Keys(number), &keys.chunk(number))?;
+        }
     }
     writer.end()
 }

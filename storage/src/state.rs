@@ -16,7 +16,7 @@ use crate::{
     command::Policy,
     erasure::PersonalFields,
     id_runs::IdRuns,
-    idempotency::KeyRecord,
+    idempotency::{DATED_CLAIMS, KeyCounters, KeyRecord, KeyRecords, Pool},
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     level::{Level, Since},
     orders::{Cancellation, Order, UsedFields},
@@ -104,7 +104,7 @@ pub struct State {
     /// Derived: the orders from which personal data was erased.
     pub(crate) erased: imbl::OrdMap<OrderId, PersonalFields>,
     pub(crate) changes: ChangeLog,
-    pub(crate) keys: Sequence<KeyRecord>,
+    pub(crate) keys: KeyRecords,
     pub(crate) hash: StateHash,
     pub(crate) ring: imbl::Vector<(LogIndex, u128)>,
     /// Not part of the content: the share of new orders in `ApplyState::take_title_bytes`.
@@ -120,6 +120,8 @@ struct AddedFields {
     order_fields: UsedFields,
     #[serde(with = "Since::<4>")]
     tokens: Arc<Tokens>,
+    #[serde(with = "Since::<7>")]
+    keys: KeyCounters,
 }
 
 impl State {
@@ -226,23 +228,24 @@ impl State {
 
     /// The number of idempotency records.
     pub fn key_count(&self) -> u64 {
-        self.keys.next() - self.keys.base()
+        self.keys.count(Pool::Client) + self.keys.count(Pool::Generated)
     }
 
-    /// How long idempotency records are kept, if `key_limit` removes them before their retention
+    /// How long the keys of clients are kept, if `key_limit` removes them before their retention
     /// ends: the age of the oldest one.
     pub fn shortened_key_retention_ms(&self) -> Option<LogTimeMs> {
-        let age_ms = self.log_time_ms.saturating_sub(self.keys.get(self.keys.base())?.at_ms);
-        let is_shortened =
-            self.key_count() >= self.policy.key_limit && age_ms < self.policy.key_retention_ms;
+        let age_ms = self.log_time_ms.saturating_sub(self.keys.oldest(Pool::Client)?.at_ms);
+        let is_shortened = self.keys.count(Pool::Client) >= self.policy.key_limit
+            && age_ms < self.policy.key_retention_ms;
         is_shortened.then_some(age_ms)
     }
 
     /// The state hash: over every record and every counter, except Raft's own data.
     pub fn state_hash(&self) -> u128 {
+        let keys = &self.keys[Pool::Client];
         let rest = (
             (self.applied, self.log_time_ms, &self.policy, self.policy_index, self.next_node_id),
-            (self.orders.next(), self.ledger.next(), self.keys.base(), self.keys.next()),
+            (self.orders.next(), self.ledger.next(), keys.base(), keys.next()),
             (self.next_item_id, self.maintenance, self.reservation_count),
             (self.cancellations.next(), self.changes.first_chunk(), self.changes.next()),
             self.changes.complete_after(),
@@ -251,6 +254,7 @@ impl State {
                 level: self.level,
                 order_fields: self.order_fields,
                 tokens: self.tokens.clone(),
+                keys: self.keys.counters(),
             },
         );
         record_hash(RecordKind::Fields, &rest)
@@ -492,24 +496,27 @@ impl State {
     }
 
     /// Adds an idempotency record and returns its number.
-    pub(crate) fn push_key(&mut self, record: KeyRecord) -> u64 {
+    pub(crate) fn push_key(&mut self, pool: Pool, record: KeyRecord) -> u64 {
         self.hash.keys = self.hash.keys.wrapping_add(record_hash(RecordKind::Key, &record));
-        self.keys.push(record)
+        self.keys[pool].push(record)
     }
 
     /// Changes an idempotency record in place.
     pub(crate) fn update_key(&mut self, number: u64, change: impl FnOnce(&mut KeyRecord)) {
-        let Some(record) = self.keys.get_mut(number) else { return };
+        let Some(record) = self.keys[Pool::of(number)].get_mut(number) else { return };
         let before = record_hash(RecordKind::Key, record);
         change(record);
         let sum = self.hash.keys.wrapping_add(record_hash(RecordKind::Key, record));
         self.hash.keys = sum.wrapping_sub(before);
     }
 
-    /// Removes the oldest idempotency record.
-    pub(crate) fn pop_key(&mut self) {
-        if let Some((_, record)) = self.keys.pop() {
+    /// Removes the oldest idempotency record of a pool.
+    pub(crate) fn pop_key(&mut self, pool: Pool) {
+        if let Some((_, record)) = self.keys[pool].pop() {
             self.hash.keys = self.hash.keys.wrapping_sub(record_hash(RecordKind::Key, &record));
+            if self.level >= DATED_CLAIMS {
+                self.keys.pruned_up_to[pool as usize] = record.index;
+            }
         }
     }
 
@@ -541,8 +548,10 @@ pub struct Packed {
     pub orders: u64,
     /// For the ledger.
     pub ledger: u64,
-    /// For the idempotency records.
+    /// For the idempotency records of clients.
     pub keys: u64,
+    /// For the records of generated keys.
+    pub generated_keys: u64,
     /// For the cancellations.
     pub cancellations: u64,
     /// For the changes.

@@ -26,6 +26,7 @@ use crate::{
     command::Outcome,
     error::Result,
     id_runs::IdRuns,
+    idempotency::Pool,
     ids::{ItemId, LogIndex, OrderId, ReservationId},
     orders::{Cancellation, Order, OrderLine},
     query::View,
@@ -353,8 +354,9 @@ fn check_skus(view: &View) -> Check {
 fn check_keys(view: &View, hash: &mut StateHash) -> Check {
     let mut findings = Findings::new();
     let state = &view.state;
-    let mut at_ms = 0;
-    for record in state.keys.from(0) {
+    let mut newest_ms = [0; Pool::ALL.len()];
+    for (number, record) in state.keys.numbered() {
+        let at_ms = &mut newest_ms[Pool::of(number) as usize];
         let mut check_order = |id: OrderId| {
             findings.expect((1..=state.order_count()).contains(&id), || {
                 format!("{:?} has placed order {id}, which does not exist", record.key)
@@ -378,10 +380,10 @@ fn check_keys(view: &View, hash: &mut StateHash) -> Check {
             | Outcome::Level(_)
             | Outcome::Erased { .. } => {}
         }
-        findings.expect(record.at_ms >= at_ms, || {
+        findings.expect(record.at_ms >= *at_ms, || {
             format!("{:?} is older than the record before it", record.key)
         });
-        at_ms = record.at_ms;
+        *at_ms = record.at_ms;
         hash.keys = hash.keys.wrapping_add(record_hash(RecordKind::Key, record));
     }
     findings.into_check("idempotency records", format!("{} records", state.key_count()))

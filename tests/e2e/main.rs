@@ -28,6 +28,7 @@ mod memory_limit;
 mod monitoring;
 mod moved_members;
 mod open_files;
+mod paused_members;
 mod policies;
 mod reload;
 mod reservations;

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::harness::{
     cluster::{Cluster, Spec},
+    process::{pygmy, pygmy_ok},
     until,
 };
 
@@ -128,4 +129,26 @@ async fn replicated_policy_overrides_different_configurations() {
         assert_eq!(later, &rounds[0]);
     }
     cluster.verify().await;
+}
+
+/// A store that keeps two keys forgets that of a write before its retry.
+#[tokio::test]
+async fn forgotten_key_places_no_second_order() {
+    let cluster = Cluster::start(Spec::three()).await;
+    let url = cluster.facade("");
+    pygmy_ok(&["policy", "set", "key_limit=2", "--url", &url]).await;
+    let idle = pygmy::client::Client::new(&url).unwrap();
+    idle.item(1).await.unwrap();
+    let since = idle.session_index().to_string();
+    for key in ["first", "second", "third"] {
+        pygmy_ok(&["buy", "1", "--key", key, "--url", &url]).await;
+    }
+    let retry = ["buy", "1", "--key", "first", "--since", &since, "--url", &url];
+    let refused = pygmy(&retry).await;
+    let message = String::from_utf8_lossy(&refused.stderr);
+    assert_eq!(refused.status.code(), Some(4), "{message}");
+    assert!(message.contains("look for") && !message.contains("again"), "{message}");
+    // The index of this client is too old as well, but its write is new.
+    idle.buy(1).await.unwrap();
+    assert_eq!(idle.orders(&Default::default()).await.unwrap().orders.len(), 4);
 }

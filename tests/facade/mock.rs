@@ -269,10 +269,15 @@ impl Node {
 
     /// Closes all connections and refuses new ones.
     pub(crate) async fn kill(&self) {
+        self.refuse_http().await;
+        drop(self.frames.lock().unwrap().take());
+    }
+
+    /// Closes all connections except those for frames, and refuses new ones.
+    pub(crate) async fn refuse_http(&self) {
         let serving = self.serving.lock().unwrap().take().expect("it runs");
         serving.abort();
         let _ = serving.await;
-        drop(self.frames.lock().unwrap().take());
     }
 
     /// Shuts down gracefully: refuses new connections, and answers the pending requests in frames.

@@ -77,6 +77,15 @@ pub mod header {
     /// Marks an idempotency key that a proxy or the client library generated. A batch whose orders
     /// have their own keys ignores it.
     pub const KEY_MADE: HeaderName = HeaderName::from_static("pygmy-key-made");
+    /// On a write of which no attempt may have been applied: any log index that a reply has shown.
+    /// If the request is delayed until the store has forgotten later keys, it is refused.
+    pub const SINCE: HeaderName = HeaderName::from_static("pygmy-since");
+    /// On a retry: a log index from before the first attempt. If the store has forgotten later keys
+    /// and lacks this one, the retry is refused. A reply with the outcome `unknown` has the value.
+    pub const RETRY_SINCE: HeaderName = HeaderName::from_static("pygmy-retry-since");
+    /// `true` on a refusal that the record of the idempotency key decides: it holds for all
+    /// attempts.
+    pub const RECORDED: HeaderName = HeaderName::from_static("pygmy-recorded");
     /// `true` on a reply that repeats the first reply to the same idempotency key.
     pub const IDEMPOTENT_REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
     /// `HIT` on a reply from the facade's cache.

@@ -42,6 +42,14 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Some(Duration::from_millis(self.since_start_ms().saturating_sub(fresh_at)))
     }
 
+    /// The time since a quorum last acknowledged a leader, as far as this node knows; at most the
+    /// time since its start. Unlike [`Node::staleness`], it does not grow while the node lags.
+    pub fn quorum_silence(&self) -> Duration {
+        let since = |ms: u64| Duration::from_millis(self.since_start_ms().saturating_sub(ms));
+        let as_follower = since(self.contact.quorum_at().unwrap_or(0));
+        self.staleness().map_or(as_follower, |staleness| staleness.min(as_follower))
+    }
+
     /// Whether this node was up to date with a leader within the failure window.
     pub(super) fn is_in_contact(&self) -> bool {
         self.staleness().is_some_and(|staleness| staleness <= self.settings.failure_window)

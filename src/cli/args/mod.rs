@@ -435,12 +435,10 @@ pub(super) struct Writing {
     /// key for each attempt of the customer, and the same key for each retry of your program
     #[arg(long, value_parser = parse_key)]
     pub(super) key: Option<String>,
-}
-
-impl Writing {
-    pub(super) fn key(&self) -> String {
-        self.key.clone().unwrap_or_else(Client::new_key)
-    }
+    /// Retry a command whose outcome is unknown, with the log index from its message. Then it takes
+    /// effect only once even if the store has forgotten the key
+    #[arg(long, requires = "key", value_name = "INDEX")]
+    pub(super) since: Option<u64>,
 }
 
 fn parse_key(text: &str) -> Result<String, String> {

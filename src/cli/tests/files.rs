@@ -50,7 +50,9 @@ async fn interrupted_import_names_stored_rows() {
     let mock = Mock::start(|_| MockReply::problem(413, "too_large", Some("unknown"), false)).await;
     let file = tempfile::NamedTempFile::new().unwrap();
     let ran = pygmy(&mock.url, &["import", file.path().to_str().unwrap()]).await;
-    assert_eq!((ran.exit, ran.error.as_str()), (Exit::Usage, "this is too_large"));
+    assert_eq!(ran.exit, Exit::Unknown);
+    let advice = "this is too_large. Run the same command again with --key ";
+    assert!(ran.error.starts_with(advice), "{}", ran.error);
 }
 
 #[tokio::test]

@@ -261,7 +261,7 @@ async fn errors_name_next_step() {
     let ran = pygmy(&mock.url, &["buy", "5", "--key", "k-1", "--timeout", "1"]).await;
     assert_eq!(ran.exit, Exit::Unknown);
     assert!(ran.error.contains("may or may not"), "{}", ran.error);
-    assert!(ran.error.ends_with("Run the same command again with --key k-1"), "{}", ran.error);
+    assert!(ran.error.ends_with("again with --key k-1 --since 0"), "{}", ran.error);
 
     let ran = pygmy(&mock.url, &["items", "--timeout", "1"]).await;
     assert_eq!(ran.exit, Exit::Unavailable);

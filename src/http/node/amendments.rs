@@ -6,7 +6,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    command::{AmendOrder, Command, KeyClaim, Outcome, ReturnUnits},
+    command::{AmendOrder, Command, Outcome, ReturnUnits},
     ids::OrderId,
     orders::Order,
     refunds::Sold,
@@ -157,21 +157,20 @@ fn check_return(returned: &api::ReturnOrder) -> Result<(), ApiError> {
 struct Request<'a> {
     headers: &'a HeaderMap,
     order: OrderId,
-    key: Option<String>,
     timeout: Duration,
 }
 
 impl<'a> Request<'a> {
     fn new(api: &Api, order: OrderId, headers: &'a HeaderMap) -> Result<Self, ApiError> {
-        let (key, timeout) = (idempotency_key(headers)?, api.timeout(headers)?);
-        Ok(Self { headers, order, key, timeout })
+        idempotency_key(headers)?;
+        Ok(Self { headers, order, timeout: api.timeout(headers)? })
     }
 }
 
 /// Writes a command that needs the record of the order, and replies with the order after it.
 async fn change(
     api: &Api,
-    Request { headers, order: id, key, timeout }: Request<'_>,
+    Request { headers, order: id, timeout }: Request<'_>,
     command: impl FnOnce(&Order) -> Command,
 ) -> Result<Response, ApiError> {
     let deadline = Instant::now() + timeout;
@@ -181,7 +180,7 @@ async fn change(
         return Ok(found.error(not_applied(no_such_order(id))));
     };
     let command = command(&order);
-    let claim = key.map(|key| KeyClaim::new(&key, &command));
+    let claim = Some(api.claim(headers, &command).map_err(not_applied)?);
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let Outcome::Amended(_) = reply.applied.outcome else { return Ok(errors::refused(&reply)) };
     // The log has decided the change. After an error, only the reply is lost.

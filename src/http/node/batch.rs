@@ -22,15 +22,18 @@ use super::{
     blocking::compute,
     errors::{self, rejection},
     extract::{Json, Params, parse_write},
-    node_api::{Api, remaining},
+    node_api::{Api, KeyTerms, remaining},
     openapi, orders,
     render::{self, sized_json_reply},
-    request_headers::{idempotency_key, is_idempotency_key},
+    request_headers::{idempotency_key, is_idempotency_key, required_key},
     validation::Validator,
 };
 use crate::{
     api::{self, BATCH_LINES_MAX, OrderResultStatus, WriteOutcome, header},
-    http::problem::{ApiError, Code},
+    http::{
+        outcome::is_generated,
+        problem::{ApiError, Code},
+    },
 };
 
 /// Validation stops after this number of errors.
@@ -49,6 +52,7 @@ struct Batch {
     atomic: bool,
     /// The idempotency key of the whole batch.
     key: Option<String>,
+    terms: KeyTerms,
     orders: PlaceOrders,
 }
 
@@ -81,7 +85,7 @@ pub(super) async fn create(
     let batch = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
-        parse(body, &headers, api.settings.max_batch_orders)
+        parse(&api, body, &headers)
     })?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(errors::not_applied)?;
     let turn = match line_count(&batch.orders) {
@@ -120,13 +124,13 @@ async fn place_atomically(
     turn: Option<Turn>,
 ) -> Result<Response, ApiError> {
     let command = Command::PlaceOrders(batch.orders);
-    let claim = batch.key.map(|key| KeyClaim::new(&key, &command));
+    let claim = batch.key.map(|key| batch.terms.applied_to(KeyClaim::new(&key, &command)));
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let render = move || match &reply.applied.outcome {
         Outcome::Batch(outcome) => {
             batch_reply(atomic_results(outcome, &reply), slice::from_ref(&reply))
         }
-        // A batch is refused as a whole if its key belongs to another request, and in maintenance.
+        // A batch is refused as a whole because of a key, and in maintenance.
         _ => errors::refused(&reply),
     };
     render_inline_or_blocking(turn, render).await
@@ -172,18 +176,73 @@ async fn place_independently(
     deadline: Instant,
     turn: Option<Turn>,
 ) -> Result<Response, ApiError> {
-    let commands = batch.orders.into_single_orders(batch.key.as_deref());
-    let replies = api.write_many(headers, commands, remaining(deadline)).await?;
-    // A reused key of the batch, and maintenance, refuse all orders for the same reason: this is
-    // the error of the whole request.
-    if let Some(first) = replies.first()
-        && let Outcome::Rejected(why) = &first.applied.outcome
-        && (*why == Rejection::Maintenance || *why == Rejection::KeyReused && batch.key.is_some())
-        && replies.iter().all(|reply| reply.applied.outcome == first.applied.outcome)
-    {
-        return Ok(errors::refused(first));
+    let mut commands = batch.orders.into_single_orders(batch.key.as_deref());
+    for claim in commands.iter_mut().flat_map(|(claim, _)| claim) {
+        *claim = batch.terms.applied_to(*claim);
+    }
+    let is_dated_first = batch.terms.since.is_some() && !batch.terms.is_retry;
+    let kept = is_dated_first.then(|| commands.clone());
+    let mut replies = api.write_many(headers, commands, remaining(deadline)).await?;
+    if let Some(commands) = kept {
+        place_outdated(api, headers, commands, &mut replies, deadline).await?;
+    }
+    if let Some(reply) = refusal_of_all(&replies, batch.key.is_some(), batch.terms.is_retry) {
+        return Ok(errors::refused(reply));
     }
     render_inline_or_blocking(turn, move || independent_results(&replies)).await
+}
+
+fn reason(reply: &Reply) -> Option<&Rejection> {
+    match &reply.applied.outcome {
+        Outcome::Rejected(why) => Some(why),
+        _ => None,
+    }
+}
+
+/// Whether this entry has decided its order.
+fn is_new(reply: &Reply) -> bool {
+    !reply.applied.replayed
+        && reason(reply).is_none_or(|why| why.is_recorded() && *why != Rejection::KeyReused)
+}
+
+/// Places the orders of a first attempt whose date became too old during the batch, as when its own
+/// keys displace others. An order that the log has accepted shows that the request was in time.
+async fn place_outdated(
+    api: &Api,
+    headers: &HeaderMap,
+    commands: Vec<(Option<KeyClaim>, Command)>,
+    replies: &mut [Reply],
+    deadline: Instant,
+) -> Result<(), ApiError> {
+    let is_outdated = |reply: &Reply| matches!(reason(reply), Some(Rejection::KeyForgotten { .. }));
+    if !replies.iter().any(is_outdated) || !replies.iter().any(is_new) {
+        return Ok(());
+    }
+    let outdated = commands.into_iter().zip(replies).filter(|(_, reply)| is_outdated(reply));
+    let undated = |claim| KeyClaim { since: None, ..claim };
+    let (commands, places): (Vec<_>, Vec<_>) =
+        outdated.map(|((claim, command), place)| ((claim.map(undated), command), place)).unzip();
+    let written = api.write_many(headers, commands, remaining(deadline)).await;
+    // The other orders are decided.
+    let written = written.map_err(|error| error.outcome(WriteOutcome::Unknown))?;
+    places.into_iter().zip(written).for_each(|(place, reply)| *place = reply);
+    Ok(())
+}
+
+/// The reply whose refusal is the error of the whole request, if there is one.
+fn refusal_of_all(replies: &[Reply], has_key: bool, is_retry: bool) -> Option<&Reply> {
+    let is_undecided = |reply: &&Reply| reason(reply).is_some_and(|why| !why.is_recorded());
+    let Some(undecided) = replies.iter().find(is_undecided) else {
+        let is_reused = |reply: &Reply| reason(reply) == Some(&Rejection::KeyReused);
+        return replies.first().filter(|_| has_key && replies.iter().all(is_reused));
+    };
+    // A result cannot say that an earlier attempt may have placed its order. Without a retry, it
+    // says correctly that maintenance has refused it, and shows the orders that are placed.
+    let is_whole = match reason(undecided) {
+        Some(Rejection::Maintenance) => replies.iter().all(|reply| is_undecided(&reply)),
+        _ => !replies.iter().any(is_new),
+    };
+    (is_retry || is_whole).then_some(undecided)
 }
 
 fn independent_results(replies: &[Reply]) -> Response {
@@ -226,11 +285,8 @@ fn batch_reply(results: Vec<api::OrderResultDetails>, replies: &[Reply]) -> Resp
 }
 
 /// Validates a batch as far as this is possible without the state.
-fn parse(
-    body: api::NewOrderBatchBody,
-    headers: &HeaderMap,
-    orders_max: usize,
-) -> Result<Batch, ApiError> {
+fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result<Batch, ApiError> {
+    let orders_max = api.settings.max_batch_orders;
     let mut size = Validator::default();
     let count = body.orders.len();
     let detail = format_args!("must have 1 to {orders_max} orders, not {count}");
@@ -240,6 +296,7 @@ fn parse(
     size.check(lines <= BATCH_LINES_MAX, "/orders", detail);
     size.finish()?;
     let key = batch_key(&body.orders, headers)?;
+    let terms = api.key_terms(headers, key.as_deref())?;
     let mut validator = Validator::default();
     let mut orders = Vec::with_capacity(count);
     for (position, order) in body.orders.into_iter().enumerate() {
@@ -249,11 +306,11 @@ fn parse(
         let (order, idempotency_key) = order.into_parts();
         orders::check_order(&order, &format!("/orders/{position}"), &mut validator);
         let order = orders::to_command(order);
-        let key = idempotency_key.map(|key| claim(&key, &order));
+        let key = idempotency_key.map(|key| terms.applied_to(claim(&key, &order)));
         orders.push(BatchOrder { key, order });
     }
     validator.finish()?;
-    Ok(Batch { atomic: body.atomic, key, orders: PlaceOrders { orders } })
+    Ok(Batch { atomic: body.atomic, key, terms, orders: PlaceOrders { orders } })
 }
 
 /// The claim of an order with its own key: the same as for the order sent alone.
@@ -266,17 +323,18 @@ fn batch_key(
     orders: &[api::NewBatchOrderBody],
     headers: &HeaderMap,
 ) -> Result<Option<String>, ApiError> {
-    let given = idempotency_key(headers)?;
     if orders.iter().all(|order| order.idempotency_key.is_none()) {
-        return Ok(given);
+        return required_key(headers).map(Some);
     }
+    let given = idempotency_key(headers)?;
     let refuse = |position: usize, what: &str| {
         let pointer = format!("/orders/{position}/idempotency_key");
         let detail = format!("{pointer} {what}.");
         Err(ApiError::new(Code::Malformed, detail).error(pointer, what))
     };
-    // A facade adds a generated key to each request without one. The keys of the orders win.
-    let is_generated = headers.contains_key(header::KEY_MADE);
+    // Servers add a generated key to each request without one. The keys of the orders win.
+    let is_generated =
+        headers.contains_key(header::KEY_MADE) || given.as_deref().is_some_and(is_generated);
     let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
     for (position, order) in orders.iter().enumerate() {
         let Some(key) = order.idempotency_key.as_deref() else {

@@ -15,7 +15,7 @@ use super::render::with_write_headers;
 use crate::{
     api::{LineProblem, WriteOutcome},
     http::{
-        problem::{ApiError, Code},
+        problem::{AddedCode, ApiError, Code},
         request_id,
     },
 };
@@ -76,14 +76,11 @@ pub(super) fn write_error(error: &WriteError) -> ApiError {
         WriteError::LeadershipLost => (
             Code::LeadershipLost,
             "The leader changed or did not reply before the write was confirmed. It may have been \
-             applied. Retry with the same Idempotency-Key: the write is applied once at most, and \
-             the reply shows its outcome.",
+             applied.",
         ),
-        WriteError::Timeout => (
-            Code::Timeout,
-            "The write was not confirmed in time. It may have been applied. Retry with the same \
-             Idempotency-Key: the write is applied once at most, and the reply shows its outcome.",
-        ),
+        WriteError::Timeout => {
+            (Code::Timeout, "The write was not confirmed in time. It may have been applied.")
+        }
         WriteError::Overloaded => (
             Code::Overloaded,
             "Too many writes are pending on this node. Nothing was changed. Retry later.",
@@ -134,6 +131,11 @@ fn detail(rejection: &Rejection) -> String {
         }
         Rejection::VersionMismatch { current: Some(_) } => " Read it again before you change it.",
         Rejection::KeyReused => " Use a new key for a new request.",
+        Rejection::KeyForgotten { .. } => {
+            " If this is a retry, look for the effect of its first attempt: for an order in GET \
+             /v1/orders by reference, customer or time, for an import with dry_run=true. If there \
+             is none, send the request with a new key."
+        }
         Rejection::TooManyReservations { .. } => " Try again when some have ended.",
         Rejection::StockTooLow { reserved: 1.., .. } => {
             " If they are missing, send the counted stock as `set` to /v1/items/{id}/stock."
@@ -187,6 +189,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         .shortage(0, *item, *requested, stock.saturating_sub(*reserved)),
         Rejection::Overflow => ApiError::new(Code::Invalid, detail),
         Rejection::KeyReused => ApiError::new(Code::IdempotencyKeyReused, detail),
+        Rejection::KeyForgotten { .. } => ApiError::added(AddedCode::KEY_FORGOTTEN, detail),
         Rejection::WrongState(
             WrongState::ItemReserved { item, .. } | WrongState::ItemOwed { item, .. },
         ) => ApiError::new(Code::WrongState, detail).item(*item),
@@ -232,7 +235,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             ApiError::new(Code::Invalid, detail).error("/metadata", rejection.to_string())
         }
     };
-    not_applied(error)
+    not_applied(error).recorded(rejection.is_recorded())
 }
 
 /// One of several refused lines.

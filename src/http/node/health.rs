@@ -13,7 +13,10 @@ use super::{
     openapi,
     render::json_reply,
 };
-use crate::http::problem::{ApiError, Code};
+use crate::{
+    api::header,
+    http::problem::{ApiError, Code},
+};
 
 /// The timeout of `/clusterz`. Probes often have a timeout of 1 s.
 const CLUSTER_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
@@ -26,8 +29,13 @@ const CLUSTER_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
     summary = "Checks that the process is alive",
     responses((status = 200, description = "Alive", body = openapi::Health)),
 )]
-pub(super) async fn livez() -> Response {
-    json_reply(StatusCode::OK, &json!({ "status": "ok" }))
+pub(super) async fn livez(State(api): State<Api>) -> Response {
+    let mut response = json_reply(StatusCode::OK, &json!({ "status": "ok" }));
+    // Clients date their first write with it.
+    if let Some(index) = api.node.read_views().applied() {
+        response.headers_mut().insert(header::INDEX, index.into());
+    }
+    response
 }
 
 /// `GET /readyz`: this node can answer requests.

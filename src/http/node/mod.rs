@@ -37,7 +37,7 @@ mod request_headers;
 mod reservations;
 mod routing;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod tokens;
 mod ui;
 mod validation;
@@ -46,6 +46,7 @@ use std::{sync::Arc, time::Duration};
 
 use axum::{
     Router,
+    body::HttpBody,
     extract::Request,
     handler::Handler,
     response::Response,
@@ -83,8 +84,10 @@ use crate::{
         event_stream, is_write,
         metrics::RequestMetrics,
         origin::Origins,
+        outcome::{KeyMaker, WriteRequest},
         problem::{ApiError, Code},
-        rate_limit::RateLimit,
+        rate_limit::{Counted, RateLimit},
+        stale_reserve,
     },
 };
 
@@ -233,22 +236,27 @@ pub(crate) fn paths() -> Vec<String> {
     routes().paths
 }
 
-/// Answers a request: [`crate::http::around`], the node's name in the reply, the client's rate
-/// limit, and [`admit`].
+/// Answers a request: [`crate::http::around`], the node's name in the reply, the key and the
+/// outcome of a write, the client's rate limit, and [`admit`].
 async fn around(api: Api, router: Router, request: Request) -> Response {
     let api = &api;
-    let answer = async move |request: Request| {
-        let Some(limit) = &api.settings.rate_limit else {
-            return admit(api, router, request).await;
-        };
-        let counted = limit.count(request.uri().path(), request.headers(), request.extensions());
-        let Some(counted) = counted else { return admit(api, router, request).await };
-        let mut response = match counted.refusal() {
+    let answer = async move |mut request: Request| {
+        let index = api.node.read_views().applied().unwrap_or(0);
+        let write = WriteRequest::begin(&mut request, KeyMaker::Node, index);
+        let counted = api.settings.rate_limit.as_ref().and_then(|limit| {
+            limit.count(request.uri().path(), request.headers(), request.extensions())
+        });
+        let mut response = match counted.as_ref().and_then(Counted::refusal) {
             Some(error) => refuse(error, &request),
             None => admit(api, router, request).await,
         };
-        counted.tell(&mut response);
-        response
+        if let Some(counted) = counted {
+            counted.tell(&mut response);
+        }
+        match write {
+            Some(write) => write.finish(response),
+            None => response,
+        }
     };
     let mut response =
         crate::http::around(&api.settings.origins, &api.metrics, request, answer).await;
@@ -269,7 +277,10 @@ async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
     if HEALTH.contains(&request.uri().path()) || is_feed(&request) {
         return authorize(api, router, request).await;
     }
-    let Ok(_permit) = api.in_flight.try_acquire() else {
+    let is_admitted = !stale_reserve::is_reached(&api.in_flight, api.settings.max_in_flight)
+        || request.body().is_end_stream()
+            && stale_reserve::admits(request.method(), request.uri(), request.headers());
+    let Some(_permit) = api.in_flight.try_acquire().ok().filter(|_| is_admitted) else {
         let detail = "This node is at its limit of concurrent requests. Retry later, or send the \
                       request to another node.";
         return refuse(ApiError::new(Code::Overloaded, detail), &request);

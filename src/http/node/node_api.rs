@@ -15,6 +15,7 @@ use pygmy_raft::{
 };
 use pygmy_storage::{
     command::{Command, KeyClaim, Rejection},
+    idempotency::DATED_CLAIMS,
     ids::LogIndex,
     query::View,
 };
@@ -27,12 +28,13 @@ use super::{
     feed::Feeds,
     metrics_history::sample_orders,
     render::json_reply,
-    request_headers::{idempotency_key, timeout},
+    request_headers::{required_key, timeout},
 };
 use crate::{
     api::header,
     http::{
         metrics::{History, RequestMetrics},
+        outcome::{Date, KeyMaker, is_generated},
         problem::{ApiError, Code},
         reply_budget::ReplyBudget,
     },
@@ -223,6 +225,21 @@ pub(super) fn check_divergence(node: &Node) -> Result<(), ApiError> {
     Err(ApiError::new(Code::Recovering, detail))
 }
 
+/// What a request adds to the claims of its keys, as far as the feature level allows.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct KeyTerms {
+    pub(super) since: Option<LogIndex>,
+    is_generated: bool,
+    /// Whether an earlier attempt may have been applied.
+    pub(super) is_retry: bool,
+}
+
+impl KeyTerms {
+    pub(super) fn applied_to(self, claim: KeyClaim) -> KeyClaim {
+        KeyClaim { since: self.since, is_generated: self.is_generated, ..claim }
+    }
+}
+
 /// Writes.
 impl Api {
     /// Writes one command under the request's idempotency key.
@@ -231,20 +248,34 @@ impl Api {
         headers: &HeaderMap,
         command: Command,
     ) -> Result<Reply, ApiError> {
-        let key = idempotency_key(headers).map_err(not_applied)?;
-        let claim = key.map(|key| KeyClaim::new(&key, &command));
-        self.write_claimed(headers, claim, command).await
+        let claim = self.claim(headers, &command).map_err(not_applied)?;
+        let timeout = self.timeout(headers).map_err(not_applied)?;
+        self.write_within(headers, Some(claim), command, timeout).await
     }
 
-    /// Writes one command under this claim, within the timeout that the request asks for.
-    pub(super) async fn write_claimed(
+    /// The claim of the request's key for a command.
+    pub(super) fn claim(
         &self,
         headers: &HeaderMap,
-        claim: Option<KeyClaim>,
-        command: Command,
-    ) -> Result<Reply, ApiError> {
-        let timeout = self.timeout(headers).map_err(not_applied)?;
-        self.write_within(headers, claim, command, timeout).await
+        command: &Command,
+    ) -> Result<KeyClaim, ApiError> {
+        let key = required_key(headers)?;
+        Ok(self.key_terms(headers, Some(&key))?.applied_to(KeyClaim::new(&key, command)))
+    }
+
+    /// The terms of the claims that are made of this key, or of the keys in the body.
+    pub(super) fn key_terms(
+        &self,
+        headers: &HeaderMap,
+        key: Option<&str>,
+    ) -> Result<KeyTerms, ApiError> {
+        let date = Date::of(headers)?;
+        let is_supported = self.node.level() >= DATED_CLAIMS;
+        Ok(KeyTerms {
+            since: date.map(|date| date.since).filter(|_| is_supported),
+            is_generated: is_supported && key.is_some_and(is_generated),
+            is_retry: date.is_some_and(|date| date.is_retry),
+        })
     }
 
     fn end_span(&self, span: Option<CommitSpan>, reply: Option<&Reply>) {
@@ -262,7 +293,7 @@ impl Api {
         command: Command,
         timeout: Duration,
     ) -> Result<Reply, ApiError> {
-        self.refuse_in_maintenance(claim.as_ref(), &command)?;
+        self.refuse_in_maintenance(headers, claim.as_ref(), &command)?;
         let span = CommitSpan::begin(headers);
         let written = self.node.write(claim, command, timeout).await;
         self.end_span(span, written.as_ref().ok());
@@ -278,7 +309,7 @@ impl Api {
         timeout: Duration,
     ) -> Result<Vec<Reply>, ApiError> {
         for (claim, command) in &commands {
-            self.refuse_in_maintenance(claim.as_ref(), command)?;
+            self.refuse_in_maintenance(headers, claim.as_ref(), command)?;
         }
         let span = CommitSpan::begin(headers);
         let written = self.node.write_many(commands, timeout).await;
@@ -304,10 +335,12 @@ impl Api {
     /// an earlier one, whose reply is in the log's state only: applying the entry decides.
     fn refuse_in_maintenance(
         &self,
+        headers: &HeaderMap,
         claim: Option<&KeyClaim>,
         command: &Command,
     ) -> Result<(), ApiError> {
-        let has_key = claim.is_some()
+        let is_own = headers.get(header::KEY_MADE).is_some_and(|by| by == KeyMaker::Node.mark());
+        let has_key = claim.is_some_and(|claim| !is_own || !claim.is_generated)
             || match command {
                 Command::PlaceOrders(batch) => batch.orders.iter().any(|one| one.key.is_some()),
                 _ => false,

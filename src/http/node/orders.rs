@@ -6,7 +6,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    command::{CancelOrder, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine},
+    command::{CancelOrder, Command, Outcome, PlaceOrder, PlaceOrderLine},
     ids::OrderId,
     orders::{Order, OrderStatus},
     query::{OrderFilter, OrderLocation},
@@ -110,7 +110,7 @@ pub(super) async fn cancel(
     params: Params,
     body: Result<OptionalJson<api::CancelOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (reason, key, timeout) = parse_write(|| {
+    let (reason, timeout) = parse_write(|| {
         params.finish()?;
         let OptionalJson(api::CancelOrder { reason }) = body?;
         let mut validator = Validator::default();
@@ -118,7 +118,8 @@ pub(super) async fn cancel(
             validator.check_text(reason, 1, CANCEL_REASON_BYTES_MAX, "/reason");
         }
         validator.finish()?;
-        Ok((reason, idempotency_key(&headers)?, api.timeout(&headers)?))
+        idempotency_key(&headers)?;
+        Ok((reason, api.timeout(&headers)?))
     })?;
     let deadline = Instant::now() + timeout;
     // The lines of an order never change, so the command can be built from any view that has it.
@@ -127,7 +128,7 @@ pub(super) async fn cancel(
         return Ok(found.error(not_applied(no_such_order(id))));
     };
     let command = Command::CancelOrder(CancelOrder::of(&order, reason));
-    let claim = key.map(|key| KeyClaim::new(&key, &command));
+    let claim = Some(api.claim(&headers, &command).map_err(not_applied)?);
     let reply = api.write_within(&headers, claim, command, remaining(deadline)).await?;
     Ok(match &reply.applied.outcome {
         Outcome::Cancelled(cancellation) => {

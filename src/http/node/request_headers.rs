@@ -29,6 +29,14 @@ pub(super) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, Api
     }
 }
 
+/// The idempotency key of a write. Only a retry can lack one, because it gets no generated one.
+pub(super) fn required_key(headers: &HeaderMap) -> Result<String, ApiError> {
+    idempotency_key(headers)?.ok_or_else(|| {
+        let detail = "Pygmy-Retry-Since needs the Idempotency-Key of the first attempt.";
+        ApiError::new(Code::Malformed, detail).error("Idempotency-Key", "is missing")
+    })
+}
+
 /// Whether a string is valid as an idempotency key.
 pub(super) fn is_idempotency_key(text: &str) -> bool {
     (1..=IDEMPOTENCY_KEY_BYTES_MAX).contains(&text.len())

@@ -17,11 +17,10 @@ use super::{
     node_api::Api,
     openapi,
     render::{json_reply, time, with_write_headers},
-    request_headers::idempotency_key,
     validation::Validator,
 };
 use crate::{
-    api::{self, Consistency, CreateToken, Scope},
+    api::{self, Consistency, CreateToken, Scope, WriteOutcome},
     http::problem::{ApiError, Code},
 };
 
@@ -101,25 +100,37 @@ pub(super) async fn create(
     params: Params,
     body: Result<Json<CreateToken>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let CreateToken { name, scopes, .. } = parse_write(|| {
+    let (CreateToken { name, scopes, .. }, timeout) = parse_write(|| {
         params.finish()?;
-        idempotency_key(&headers)?;
         let Json(new) = body?;
         let mut validator = Validator::default();
         validator.check(is_name(&new.name), "/name", "must be 1 to 64 letters, digits, - or _");
         validator.check(!new.scopes.is_empty(), "/scopes", "must have at least one scope");
         validator.finish()?;
-        Ok(new)
+        Ok((new, api.timeout(&headers)?))
     })?;
     // The default generator is cryptographically secure, and seeded by the operating system.
     let [high, low]: [u128; 2] = rand::random();
     let secret = format!("{TOKEN_PREFIX}{high:032x}{low:032x}");
     let scopes = Scope::ALL.iter().filter(|scope| scopes.contains(scope));
-    let scopes = scopes.map(|scope| scope.as_str().to_owned()).collect();
-    let change = TokenChange::Create { name: name.clone(), scopes, hash: TokenHash::of(&secret) };
-    let reply = api.write_claimed(&headers, None, Command::ChangeToken(change)).await?;
+    let scopes: Vec<_> = scopes.map(|scope| scope.as_str().to_owned()).collect();
+    let with_secret = |secret: &str| {
+        let (name, scopes, hash) = (name.clone(), scopes.clone(), TokenHash::of(secret));
+        Command::ChangeToken(TokenChange::Create { name, scopes, hash })
+    };
+    // Each attempt has another secret.
+    let claim = parse_write(|| api.claim(&headers, &with_secret("")))?;
+    let reply = api.write_within(&headers, Some(claim), with_secret(&secret), timeout).await?;
     if reply.applied.outcome != Outcome::TokenChanged(()) {
         return Ok(errors::refused(&reply));
+    }
+    if reply.applied.replayed {
+        let detail = format!(
+            "An earlier attempt has created the token {name:?}, and its secret cannot be shown \
+             again. Revoke it, and create it with a new key."
+        );
+        let error = ApiError::new(Code::WrongState, detail).outcome(WriteOutcome::Applied);
+        return Ok(with_write_headers(&reply, error.recorded(true).into_response()));
     }
     let mut response = json_reply(StatusCode::CREATED, &api::CreatedToken::new(name, secret));
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));

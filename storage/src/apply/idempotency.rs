@@ -3,25 +3,61 @@
 use crate::{
     apply_state::ApplyState,
     command::{Applied, Command, KeyClaim, Outcome, Proposal, Rejection},
-    idempotency::KeyRecord,
+    idempotency::{KeyRecord, Pool},
     ids::LogIndex,
     state::State,
 };
+
+/// Generated keys keep this part of `key_limit`, as a divisor, even if clients use all of it.
+const GENERATED_SHARE: u64 = 10;
 
 /// The outcome of a proposal that its key decides. `None` for a new request.
 pub(super) fn replay(target: &ApplyState, index: LogIndex, proposal: &Proposal) -> Option<Applied> {
     if let Some(applied) = proposal.key.and_then(|claim| replay_claim(target, index, &claim)) {
         return Some(applied);
     }
-    // An order of a non-atomic batch. Its first order has the batch's own key, which another
-    // request may have used.
-    let Command::PlaceOrderOfBatch(one) = &proposal.command else { return None };
-    let record = find_record(target, &one.batch)?;
-    (record.fingerprint != one.batch.fingerprint).then_some(Applied {
-        index,
-        replayed: false,
-        outcome: Outcome::Rejected(Rejection::KeyReused),
-    })
+    let refusal = |reason| Applied { index, replayed: false, outcome: Outcome::Rejected(reason) };
+    if let Some(reason) = proposal.key.and_then(|claim| forgotten(target, index, &claim)) {
+        return Some(refusal(reason));
+    }
+    match &proposal.command {
+        // An order of a non-atomic batch. Its first order has the batch's own key, which another
+        // request may have used.
+        Command::PlaceOrderOfBatch(one) => {
+            let record = find_record(target, &one.batch)?;
+            (record.fingerprint != one.batch.fingerprint).then(|| refusal(Rejection::KeyReused))
+        }
+        Command::PlaceOrders(batch) => {
+            let mut claims = batch.orders.iter().filter_map(|one| one.key.as_ref());
+            claims.find_map(|claim| forgotten(target, index, claim)).map(refusal)
+        }
+        _ => None,
+    }
+}
+
+/// The refusal of a claim whose key has no valid record, although an earlier attempt may have left
+/// one.
+fn forgotten(target: &ApplyState, index: LogIndex, claim: &KeyClaim) -> Option<Rejection> {
+    let (since, state) = (claim.since?, &target.state);
+    let [of_clients, generated] = state.keys.pruned_up_to;
+    // A generated key may be from the time before it had a pool of its own.
+    let pruned_up_to = if claim.is_generated { generated.max(of_clients) } else { of_clients };
+    // An index that this log has not reached is from another one, as before a restore.
+    let is_doubtful = pruned_up_to > since || since >= index;
+    let is_forgotten = match target.key(&claim.key) {
+        Some(record) => is_expired(state, record) && (is_doubtful || record.index > since),
+        None => is_doubtful,
+    };
+    is_forgotten.then_some(Rejection::KeyForgotten { since })
+}
+
+/// Accounts for the records that were pruned before the entry at this index enabled dated claims.
+pub(super) fn begin_dating(state: &mut State, index: LogIndex) {
+    let keys = &mut state.keys;
+    if keys[Pool::Client].base() > 0 {
+        let oldest = keys.oldest(Pool::Client).map_or(index, |record| record.index);
+        keys.pruned_up_to[Pool::Client as usize] = oldest;
+    }
 }
 
 /// The record of a key, unless it has expired.
@@ -37,7 +73,7 @@ pub(super) fn store_record(
     outcome: Outcome,
 ) {
     let record = new_record(target, index, claim, outcome);
-    target.push_key(record);
+    target.push_key(record, claim.is_generated);
 }
 
 pub(super) fn new_record(
@@ -46,7 +82,7 @@ pub(super) fn new_record(
     claim: KeyClaim,
     outcome: Outcome,
 ) -> KeyRecord {
-    let KeyClaim { key, fingerprint } = claim;
+    let KeyClaim { key, fingerprint, .. } = claim;
     KeyRecord { key, fingerprint, outcome, index, at_ms: target.state.log_time_ms }
 }
 
@@ -64,13 +100,21 @@ fn is_expired(state: &State, record: &KeyRecord) -> bool {
     record.at_ms.saturating_add(state.policy.key_retention_ms) <= state.log_time_ms
 }
 
-pub(super) fn prune_keys(target: &mut ApplyState, at_most: u64) {
+/// Prunes expired records and those over the limit. Generated keys get what clients leave of the
+/// limit, and at least their share.
+pub(super) fn prune_keys(state: &mut State, at_most: u64) {
+    let limit = state.policy.key_limit;
+    prune_pool(state, Pool::Client, limit, at_most);
+    let left = limit.saturating_sub(state.keys.count(Pool::Client));
+    prune_pool(state, Pool::Generated, left.max(limit.div_ceil(GENERATED_SHARE)), at_most);
+}
+
+fn prune_pool(state: &mut State, pool: Pool, limit: u64, at_most: u64) {
     for _ in 0..at_most {
-        let state = &target.state;
-        let Some(oldest) = state.keys.get(state.keys.base()) else { return };
-        if state.key_count() <= state.policy.key_limit && !is_expired(state, oldest) {
+        let Some(oldest) = state.keys.oldest(pool) else { return };
+        if state.keys.count(pool) <= limit && !is_expired(state, oldest) {
             return;
         }
-        target.state.pop_key();
+        state.pop_key(pool);
     }
 }

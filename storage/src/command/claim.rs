@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     AmendOrder, BatchOrder, CancelOrder, Command, PlaceOrderOfBatch, PlaceOrders, ReturnUnits,
 };
-use crate::{codec, metadata::Metadata, refunds::Sold};
+use crate::{codec, ids::LogIndex, level::Since, metadata::Metadata, refunds::Sold};
 
 /// BLAKE3 of an idempotency key, truncated to 128 bits. The key itself is not stored.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -28,15 +28,27 @@ pub struct KeyClaim {
     /// BLAKE3 of the request, truncated to 128 bits. The same key with another request is refused.
     #[serde(with = "codec::bytes16")]
     pub fingerprint: [u8; 16],
+    /// No attempt of the request has an entry at this log index or before it. If a record of a
+    /// later entry may be missing, the key is not taken for a new one.
+    #[serde(with = "Since::<7>")]
+    pub since: Option<LogIndex>,
+    /// Whether a server has generated the key. Its record then displaces no record of a client.
+    #[serde(with = "Since::<7>")]
+    pub is_generated: bool,
 }
 
 impl KeyClaim {
+    /// A claim with these hashes, and without the fields that later levels added.
+    pub const fn of(key: KeyHash, fingerprint: [u8; 16]) -> Self {
+        Self { key, fingerprint, since: None, is_generated: false }
+    }
+
     /// A claim of `key` for `command`.
     pub fn new(key: &str, command: &Command) -> Self {
-        Self {
-            key: KeyHash(hash16(&KEYS, key.as_bytes())),
-            fingerprint: hash16(&REQUESTS, &requested_part(command)),
-        }
+        Self::of(
+            KeyHash(hash16(&KEYS, key.as_bytes())),
+            hash16(&REQUESTS, &requested_part(command)),
+        )
     }
 }
 
@@ -94,10 +106,8 @@ impl PlaceOrders {
             let each = self.orders.into_iter();
             return each.map(|one| (one.key, Command::PlaceOrder(one.order))).collect();
         };
-        let batch = KeyClaim {
-            key: KeyHash(hash16(&KEYS, key.as_bytes())),
-            fingerprint: hash16(&BATCHES, &codec::encode(&self)),
-        };
+        let fingerprint = hash16(&BATCHES, &codec::encode(&self));
+        let batch = KeyClaim::of(KeyHash(hash16(&KEYS, key.as_bytes())), fingerprint);
         let each = (0u64..).zip(self.orders).map(|(position, BatchOrder { order, .. })| {
             if position == 0 {
                 return (Some(batch), Command::PlaceOrder(order));

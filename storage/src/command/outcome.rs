@@ -363,6 +363,21 @@ pub enum Rejection {
     /// A token cannot be created or revoked.
     #[error("{0}")]
     Token(#[serde(with = "Added::<4>")] TokenRefusal),
+    /// The key has no record, and one of an earlier attempt may have been pruned. Never stored in
+    /// an idempotency record.
+    #[error("the store no longer has all idempotency keys that were used after index {since}")]
+    KeyForgotten {
+        /// See [`KeyClaim::since`](super::KeyClaim::since).
+        #[serde(with = "Added::<7>")]
+        since: LogIndex,
+    },
+}
+
+impl Rejection {
+    /// Whether the record of a key decides it, so that each attempt with this key gets it.
+    pub fn is_recorded(&self) -> bool {
+        !matches!(self, Self::Maintenance | Self::KeyForgotten { .. })
+    }
 }
 
 /// A refused line of an order or a reservation. The fields are those of the [`Rejection`] with the

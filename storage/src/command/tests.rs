@@ -20,7 +20,7 @@ fn log_format_has_golden_bytes() {
         customer: Some("ada".to_owned()),
         ..PlaceOrder::default()
     });
-    let key = KeyClaim { key: KeyHash([1; 16]), fingerprint: [2; 16] };
+    let key = KeyClaim::of(KeyHash([1; 16]), [2; 16]);
     let put = Command::PutItem(PutItem {
         id: 7,
         title: "T".to_owned(),
@@ -354,4 +354,14 @@ fn token_commands_have_golden_bytes() {
         assert_eq!(hex(&proposal.encode()), golden);
         assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
     }
+}
+
+#[test]
+fn dated_claim_has_golden_bytes() {
+    let claim = KeyClaim::of(KeyHash([1; 16]), [2; 16]);
+    let key = Some(KeyClaim { since: Some(9), is_generated: true, ..claim });
+    let proposal = Proposal { stamp_ms: 0, key, command: Command::Restock };
+    let golden = format!("070001{}{}01090103", "01".repeat(16), "02".repeat(16));
+    assert_eq!(hex(&proposal.encode()), golden);
+    assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
 }

@@ -1,8 +1,135 @@
 //! Idempotency keys: replay, reuse and expiry.
 
-use pygmy_storage::command::{Applied, Command, Outcome, Policy, Proposal, Rejection};
+use pygmy_storage::{
+    command::{Applied, Command, KeyClaim, Outcome, Policy, Proposal, Rejection},
+    idempotency::DATED_CLAIMS,
+};
 
-use super::{Machine, keyed, order, put};
+use super::{Machine, at, batch, keyed, order, put};
+
+/// A state with one item and this policy.
+fn with_policy(key_limit: u64, key_retention_ms: u64) -> Machine {
+    let mut m = Machine::memory();
+    m.run(put(1, 1, 100_000));
+    m.run(Command::SetPolicy(Policy { key_retention_ms, key_limit, ..Policy::default() }));
+    m
+}
+
+fn index(m: &Machine) -> u64 {
+    m.state().applied().unwrap()
+}
+
+/// Orders one unit. Keys that begin with `g` count as generated.
+fn buy_since(m: &mut Machine, key: &str, since: Option<u64>) -> Applied {
+    let command = order(&[(1, 1)]);
+    let is_generated = key.starts_with('g');
+    let claim = KeyClaim { since, is_generated, ..KeyClaim::new(key, &command) };
+    m.apply(&Proposal { stamp_ms: 0, key: Some(claim), command })
+}
+
+fn forgotten(since: u64) -> Outcome {
+    Outcome::Rejected(Rejection::KeyForgotten { since })
+}
+
+#[test]
+fn late_retry_places_no_second_order() {
+    for key in ["client", "generated"] {
+        let mut m = with_policy(3, 1_000_000);
+        m.run(Command::RaiseLevel(DATED_CLAIMS));
+        let since = index(&m);
+        assert_eq!(buy_since(&mut m, key, Some(since)).outcome, Outcome::Ordered(1));
+        for n in 0..3 {
+            assert!(buy_since(&mut m, key, Some(since)).replayed);
+            buy_since(&mut m, &format!("{key} {n}"), None);
+        }
+        for _ in 0..2 {
+            let retry = buy_since(&mut m, key, Some(since));
+            assert_eq!((retry.outcome, retry.replayed), (forgotten(since), false));
+        }
+        // A key that is found is replayed, however early its request is dated.
+        assert!(buy_since(&mut m, &format!("{key} 2"), Some(0)).replayed);
+        // The pruned record is that of the entry after `since`.
+        let new = buy_since(&mut m, &format!("{key} new"), Some(since + 1));
+        assert_eq!(new.outcome, Outcome::Ordered(5));
+        m.assert_consistent();
+    }
+}
+
+#[test]
+fn expired_key_counts_as_forgotten() {
+    let mut m = with_policy(100, 100);
+    m.run(Command::RaiseLevel(DATED_CLAIMS));
+    // An entry prunes a few records only, so the last of these expires long before it is pruned.
+    for n in 0..50 {
+        buy_since(&mut m, &format!("{n}"), None);
+    }
+    let since = index(&m) - 1;
+    m.apply(&at(2000, Command::Tick));
+    assert_eq!(buy_since(&mut m, "49", Some(since)).outcome, forgotten(since));
+    let now = index(&m);
+    assert_eq!(buy_since(&mut m, "49", Some(now)).outcome, Outcome::Ordered(51));
+}
+
+#[test]
+fn keys_pruned_before_the_level_count() {
+    let mut m = with_policy(1, 1_000_000);
+    let since = index(&m);
+    for key in ["generated", "other"] {
+        m.apply(&keyed(key, 0, order(&[(1, 1)])));
+    }
+    m.run(Command::RaiseLevel(DATED_CLAIMS));
+    assert_eq!(buy_since(&mut m, "generated", Some(since)).outcome, forgotten(since));
+}
+
+#[test]
+fn index_of_another_log_is_refused() {
+    let mut m = with_policy(100, 1_000_000);
+    m.run(Command::RaiseLevel(DATED_CLAIMS));
+    assert_eq!(buy_since(&mut m, "k", Some(1000)).outcome, forgotten(1000));
+}
+
+#[test]
+fn forgotten_order_refuses_its_atomic_batch() {
+    let mut m = with_policy(2, 1_000_000);
+    m.run(Command::RaiseLevel(DATED_CLAIMS));
+    let since = index(&m);
+    let mut orders = batch(&[(Some("a"), 1, 1), (Some("b"), 1, 1)]);
+    orders.orders.iter_mut().flat_map(|one| &mut one.key).for_each(|key| key.since = Some(since));
+    m.run(Command::PlaceOrders(orders.clone()));
+    buy_since(&mut m, "c", None);
+    assert_eq!(m.run(Command::PlaceOrders(orders)), forgotten(since));
+    assert_eq!(m.state().order_count(), 3);
+}
+
+#[test]
+fn generated_keys_displace_no_key_of_client() {
+    let mut m = with_policy(2000, 1_000_000);
+    m.run(Command::RaiseLevel(DATED_CLAIMS));
+    let since = index(&m);
+    buy_since(&mut m, "client", None);
+    for n in 0..5000 {
+        buy_since(&mut m, &format!("g{n}"), None);
+        if n % 700 == 0 {
+            m.checkpoint();
+        }
+    }
+    assert_eq!(m.state().key_count(), 2000, "they have what clients leave of the limit");
+    assert_eq!(m.state().shortened_key_retention_ms(), None);
+    m.checkpoint();
+    let (hash, volume) = (m.state().state_hash(), m.volume.clone());
+    drop(m);
+    let mut m = Machine::open(volume).0;
+    assert_eq!(m.state().state_hash(), hash);
+    assert!(buy_since(&mut m, "client", None).replayed);
+    assert!(buy_since(&mut m, "g4999", None).replayed);
+    assert_eq!(buy_since(&mut m, "g0", Some(since)).outcome, forgotten(since));
+    assert_eq!(buy_since(&mut m, "new", Some(since)).outcome, Outcome::Ordered(5002));
+    for n in 0..2000 {
+        buy_since(&mut m, &format!("{n}"), None);
+    }
+    assert_eq!(m.state().key_count(), 2200, "they keep their share");
+    m.assert_consistent();
+}
 
 #[test]
 fn key_replays_outcome_and_refuses_other_request() {

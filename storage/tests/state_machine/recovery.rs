@@ -9,6 +9,7 @@ use pygmy_storage::{
         Applied, BatchOrder, ChangeStock, Command, KeyClaim, PlaceOrders, Policy, Precondition,
         Proposal, PutItem, StockChange,
     },
+    idempotency::DATED_CLAIMS,
     store::{self, Origin},
     volume::{DirVolume, MemoryVolume, Space, Volume},
 };
@@ -43,6 +44,7 @@ fn random_proposal(m: &Machine, random: &mut ChaCha8Rng, now: &mut u64) -> Propo
             reservation_history: random.random_range(0..200),
             ..Policy::default()
         }),
+        14 if random.random_bool(0.02) => Command::RaiseLevel(DATED_CLAIMS),
         _ if m.state().maintenance() && random.random_bool(0.3) => Command::SetMaintenance(false),
         7..14 => {
             let kind = random.random_range(0..random_commands::KINDS);
@@ -83,6 +85,13 @@ fn random_proposal(m: &Machine, random: &mut ChaCha8Rng, now: &mut u64) -> Propo
     let key = random
         .random_bool(0.7)
         .then(|| KeyClaim::new(&format!("key {}", random.random_range(0..6000)), &command));
+    let key = key.map(|claim| match m.state().level() >= DATED_CLAIMS {
+        true => {
+            let since = m.state().applied().unwrap_or(0).checked_sub(random.random_range(0..300));
+            KeyClaim { since, is_generated: random.random_bool(0.5), ..claim }
+        }
+        false => claim,
+    });
     Proposal { stamp_ms: now.saturating_sub(random.random_range(0..100)), key, command }
 }
 

@@ -48,8 +48,10 @@ struct Pending {
     /// `None` once the connection is closed.
     calls: Mutex<Option<Calls>>,
     began: Instant,
-    /// When the last answer arrived, in milliseconds since `began`.
+    /// When the last bytes arrived, in milliseconds since `began`.
     heard_ms: AtomicU64,
+    /// When bytes last arrived that did not complete their answer, likewise.
+    receiving_ms: AtomicU64,
 }
 
 impl Pending {
@@ -80,6 +82,7 @@ impl Link {
             calls: Mutex::new(Some(Calls::default())),
             began: Instant::now(),
             heard_ms: AtomicU64::new(0),
+            receiving_ms: AtomicU64::new(0),
         });
         let (calls, sent) = mpsc::unbounded_channel();
         let (input, output) = tokio::io::split(stream);
@@ -129,7 +132,12 @@ impl Link {
         })
     }
 
-    /// Closes the connection unless an answer arrived after `moment`.
+    /// Whether a long answer has made progress after `moment`. Later answers wait behind it.
+    pub fn was_receiving_since(&self, moment: Instant) -> bool {
+        self.pending.receiving_ms.load(Ordering::Relaxed) > self.pending.since_began(moment)
+    }
+
+    /// Closes the connection unless bytes arrived after `moment`.
     pub fn close_if_silent_since(&self, moment: Instant) {
         let heard = self.pending.heard_ms.load(Ordering::Relaxed);
         if heard <= self.pending.since_began(moment) {
@@ -205,8 +213,11 @@ async fn read_answers(
         let bytes = input.read_u32_le().await?;
         let number = input.read_u64_le().await?;
         let kind = input.read_u8().await?;
-        let body = read_body(&mut input, bytes, body_bytes_max).await?;
-        pending.heard_ms.store(pending.since_began(Instant::now()), Ordering::Relaxed);
+        let note =
+            |at: &AtomicU64| at.store(pending.since_began(Instant::now()), Ordering::Relaxed);
+        let on_progress = || [&pending.heard_ms, &pending.receiving_ms].into_iter().for_each(note);
+        let body = read_body(&mut input, bytes, body_bytes_max, on_progress).await?;
+        note(&pending.heard_ms);
         let (caller, is_done) = match pending.calls().as_mut() {
             Some(calls) => {
                 calls.goaway |= kind == GOAWAY;

@@ -76,19 +76,26 @@ fn length(body: &[u8], body_bytes_max: usize) -> std::io::Result<u32> {
     length.ok_or_else(|| std::io::Error::other("a body exceeds the limit of the connection"))
 }
 
+/// Reads a body of this length. Calls `on_progress` after each read that does not complete it.
 async fn read_body(
     input: &mut (impl AsyncRead + Unpin),
     bytes: u32,
     body_bytes_max: usize,
+    on_progress: impl Fn(),
 ) -> std::io::Result<Vec<u8>> {
     let bytes = bytes as usize;
     if bytes > body_bytes_max {
         return Err(std::io::Error::other(format!("a frame of {bytes} bytes exceeds the limit")));
     }
     let mut body = Vec::with_capacity(bytes);
-    input.take(bytes as u64).read_to_end(&mut body).await?;
-    if body.len() < bytes {
-        return Err(std::io::ErrorKind::UnexpectedEof.into());
+    let mut input = input.take(bytes as u64);
+    while body.len() < bytes {
+        if input.read_buf(&mut body).await? == 0 {
+            return Err(std::io::ErrorKind::UnexpectedEof.into());
+        }
+        if body.len() < bytes {
+            on_progress();
+        }
     }
     Ok(body)
 }

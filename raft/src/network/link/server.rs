@@ -160,7 +160,7 @@ async fn read_calls(
             Err(_) => return Ok(()),
         };
         let number = input.read_u64_le().await?;
-        let body = read_body(&mut input, bytes, limits.call_bytes_max).await?;
+        let body = read_body(&mut input, bytes, limits.call_bytes_max, || ()).await?;
         let Ok(permit) = permits.clone().acquire_owned().await else { return Ok(()) };
         let Some(mut reply) = answer(body.into()) else { return Ok(()) };
         // Polled here once, in the order of arrival: an append reaches the Raft core before the

@@ -8,14 +8,14 @@ use serde_json::{Map, Value, json};
 use super::{descriptions, examples};
 use crate::http::{
     access::required_scope,
-    problem::{CONTENT_TYPE_PROBLEM, Code},
+    problem::{AddedCode, CONTENT_TYPE_PROBLEM, Code},
 };
 
 /// The methods that a path can have operations for.
 const METHODS: [&str; 7] = ["get", "put", "post", "delete", "options", "head", "patch"];
 
 /// The headers of replies that many endpoints have: name, type and description.
-const HEADERS: [(&str, &str, &str); 8] = [
+const HEADERS: [(&str, &str, &str); 10] = [
     ("X-Request-Id", "string", "The id of the request."),
     (
         "Pygmy-Node",
@@ -45,7 +45,9 @@ const HEADERS: [(&str, &str, &str); 8] = [
         "string",
         "`true`: this is the reply to an earlier request with the same key.",
     ),
-    ("Idempotency-Key", "string", "The key that a facade has generated. Retry with it."),
+    ("Idempotency-Key", "string", "With the outcome `unknown`: the key for a retry."),
+    ("Pygmy-Retry-Since", "integer", "With the outcome `unknown`: the value for a retry."),
+    ("Pygmy-Recorded", "string", "`true`: the refusal holds for all attempts with this key."),
 ];
 
 /// Completes the document. Parts that several operations have are moved to the components, which
@@ -64,7 +66,8 @@ pub(super) fn finish(mut document: Value) -> Value {
         HEADERS.map(|(name, kind, description)| (name.to_owned(), header(kind, description)));
     document["components"]["headers"] = Value::Object(headers.into_iter().collect());
     finish_schemas(&mut document);
-    let codes = Code::ALL.map(|code| format!("`{}`", code.as_str())).join(", ");
+    let codes = Code::ALL.map(Code::as_str).into_iter().chain(AddedCode::ALL.map(|code| code.name));
+    let codes = codes.map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
     let code = &mut document["components"]["schemas"]["Problem"]["properties"]["code"];
     let description = code["description"].as_str().unwrap_or_default();
     code["description"] = json!(format!("{description} Those of this version: {codes}."));
@@ -154,8 +157,11 @@ fn finish_operation(path: &str, operation: &mut Value) {
         if is_write && !status.starts_with('5') {
             add(&["Idempotent-Replayed"]);
         }
-        if is_write && status == "504" {
-            add(&["Idempotency-Key"]);
+        if is_write && !status.starts_with('2') {
+            add(&["Idempotency-Key", "Pygmy-Retry-Since"]);
+        }
+        if is_write && status.starts_with('4') {
+            add(&["Pygmy-Recorded"]);
         }
     }
 }

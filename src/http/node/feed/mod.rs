@@ -16,6 +16,7 @@ mod window;
 use std::{
     collections::BTreeMap,
     io,
+    pin::pin,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -55,6 +56,13 @@ const SEGMENT_BYTES_MAX: usize = 256 << 10;
 /// The most changes that a subscriber reads from the history at a time, also within one event. It
 /// keeps them until its client has read them, in less than 100 bytes each.
 const SLICE_CHANGES: usize = 256;
+
+/// Feeds end after this time without a quorum, or after two election timeouts if that is longer.
+/// The other members may be applying changes meanwhile.
+const QUORUM_SILENCE_MAX: Duration = Duration::from_secs(3);
+
+/// The interval at which that is checked.
+const QUORUM_CHECK: Duration = Duration::from_millis(500);
 
 /// All live feeds of a node.
 pub(super) struct Feeds {
@@ -112,6 +120,11 @@ impl Feeds {
             let detail = "This node is shutting down. Follow the changes at another node.";
             return Err(ApiError::new(Code::ShuttingDown, detail));
         }
+        if self.is_cut_off() {
+            let detail = "This node has no contact with a leader, and may miss changes. Follow them \
+                          at another node, or retry.";
+            return Err(ApiError::new(Code::NoLeader, detail));
+        }
         let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
             let detail =
                 "This node is at its limit of live feeds. Follow the changes at another node.";
@@ -148,6 +161,17 @@ impl Feeds {
         Ok(Body::from_stream(events))
     }
 
+    fn is_cut_off(&self) -> bool {
+        let election = self.node.settings().timing.election_max;
+        self.node.quorum_silence() > QUORUM_SILENCE_MAX.max(election * 2)
+    }
+
+    async fn until_cut_off(&self) {
+        while !self.is_cut_off() {
+            sleep(QUORUM_CHECK).await;
+        }
+    }
+
     fn channels(&self) -> MutexGuard<'_, BTreeMap<FeedOptions, Arc<Channel>>> {
         // No code panics while it holds the lock.
         self.channels.lock().unwrap_or_else(PoisonError::into_inner)
@@ -168,7 +192,7 @@ impl Feeds {
     }
 
     /// The task of a channel: appends new events to its window. Ends after the last subscriber has
-    /// left, when the node drains, and after a failed read.
+    /// left, when the node drains or is cut off, and after a failed read.
     async fn run(
         self: Arc<Self>,
         options: FeedOptions,
@@ -179,9 +203,11 @@ impl Feeds {
         let mut draining = self.draining.clone();
         let mut last_sent = Instant::now();
         let mut compressor = options.gzip.then(Compressor::new);
+        let mut cut_off = pin!(self.until_cut_off());
         loop {
             tokio::select! {
                 () = read_views.wait_past(position) => {}
+                () = &mut cut_off => return self.end(options, &channel, End::Draining),
                 () = sleep_until(last_sent + self.comment_interval) => {}
                 () = channel.wake.closed() => {
                     let mut channels = self.channels();

@@ -32,7 +32,7 @@ pub(super) struct Chunk {
 /// Why a channel ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum End {
-    /// The node is shutting down.
+    /// The node is shutting down, or is cut off. Another one may continue the feed.
     Draining,
     /// Reading the changes failed. The text is the error event for the subscribers.
     Failed(String),

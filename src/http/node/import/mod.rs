@@ -4,11 +4,12 @@
 //! groups of log entries. The writing half writes one group after the other, so that of two rows
 //! with the same number the later one wins. The entries of a group are in flight together. The
 //! idempotency key of an entry consists of the import's key and the entry's number, so that entries
-//! can be retried.
+//! and whole files can be sent again.
 //!
 //! [`crate::table`] reads the files. It checks the beginning of a file before the first row is
 //! written, and all of it if its length is known and at most 8 MiB.
 
+mod fence;
 mod parameters;
 mod read;
 mod repeats;
@@ -29,10 +30,13 @@ use tokio::sync::mpsc;
 
 pub use self::read::{ParsedItems, parse_items};
 pub(crate) use self::rows::parse as parse_row;
-use self::write::{Progress, Writer};
+use self::{
+    fence::Fence,
+    write::{Progress, Writer},
+};
 use super::{
     authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,
-    render::json_reply, request_headers::idempotency_key,
+    render::json_reply, request_headers::required_key,
 };
 use crate::{
     api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header},
@@ -96,8 +100,8 @@ impl Problems {
         creates an item. A table without the column `title` or `topic` changes existing items \
         only, and only the fields that it has, for example `sku,price_cents`. Invalid rows are \
         skipped and reported; all others are stored when the reply arrives. Of several rows with \
-        the same number the last one wins. Importing the same file again changes nothing, so an \
-        interrupted import can be continued by sending the file again. A dry run compares each row \
+        the same number the last one wins. To continue an interrupted import, send the file again \
+        with the same `Idempotency-Key`: no row is stored twice. A dry run compares each row \
         with the store at the beginning of the import. A JSON array of rows is accepted as NDJSON.",
     params(openapi::Import, openapi::Write),
     request_body(content((String = "text/csv"), (String = "application/x-ndjson"))),
@@ -126,8 +130,8 @@ async fn run(
 ) -> Result<Response, Response> {
     let refuse = |error: ApiError| not_applied(error).into_response();
     let options = parameters::options(api, headers, params).map_err(refuse)?;
-    let key = idempotency_key(headers).map_err(refuse)?;
-    let key = key.unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
+    let key = required_key(headers).map_err(refuse)?;
+    let terms = api.key_terms(headers, Some(&key)).map_err(refuse)?;
     let timeout = api.timeout(headers).map_err(refuse)?;
     let Ok(permit) = Arc::clone(&api.imports).try_acquire_owned().map(Arc::new) else {
         let detail = "This node is at its limit of concurrent imports. Retry later.";
@@ -143,8 +147,10 @@ async fn run(
     // Also if this node requires no token: a facade that does checks it only at the start.
     let has_token = api.settings.require_token || recheck(api, headers).is_ok();
     let credentials = has_token.then_some(headers);
+    let fence = Fence::of(headers);
+    let key = &key;
     let mut writer =
-        Writer { api, credentials, key: &key, stock, timeout, dry_run_view, next_entry: 0 };
+        Writer { api, credentials, key, terms, fence, stock, timeout, dry_run_view, next_entry: 0 };
     let mut progress = Progress::default();
     let length = body.size_hint().exact();
     let mut body = body.into_data_stream();
@@ -191,21 +197,22 @@ async fn run(
 
 /// The reply to an import that failed before the end of the file.
 fn incomplete(error: ApiError, progress: &Progress) -> Response {
-    if progress.index == 0 {
+    // Replayed rows before a reused key are those of another file.
+    let is_other_file = error.is_recorded() && !progress.has_new && !progress.is_in_doubt;
+    if is_other_file || progress.index == 0 && !progress.is_in_doubt {
         let outcome = error.write_outcome().unwrap_or(WriteOutcome::NotApplied);
         return error.outcome(outcome).into_response();
     }
-    let problem = error.to_problem();
-    let detail = format!(
-        "{} The rows up to line {} are stored: {} in all. Send the file again to import the \
-         others.",
-        problem.detail,
-        progress.line,
-        progress.created + progress.replaced + progress.unchanged
-    );
     // The import is applied in part. No outcome says that; `unknown` makes clients send it again.
-    let error = ApiError::new(error.code(), detail).errors(problem.errors);
-    let mut response = error.outcome(WriteOutcome::Unknown).into_response();
-    response.headers_mut().insert(header::INDEX, HeaderValue::from(progress.index));
-    response
+    let mut error = error.outcome(WriteOutcome::Unknown).recorded(false);
+    if progress.index > 0 {
+        let detail = format!(
+            "{} The rows up to line {} are stored: {} in all.",
+            error.to_problem().detail,
+            progress.line,
+            progress.created + progress.replaced + progress.unchanged
+        );
+        error = error.detail(detail).index(progress.index);
+    }
+    error.into_response()
 }

@@ -1,5 +1,8 @@
 //! The writing half of an import: writes groups of log entries and retries each until its outcome
 //! is known.
+//!
+//! Entries are written one at a time until one is new. Before that, the key may belong to another
+//! file or be forgotten, and entries in flight behind the refused one would be applied.
 
 use std::time::Duration;
 
@@ -18,14 +21,14 @@ use pygmy_storage::{
 };
 use tokio::{sync::mpsc, time::Instant};
 
-use super::{EntryRows, Problems};
+use super::{EntryRows, Problems, fence::Fence};
 use crate::{
     api::{RowProblem, WriteOutcome},
     http::{
         node::{
             authentication::recheck,
             errors::{rejection, unexpected_outcome, write_error},
-            node_api::Api,
+            node_api::{Api, KeyTerms},
         },
         problem::ApiError,
     },
@@ -51,6 +54,16 @@ pub(super) struct Progress {
     pub(super) has_replayed: bool,
     /// Whether an entry was new.
     pub(super) has_new: bool,
+    /// Whether entries without a recorded outcome may have been applied.
+    pub(super) is_in_doubt: bool,
+}
+
+/// A log entry of the import.
+struct Entry {
+    claim: KeyClaim,
+    command: Command,
+    /// The line of each row.
+    lines: Vec<u64>,
 }
 
 /// Writes the rows, or predicts their result in a dry run.
@@ -59,6 +72,8 @@ pub(super) struct Writer<'a> {
     /// The headers with the token that each group needs. `None`: the client is anonymous.
     pub(super) credentials: Option<&'a HeaderMap>,
     pub(super) key: &'a str,
+    pub(super) terms: KeyTerms,
+    pub(super) fence: Option<Fence>,
     pub(super) stock: ImportStock,
     /// The timeout for each group.
     pub(super) timeout: Duration,
@@ -107,62 +122,97 @@ impl Writer<'_> {
 
     async fn write(
         &mut self,
-        mut group: Vec<EntryRows>,
+        group: Vec<EntryRows>,
         progress: &mut Progress,
     ) -> Result<(), ApiError> {
-        if group.iter().any(|entry| entry.has_foreign_numbers) {
-            let stored = self.api.read(Freshness::Linearizable).await?;
-            group.iter_mut().for_each(|entry| refuse_other_items(&stored.view, entry, progress));
-            group.retain(|entry| !entry.rows.is_empty());
-            if group.is_empty() {
-                return Ok(());
-            }
-        }
-        let mut lines = Vec::with_capacity(group.len());
-        let mut commands = Vec::with_capacity(group.len());
-        for EntryRows { rows, lines: row_lines, .. } in group {
-            let command = Command::PutItems(PutItems { rows, stock: self.stock });
+        let stored = match group.iter().any(|entry| entry.has_foreign_numbers) {
+            true => Some(self.api.read(Freshness::Linearizable).await?.view),
+            false => None,
+        };
+        let mut entries = Vec::with_capacity(group.len());
+        for mut entry in group {
+            let command = |rows| Command::PutItems(PutItems { rows, stock: self.stock });
+            // The fingerprint must not depend on the state, which a retry finds changed.
+            let in_file = stored.as_ref().map(|view| {
+                let in_file = command(entry.rows.clone());
+                refuse_other_items(view, &mut entry, progress);
+                in_file
+            });
+            let command = command(entry.rows);
             // Keys of clients have no spaces, so they cannot collide with this one.
-            let claim = KeyClaim::new(&format!("{} {}", self.key, self.next_entry), &command);
+            let key = format!("{} {}", self.key, self.next_entry);
+            let claim = KeyClaim::new(&key, in_file.as_ref().unwrap_or(&command));
             self.next_entry += 1;
-            commands.push((Some(claim), command));
-            lines.push(row_lines);
-        }
-        let replies = self.write_until_known(&commands).await?;
-        for ((reply, lines), (_, command)) in replies.iter().zip(&lines).zip(&commands) {
-            match &reply.applied.outcome {
-                Outcome::Imported(outcome) => {
-                    add_outcome(outcome, lines, progress);
-                    progress.stock_kept += self.stock_kept(outcome, command);
-                }
-                Outcome::Rejected(why) => return Err(rejection(why)),
-                _ => return Err(unexpected_outcome(reply).outcome(WriteOutcome::Unknown)),
+            if !entry.lines.is_empty() {
+                entries.push(Entry { claim, command, lines: entry.lines });
             }
+        }
+        drop(stored);
+        let mut rest = &entries[..];
+        while !rest.is_empty() {
+            let (next, later) = rest.split_at(if progress.has_new { rest.len() } else { 1 });
+            let replies = self.write_until_known(next, progress).await?;
+            self.add_replies(next, &replies, progress)?;
+            rest = later;
+        }
+        Ok(())
+    }
+
+    /// Counts the rows of all applied entries, also of those after a refused one.
+    fn add_replies(
+        &self,
+        entries: &[Entry],
+        replies: &[Reply],
+        progress: &mut Progress,
+    ) -> Result<(), ApiError> {
+        let mut result = Ok(());
+        for (reply, Entry { command, lines, .. }) in replies.iter().zip(entries) {
+            let outcome = match &reply.applied.outcome {
+                Outcome::Imported(outcome) => outcome,
+                Outcome::Rejected(why) => {
+                    result = result.and(Err(rejection(why)));
+                    continue;
+                }
+                _ => return Err(unexpected_outcome(reply).outcome(WriteOutcome::Unknown)),
+            };
+            add_outcome(outcome, lines, progress);
+            progress.stock_kept += self.stock_kept(outcome, command);
             progress.index = progress.index.max(reply.applied.index);
-            progress.line = lines.last().copied().unwrap_or(progress.line);
+            if result.is_ok() {
+                progress.line = lines.last().copied().unwrap_or(progress.line);
+            }
             match reply.applied.replayed {
                 true => progress.has_replayed = true,
                 false => progress.has_new = true,
             }
         }
-        Ok(())
+        result
     }
 
-    /// Writes a group. Retries it until the timeout while its outcome is unknown, which is safe
-    /// because each entry has a key.
+    /// Writes entries. Retries them until the timeout while their outcome is unknown, which is safe
+    /// because each has a key.
     async fn write_until_known(
-        &self,
-        commands: &[(Option<KeyClaim>, Command)],
+        &mut self,
+        entries: &[Entry],
+        progress: &mut Progress,
     ) -> Result<Vec<Reply>, ApiError> {
+        let mut terms = self.terms;
+        // Earlier attempts have ended before the first new entry. A first attempt is not dated,
+        // because its sender could not send the file again with a newer date.
+        terms.since = terms.since.filter(|_| terms.is_retry && !progress.has_new);
         let deadline = Instant::now() + self.timeout;
-        let mut may_be_applied = false;
         loop {
+            if let Some(fence) = &mut self.fence {
+                fence.check(self.api).await?;
+            }
             let left = deadline.saturating_duration_since(Instant::now());
-            let error = match self.api.node.write_many(commands.to_vec(), left).await {
+            let with_claim = |one: &Entry| (Some(terms.applied_to(one.claim)), one.command.clone());
+            let commands = entries.iter().map(with_claim).collect();
+            let error = match self.api.node.write_many(commands, left).await {
                 Ok(replies) => return Ok(replies),
                 Err(error) => error,
             };
-            may_be_applied |= !error.not_applied();
+            progress.is_in_doubt |= !error.not_applied();
             let is_retryable = match error {
                 WriteError::LeadershipLost | WriteError::Overloaded => true,
                 WriteError::NoLeader
@@ -173,11 +223,7 @@ impl Writer<'_> {
                 | WriteError::DiskFull(_) => false,
             };
             if !is_retryable || Instant::now() + RETRY_PAUSE >= deadline {
-                let error = write_error(&error);
-                return Err(match may_be_applied {
-                    true => error.outcome(WriteOutcome::Unknown),
-                    false => error,
-                });
+                return Err(write_error(&error));
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }

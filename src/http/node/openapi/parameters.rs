@@ -183,6 +183,19 @@ parameters! {
                 .pattern(Some(r"^[\x21-\x7e]+$")),
         ),
         header(
+            "Pygmy-Retry-Since",
+            "On a retry after `unknown` or a lost reply: a `Pygmy-Index` from before the first \
+             attempt. Then the write is not applied twice even if its key is forgotten, and each \
+             refusal that is not recorded has the outcome `unknown`.",
+            number(0, None),
+        ),
+        header(
+            "Pygmy-Since",
+            "On a first attempt: any recent `Pygmy-Index`. The request is refused if it is delayed \
+             until later keys are forgotten.",
+            number(0, None),
+        ),
+        header(
             "Pygmy-Timeout-Ms",
             "The time that the client waits for the reply, in milliseconds. The server replies \
              within this time, with an error if there is no outcome yet. Its own timeout applies \

@@ -14,7 +14,7 @@ use utoipa::{
 use super::shapes::Bought;
 use crate::{
     api::Problem,
-    http::problem::{CONTENT_TYPE_PROBLEM, Code},
+    http::problem::{AddedCode, CONTENT_TYPE_PROBLEM, Code},
 };
 
 /// Declares types that stand for sets of codes in `responses(...)`. Two sets of the same endpoint
@@ -104,8 +104,10 @@ impl IntoResponses for BuyErrors {
 }
 
 fn response(status: u16, codes: &[Code]) -> Response {
-    let descriptions: Vec<_> =
-        codes.iter().map(|code| format!("`{}`: {}", code.as_str(), code.title())).collect();
+    let added = AddedCode::ALL.into_iter().filter(|added| codes.contains(&added.like));
+    let names = codes.iter().map(|code| (code.as_str(), code.title()));
+    let names = names.chain(added.map(|added| (added.name, added.title)));
+    let descriptions: Vec<_> = names.map(|(name, title)| format!("`{name}`: {title}")).collect();
     let problem = Ref::from_schema_name(Problem::name());
     let response = ResponseBuilder::new()
         .description(descriptions.join(". "))

@@ -612,3 +612,20 @@ async fn requests_at_once() {
     assert!(held.iter().all(|reply| reply.status == 201), "{held:?}");
     assert_eq!(store.item(1).await["stock"], 10 - MOST);
 }
+
+#[tokio::test]
+async fn waiting_writes_leave_permits_for_stale_reads() {
+    let volume = PausableVolume::default();
+    let mut few = settings();
+    few.max_in_flight = 8;
+    let store = Store::start_empty(std::sync::Arc::new(volume.clone()), few).await;
+    store.add_items().await;
+    volume.pause_syncs();
+    let mut waiting =
+        Box::pin(futures_util::future::join_all((0..8).map(|_| store.send(buy(1, 1)))));
+    assert!(futures_util::poll!(&mut waiting).is_pending());
+    let stale = store.get("/v1/items/1?consistency=stale").await;
+    volume.resume_syncs();
+    assert_eq!(stale.status, 200, "{stale:?}");
+    assert_eq!(waiting.await.iter().filter(|reply| reply.status == 201).count(), 7);
+}

@@ -1,0 +1,123 @@
+//! A valid request for each route that writes, which can be made any number of times.
+
+use bytes::Bytes;
+use http::{HeaderMap, HeaderValue, header::CONTENT_TYPE};
+use serde_json::{Value, json};
+
+use super::{super::upstream::UpstreamRequest, network::Network};
+
+/// Makes the request of the case with this number, after the writes that it needs.
+pub(super) type Write = fn(&Network, u64) -> UpstreamRequest;
+
+/// Writes that the store executes again when they are repeated, because that has no effect.
+pub(super) const REPEATABLE: [&str; 3] =
+    ["/v1/customers/erase", "/v1/cluster/level", "/v1/cluster/members"];
+
+pub(super) const ALL: [Write; 27] = [
+    |_, _| request("POST", "/v1/orders", &order(1)),
+    // The store records its refusal.
+    |_, _| request("POST", "/v1/orders", &order(3)),
+    |_, _| request("GET", "/buy/1/", &Value::Null),
+    |_, _| {
+        request(
+            "POST",
+            "/v1/orders/batch",
+            &json!({ "atomic": false, "orders": [order(1), order(1)] }),
+        )
+    },
+    |_, n| {
+        let keyed = |key| json!({ "lines": order(1)["lines"], "idempotency_key": key });
+        let orders = [keyed(format!("a{n}")), keyed(format!("b{n}"))];
+        request("POST", "/v1/orders/batch", &json!({ "atomic": true, "orders": orders }))
+    },
+    |net, _| request("POST", &format!("{}/cancel", placed(net)), &Value::Null),
+    |net, _| {
+        let body = json!({ "lines": order(1)["lines"], "restock": true });
+        request("POST", &format!("{}/return", placed(net)), &body)
+    },
+    |net, _| request("PATCH", &placed(net), &json!({ "label": "sent" })),
+    |net, n| {
+        let body = json!({ "lines": order(1)["lines"], "customer": format!("c{n}") });
+        send(net, "POST", "/v1/orders", &body);
+        request("POST", "/v1/customers/erase", &json!({ "customer": format!("c{n}") }))
+    },
+    |_, _| request("POST", "/v1/reservations", &order(1)),
+    |net, _| request("POST", &format!("{}/confirm", held(net)), &Value::Null),
+    |net, _| request("POST", &format!("{}/extend", held(net)), &json!({ "ttl_seconds": 5000 })),
+    |net, _| request("DELETE", &held(net), &Value::Null),
+    |_, n| request("POST", "/v1/items", &item(n)),
+    |_, n| request("PUT", "/v1/items/2", &item(n)),
+    |_, n| request("PATCH", "/v1/items/2", &json!({ "price_cents": n })),
+    |net, n| {
+        send(net, "PUT", "/v1/items/2", &item(n));
+        request("DELETE", "/v1/items/2", &Value::Null)
+    },
+    |_, _| request("POST", "/v1/items/2/stock", &json!({ "delta": 1, "reason": "received" })),
+    |net, _| {
+        send(net, "POST", "/v1/items/3/stock", &json!({ "set": 0, "reason": "count" }));
+        request("POST", "/restock/", &Value::Null)
+    },
+    |_, n| {
+        let body = Bytes::from(format!("id,title,topic,price_cents\n2,Title,A,{n}\n"));
+        let mut import = request("POST", "/v1/import", &Value::Null);
+        import.headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/csv"));
+        UpstreamRequest { body, ..import }
+    },
+    |net, _| request("PUT", "/v1/policy", &send(net, "GET", "/v1/policy", &Value::Null)),
+    |_, _| request("PUT", "/v1/policy/currency", &json!({ "currency": "EUR" })),
+    |net, _| {
+        send(net, "POST", "/v1/cluster/maintenance", &json!({ "on": false }));
+        request("POST", "/v1/cluster/maintenance", &json!({ "on": true }))
+    },
+    |_, _| request("POST", "/v1/cluster/level", &Value::Null),
+    |_, _| {
+        request("POST", "/v1/cluster/members", &json!({ "action": "resume", "member": "alone" }))
+    },
+    |net, _| {
+        send(net, "DELETE", "/v1/tokens/shop", &Value::Null);
+        request("POST", "/v1/tokens", &token())
+    },
+    |net, _| {
+        send(net, "POST", "/v1/tokens", &token());
+        request("DELETE", "/v1/tokens/shop", &Value::Null)
+    },
+];
+
+/// A request with a JSON body, or without one for null.
+pub(super) fn request(method: &str, target: &str, body: &Value) -> UpstreamRequest {
+    let mut request = UpstreamRequest::get(target, HeaderMap::new());
+    request.method = method.parse().unwrap();
+    if !body.is_null() {
+        request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        request.body = body.to_string().into();
+    }
+    request
+}
+
+/// Sends a request to the node itself, and returns the body of the reply.
+pub(super) fn send(network: &Network, method: &str, target: &str, body: &Value) -> Value {
+    let reply = network.deliver(&request(method, target, body));
+    serde_json::from_slice(reply.buffered().unwrap()).unwrap_or_default()
+}
+
+fn order(item: u64) -> Value {
+    json!({ "lines": [{ "item": item, "quantity": 1 }] })
+}
+
+fn item(price_cents: u64) -> Value {
+    json!({ "title": "Title", "topic": "A", "price_cents": price_cents })
+}
+
+fn token() -> Value {
+    json!({ "name": "shop", "scopes": ["read"] })
+}
+
+/// The path of a new order.
+fn placed(network: &Network) -> String {
+    format!("/v1/orders/{}", send(network, "POST", "/v1/orders", &order(1))["id"])
+}
+
+/// The path of a new reservation.
+fn held(network: &Network) -> String {
+    format!("/v1/reservations/{}", send(network, "POST", "/v1/reservations", &order(1))["id"])
+}

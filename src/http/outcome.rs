@@ -1,0 +1,219 @@
+//! The key and the outcome of each write, on nodes and facades.
+//!
+//! Handlers state what their own attempt did. [`WriteRequest`] surrounds them: it gives each write
+//! a key, applies the rule of [`WriteAttempts`] to the reply, and completes each `unknown` with
+//! what a retry needs.
+
+use axum::{
+    body::{Body, Bytes, HttpBody},
+    extract::Request,
+    response::Response,
+};
+use futures_util::FutureExt;
+use http::{
+    HeaderMap, HeaderName, HeaderValue,
+    header::{CONTENT_LENGTH, CONTENT_TYPE},
+    response::Parts,
+};
+use http_body_util::BodyExt;
+use serde_json::{Value, json};
+
+use super::{
+    is_write,
+    problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
+};
+use crate::{
+    api::{WriteOutcome, header},
+    client::attempts::{ADVICE, KEY_FORGOTTEN, Stated, WriteAttempts, without_assurance},
+};
+
+/// On an import from a facade: the term in which it has chosen the receiver as the leader.
+pub(crate) const TERM: HeaderName = HeaderName::from_static("pygmy-term");
+
+/// The only write that a key does not make safe to repeat.
+const WITHOUT_KEY: &str = "v1/cluster/members";
+
+/// The hexadecimal digits in a generated key.
+const RANDOM_DIGITS: usize = 32;
+
+const EARLIER_ATTEMPT: &str = "An earlier attempt may have been applied.";
+
+/// The kind of server that generates a key. The key is `NAME-RANDOM-INDEX`, so that a retry which
+/// has nothing but the key still names a log index from before its first attempt.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum KeyMaker {
+    Facade,
+    Node,
+}
+
+impl KeyMaker {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Facade => "facade",
+            Self::Node => "node",
+        }
+    }
+
+    /// The value of `Pygmy-Key-Made`.
+    pub(crate) fn mark(self) -> &'static str {
+        match self {
+            Self::Facade => "true",
+            Self::Node => "node",
+        }
+    }
+}
+
+/// The part of a generated key after its random digits; `None` for the key of a client.
+fn after_random(key: &str) -> Option<&str> {
+    let of = |maker: KeyMaker| key.strip_prefix(maker.name())?.strip_prefix('-');
+    let (random, rest) =
+        of(KeyMaker::Facade).or(of(KeyMaker::Node))?.split_at_checked(RANDOM_DIGITS)?;
+    random.bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(rest)
+}
+
+/// The log index in a generated key. Those of earlier versions have none.
+fn index_in(key: &str) -> Option<u64> {
+    after_random(key)?.strip_prefix('-')?.parse().ok()
+}
+
+/// Whether a server has generated a key.
+pub(crate) fn is_generated(key: &str) -> bool {
+    after_random(key) == Some("") || index_in(key).is_some()
+}
+
+/// From when the attempts of a write date.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Date {
+    /// A log index from before the first attempt.
+    pub(crate) since: u64,
+    /// Whether an earlier attempt may have been applied.
+    pub(crate) is_retry: bool,
+}
+
+impl Date {
+    /// The date that a request names.
+    pub(crate) fn of(headers: &HeaderMap) -> Result<Option<Self>, ApiError> {
+        let index = |name: HeaderName, shown: &str| {
+            let Some(value) = headers.get(name) else { return Ok(None) };
+            value.to_str().ok().and_then(|text| text.parse().ok()).map(Some).ok_or_else(|| {
+                let detail = "is not a log index";
+                ApiError::new(Code::Malformed, format!("{shown} {detail}.")).error(shown, detail)
+            })
+        };
+        let first = index(header::SINCE, "Pygmy-Since")?;
+        // A client has a generated key only from a reply with the outcome `unknown`.
+        let of_key = || {
+            let key = headers.get(header::IDEMPOTENCY_KEY);
+            index_in(key.filter(|_| !headers.contains_key(header::KEY_MADE))?.to_str().ok()?)
+        };
+        let retry = index(header::RETRY_SINCE, "Pygmy-Retry-Since")?.or_else(of_key);
+        Ok(retry.or(first).map(|since| Self { since, is_retry: retry.is_some() }))
+    }
+
+    /// What the request says about its attempts so far.
+    pub(crate) fn attempts(self) -> WriteAttempts {
+        match self.is_retry {
+            true => WriteAttempts::retry(self.since),
+            false => WriteAttempts::first(self.since),
+        }
+    }
+}
+
+/// What the reply to a write needs from its request.
+pub(crate) struct WriteRequest {
+    /// `None` if a retry with a key is not safe.
+    key: Option<HeaderValue>,
+    date: Date,
+}
+
+impl WriteRequest {
+    /// Adds a key to a write that has none. `index` is a log index that the store has reached.
+    /// `None` for a read.
+    pub(crate) fn begin(request: &mut Request, maker: KeyMaker, index: u64) -> Option<Self> {
+        let path = request.uri().path();
+        if !is_write(request.method(), path) {
+            return None;
+        }
+        let takes_key = path.trim_matches('/') != WITHOUT_KEY;
+        let headers = request.headers_mut();
+        // The handler refuses an invalid date.
+        let date = Date::of(headers).ok().flatten().unwrap_or_else(|| {
+            let is_retry = headers.contains_key(header::RETRY_SINCE);
+            Date { since: if is_retry { 0 } else { index }, is_retry }
+        });
+        let mut key = headers.get(header::IDEMPOTENCY_KEY).filter(|_| takes_key).cloned();
+        // With a new key, a retry would be another write.
+        if takes_key && key.is_none() && !date.is_retry {
+            let random = rand::random::<u128>();
+            let new = format!("{}-{random:032x}-{}", maker.name(), date.since);
+            let new = HeaderValue::try_from(new).expect("letters and digits are a header value");
+            headers.insert(header::IDEMPOTENCY_KEY, key.insert(new).clone());
+            // A batch may have keys in its body. This header gives them precedence.
+            headers.insert(header::KEY_MADE, HeaderValue::from_static(maker.mark()));
+        }
+        Some(Self { key, date })
+    }
+
+    /// The reply with the outcome of the whole write.
+    pub(crate) fn finish(self, response: Response) -> Response {
+        if response.status().is_success() {
+            return response;
+        }
+        let (mut head, body) = response.into_parts();
+        let body = match in_memory(body) {
+            Ok(body) => body,
+            Err(stream) => return Response::from_parts(head, stream),
+        };
+        let mut attempts = self.date.attempts();
+        attempts.begin(&mut HeaderMap::new()).answered(head.status, &head.headers, &body);
+        if attempts.outcome() != WriteOutcome::Unknown {
+            return Response::from_parts(head, body.into());
+        }
+        let has_key = self.key.is_some();
+        if let Some(key) = self.key {
+            head.headers.insert(header::IDEMPOTENCY_KEY, key);
+            head.headers.entry(header::RETRY_SINCE).or_insert(self.date.since.into());
+        }
+        rewrite(head, &body, has_key)
+    }
+}
+
+/// Changes the outcome of an error to `unknown`.
+pub(crate) fn as_unknown(response: Response) -> Response {
+    let (head, body) = response.into_parts();
+    rewrite(head, &in_memory(body).unwrap_or_default(), false)
+}
+
+/// The bytes of a body of known length. Reading it neither waits nor fails.
+fn in_memory(body: Body) -> Result<Bytes, Body> {
+    if body.size_hint().exact().is_none() {
+        return Err(body);
+    }
+    let collected = body.collect().now_or_never().and_then(Result::ok);
+    Ok(collected.map(|collected| collected.to_bytes()).unwrap_or_default())
+}
+
+/// An error as a problem document with the outcome `unknown`. Keeps the fields of later versions.
+fn rewrite(mut head: Parts, body: &[u8], has_key: bool) -> Response {
+    let Stated { code, outcome } = Stated::of(&head.headers, body);
+    let document = serde_json::from_slice::<Value>(body).ok();
+    // The legacy form of a refusal means that nothing was sold.
+    let mut document = document.filter(|fields| fields["code"].is_string()).unwrap_or_else(|| {
+        let code = code.as_deref().and_then(Code::parse).unwrap_or(Code::Timeout);
+        head.status = code.status();
+        json!(ApiError::new(code, format!("{}.", code.title())).to_details())
+    });
+    let mut detail = without_assurance(document["detail"].as_str().unwrap_or_default());
+    if outcome == Some(WriteOutcome::NotApplied) {
+        detail = format!("{detail} {EARLIER_ATTEMPT}");
+    }
+    if has_key && code.as_deref() != Some(KEY_FORGOTTEN) {
+        detail = format!("{detail} {ADVICE}");
+    }
+    (document["detail"], document["outcome"]) = (json!(detail), json!(WriteOutcome::Unknown));
+    for name in [header::OUTCOME, header::CODE, CONTENT_LENGTH] {
+        head.headers.remove(name);
+    }
+    head.headers.insert(CONTENT_TYPE, HeaderValue::from_static(CONTENT_TYPE_PROBLEM));
+    Response::from_parts(head, document.to_string().into())
+}

@@ -1,0 +1,31 @@
+//! Reserves permits for stale reads. Without a majority, all other requests keep theirs until they
+//! time out.
+
+use http::{HeaderMap, Method, Uri};
+use tokio::sync::Semaphore;
+
+use super::{is_write, query_value};
+use crate::api::header;
+
+/// The reserved part of the permits, as a divisor.
+const RESERVED_PART: usize = 8;
+
+/// Whether only the reserved ones of `total` permits are left.
+pub(crate) fn is_reached(permits: &Semaphore, total: usize) -> bool {
+    permits.available_permits() <= total / RESERVED_PART
+}
+
+/// Whether a request without a body may use the reserve: a replica answers it at once and alone.
+pub(crate) fn admits(method: &Method, uri: &Uri, headers: &HeaderMap) -> bool {
+    let in_header = || headers.get(header::CONSISTENCY)?.to_str().ok();
+    let level = query_value(uri, "consistency").or_else(in_header);
+    let mut segments = uri.path().trim_start_matches('/').split('/');
+    let is_stale = match (segments.next(), segments.next()) {
+        (Some("v1"), Some("changes" | "export" | "backup" | "verify")) => false,
+        (Some("search" | "lookup"), _) | (Some("v1"), Some("cluster" | "identity")) => {
+            level.is_none_or(|level| level == "stale")
+        }
+        _ => level == Some("stale"),
+    };
+    is_stale && !is_write(method, uri.path())
+}
