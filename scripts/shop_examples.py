@@ -74,6 +74,8 @@ class LossyProxy(BaseHTTPRequestHandler):
             self.send_response(reply.status)
             self.send_header("Content-Length", str(len(body)))
             self.send_header("Retry-After", reply.headers.get("Retry-After", "0"))
+            if "Pygmy-Recorded" in reply.headers:
+                self.send_header("Pygmy-Recorded", "true")
             self.end_headers()
             self.wfile.write(body)
 

@@ -30,7 +30,7 @@ class Refused(Exception):
 
 
 def send(url, key, body):
-    """Sends a write once. Returns the reply: whether it is a success, its JSON and Retry-After."""
+    """Sends a write once. Returns the reply: whether it is a success, its JSON and its headers."""
     headers = {"Content-Type": "application/json", "Idempotency-Key": key}
     request = urllib.request.Request(url, json.dumps(body).encode(), headers)
     try:
@@ -38,28 +38,32 @@ def send(url, key, body):
     except urllib.error.HTTPError as error:
         reply = error
     with reply:
-        return reply.status < 300, json.load(reply), int(reply.headers.get("Retry-After", 0))
+        return reply.status < 300, json.load(reply), reply.headers
 
 
 def write(url, key, body):
     """Sends a write until its result is known: always with the same key, so it is applied once."""
     deadline = time.monotonic() + WRITE_S
     pause = 0.1
+    is_unknown = False
     while True:
         try:
-            is_success, reply, retry_after = send(url, key, body)
+            is_success, reply, headers = send(url, key, body)
             if is_success:
                 return reply
         except (OSError, http.client.HTTPException, ValueError) as error:
             # The connection broke, or the reply is not from the store.
-            reply, retry_after = {"outcome": "unknown", "detail": str(error)}, 0
-        if reply.get("outcome") == "not_applied" and not reply["retryable"]:
+            reply, headers = {"outcome": "unknown", "detail": str(error)}, {}
+        # Once an attempt may have been applied, only a recorded refusal holds for all of them.
+        is_open = is_unknown and "Pygmy-Recorded" not in headers
+        is_unknown = is_open or reply.get("outcome") != "not_applied"
+        if not is_unknown and not reply["retryable"]:
             raise Refused(reply)
         reason = reply.get("detail")
         if time.monotonic() > deadline:
             raise TimeoutError(f"No result. Continue with the key {key}: {reason}")
         print(f"Trying again: {reason}", file=sys.stderr)
-        time.sleep(max(retry_after, pause))
+        time.sleep(max(int(headers.get("Retry-After", 0)), pause))
         pause = min(2 * pause, 2)
 
 

@@ -28,9 +28,11 @@ type Reply<Result> = { result: Result; refused?: never } | { refused: Problem };
 /** Sends a write until its result is known: always with the same key, so it is applied once. */
 async function write<Result>(url: string, key: string, body: object): Promise<Reply<Result>> {
   const deadline = Date.now() + WRITE_MS;
+  let isUnknown = false;
   for (let pause = 100; ; pause = Math.min(2 * pause, 2000)) {
     let problem: Problem;
     let retryAfter = 0;
+    let isRecorded = false;
     try {
       const reply = await fetch(url, {
         method: "POST",
@@ -43,11 +45,14 @@ async function write<Result>(url: string, key: string, body: object): Promise<Re
       }
       problem = await reply.json();
       retryAfter = Number(reply.headers.get("Retry-After")) || 0;
+      isRecorded = reply.headers.has("Pygmy-Recorded");
     } catch (error) {
       // The connection broke, or the reply is not from the store.
       problem = { outcome: "unknown", retryable: true, detail: String(error) };
     }
-    if (problem.outcome === "not_applied" && !problem.retryable) {
+    // Once an attempt may have been applied, only a recorded refusal holds for all of them.
+    isUnknown = (isUnknown && !isRecorded) || problem.outcome !== "not_applied";
+    if (!isUnknown && !problem.retryable) {
       return { refused: problem };
     }
     if (Date.now() > deadline) {

@@ -12,7 +12,10 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use reqwest::{Client, header::RETRY_AFTER};
+use reqwest::{
+    Client,
+    header::{HeaderMap, RETRY_AFTER},
+};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use tokio::time::sleep;
@@ -62,20 +65,20 @@ struct Refusal {
     price_cents: Option<u64>,
 }
 
-/// Sends a write once. An error of the store comes with its `Retry-After`.
+/// Sends a write once. An error of the store comes with its headers.
 async fn send<T: DeserializeOwned>(
     http: &Client,
     url: &str,
     key: &str,
     body: &Value,
-) -> reqwest::Result<Result<T, (Problem, Duration)>> {
+) -> reqwest::Result<Result<T, (Problem, HeaderMap)>> {
     let request = http.post(url).header("Idempotency-Key", key).json(body).timeout(ATTEMPT);
     let reply = request.send().await?;
     if reply.status().is_success() {
         return Ok(Ok(reply.json().await?));
     }
-    let retry_after = reply.headers().get(RETRY_AFTER).and_then(|s| s.to_str().ok()?.parse().ok());
-    Ok(Err((reply.json().await?, Duration::from_secs(retry_after.unwrap_or(0)))))
+    let headers = reply.headers().clone();
+    Ok(Err((reply.json().await?, headers)))
 }
 
 /// Sends a write until its result is known: always with the same key, so it is applied once.
@@ -87,15 +90,25 @@ async fn write<T: DeserializeOwned>(
 ) -> anyhow::Result<Result<T, Problem>> {
     let begun = Instant::now();
     let mut pause = Duration::from_millis(100);
+    let mut is_unknown = false;
     loop {
         let (reason, retry_after) = match send(http, url, key, body).await {
             Ok(Ok(result)) => return Ok(Ok(result)),
-            Ok(Err((problem, _))) if problem.outcome == "not_applied" && !problem.retryable => {
-                return Ok(Err(problem));
+            Ok(Err((problem, headers))) => {
+                // Once an attempt may have been applied, only a recorded refusal holds for all.
+                is_unknown &= !headers.contains_key("Pygmy-Recorded");
+                is_unknown |= problem.outcome != "not_applied";
+                if !is_unknown && !problem.retryable {
+                    return Ok(Err(problem));
+                }
+                let seconds = headers.get(RETRY_AFTER).and_then(|s| s.to_str().ok()?.parse().ok());
+                (problem.detail, Duration::from_secs(seconds.unwrap_or(0)))
             }
-            Ok(Err((problem, retry_after))) => (problem.detail, retry_after),
             // The connection broke, or the reply is not from the store.
-            Err(error) => (error.to_string(), Duration::ZERO),
+            Err(error) => {
+                is_unknown = true;
+                (error.to_string(), Duration::ZERO)
+            }
         };
         if begun.elapsed() > WRITE {
             bail!("No result. Continue with the key {key}: {reason}");

@@ -122,6 +122,16 @@ async function lostReplySellsOnce() {
   await page.route("**/v1/orders", (route) => route.fulfill({ status: 503, json }));
   await settle(page, "The outcome is still unknown");
   await page.unrouteAll();
+  // Nor must one with the status of a recorded refusal.
+  const level = { status: 409, code: "wrong_state", outcome: "not_applied", retryable: false };
+  let since;
+  await page.route("**/v1/orders", (route) => {
+    since = route.request().headers()["pygmy-retry-since"];
+    return route.fulfill({ status: 409, json: { ...level, title: "Wrong state" } });
+  });
+  await settle(page, "(Wrong state)");
+  assert.ok(Number(since) > 0, `a retry names a log index, not ${since}`);
+  await page.unrouteAll();
   await settle(page, "Order 2 is placed");
   assert.equal((await api("GET", "/v1/items/7")).stock, 4);
 }

@@ -3,6 +3,9 @@
 import { setToken, token } from "./token.js";
 
 const TIMEOUT_MS = 20_000;
+/** The headers of a refusal that holds for all attempts. Earlier versions send only the second. */
+const RECORDED = ["Pygmy-Recorded", "Idempotent-Replayed"];
+export const KEY_FORGOTTEN = "idempotency_key_forgotten";
 const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?\d[\d.e+-]*/gi;
 
 /** A failed request, with the fields of its problem document if the store sent one. */
@@ -36,6 +39,9 @@ export function url(path, parameters = {}) {
   return given.length ? `${path}?${new URLSearchParams(given)}` : path;
 }
 
+/** The highest log index in a reply. A page keeps reading, so it is recent. */
+let newestIndex = 0;
+
 const readJson = async (response) => parse(await response.text());
 
 async function request(path, { secret = token?.secret, read = readJson, ...options }) {
@@ -47,8 +53,12 @@ async function request(path, { secret = token?.secret, read = readJson, ...optio
   } catch {
     throw new Problem({});
   }
+  const index = Number(response.headers.get("Pygmy-Index"));
+  // After a restore, the index of this page may be higher than that of the store.
+  newestIndex = body?.code === KEY_FORGOTTEN ? index : Math.max(newestIndex, index);
   if (response.status === 401 && secret === token?.secret) setToken(null);
-  if (!response.ok) throw new Problem({ ...body });
+  const isRecorded = RECORDED.some((name) => response.headers.get(name) === "true");
+  if (!response.ok) throw new Problem({ ...body, isRecorded });
   return body;
 }
 
@@ -93,25 +103,55 @@ export async function list(path, field, parameters, count, signal) {
   return { rows, hasMore: Boolean(cursor) };
 }
 
-/** Returns a function that sends a write, each time with the same idempotency key. */
-export function prepare(method, path, body) {
+/**
+ * Returns a function that makes one attempt of a write, each with the same idempotency key. `send`
+ * gets the headers. The `outcome` of a problem is that of all attempts: once one may have been
+ * applied, only a recorded refusal settles it.
+ */
+function attempts(send) {
   // `crypto.randomUUID` exists only with TLS and on loopback.
-  const headers = {
-    "Idempotency-Key": `ui-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`,
-  };
-  if (body)
-    headers["Content-Type"] =
-      method === "PATCH" ? "application/merge-patch+json" : "application/json";
-  const options = { method, headers, body: stringify(body) };
-  return () => request(path, { ...options, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const key = `ui-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
+  let since;
+  let isUnknown = false;
+  async function attempt(isDated) {
+    if (!isUnknown) since = newestIndex;
+    const date = isUnknown ? "Pygmy-Retry-Since" : isDated && "Pygmy-Since";
+    try {
+      return await send({ "Idempotency-Key": key, ...(date && { [date]: since }) });
+    } catch (problem) {
+      const isRefused = problem.outcome === "not_applied" && (!isUnknown || problem.isRecorded);
+      // Only the index was too old.
+      if (isRefused && isDated && problem.code === KEY_FORGOTTEN) return attempt(false);
+      if (isRefused || problem.outcome === "applied") throw problem;
+      isUnknown = true;
+      const detail = problem.detail?.replace(/ (Nothing was|Send the same request) [^.]*\./g, "");
+      throw new Problem({ ...problem, detail, outcome: "unknown" });
+    }
+  }
+  return () => attempt(true);
 }
 
-/** Imports a file. The store recognizes the form of a table by its content. */
-export function upload(file, parameters) {
+/** Returns a function that sends a write. */
+export function prepare(method, path, body) {
+  const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
+  return attempts((headers) =>
+    request(path, {
+      method,
+      headers: { ...headers, ...(body && { "Content-Type": type }) },
+      body: stringify(body),
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    }),
+  );
+}
+
+/** Returns a function that imports a file. The store recognizes a table's form by its content. */
+export function prepareImport(file, parameters) {
   const type = /\.(ndjson|jsonl)(\.gz)?$/i.test(file.name) ? "application/x-ndjson" : "text/csv";
-  return request(url("/v1/import", parameters), {
-    method: "POST",
-    headers: { "Content-Type": type },
-    body: file,
-  });
+  return attempts((headers) =>
+    request(url("/v1/import", parameters), {
+      method: "POST",
+      headers: { ...headers, "Content-Type": type },
+      body: file,
+    }),
+  );
 }

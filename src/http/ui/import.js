@@ -1,6 +1,6 @@
 // Imports a file that is dropped or chosen, after a dry run has shown its effect.
 
-import { upload } from "./api.js";
+import { KEY_FORGOTTEN, prepareImport } from "./api.js";
 import { button, card, field, h, patch, select, stats, table, valuesOf } from "./dom.js";
 import { count, money, number } from "./format.js";
 
@@ -104,35 +104,36 @@ export function importer(signal) {
     const parameters = valuesOf(options);
     show("plain", "Checking the file…");
     try {
-      const report = await upload(file, { ...parameters, dry_run: true });
+      const report = await prepareImport(file, { ...parameters, dry_run: true })();
       const rows = report.rows - report.refused;
+      const send = prepareImport(file, parameters);
       const start =
-        rows > 0 &&
-        button(`Import ${count(rows, "row")}`, () => store(parameters), { primary: true });
+        rows > 0 && button(`Import ${count(rows, "row")}`, () => store(send), { primary: true });
       if (own === checks) show("plain", "This is a preview. Nothing is stored yet.", report, start);
     } catch (problem) {
       if (own === checks) show("bad", problem.message, null, button("Check again", check));
     }
   }
 
-  async function store(parameters, mayBeStored = false) {
+  async function store(send) {
     options.inert = true;
     title.focus();
     show("plain", "Importing…");
     try {
-      const report = await upload(file, parameters);
+      const report = await send();
       show("good", `Imported ${count(report.rows - report.refused, "row")}.`, report);
     } catch (problem) {
-      mayBeStored ||= problem.outcome !== "not_applied";
-      const outcome = mayBeStored
-        ? "Some or all rows may be stored. Importing the file again creates no item twice."
-        : "Nothing was changed.";
-      show(
-        "warn",
-        `${problem.message} ${outcome}`,
-        null,
-        button("Import again", () => store(parameters, mayBeStored)),
-      );
+      if (problem.code === KEY_FORGOTTEN) {
+        const message = "The store no longer knows which rows it has stored. Check the file again.";
+        show("warn", message, null, button("Check again", check));
+      } else {
+        const outcome =
+          problem.outcome === "not_applied"
+            ? "Nothing was changed."
+            : "Some or all rows may be stored. “Import again” repeats none of them.";
+        const again = button("Import again", () => store(send));
+        show("warn", `${problem.message} ${outcome}`, null, again);
+      }
     }
     options.inert = preview.hidden = false;
   }

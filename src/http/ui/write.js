@@ -1,9 +1,7 @@
 // Sends a write and reports its outcome: applied, refused, or unknown with a safe retry.
 
+import { KEY_FORGOTTEN } from "./api.js";
 import { button, h, patch } from "./dom.js";
-
-/** The statuses of refusals that the store records under the idempotency key. */
-const RECORDED = [404, 409, 412];
 
 const notices = document.querySelector("#notices");
 /** The writes in flight or with an unknown outcome. Their keys exist only in this page. */
@@ -25,21 +23,17 @@ export async function write(attempt) {
   } catch (problem) {
     if (problem.outcome === "applied") {
       notify("good", `${attempt.name}: done. ${problem.message}`);
-    } else if (isRefused(attempt, problem)) {
+    } else if (problem.outcome === "not_applied") {
       unsettled.delete(attempt);
       return `${problem.message} Nothing was changed.`;
+    } else if (problem.code === KEY_FORGOTTEN) {
+      const advice = "Check whether it has happened before you enter it again.";
+      notify("warn", `${attempt.name}: the store no longer knows the outcome. ${advice}`);
     } else {
       return offerRetry(attempt, problem);
     }
   }
   unsettled.delete(attempt);
-}
-
-/** A retry that did not reach the log says nothing about the earlier attempt. */
-function isRefused(attempt, problem) {
-  return (
-    problem.outcome === "not_applied" && (!attempt.isRetry || RECORDED.includes(problem.status))
-  );
 }
 
 function offerRetry(attempt, problem) {
