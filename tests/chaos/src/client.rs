@@ -10,7 +10,7 @@ mod reply;
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use http::{HeaderValue, Method, Request, header};
+use http::{HeaderMap, HeaderValue, Method, Request, header};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
@@ -38,6 +38,8 @@ pub struct Client {
     connections: Vec<Option<Connection>>,
     /// For a request, from the connect to the last byte of the reply.
     timeout: Duration,
+    /// Added to each request.
+    headers: HeaderMap,
 }
 
 #[derive(Debug)]
@@ -57,7 +59,7 @@ impl Client {
     /// A client of these nodes, without connections.
     pub fn new(nodes: Arc<[SocketAddr]>, timeout: Duration) -> Self {
         let connections = nodes.iter().map(|_| None).collect();
-        Self { nodes, connections, timeout }
+        Self { nodes, connections, timeout, headers: HeaderMap::new() }
     }
 
     /// The number of nodes.
@@ -68,6 +70,11 @@ impl Client {
     /// Sets the timeout of a request.
     pub fn set_timeout(&mut self, timeout: Duration) {
         self.timeout = timeout;
+    }
+
+    /// Sets the further headers of each request.
+    pub fn set_headers(&mut self, headers: HeaderMap) {
+        self.headers = headers;
     }
 
     /// Sends `GET` to one node.
@@ -128,6 +135,7 @@ impl Client {
             .body(Full::new(body))
             .expect("the load sends valid paths");
         let headers = request.headers_mut();
+        headers.clone_from(&self.headers);
         headers.insert(header::HOST, HeaderValue::from_static("pygmy"));
         if let Some(key) = key {
             let key = HeaderValue::from_str(key).expect("a key is visible ASCII");

@@ -124,7 +124,9 @@ impl Inspector {
         match problem.outcome {
             None => self.violations.add("write error without outcome", || brief(subject, reply)),
             Some(WriteOutcome::Unknown)
-                if reply.status != 504 && problem.code != "leadership_lost" =>
+                if reply.status != 504
+                    && problem.code != "leadership_lost"
+                    && !reply.is_from_facade =>
             {
                 self.violations
                     .add("outcome unknown where it must be not_applied", || brief(subject, reply));

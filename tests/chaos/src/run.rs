@@ -144,7 +144,10 @@ async fn run_on(
     let items = collect::load_items(cluster, spec.items, spec.stock).await?;
     collect::await_same_index(cluster).await?;
 
-    let load = Load::start(cluster.apis(), spec.load, &items, clock);
+    let mut load = Load::start(cluster.apis(), spec.load, &items, clock);
+    if let Some(lossy) = cluster.lossy_facade() {
+        load.add_facade(lossy.facade().address(), spec.seed);
+    }
     let injector = Rc::new(Injector::new(Rc::clone(cluster), spec.cluster.storage, clock));
     let monitor =
         Rc::new(Monitor::new(Rc::clone(cluster), Rc::clone(&injector), Rc::clone(&load.shared)));

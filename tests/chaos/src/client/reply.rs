@@ -26,6 +26,12 @@ pub struct Reply {
     pub has_retry_after: bool,
     /// Whether the content type is `application/problem+json`.
     pub is_problem: bool,
+    /// `Idempotency-Key`.
+    pub key: Option<String>,
+    /// `Pygmy-Retry-Since`.
+    pub retry_since: Option<LogIndex>,
+    /// Whether a facade has sent it, after any number of attempts.
+    pub is_from_facade: bool,
     /// The body.
     pub body: Bytes,
 }
@@ -43,6 +49,9 @@ impl Reply {
             has_retry_after: headers.contains_key(header::RETRY_AFTER),
             is_problem: text(header::CONTENT_TYPE)
                 .is_some_and(|value| value.starts_with("application/problem+json")),
+            key: text(names::IDEMPOTENCY_KEY).map(str::to_owned),
+            retry_since: text(names::RETRY_SINCE).and_then(|value| value.parse().ok()),
+            is_from_facade: false,
             body,
         }
     }

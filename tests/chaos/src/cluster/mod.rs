@@ -5,6 +5,7 @@
 mod config;
 mod disk;
 mod facade;
+mod lossy_facade;
 mod preload;
 mod process;
 mod proxy;
@@ -30,6 +31,7 @@ pub use self::{
     config::{Address, Storage, free_ports},
     disk::Disk,
     facade::Facade,
+    lossy_facade::{LossyFacade, Relaying},
     preload::Controls,
     process::{Condition, NodeProcess, remove_settings},
     proxy::Proxies,
@@ -71,6 +73,8 @@ pub struct FaultSupport {
     pub disk: bool,
     /// A low limit on open files.
     pub few_files: bool,
+    /// A [`LossyFacade`].
+    pub facade: bool,
 }
 
 /// A running cluster. Dropping it kills its processes and removes its directory.
@@ -83,6 +87,7 @@ pub struct Cluster {
     controls: Vec<Controls>,
     proxies: Option<Proxies>,
     disk: Option<Disk>,
+    facade: Option<LossyFacade>,
     path: PathBuf,
     /// Removes the directory when dropped; `None` if the directory is kept.
     directory: RefCell<Option<TempDir>>,
@@ -96,7 +101,7 @@ impl Cluster {
 
     /// [`Self::start`] with mechanisms for faults.
     pub async fn start_with(spec: &ClusterSpec, support: FaultSupport) -> Result<Self> {
-        let cluster = Self::prepare(spec, support)?;
+        let mut cluster = Self::prepare(spec, support)?;
         for node in &cluster.nodes {
             node.start()?;
         }
@@ -107,8 +112,19 @@ impl Cluster {
         }
         // Without the library, faults would have no effect and the run would prove nothing.
         let has_library = |node: &NodeProcess| node.has_loaded(preload::LIBRARY) != Some(false);
+        if support.facade {
+            let library = match support.preload {
+                true => cluster.path.join(preload::LIBRARY),
+                false => preload::compile(&cluster.path)?,
+            };
+            let (program, environment) = (spec.program.clone(), spec.environment.clone());
+            let lossy = LossyFacade::start(&cluster, program, &library, environment).await?;
+            lossy.facade().await_serving(SERVING_TIMEOUT).await?;
+            cluster.facade = Some(lossy);
+        }
         ensure!(
-            !support.preload || cluster.nodes.iter().all(has_library),
+            (!support.preload || cluster.nodes.iter().all(has_library))
+                && cluster.facade.iter().all(|lossy| has_library(lossy.facade().process())),
             "the nodes do not load {} by LD_PRELOAD: the program must be dynamically linked, and \
              the directory {} must allow executable files (--dir selects another one)",
             preload::LIBRARY,
@@ -138,6 +154,7 @@ impl Cluster {
             controls: Vec::with_capacity(spec.nodes),
             proxies: support.proxies.then(|| Proxies::start(&addresses)).transpose()?,
             disk: support.disk.then(|| Disk::mount(path.join("disk"))).transpose()?,
+            facade: None,
             path,
             directory: RefCell::new(Some(directory)),
             addresses,
@@ -257,6 +274,11 @@ impl Cluster {
     /// The cluster was started without [`FaultSupport::proxies`].
     pub fn proxies(&self) -> &Proxies {
         self.proxies.as_ref().expect("the cluster was started with proxies")
+    }
+
+    /// The facade, if the cluster was started with [`FaultSupport::facade`].
+    pub fn lossy_facade(&self) -> Option<&LossyFacade> {
+        self.facade.as_ref()
     }
 
     /// The disk of all nodes.
@@ -394,9 +416,10 @@ impl Cluster {
 
     /// Kills the processes, waits for their exit, and removes the directory unless it is kept.
     pub async fn stop(&self) -> Result<()> {
-        self.nodes.iter().for_each(NodeProcess::kill);
-        for node in &self.nodes {
-            node.exited().await?;
+        let facade = self.facade.as_ref().map(|lossy| lossy.facade().process());
+        self.nodes.iter().chain(facade).for_each(NodeProcess::kill);
+        for process in self.nodes.iter().chain(facade) {
+            process.exited().await?;
         }
         let directory = self.directory.take();
         if let Some(disk) = &self.disk {

@@ -68,6 +68,8 @@ pub enum FaultKind {
     Remove,
     /// SIGKILL of a node, which is replaced by one with an empty directory.
     Replace,
+    /// The answers of the nodes to a facade are lost, and then it reaches none of them.
+    LostAnswers,
 }
 
 /// The members that a fault makes unavailable.
@@ -83,7 +85,7 @@ pub enum Extent {
 
 impl FaultKind {
     /// The faults of a run without `--faults`.
-    pub const DEFAULT: [Self; 12] = [
+    pub const DEFAULT: [Self; 13] = [
         Self::Kill,
         Self::KillLeader,
         Self::KillAgain,
@@ -96,6 +98,7 @@ impl FaultKind {
         Self::Demote,
         Self::Remove,
         Self::Replace,
+        Self::LostAnswers,
     ];
 
     /// Whether the fault stops every node, and so the quorum.
@@ -110,7 +113,10 @@ impl FaultKind {
 
     /// Whether the fault changes the environment of members that continue to work.
     pub fn is_environmental(self) -> bool {
-        matches!(self, Self::Clock | Self::SlowLink | Self::SlowSync | Self::DiskFull)
+        matches!(
+            self,
+            Self::Clock | Self::SlowLink | Self::SlowSync | Self::DiskFull | Self::LostAnswers
+        )
     }
 
     /// Whether the fault is an operator's change of a member.
@@ -127,6 +133,7 @@ impl FaultKind {
             proxies,
             disk: any(&[Self::DiskFull]),
             few_files: any(&[Self::OpenFiles]),
+            facade: any(&[Self::LostAnswers]),
         }
     }
 
@@ -139,8 +146,8 @@ impl FaultKind {
     }
 
     fn refusal(self) -> Option<String> {
-        let FaultSupport { preload, disk, .. } = Self::support(&[self]);
-        if preload && !can_compile() {
+        let FaultSupport { preload, disk, facade, .. } = Self::support(&[self]);
+        if (preload || facade) && !can_compile() {
             return Some("it needs a C compiler named cc".to_owned());
         }
         let error = disk.then(mount_namespace::enter)?.err()?;

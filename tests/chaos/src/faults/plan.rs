@@ -236,6 +236,8 @@ impl<'a> Sequence<'a> {
             FaultKind::SlowLink | FaultKind::SlowSync | FaultKind::DiskFull => {
                 self.between(0.5, 4.0)
             }
+            // Longer than most requests to the facade.
+            FaultKind::LostAnswers => self.between(0.3, 1.5),
             FaultKind::Drain | FaultKind::Demote => self.between(0.1, 2.5),
             FaultKind::Transfer => Duration::ZERO,
             FaultKind::KillAgain

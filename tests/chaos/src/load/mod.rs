@@ -7,6 +7,7 @@
 mod batcher;
 mod buyer;
 mod canceller;
+mod facade_buyer;
 mod follow_ups;
 mod node_selector;
 mod reader;
@@ -51,6 +52,8 @@ const BUYERS_PER_RESERVER: u32 = 8;
 const BUYERS_PER_CANCELLER: u32 = 16;
 /// The number of buyers for each client that places batches.
 const BUYERS_PER_BATCHER: u32 = 16;
+/// The number of clients of a facade.
+const FACADE_BUYERS: u32 = 8;
 /// The number of subscribers of the change feed.
 const SUBSCRIBERS: usize = 2;
 
@@ -267,6 +270,20 @@ impl Load {
             readers,
             order_readers,
             subscribers,
+        }
+    }
+
+    /// Adds clients that buy through a facade.
+    pub fn add_facade(&mut self, facade: SocketAddr, seed: u64) {
+        // The other buyers are numbered by their places.
+        let first = u32::try_from(self.buyers.len()).expect("there are few buyers");
+        for id in first..first + FACADE_BUYERS {
+            let mut rng = ChaCha8Rng::seed_from_u64(seed);
+            rng.set_stream(u64::MAX - u64::from(id));
+            let client = Client::new([facade].into(), facade_buyer::TIMEOUT);
+            let buyer =
+                facade_buyer::FacadeBuyer { id, shared: Rc::clone(&self.shared), client, rng };
+            self.buyers.push(tokio::task::spawn_local(buyer.run()));
         }
     }
 

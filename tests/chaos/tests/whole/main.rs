@@ -70,8 +70,8 @@ async fn expect_found(bug: Bug, check: &str) {
 async fn correct_store_passes_with_all_faults() {
     let store = FakeStore::start(Bug::None).await;
     let mut kinds = FaultKind::DEFAULT.to_vec();
-    // The fake store has no membership.
-    kinds.retain(|kind| !kind.changes_member());
+    // The fake store has no membership, and no facade.
+    kinds.retain(|kind| !kind.changes_member() && *kind != FaultKind::LostAnswers);
     kinds.push(FaultKind::RestartAll);
     let outcome = chaos(&store, 20, &kinds).await;
     let report = report::tables(&outcome, "");

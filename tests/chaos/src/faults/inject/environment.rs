@@ -1,22 +1,29 @@
 //! Faults of the environment, during which all members continue to work: clocks, slow links and
-//! syncs, full disks.
+//! syncs, full disks, lost answers.
 
 use anyhow::Result;
 use tokio::time::{Duration, Instant, sleep};
 
 use super::{DELAY_MAX, Injector, READY_TIMEOUT};
 use crate::{
-    cluster::Condition,
+    cluster::{Condition, Relaying},
     faults::{FaultKind, Variant, plan::PlannedFault},
 };
 
 /// The interval at which a condition is polled.
 const POLL: Duration = Duration::from_millis(50);
 
+/// The time in which requests of the facade still arrive, and their answers are lost.
+const LOSING: Duration = Duration::from_millis(100);
+
 impl Injector {
     pub(super) async fn change_environment(&self, fault: &PlannedFault) -> Result<()> {
         if fault.kind == FaultKind::DiskFull {
             return self.fill_disks(fault).await;
+        }
+        if fault.kind == FaultKind::LostAnswers {
+            self.lose_answers(fault).await;
+            return Ok(());
         }
         let Some(target) = self.target(fault).await else { return Ok(()) };
         let (start, nodes) = (self.clock.now(), self.cluster.len());
@@ -47,6 +54,18 @@ impl Injector {
         }
         self.record(fault, affected, start);
         Ok(())
+    }
+
+    /// Loses the answers to the facade, and then refuses its retries for a time.
+    async fn lose_answers(&self, fault: &PlannedFault) {
+        let Some(facade) = self.cluster.lossy_facade() else { return };
+        let start = self.clock.now();
+        facade.relay(Relaying::RequestsOnly);
+        sleep(LOSING).await;
+        facade.relay(Relaying::Nothing);
+        sleep(fault.hold).await;
+        facade.relay(Relaying::Everything);
+        self.record(fault, (0..self.cluster.len()).collect(), start);
     }
 
     fn delay_syncs(&self, nodes: &[usize], delay_ms: i64) -> Result<()> {
