@@ -237,7 +237,9 @@ impl Feed {
             let livez = self.client.livez();
             let connected = tokio::select! {
                 connected = self.try_to_connect() => connected,
-                failure = self.client.until_replaceable(&livez) => Err(Verdict::Retry(failure, None)),
+                failure = self.client.until_replaceable(&livez) => {
+                    Err(Verdict::Retry(failure, None))
+                }
             };
             match connected {
                 Ok(response) => {

@@ -50,8 +50,8 @@ pub(super) enum Invalidates {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Write {
     pub(super) invalidates: Invalidates,
-    /// Whether an idempotency key makes a retry safe. False for membership changes, and for imports,
-    /// whose body is not kept.
+    /// Whether an idempotency key makes a retry safe. False for membership changes, and for
+    /// imports, whose body is not kept.
     pub(super) keyed: bool,
     /// Whether it is `GET /buy/{n}` of the legacy API.
     pub(super) legacy_buy: bool,

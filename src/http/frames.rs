@@ -219,7 +219,7 @@ async fn answer(
     let reply = match unwritten.has_room(reply.len(), is_read) {
         true => reply,
         false if is_read => return Err(b"too many answers are unread".to_vec()),
-        // After a refusal, a released facade would take a failed repetition for a write without effect.
+        // After a refusal, a released facade could report `not_applied`.
         false => encode_response(reply_budget::refusal(true).into_response(), false).await?,
     };
     unwritten.add(reply.len());

@@ -1,4 +1,4 @@
-//! Enumerates what can happen to the attempts of each write, and compares each reply with the state:
+//! Enumerates the fates of the attempts of each write, and compares each reply with the state:
 //!
 //! 1. `not_applied` has changed nothing.
 //! 2. A success has happened once.
@@ -197,8 +197,13 @@ impl Fixture {
         Err("the outcome stays unknown".to_owned())
     }
 
-    /// Runs all sequences. Returns the first violation.
-    async fn enumerate(&mut self, write: Write, sender: Sender) -> Result<(), String> {
+    /// Runs all sequences of up to `length` steps. Returns the first violation.
+    async fn enumerate(
+        &mut self,
+        write: Write,
+        sender: Sender,
+        length: usize,
+    ) -> Result<(), String> {
         let UpstreamRequest { method, target, .. } = write(&self.network, 0);
         let named =
             |steps: &[Step], what| format!("{sender:?} {method} {target} {steps:?}: {what}");
@@ -219,7 +224,7 @@ impl Fixture {
             if !is_right {
                 return Err(named(&steps, format!("{outcome:?}, from {before:?} to {after:?}")));
             }
-            if steps.len() < ATTEMPTS_MAX && self.network.case().is_exceeded {
+            if steps.len() < length && self.network.case().is_exceeded {
                 sequences.extend(Step::all().map(|step| [&steps[..], &[step]].concat()));
             }
         }
@@ -250,25 +255,35 @@ fn with_fixture<T>(bug: Option<Bug>, test: impl AsyncFnOnce(Fixture) -> T) -> T 
     paused.block_on(async { test(Fixture::start(network).await).await })
 }
 
-fn enumerate_all(sender: Sender) {
+fn enumerate(writes: &[Write], sender: Sender, length: usize) {
     let mut cases = 0;
-    for write in writes::ALL {
+    for write in writes {
         cases += with_fixture(None, async |mut fixture| {
-            fixture.enumerate(write, sender).await.unwrap();
+            fixture.enumerate(*write, sender, length).await.unwrap();
             fixture.cases
         });
     }
     println!("{cases} sequences");
 }
 
+/// The number of writes in the first of two tests that run in parallel.
+const HALF: usize = 12;
+
 #[test]
-fn client_returns_true_outcome_of_every_sequence() {
-    enumerate_all(Sender::Client);
+fn client_tells_truth_for_first_routes() {
+    enumerate(&writes::ALL[..HALF], Sender::Client, ATTEMPTS_MAX);
 }
 
 #[test]
-fn facade_replies_true_outcome_of_every_sequence() {
-    enumerate_all(Sender::Keyless);
+fn client_tells_truth_for_last_routes() {
+    enumerate(&writes::ALL[HALF..], Sender::Client, ATTEMPTS_MAX);
+}
+
+/// Generated keys do not depend on the route, so only orders get the longest sequences.
+#[test]
+fn facade_tells_truth_without_key() {
+    enumerate(&writes::ALL[..1], Sender::Keyless, ATTEMPTS_MAX);
+    enumerate(&writes::ALL[1..], Sender::Keyless, 2);
 }
 
 /// The operations come from the OpenAPI document, so that a new route cannot be left out.
@@ -306,8 +321,9 @@ fn enumeration_detects_injected_bugs() {
     for bug in [Bug::LostCountsAsUnsent, Bug::RefusalSettles, Bug::KeyChanges] {
         for sender in [Sender::Client, Sender::Keyless] {
             let order = writes::ALL[0];
-            let found =
-                with_fixture(Some(bug), async |mut fixture| fixture.enumerate(order, sender).await);
+            let found = with_fixture(Some(bug), async |mut fixture| {
+                fixture.enumerate(order, sender, 2).await
+            });
             assert!(found.is_err_and(|what| what.contains("executions")), "{bug:?} {sender:?}");
         }
     }

@@ -121,8 +121,8 @@ impl Feeds {
             return Err(ApiError::new(Code::ShuttingDown, detail));
         }
         if self.is_cut_off() {
-            let detail = "This node has no contact with a leader, and may miss changes. Follow them \
-                          at another node, or retry.";
+            let detail = "This node has no contact with a leader, and may miss changes. Follow \
+                          them at another node, or retry.";
             return Err(ApiError::new(Code::NoLeader, detail));
         }
         let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {

@@ -19,7 +19,7 @@ use crate::{
     history::{Attempt, BuyReply, Key, Lines, NodeIndex, Series, Span},
 };
 
-/// The timeout of a request at the client. The facade gets a far shorter one, and replies within it.
+/// The timeout of a request at the client. The facade gets a far shorter one.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A client of a facade.
