@@ -13,10 +13,6 @@ use crate::api::{WriteOutcome, header};
 /// The code of a refusal because the store may have forgotten the key of an earlier attempt.
 pub const KEY_FORGOTTEN: &str = "idempotency_key_forgotten";
 
-/// The last sentence of a reply with the outcome `unknown`.
-pub const ADVICE: &str = "Send the same request again with the Idempotency-Key and \
-                          Pygmy-Retry-Since of this reply: no part of it is applied twice.";
-
 /// What is known about all attempts of one write.
 #[derive(Debug, Clone)]
 pub struct WriteAttempts {
@@ -108,8 +104,10 @@ impl Attempt<'_> {
             Some(WriteOutcome::NotApplied) => write.open -= 1,
             Some(WriteOutcome::Unknown) | None => {}
         }
-        let index = text(headers, header::INDEX).and_then(|text| text.parse().ok());
-        match index {
+        let index = |name| text(headers, name).and_then(|text| text.parse().ok());
+        // A generated key shows the server that the attempts began earlier.
+        write.since = write.since.min(index(header::RETRY_SINCE).unwrap_or(u64::MAX));
+        match index(header::INDEX) {
             Some(index)
                 if write.open == 0 && write.is_dated && code.as_deref() == Some(KEY_FORGOTTEN) =>
             {
@@ -148,10 +146,13 @@ impl Stated {
 }
 
 /// The detail of a refusal without the sentence that nothing was changed, which holds for one
-/// attempt only, and without [`ADVICE`], which a client gives in its own terms.
+/// attempt only, and without the advice about headers, which a client gives in its own terms.
 pub fn without_assurance(detail: &str) -> String {
-    let sentences = detail.trim_end_matches(ADVICE).split_inclusive(". ");
-    let kept: String = sentences.filter(|sentence| !sentence.starts_with("Nothing was ")).collect();
+    let is_kept = |sentence: &&str| {
+        !sentence.starts_with("Nothing was ")
+            && !sentence.contains("Pygmy-Retry-Since of this reply")
+    };
+    let kept: String = detail.split_inclusive(". ").filter(is_kept).collect();
     kept.trim_end().to_owned()
 }
 

@@ -24,6 +24,10 @@ impl PendingWrite {
         result.map_err(|error| {
             let since = self.client.retry_since(&self.key);
             let is_forgotten = error.problem().is_some_and(|problem| problem.code == KEY_FORGOTTEN);
+            let run = match error.problem().is_none_or(|problem| problem.retryable) {
+                true => "Run the same command",
+                false => "If the cause can be removed, then run the command",
+            };
             let message = error.to_string();
             let error = CommandError::from(error);
             let message = match since {
@@ -31,9 +35,7 @@ impl PendingWrite {
                 _ if is_forgotten => message,
                 Some(since) => {
                     let (message, key) = (message.trim_end_matches('.'), &self.key);
-                    format!(
-                        "{message}. Run the same command again with --key {key} --since {since}"
-                    )
+                    format!("{message}. {run} again with --key {key} --since {since}")
                 }
                 None => format!("{} with --key {}", error.message, self.key),
             };

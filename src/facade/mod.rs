@@ -72,7 +72,7 @@ use crate::{
         around, is_write,
         metrics::RequestMetrics,
         node::{methods_of, paths},
-        outcome::{KeyMaker, WriteRequest},
+        outcome::KeyMaker,
         problem::{ApiError, Code},
         rate_limit::Counted,
         reply_budget::ReplyBudget,
@@ -199,8 +199,11 @@ impl Answer for Interface {
         let facade = Arc::clone(&self.0);
         async move {
             let core = &facade.core;
-            around(&core.settings.origins, &core.metrics, request, |request| answer(core, request))
-                .await
+            let keys = (Some(KeyMaker::Facade), core.members.newest_known().unwrap_or(0));
+            around(&core.settings.origins, &core.metrics, keys, request, |request| {
+                answer(core, request)
+            })
+            .await
         }
         .boxed()
     }
@@ -253,9 +256,7 @@ fn classify(method: &Method, uri: &Uri) -> Route {
     legacy::classify(method, segments).unwrap_or_else(|| route::classify(method, segments))
 }
 
-async fn answer(core: &Arc<Core>, mut request: Request) -> Response {
-    let index = core.members.newest_known().unwrap_or(0);
-    let write = WriteRequest::begin(&mut request, KeyMaker::Facade, index);
+async fn answer(core: &Arc<Core>, request: Request) -> Response {
     let (parts, body) = request.into_parts();
     let route = classify(&parts.method, &parts.uri);
     let counted = core
@@ -278,10 +279,7 @@ async fn answer(core: &Arc<Core>, mut request: Request) -> Response {
         core.cache_hits.fetch_add(1, Ordering::Relaxed);
     }
     add_headers(core, &mut response);
-    match write {
-        Some(write) => write.finish(response),
-        None => response,
-    }
+    response
 }
 
 /// Checks the token of a request, and the cluster that it names.

@@ -8,7 +8,7 @@ use std::{sync::Arc, time::Duration};
 
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use http::header::RETRY_AFTER;
+use http::{HeaderValue, header::RETRY_AFTER};
 use pygmy_raft::sabotage;
 use serde::Deserialize;
 use tokio::time::Instant;
@@ -27,7 +27,7 @@ use crate::{
     client::attempts::{Answered, Attempt, WriteAttempts},
     http::{
         node,
-        outcome::{Date, as_unknown},
+        outcome::{Date, KeyMaker, as_unknown, is_generated},
         problem::{ApiError, Code},
     },
 };
@@ -75,10 +75,20 @@ enum Next {
 }
 
 /// Sends a write until there is a final reply or the deadline passes.
-pub(super) async fn complete(core: &Core, mut write: Write, request: UpstreamRequest) -> Response {
+pub(super) async fn complete(
+    core: &Core,
+    mut write: Write,
+    mut request: UpstreamRequest,
+) -> Response {
     write.keyed &= request.headers.contains_key(header::IDEMPOTENCY_KEY);
     match (node::timeout(&request.headers, core.settings.deadline), attempts_of(core, &request)) {
         (Ok(limit), Ok((attempts, date))) => {
+            // Nodes of earlier versions do not recognize a generated key that a client returns.
+            let key = request.headers.get(header::IDEMPOTENCY_KEY).filter(|_| date.is_some());
+            if key.and_then(|key| key.to_str().ok()).is_some_and(is_generated) {
+                let mark = HeaderValue::from_static(KeyMaker::Facade.mark());
+                request.headers.insert(header::KEY_MADE, mark);
+            }
             let mut write = PendingWrite { write, request, attempts, date, needs_http: false };
             write.retry(core, limit).await
         }

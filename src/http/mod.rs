@@ -26,9 +26,14 @@ pub(crate) mod ui;
 pub mod unread;
 
 use axum::{extract::Request, response::Response};
+use futures_util::FutureExt;
 use http::{HeaderValue, Method, Uri, header::CACHE_CONTROL};
 
-use self::{metrics::RequestMetrics, origin::Origins};
+use self::{
+    metrics::RequestMetrics,
+    origin::Origins,
+    outcome::{KeyMaker, WriteRequest},
+};
 use crate::traces::RequestSpan;
 
 /// The prefix of the only paths where GET changes something.
@@ -75,11 +80,13 @@ pub(crate) fn is_tracking(name: &str) -> bool {
     name.starts_with("utm_") || TRACKING.contains(&name)
 }
 
-/// The middleware of nodes and facades: the request id, unread request bodies, the check of the
-/// origin, compression, `Cache-Control`, metrics and traces.
+/// The middleware of nodes and facades: the key and the outcome of a write, the request id, unread
+/// request bodies, the check of the origin, compression, `Cache-Control`, metrics and traces.
+/// `maker` and `index` are those of [`WriteRequest::begin`].
 pub(crate) async fn around<F: Future<Output = Response>>(
     origins: &Origins,
     metrics: &RequestMetrics,
+    (maker, index): (Option<KeyMaker>, u64),
     mut request: Request,
     answer: impl FnOnce(Request) -> F,
 ) -> Response {
@@ -87,7 +94,14 @@ pub(crate) async fn around<F: Future<Output = Response>>(
     let span = RequestSpan::begin(measurement.method, measurement.route, request.headers_mut());
     let is_versioned = request.uri().path().starts_with("/v1/");
     let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
-    let answer = |request| unread::around(request, |request| origins.around(request, answer));
+    let write = WriteRequest::begin(&mut request, maker, index);
+    let answer = |request| {
+        let answered = unread::around(request, |request| origins.around(request, answer));
+        answered.map(|response| match write {
+            Some(write) => write.finish(response),
+            None => response,
+        })
+    };
     let mut response = request_id::around(request, answer).await;
     if let Some(is_accepted) = accepts_gzip
         && gzip::is_compressible(&response)

@@ -7,7 +7,7 @@
 use axum::{
     body::{Body, Bytes, HttpBody},
     extract::Request,
-    response::Response,
+    response::{IntoResponse, Response},
 };
 use futures_util::FutureExt;
 use http::{
@@ -24,7 +24,7 @@ use super::{
 };
 use crate::{
     api::{WriteOutcome, header},
-    client::attempts::{ADVICE, KEY_FORGOTTEN, Stated, WriteAttempts, without_assurance},
+    client::attempts::{KEY_FORGOTTEN, Stated, WriteAttempts, without_assurance},
 };
 
 /// On an import from a facade: the term in which it has chosen the receiver as the leader.
@@ -37,6 +37,12 @@ const WITHOUT_KEY: &str = "v1/cluster/members";
 const RANDOM_DIGITS: usize = 32;
 
 const EARLIER_ATTEMPT: &str = "An earlier attempt may have been applied.";
+/// [`without_assurance`] recognizes the last sentence of each by the name of the header.
+const ADVICE: &str = "Send the same request again with the Idempotency-Key and Pygmy-Retry-Since \
+                      of this reply: no part of it is applied twice.";
+const ADVICE_AFTER_CORRECTION: &str = "If the cause can be removed, then send the request again with the Idempotency-Key and \
+     Pygmy-Retry-Since of this reply: no part of it is applied twice.";
+const NO_KEY: &str = "Without an idempotency key, a retry may apply it twice.";
 
 /// The kind of server that generates a key. The key is `NAME-RANDOM-INDEX`, so that a retry which
 /// has nothing but the key still names a log index from before its first attempt.
@@ -76,9 +82,14 @@ fn index_in(key: &str) -> Option<u64> {
     after_random(key)?.strip_prefix('-')?.parse().ok()
 }
 
-/// Whether a server has generated a key.
+/// Whether a server has generated a key, and has dated it.
 pub(crate) fn is_generated(key: &str) -> bool {
-    after_random(key) == Some("") || index_in(key).is_some()
+    index_in(key).is_some()
+}
+
+/// Whether a server of any version has generated a key.
+pub(crate) fn is_of_server(key: &str) -> bool {
+    after_random(key) == Some("") || is_generated(key)
 }
 
 /// From when the attempts of a write date.
@@ -102,11 +113,12 @@ impl Date {
         };
         let first = index(header::SINCE, "Pygmy-Since")?;
         // A client has a generated key only from a reply with the outcome `unknown`.
-        let of_key = || {
-            let key = headers.get(header::IDEMPOTENCY_KEY);
-            index_in(key.filter(|_| !headers.contains_key(header::KEY_MADE))?.to_str().ok()?)
-        };
-        let retry = index(header::RETRY_SINCE, "Pygmy-Retry-Since")?.or_else(of_key);
+        let key = headers.get(header::IDEMPOTENCY_KEY);
+        let key = key.filter(|_| !headers.contains_key(header::KEY_MADE));
+        let of_key = key.and_then(|key| index_in(key.to_str().ok()?));
+        // The header may be about later attempts only.
+        let retry =
+            index(header::RETRY_SINCE, "Pygmy-Retry-Since")?.into_iter().chain(of_key).min();
         Ok(retry.or(first).map(|since| Self { since, is_retry: retry.is_some() }))
     }
 
@@ -121,15 +133,20 @@ impl Date {
 
 /// What the reply to a write needs from its request.
 pub(crate) struct WriteRequest {
-    /// `None` if a retry with a key is not safe.
+    /// Whether a key makes a retry safe.
+    takes_key: bool,
     key: Option<HeaderValue>,
     date: Date,
 }
 
 impl WriteRequest {
-    /// Adds a key to a write that has none. `index` is a log index that the store has reached.
-    /// `None` for a read.
-    pub(crate) fn begin(request: &mut Request, maker: KeyMaker, index: u64) -> Option<Self> {
+    /// With a `maker`, adds a key to a write that has none. `index` is a log index that the store
+    /// has reached. `None` for a read.
+    pub(crate) fn begin<B>(
+        request: &mut Request<B>,
+        maker: Option<KeyMaker>,
+        index: u64,
+    ) -> Option<Self> {
         let path = request.uri().path();
         if !is_write(request.method(), path) {
             return None;
@@ -143,7 +160,7 @@ impl WriteRequest {
         });
         let mut key = headers.get(header::IDEMPOTENCY_KEY).filter(|_| takes_key).cloned();
         // With a new key, a retry would be another write.
-        if takes_key && key.is_none() && !date.is_retry {
+        if let Some(maker) = maker.filter(|_| takes_key && key.is_none() && !date.is_retry) {
             let random = rand::random::<u128>();
             let new = format!("{}-{random:032x}-{}", maker.name(), date.since);
             let new = HeaderValue::try_from(new).expect("letters and digits are a header value");
@@ -151,7 +168,16 @@ impl WriteRequest {
             // A batch may have keys in its body. This header gives them precedence.
             headers.insert(header::KEY_MADE, HeaderValue::from_static(maker.mark()));
         }
-        Some(Self { key, date })
+        Some(Self { takes_key, key, date })
+    }
+
+    /// The reply to a request that a listener refuses.
+    pub(super) fn refuse<B>(request: &mut Request<B>, error: ApiError) -> Response {
+        let response = error.into_response();
+        match Self::begin(request, None, 0) {
+            Some(write) => write.finish(response),
+            None => response,
+        }
     }
 
     /// The reply with the outcome of the whole write.
@@ -164,24 +190,34 @@ impl WriteRequest {
             Ok(body) => body,
             Err(stream) => return Response::from_parts(head, stream),
         };
+        if self.key.is_none() {
+            head.headers.remove(header::RECORDED);
+        }
         let mut attempts = self.date.attempts();
         attempts.begin(&mut HeaderMap::new()).answered(head.status, &head.headers, &body);
         if attempts.outcome() != WriteOutcome::Unknown {
             return Response::from_parts(head, body.into());
         }
-        let has_key = self.key.is_some();
-        if let Some(key) = self.key {
-            head.headers.insert(header::IDEMPOTENCY_KEY, key);
-            head.headers.entry(header::RETRY_SINCE).or_insert(self.date.since.into());
-        }
-        rewrite(head, &body, has_key)
+        let Some(key) = self.key else {
+            return rewrite(head, &body, |_| {
+                (self.takes_key && !self.date.is_retry).then_some(NO_KEY)
+            });
+        };
+        head.headers.insert(header::IDEMPOTENCY_KEY, key);
+        head.headers.entry(header::RETRY_SINCE).or_insert(self.date.since.into());
+        rewrite(head, &body, |problem| match problem["retryable"].as_bool() {
+            // Its own detail says what to do.
+            _ if problem["code"] == KEY_FORGOTTEN => None,
+            Some(false) => Some(ADVICE_AFTER_CORRECTION),
+            Some(true) | None => Some(ADVICE),
+        })
     }
 }
 
 /// Changes the outcome of an error to `unknown`.
 pub(crate) fn as_unknown(response: Response) -> Response {
     let (head, body) = response.into_parts();
-    rewrite(head, &in_memory(body).unwrap_or_default(), false)
+    rewrite(head, &in_memory(body).unwrap_or_default(), |_| None)
 }
 
 /// The bytes of a body of known length. Reading it neither waits nor fails.
@@ -194,7 +230,11 @@ fn in_memory(body: Body) -> Result<Bytes, Body> {
 }
 
 /// An error as a problem document with the outcome `unknown`. Keeps the fields of later versions.
-fn rewrite(mut head: Parts, body: &[u8], has_key: bool) -> Response {
+fn rewrite(
+    mut head: Parts,
+    body: &[u8],
+    advice: impl Fn(&Value) -> Option<&'static str>,
+) -> Response {
     let Stated { code, outcome } = Stated::of(&head.headers, body);
     let document = serde_json::from_slice::<Value>(body).ok();
     // The legacy form of a refusal means that nothing was sold.
@@ -207,8 +247,8 @@ fn rewrite(mut head: Parts, body: &[u8], has_key: bool) -> Response {
     if outcome == Some(WriteOutcome::NotApplied) {
         detail = format!("{detail} {EARLIER_ATTEMPT}");
     }
-    if has_key && code.as_deref() != Some(KEY_FORGOTTEN) {
-        detail = format!("{detail} {ADVICE}");
+    if let Some(advice) = advice(&document) {
+        detail = format!("{detail} {advice}");
     }
     (document["detail"], document["outcome"]) = (json!(detail), json!(WriteOutcome::Unknown));
     for name in [header::OUTCOME, header::CODE, CONTENT_LENGTH] {

@@ -281,8 +281,8 @@ A table without titles or topics, such as sku,price, changes existing items only
 The usual names in German, French, Spanish and Dutch are known, and those in the product exports of
 WooCommerce and Shopify; --map sets others. Files can be CSV as any spreadsheet saves it, xlsx, JSON
 with an object on each line or in an array, and packed with gzip.
-Invalid rows are shown and skipped. A second import of the same file changes nothing, so an
-interrupted one can be repeated. Exits with 1 if rows were refused.")]
+Invalid rows are shown and skipped; then it exits with 1. To continue an interrupted import, repeat
+it with the flags from its message: then no row is stored twice.")]
     Import(Import),
     /// Write all items or all orders to a file
     #[command(after_help = "Examples:
@@ -431,12 +431,13 @@ pub(super) struct Reading {
 pub(super) struct Writing {
     #[command(flatten)]
     pub(super) reading: Reading,
-    /// Idempotency key: a command that is repeated with its key takes effect only once. Use a new
-    /// key for each attempt of the customer, and the same key for each retry of your program
+    /// Idempotency key: a command that is repeated with its key takes effect only once, while the
+    /// store keeps the key. Use a new key for each attempt of the customer, and the same key for
+    /// each retry of your program
     #[arg(long, value_parser = parse_key)]
     pub(super) key: Option<String>,
-    /// Retry a command whose outcome is unknown, with the log index from its message. Then it takes
-    /// effect only once even if the store has forgotten the key
+    /// Retry a command whose outcome is unknown, with the log index from its first message. Then
+    /// it takes effect only once even if the store has forgotten the key
     #[arg(long, requires = "key", value_name = "INDEX")]
     pub(super) since: Option<u64>,
 }

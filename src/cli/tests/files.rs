@@ -51,7 +51,7 @@ async fn interrupted_import_names_stored_rows() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let ran = pygmy(&mock.url, &["import", file.path().to_str().unwrap()]).await;
     assert_eq!(ran.exit, Exit::Unknown);
-    let advice = "this is too_large. Run the same command again with --key ";
+    let advice = "this is too_large. If the cause can be removed, then run the command again";
     assert!(ran.error.starts_with(advice), "{}", ran.error);
 }
 

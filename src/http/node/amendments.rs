@@ -180,7 +180,7 @@ async fn change(
         return Ok(found.error(not_applied(no_such_order(id))));
     };
     let command = command(&order);
-    let claim = Some(api.claim(headers, &command).map_err(not_applied)?);
+    let claim = api.claim(headers, &command).map_err(not_applied)?;
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let Outcome::Amended(_) = reply.applied.outcome else { return Ok(errors::refused(&reply)) };
     // The log has decided the change. After an error, only the reply is lost.

@@ -25,13 +25,13 @@ use super::{
     node_api::{Api, KeyTerms, remaining},
     openapi, orders,
     render::{self, sized_json_reply},
-    request_headers::{idempotency_key, is_idempotency_key, required_key},
+    request_headers::{idempotency_key, is_idempotency_key, write_key},
     validation::Validator,
 };
 use crate::{
     api::{self, BATCH_LINES_MAX, OrderResultStatus, WriteOutcome, header},
     http::{
-        outcome::is_generated,
+        outcome::is_of_server,
         problem::{ApiError, Code},
     },
 };
@@ -124,7 +124,7 @@ async fn place_atomically(
     turn: Option<Turn>,
 ) -> Result<Response, ApiError> {
     let command = Command::PlaceOrders(batch.orders);
-    let claim = batch.key.map(|key| batch.terms.applied_to(KeyClaim::new(&key, &command)));
+    let claim = batch.key.map(|key| batch.terms.applied_to(&key, KeyClaim::new(&key, &command)));
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
     let render = move || match &reply.applied.outcome {
         Outcome::Batch(outcome) => {
@@ -177,17 +177,27 @@ async fn place_independently(
     turn: Option<Turn>,
 ) -> Result<Response, ApiError> {
     let mut commands = batch.orders.into_single_orders(batch.key.as_deref());
-    for claim in commands.iter_mut().flat_map(|(claim, _)| claim) {
-        *claim = batch.terms.applied_to(*claim);
+    if let Some(key) = &batch.key {
+        for claim in commands.iter_mut().flat_map(|(claim, _)| claim) {
+            *claim = batch.terms.applied_to(key, *claim);
+        }
     }
-    let is_dated_first = batch.terms.since.is_some() && !batch.terms.is_retry;
-    let kept = is_dated_first.then(|| commands.clone());
+    let KeyTerms { since, is_retry, .. } = batch.terms;
+    // Orders with keys of their own may have been placed in any order.
+    let kept = (since.is_some() && (!is_retry || batch.key.is_some())).then(|| commands.clone());
     let mut replies = api.write_many(headers, commands, remaining(deadline)).await?;
     if let Some(commands) = kept {
-        place_outdated(api, headers, commands, &mut replies, deadline).await?;
+        place_outdated(api, headers, commands, (&mut replies, is_retry), deadline).await?;
     }
-    if let Some(reply) = refusal_of_all(&replies, batch.key.is_some(), batch.terms.is_retry) {
-        return Ok(errors::refused(reply));
+    if let Some(reply) = refusal_of_all(&replies, batch.key.is_some(), is_retry) {
+        let placed = replies.iter().filter(|reply| reason(reply).is_none()).count();
+        let Some(why) = reason(reply).filter(|_| placed > 0) else {
+            return Ok(errors::refused(reply));
+        };
+        let (error, count) = (rejection(why), replies.len());
+        let detail =
+            format!("{} Of the {count} orders, {placed} are placed.", error.to_problem().detail);
+        return Err(error.detail(detail).index(reply.applied.index));
     }
     render_inline_or_blocking(turn, move || independent_results(&replies)).await
 }
@@ -205,18 +215,20 @@ fn is_new(reply: &Reply) -> bool {
         && reason(reply).is_none_or(|why| why.is_recorded() && *why != Rejection::KeyReused)
 }
 
-/// Places the orders of a first attempt whose date became too old during the batch, as when its own
-/// keys displace others. An order that the log has accepted shows that the request was in time.
+/// Places the orders whose date became too old during the batch, as when its own keys displace
+/// others. A new order shows that the request was in time, and that earlier attempts have ended
+/// before it.
 async fn place_outdated(
     api: &Api,
     headers: &HeaderMap,
     commands: Vec<(Option<KeyClaim>, Command)>,
-    replies: &mut [Reply],
+    (replies, is_retry): (&mut [Reply], bool),
     deadline: Instant,
 ) -> Result<(), ApiError> {
     let is_outdated = |reply: &Reply| matches!(reason(reply), Some(Rejection::KeyForgotten { .. }));
-    if !replies.iter().any(is_outdated) || !replies.iter().any(is_new) {
-        return Ok(());
+    match (replies.iter().position(is_new), replies.iter().position(is_outdated)) {
+        (Some(new), Some(outdated)) if new < outdated || !is_retry => {}
+        _ => return Ok(()),
     }
     let outdated = commands.into_iter().zip(replies).filter(|(_, reply)| is_outdated(reply));
     let undated = |claim| KeyClaim { since: None, ..claim };
@@ -296,7 +308,7 @@ fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result
     size.check(lines <= BATCH_LINES_MAX, "/orders", detail);
     size.finish()?;
     let key = batch_key(&body.orders, headers)?;
-    let terms = api.key_terms(headers, key.as_deref())?;
+    let terms = api.key_terms(headers)?;
     let mut validator = Validator::default();
     let mut orders = Vec::with_capacity(count);
     for (position, order) in body.orders.into_iter().enumerate() {
@@ -306,7 +318,7 @@ fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result
         let (order, idempotency_key) = order.into_parts();
         orders::check_order(&order, &format!("/orders/{position}"), &mut validator);
         let order = orders::to_command(order);
-        let key = idempotency_key.map(|key| terms.applied_to(claim(&key, &order)));
+        let key = idempotency_key.map(|key| terms.applied_to(&key, claim(&key, &order)));
         orders.push(BatchOrder { key, order });
     }
     validator.finish()?;
@@ -324,7 +336,7 @@ fn batch_key(
     headers: &HeaderMap,
 ) -> Result<Option<String>, ApiError> {
     if orders.iter().all(|order| order.idempotency_key.is_none()) {
-        return required_key(headers).map(Some);
+        return write_key(headers);
     }
     let given = idempotency_key(headers)?;
     let refuse = |position: usize, what: &str| {
@@ -334,7 +346,7 @@ fn batch_key(
     };
     // Servers add a generated key to each request without one. The keys of the orders win.
     let is_generated =
-        headers.contains_key(header::KEY_MADE) || given.as_deref().is_some_and(is_generated);
+        headers.contains_key(header::KEY_MADE) || given.as_deref().is_some_and(is_of_server);
     let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
     for (position, order) in orders.iter().enumerate() {
         let Some(key) = order.idempotency_key.as_deref() else {

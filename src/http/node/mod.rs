@@ -55,6 +55,7 @@ use axum::{
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, Method, header::ACCEPT};
 use pygmy_raft::{environment::Tokio, member::ClusterId, network::http::HttpTransport};
+use pygmy_storage::idempotency::DATED_CLAIMS;
 use tokio::sync::watch;
 use tower::Service;
 
@@ -84,7 +85,7 @@ use crate::{
         event_stream, is_write,
         metrics::RequestMetrics,
         origin::Origins,
-        outcome::{KeyMaker, WriteRequest},
+        outcome::KeyMaker,
         problem::{ApiError, Code},
         rate_limit::{Counted, RateLimit},
         stale_reserve,
@@ -236,13 +237,11 @@ pub(crate) fn paths() -> Vec<String> {
     routes().paths
 }
 
-/// Answers a request: [`crate::http::around`], the node's name in the reply, the key and the
-/// outcome of a write, the client's rate limit, and [`admit`].
+/// Answers a request: [`crate::http::around`], the node's name in the reply, the client's rate
+/// limit, and [`admit`].
 async fn around(api: Api, router: Router, request: Request) -> Response {
     let api = &api;
-    let answer = async move |mut request: Request| {
-        let index = api.node.read_views().applied().unwrap_or(0);
-        let write = WriteRequest::begin(&mut request, KeyMaker::Node, index);
+    let answer = async move |request: Request| {
         let counted = api.settings.rate_limit.as_ref().and_then(|limit| {
             limit.count(request.uri().path(), request.headers(), request.extensions())
         });
@@ -253,13 +252,13 @@ async fn around(api: Api, router: Router, request: Request) -> Response {
         if let Some(counted) = counted {
             counted.tell(&mut response);
         }
-        match write {
-            Some(write) => write.finish(response),
-            None => response,
-        }
+        response
     };
+    // Below this level, generated keys displace those of clients. An import always needs one.
+    let makes_keys = api.node.level() >= DATED_CLAIMS || request.uri().path() == "/v1/import";
+    let keys = (makes_keys.then_some(KeyMaker::Node), api.node.read_views().applied().unwrap_or(0));
     let mut response =
-        crate::http::around(&api.settings.origins, &api.metrics, request, answer).await;
+        crate::http::around(&api.settings.origins, &api.metrics, keys, request, answer).await;
     response.headers_mut().insert(header::NODE, api.name.clone());
     response
 }

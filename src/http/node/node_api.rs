@@ -28,7 +28,7 @@ use super::{
     feed::Feeds,
     metrics_history::sample_orders,
     render::json_reply,
-    request_headers::{required_key, timeout},
+    request_headers::{timeout, write_key},
 };
 use crate::{
     api::header,
@@ -229,14 +229,16 @@ pub(super) fn check_divergence(node: &Node) -> Result<(), ApiError> {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct KeyTerms {
     pub(super) since: Option<LogIndex>,
-    is_generated: bool,
+    is_supported: bool,
     /// Whether an earlier attempt may have been applied.
     pub(super) is_retry: bool,
 }
 
 impl KeyTerms {
-    pub(super) fn applied_to(self, claim: KeyClaim) -> KeyClaim {
-        KeyClaim { since: self.since, is_generated: self.is_generated, ..claim }
+    /// A claim of this key, or of one that is derived from it.
+    pub(super) fn applied_to(self, key: &str, claim: KeyClaim) -> KeyClaim {
+        let is_generated = self.is_supported && is_generated(key);
+        KeyClaim { since: self.since, is_generated, ..claim }
     }
 }
 
@@ -250,7 +252,7 @@ impl Api {
     ) -> Result<Reply, ApiError> {
         let claim = self.claim(headers, &command).map_err(not_applied)?;
         let timeout = self.timeout(headers).map_err(not_applied)?;
-        self.write_within(headers, Some(claim), command, timeout).await
+        self.write_within(headers, claim, command, timeout).await
     }
 
     /// The claim of the request's key for a command.
@@ -258,22 +260,16 @@ impl Api {
         &self,
         headers: &HeaderMap,
         command: &Command,
-    ) -> Result<KeyClaim, ApiError> {
-        let key = required_key(headers)?;
-        Ok(self.key_terms(headers, Some(&key))?.applied_to(KeyClaim::new(&key, command)))
+    ) -> Result<Option<KeyClaim>, ApiError> {
+        let (key, terms) = (write_key(headers)?, self.key_terms(headers)?);
+        Ok(key.map(|key| terms.applied_to(&key, KeyClaim::new(&key, command))))
     }
 
-    /// The terms of the claims that are made of this key, or of the keys in the body.
-    pub(super) fn key_terms(
-        &self,
-        headers: &HeaderMap,
-        key: Option<&str>,
-    ) -> Result<KeyTerms, ApiError> {
-        let date = Date::of(headers)?;
-        let is_supported = self.node.level() >= DATED_CLAIMS;
+    pub(super) fn key_terms(&self, headers: &HeaderMap) -> Result<KeyTerms, ApiError> {
+        let (date, is_supported) = (Date::of(headers)?, self.node.level() >= DATED_CLAIMS);
         Ok(KeyTerms {
             since: date.map(|date| date.since).filter(|_| is_supported),
-            is_generated: is_supported && key.is_some_and(is_generated),
+            is_supported,
             is_retry: date.is_some_and(|date| date.is_retry),
         })
     }

@@ -128,7 +128,7 @@ pub(super) async fn cancel(
         return Ok(found.error(not_applied(no_such_order(id))));
     };
     let command = Command::CancelOrder(CancelOrder::of(&order, reason));
-    let claim = Some(api.claim(&headers, &command).map_err(not_applied)?);
+    let claim = api.claim(&headers, &command).map_err(not_applied)?;
     let reply = api.write_within(&headers, claim, command, remaining(deadline)).await?;
     Ok(match &reply.applied.outcome {
         Outcome::Cancelled(cancellation) => {

@@ -29,12 +29,14 @@ pub(super) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, Api
     }
 }
 
-/// The idempotency key of a write. Only a retry can lack one, because it gets no generated one.
-pub(super) fn required_key(headers: &HeaderMap) -> Result<String, ApiError> {
-    idempotency_key(headers)?.ok_or_else(|| {
+/// The idempotency key of a write that has no other keys. A retry must have one.
+pub(super) fn write_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+    let key = idempotency_key(headers)?;
+    if key.is_none() && headers.contains_key(header::RETRY_SINCE) {
         let detail = "Pygmy-Retry-Since needs the Idempotency-Key of the first attempt.";
-        ApiError::new(Code::Malformed, detail).error("Idempotency-Key", "is missing")
-    })
+        return Err(ApiError::new(Code::Malformed, detail).error("Idempotency-Key", "is missing"));
+    }
+    Ok(key)
 }
 
 /// Whether a string is valid as an idempotency key.

@@ -120,7 +120,7 @@ pub(super) async fn create(
     };
     // Each attempt has another secret.
     let claim = parse_write(|| api.claim(&headers, &with_secret("")))?;
-    let reply = api.write_within(&headers, Some(claim), with_secret(&secret), timeout).await?;
+    let reply = api.write_within(&headers, claim, with_secret(&secret), timeout).await?;
     if reply.applied.outcome != Outcome::TokenChanged(()) {
         return Ok(errors::refused(&reply));
     }

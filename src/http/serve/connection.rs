@@ -4,11 +4,7 @@ use std::{
     convert::Infallible, io::Write, mem::take, net::SocketAddr, pin::pin, sync::Arc, time::Duration,
 };
 
-use axum::{
-    body::Body,
-    extract::ConnectInfo,
-    response::{IntoResponse, Response},
-};
+use axum::{body::Body, extract::ConnectInfo, response::Response};
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use http::{Method, Request, Version, header::CONTENT_LENGTH};
 use hyper::{
@@ -40,6 +36,7 @@ use crate::{
         HEALTH,
         app::App,
         host, is_write,
+        outcome::WriteRequest,
         problem::{ApiError, Code},
         request_id::RequestId,
     },
@@ -220,7 +217,7 @@ impl Server {
                 if !request.body().is_end_stream() {
                     active.leave_unread();
                 }
-                let refused = request_id_of(&request).answers(|| too_many().into_response());
+                let refused = refuse(request, too_many());
                 Ok(refused.map(|body| ActiveBody::new(body, active)))
             }
         });
@@ -271,7 +268,7 @@ impl Server {
                 }
                 self.app.answer(request).await
             }
-            Err(error) => request_id_of(&request).answers(|| error.into_response()),
+            Err(error) => refuse(request, error),
         };
         // hyper leaves the body out only on HTTP/1.
         if is_http2_head && let Some(length @ 1..) = take(response.body_mut()).size_hint().exact() {
@@ -351,9 +348,11 @@ impl Events {
     }
 }
 
-fn request_id_of(request: &Request<Incoming>) -> RequestId {
+/// The reply to a request that the app does not get.
+fn refuse(mut request: Request<Incoming>, error: ApiError) -> Response<Body> {
     let id = request.headers().get(header::REQUEST_ID);
-    id.and_then(RequestId::from_client).unwrap_or_else(RequestId::random)
+    let id = id.and_then(RequestId::from_client).unwrap_or_else(RequestId::random);
+    id.answers(|| WriteRequest::refuse(&mut request, error))
 }
 
 fn too_many() -> ApiError {

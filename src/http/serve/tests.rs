@@ -325,6 +325,9 @@ async fn excess_connection_is_refused_until_one_ends() {
     let reply = read_all(server.send(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await).await;
     assert_eq!(problem_code(&reply), "overloaded");
     assert!(reply.contains("retry-after: "), "{reply}");
+    let retry = b"POST / HTTP/1.1\r\nhost: x\r\nidempotency-key: k\r\npygmy-retry-since: 5\r\n\r\n";
+    let reply = read_all(server.send(retry).await).await;
+    assert!(reply.contains(r#""outcome":"unknown""#), "{reply}");
     drop(first);
     let served = async {
         loop {

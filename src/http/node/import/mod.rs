@@ -36,7 +36,7 @@ use self::{
 };
 use super::{
     authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,
-    render::json_reply, request_headers::required_key,
+    render::json_reply, request_headers::write_key,
 };
 use crate::{
     api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header},
@@ -130,8 +130,8 @@ async fn run(
 ) -> Result<Response, Response> {
     let refuse = |error: ApiError| not_applied(error).into_response();
     let options = parameters::options(api, headers, params).map_err(refuse)?;
-    let key = required_key(headers).map_err(refuse)?;
-    let terms = api.key_terms(headers, Some(&key)).map_err(refuse)?;
+    let key = write_key(headers).map_err(refuse)?.expect("a node generates the key of an import");
+    let terms = api.key_terms(headers).map_err(refuse)?;
     let timeout = api.timeout(headers).map_err(refuse)?;
     let Ok(permit) = Arc::clone(&api.imports).try_acquire_owned().map(Arc::new) else {
         let detail = "This node is at its limit of concurrent imports. Retry later.";

@@ -206,7 +206,8 @@ impl Writer<'_> {
                 fence.check(self.api).await?;
             }
             let left = deadline.saturating_duration_since(Instant::now());
-            let with_claim = |one: &Entry| (Some(terms.applied_to(one.claim)), one.command.clone());
+            let with_claim =
+                |one: &Entry| (Some(terms.applied_to(self.key, one.claim)), one.command.clone());
             let commands = entries.iter().map(with_claim).collect();
             let error = match self.api.node.write_many(commands, left).await {
                 Ok(replies) => return Ok(replies),

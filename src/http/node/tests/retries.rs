@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use pygmy_storage::level::Level;
 use serde_json::{Value, json};
 
 use super::store::{Store, TestReply, TestRequest, buy, post, put, request};
@@ -34,6 +35,11 @@ async fn use_keys(store: &Store, count: u64) {
 async fn set_maintenance(store: &Store, on: bool) {
     let switch = post("/v1/cluster/maintenance", &json!({ "on": on }));
     assert_eq!(store.send(switch).await.status, 200);
+}
+
+/// The key that a facade generates at a log index.
+fn generated(number: u64, index: u64) -> String {
+    format!("facade-{number:032x}-{index}")
 }
 
 fn retry(request: TestRequest, since: u64) -> TestRequest {
@@ -112,15 +118,13 @@ async fn delayed_first_attempt_is_refused() {
 
 #[tokio::test]
 async fn batch_may_displace_its_own_keys() {
-    let store = with_key_limit(2).await;
-    let first = batch(false, &[None; 6]).key("k");
-    let reply = store.send(first.header(header::SINCE, store.position().0.to_string())).await;
-    assert_eq!(
-        reply.text().matches(r#""status":"placed","replayed":false"#).count(),
-        6,
-        "{reply:?}"
-    );
-    assert_eq!(store.item(1).await["stock"], 994);
+    for date in [header::SINCE, header::RETRY_SINCE] {
+        let store = with_key_limit(2).await;
+        let first = batch(false, &[None; 6]).key("k");
+        let reply = store.send(first.header(date, store.position().0.to_string())).await;
+        let placed = reply.text().matches(r#""status":"placed","replayed":false"#).count();
+        assert_eq!((placed, &store.item(1).await["stock"]), (6, &json!(994)), "{reply:?}");
+    }
 }
 
 #[tokio::test]
@@ -129,10 +133,43 @@ async fn keyless_writes_displace_no_key() {
     assert_eq!(store.send(buy(1, 1).key("k")).await.status, 201);
     for n in 0..10 {
         assert_eq!(store.send(buy(1, 1)).await.status, 201);
-        let of_facade = format!("facade-{n:032x}");
-        assert_eq!(store.send(buy(1, 1).key(&of_facade)).await.status, 201);
+        let of_facade = buy(1, 1).key(&generated(n, 1)).header(header::KEY_MADE, "true");
+        assert_eq!(store.send(of_facade).await.status, 201);
     }
     assert!(store.send(buy(1, 1).key("k")).await.replayed());
+}
+
+#[tokio::test]
+async fn earlier_level_gets_no_date_or_generated_key() {
+    let store = Store::start_at(Level::new(6)).await;
+    assert_eq!(store.send(buy(1, 1)).await.status, 201);
+    assert_eq!(store.node.view().state.key_count(), 0);
+    assert_eq!(store.send(buy(3, 1)).await.header(header::RECORDED), "");
+    assert_eq!(store.send(retry(buy(1, 1).key(&generated(1, 1)), 1)).await.status, 201);
+    assert_eq!(store.send(import("", &catalog(1, 1))).await.status, 200);
+}
+
+#[tokio::test]
+async fn generated_key_is_protected_however_it_returns() {
+    let store = with_key_limit(3).await;
+    let since = store.position().0;
+    // Facades of earlier versions do not date their keys.
+    let (key, undated) = (generated(1, since), format!("facade-{:032x}", 2));
+    for key in [&key, &undated] {
+        let first = buy(1, 1).key(key).header(header::KEY_MADE, "true");
+        assert_eq!(store.send(first).await.status, 201);
+    }
+    for _ in 0..5 {
+        assert_eq!(store.send(buy(1, 1)).await.status, 201);
+    }
+    for again in [
+        buy(1, 1).key(&key),
+        retry(buy(1, 1).key(&key), store.position().0),
+        retry(batch(false, &[Some(&key)]), since),
+    ] {
+        expect_forgotten(&store.send(again).await, "unknown");
+    }
+    assert!(store.send(buy(1, 1).key(&undated)).await.replayed());
 }
 
 #[tokio::test]
@@ -142,6 +179,8 @@ async fn retry_is_settled_by_recorded_refusal_only() {
     sold_out.problem(Code::OutOfStock, NOT_APPLIED);
     assert_eq!(sold_out.header(header::RECORDED), "true");
     store.send(retry(buy(1, 1), 1)).await.problem(Code::Malformed, UNKNOWN);
+    let foreign = retry(buy(1, 1).key("o"), 1).header("sec-fetch-site", "cross-site");
+    store.send(foreign).await.problem(Code::CrossOrigin, UNKNOWN);
     set_maintenance(&store, true).await;
     for write in [buy(1, 1), request("GET", "/buy/1/")] {
         let closed = store.send(retry(write.key("m"), 1)).await;
@@ -160,7 +199,8 @@ async fn retried_batch_shows_no_unrecorded_refusal() {
     set_maintenance(&store, true).await;
     let both = || batch(false, &[Some("a"), Some("b")]);
     assert_eq!(store.send(both()).await.json()["results"][1]["status"], "refused");
-    store.send(retry(both(), 1)).await.problem(Code::Maintenance, UNKNOWN);
+    let problem = store.send(retry(both(), 1)).await.problem(Code::Maintenance, UNKNOWN);
+    assert!(problem.detail.contains("Of the 2 orders, 1 are placed."), "{problem:?}");
 }
 
 #[tokio::test]

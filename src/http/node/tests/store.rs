@@ -92,6 +92,17 @@ impl Store {
         Self::serving(node, settings)
     }
 
+    /// Starts a node of a feature level, with the items of [`Store::add_items`].
+    pub(super) async fn start_at(level: Level) -> Self {
+        let (volume, transport) = (Arc::new(MemoryVolume::new()), HttpTransport::new().unwrap());
+        let node = Node::start(volume, NodeSettings { level, ..node_settings() }, transport).await;
+        let store = Self::serving(node.unwrap(), settings());
+        store.node.establish().await.unwrap();
+        store.node.read(Freshness::Linearizable, TIMEOUT).await.unwrap();
+        store.add_items().await;
+        store
+    }
+
     fn serving(node: Arc<Node>, settings: Settings) -> Self {
         let (drain, draining) = watch::channel(false);
         Self { app: app(node.clone(), settings, draining), node, drain }
