@@ -25,6 +25,7 @@ use crate::{
     http::{
         access::{IDENTITY, authorize, bearer, required_scope, unauthenticated},
         problem::{ApiError, Code},
+        stale_reserve,
     },
 };
 
@@ -79,18 +80,21 @@ pub(super) async fn check(core: &Core, request: &Parts) -> Result<(), ApiError> 
 /// Asks a member for the client of a request. `None` if its token is invalid.
 async fn ask(core: &Core, sent: &HeaderMap, is_known: bool) -> Result<Option<Identity>, ApiError> {
     let unavailable = |code| ApiError::new(code, "The token cannot be checked now. Try again.");
-    // Without a majority, no member can call a token unknown.
-    let is_admitted = is_known || !core.is_at_stale_reserve();
+    // Without a majority, no member can call a token unknown. New tokens get half of the
+    // reserve for stale reads, and one short attempt.
+    let is_brief = is_known || core.is_at_stale_reserve();
+    let half = core.settings.max_in_flight / 2;
+    let is_admitted = is_known || !stale_reserve::is_reached(&core.requests, half);
     let permit = core.requests.try_acquire().ok().filter(|_| is_admitted);
     let _permit = permit.ok_or_else(|| unavailable(Code::Overloaded))?;
     let mut headers = core.own_headers();
     headers.insert(AUTHORIZATION, sent[AUTHORIZATION].clone());
     let request = UpstreamRequest::get(IDENTITY, headers);
     let read = Read { role: None, scope: None, legacy: false, long: false, changes: false };
-    let deadline = Instant::now() + if is_known { TTL } else { core.settings.deadline };
+    let deadline = Instant::now() + if is_brief { TTL } else { core.settings.deadline };
     let timeouts =
         Timeouts { attempt: core.settings.read_attempt_timeout, deadline, end: deadline };
-    let reply = ReplicaRead { read, request, is_feed: false }.send(core, timeouts, !is_known).await;
+    let reply = ReplicaRead { read, request, is_feed: false }.send(core, timeouts, !is_brief).await;
     let (reply, _) =
         reply.map_err(|failed| failed.no_cluster.unwrap_or_else(|| unavailable(Code::NoLeader)))?;
     if reply.status == StatusCode::UNAUTHORIZED {

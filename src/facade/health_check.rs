@@ -131,6 +131,9 @@ fn apply(
     result: Result<ClusterStatus, PollError>,
 ) {
     let old = core.members.view();
+    if let Some(replica) = old.replica(&address) {
+        replica.set_silent(matches!(result, Err(PollError::Unreachable | PollError::TimedOut)));
+    }
     let mut applied = None;
     match result {
         Ok(report) => {

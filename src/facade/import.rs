@@ -4,23 +4,21 @@
 //! error with the key, and sends the file again with it, which repeats no row.
 
 use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
+    pin::Pin,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    task::{Context, Poll, ready},
     time::Duration,
 };
 
 use axum::{
-    body::Body,
+    body::{Body, Bytes, HttpBody},
     response::{IntoResponse, Response},
 };
-use http_body_util::BodyExt;
+use hyper::body::{Frame, SizeHint};
 use tokio::time::{Instant, sleep};
 
 use super::{
     Core,
-    invalidation::is_healthy,
     replica::{Failure, Replica},
     upstream::{UpstreamError, UpstreamRequest, send_stream},
     write::{attempts_of, note_attempt},
@@ -29,12 +27,11 @@ use crate::{
     api::WriteOutcome,
     http::{
         node,
-        outcome::TERM,
         problem::{ApiError, Code},
     },
 };
 
-/// An import is given up after this many checks in a row have found its member unhealthy, and the
+/// An import is given up after this many checks in a row have found its member silent, and the
 /// upload without progress. A member that was paused for this time does not continue it.
 const STALLED_CHECKS: u32 = 6;
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -51,23 +48,19 @@ pub(super) async fn import(core: &Core, mut request: UpstreamRequest, body: Body
     if let Err(error) = core.name_cluster(&mut request, deadline).await {
         return refuse(error);
     }
-    let Some((leader, term)) = leader(core, deadline).await else {
+    let Some(leader) = leader(core, deadline).await else {
         let detail = "No leader within the deadline. Nothing was imported. Try again shortly.";
         return refuse(ApiError::new(Code::NoLeader, detail));
     };
-    request.headers.insert(TERM, term.into());
     let epoch = core.cache.epoch();
-    let chunks = Arc::new(AtomicU64::new(0));
-    let counted = Arc::clone(&chunks);
-    let body = Body::new(body.map_frame(move |frame| {
-        counted.fetch_add(1, Ordering::Relaxed);
-        frame
-    }));
+    let upload = Upload::new(body);
+    let body = Body::new(upload.clone());
     let attempt = attempts.begin(&mut request.headers);
     let sent = tokio::select! {
         sent = send_stream(core, &leader.address, &request, body, limit) => sent,
-        () = stalled(core, &leader, &chunks) => Err(UpstreamError::TimedOut),
+        () = stalled(&leader, &upload) => Err(UpstreamError::TimedOut),
     };
+    upload.end();
     note_attempt(attempt, &sent);
     let error = match sent {
         Ok(reply) => {
@@ -95,24 +88,77 @@ pub(super) async fn import(core: &Core, mut request: UpstreamRequest, body: Body
     error.outcome(attempts.outcome()).into_response()
 }
 
-/// Resolves when the member is paused or unreachable. `chunks` counts those of the upload.
-async fn stalled(core: &Core, replica: &Arc<Replica>, chunks: &AtomicU64) {
+/// Resolves when the member is paused or unreachable.
+async fn stalled(replica: &Replica, upload: &Upload) {
     let (mut checks, mut sent) = (0, 0);
     while checks < STALLED_CHECKS {
         sleep(CHECK_INTERVAL).await;
-        let before = std::mem::replace(&mut sent, chunks.load(Ordering::Relaxed));
-        checks = if sent == before && !is_healthy(core, replica) { checks + 1 } else { 0 };
+        let before = std::mem::replace(&mut sent, upload.state().chunks);
+        checks = if sent == before && replica.is_silent() { checks + 1 } else { 0 };
     }
 }
 
-/// The leader and its term, if there is one before the deadline.
-async fn leader(core: &Core, deadline: Instant) -> Option<(Arc<Replica>, u64)> {
+/// The body of an import, shared with the connection that sends it.
+#[derive(Clone)]
+struct Upload(Arc<Mutex<UploadState>>);
+
+struct UploadState {
+    /// `None` after [`Upload::end`].
+    body: Option<Body>,
+    chunks: u64,
+}
+
+impl Upload {
+    fn new(body: Body) -> Self {
+        Self(Arc::new(Mutex::new(UploadState { body: Some(body), chunks: 0 })))
+    }
+
+    fn state(&self) -> MutexGuard<'_, UploadState> {
+        // The state is valid at every step.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Drops the client's body, so that the server discards the rest. The connection to a paused
+    /// member would keep it, and a client that sends all before it reads would get no reply.
+    fn end(&self) {
+        self.state().body = None;
+    }
+}
+
+impl HttpBody for Upload {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
+        let mut state = self.state();
+        let Some(body) = &mut state.body else {
+            return Poll::Ready(Some(Err(axum::Error::new("the import has ended"))));
+        };
+        let frame = ready!(Pin::new(body).poll_frame(cx));
+        state.chunks += 1;
+        Poll::Ready(frame)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.state().body.as_ref().is_some_and(Body::is_end_stream)
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.state().body.as_ref().map(Body::size_hint).unwrap_or_default()
+    }
+}
+
+/// The leader, if there is one before the deadline.
+async fn leader(core: &Core, deadline: Instant) -> Option<Arc<Replica>> {
     loop {
         let view = core.members.view();
         if let Some(leader) = view.leader()
             && leader.is_healthy()
         {
-            return Some((Arc::clone(leader), view.term));
+            return Some(Arc::clone(leader));
         }
         let left = deadline.saturating_duration_since(Instant::now());
         if left.is_zero() {

@@ -75,7 +75,6 @@ use crate::{
         outcome::KeyMaker,
         problem::{ApiError, Code},
         rate_limit::Counted,
-        reply_budget::ReplyBudget,
         stale_reserve, ui,
     },
     tls::Tls,
@@ -104,7 +103,6 @@ struct Core {
     feeds: Arc<Semaphore>,
     /// Memory for request bodies, in units of [`proxy::BODY_UNIT`].
     body_budget: Arc<Semaphore>,
-    replies: ReplyBudget,
     /// The unique name of this facade in `Via`: a request that carries it has returned to it.
     via: HeaderValue,
     /// Whether a request has returned: one of the seeds is the address of this facade.
@@ -156,7 +154,6 @@ impl Facade {
             writes: semaphore(writes_max),
             feeds: semaphore(settings.max_feeds),
             body_budget: semaphore(body_budget / proxy::BODY_UNIT),
-            replies: ReplyBudget::default(),
             #[cfg(test)]
             network: std::sync::OnceLock::new(),
             via: HeaderValue::from_str(&via).expect("letters and digits are a header value"),

@@ -27,7 +27,7 @@ use super::{
     write,
 };
 use crate::{
-    api::{WriteOutcome, header},
+    api::WriteOutcome,
     http::{
         event_stream,
         problem::{ApiError, Code},
@@ -100,7 +100,6 @@ pub(super) async fn forward(
     {
         return operation.refuse(error);
     }
-    let version = parts.version;
     let response = match operation {
         Operation::Read(read) => read::answer(core, read, parts, body, is_feed).await,
         Operation::Write(write) => {
@@ -108,12 +107,7 @@ pub(super) async fn forward(
             write::complete(core, write, request).await
         }
     };
-    // Replies from the cache share its memory.
-    if response.headers().contains_key(header::X_CACHE) {
-        return response;
-    }
-    let is_write = matches!(operation, Operation::Write(_));
-    permits.hold_until_end_of(core.replies.admit(response, is_write, version))
+    permits.hold_until_end_of(response)
 }
 
 fn overloaded(reason: &str) -> ApiError {

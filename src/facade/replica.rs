@@ -6,7 +6,7 @@
 use std::{
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -60,6 +60,7 @@ pub(super) struct Replica {
     /// The connection for frames.
     pub(super) frames: FrameClient,
     in_flight: AtomicUsize,
+    is_silent: AtomicBool,
     record: Mutex<HealthRecord>,
 }
 
@@ -69,6 +70,7 @@ impl Replica {
             address: address.to_owned(),
             frames: FrameClient::default(),
             in_flight: AtomicUsize::new(0),
+            is_silent: AtomicBool::new(false),
             record: Mutex::new(HealthRecord {
                 health: Health::Healthy(Instant::now()),
                 failures: 0,
@@ -91,6 +93,15 @@ impl Replica {
     /// Whether it is known to fail, and not merely suspect.
     pub(super) fn is_unavailable(&self) -> bool {
         matches!(self.record().health, Health::Unavailable(_))
+    }
+
+    /// Whether its last poll got no reply. A drained member is unavailable, and not silent.
+    pub(super) fn is_silent(&self) -> bool {
+        self.is_silent.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_silent(&self, is_silent: bool) {
+        self.is_silent.store(is_silent, Ordering::Relaxed);
     }
 
     /// The number of requests in flight.

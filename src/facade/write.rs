@@ -45,6 +45,10 @@ const LEADERLESS: Backoff =
 const ATTEMPT_MIN: Duration = REPLY_RESERVE_MIN.saturating_mul(2);
 const ATTEMPT_MIN_PART: u32 = 4;
 
+/// An attempt gets time to send its body at this rate, about 0.5 Mbit/s. The buffer of the socket
+/// hides its progress.
+const UPLOAD_BYTES_PER_MS: u64 = 64;
+
 /// After this many internal errors the last one is returned to the client. A poison request fails
 /// on each member in the same way.
 const INTERNAL_ERRORS_MAX: u32 = 3;
@@ -192,9 +196,10 @@ impl PendingWrite {
     ) -> Next {
         let began = Instant::now();
         let left = deadline.saturating_duration_since(began);
-        let settings = &core.settings;
+        let upload = Duration::from_millis(self.request.body.len() as u64 / UPLOAD_BYTES_PER_MS);
+        let full = core.settings.attempt_timeout.saturating_add(upload);
         // Without a key there is no retry, so the first attempt gets all the time that is left.
-        let timeout = if self.write.keyed { settings.attempt_timeout.min(left) } else { left };
+        let timeout = if self.write.keyed { full.min(left) } else { left };
         let in_flight = Some(replica.start_request());
         let attempt = self.attempts.begin(&mut self.request.headers);
         let request = &self.request;
@@ -232,9 +237,7 @@ impl PendingWrite {
                 Next::Repeat
             }
             // The client's deadline cut the attempt short: the member is not to blame.
-            Err(_) if timeout < settings.attempt_timeout && began.elapsed() >= timeout => {
-                Next::Avoid
-            }
+            Err(_) if timeout < full && began.elapsed() >= timeout => Next::Avoid,
             Err(error) => {
                 core.members.note_failure(replica, error.failure());
                 Next::Avoid

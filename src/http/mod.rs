@@ -18,7 +18,7 @@ pub mod origin;
 pub(crate) mod outcome;
 pub mod problem;
 pub mod rate_limit;
-pub(crate) mod reply_budget;
+mod reply_budget;
 pub mod request_id;
 pub mod serve;
 pub(crate) mod stale_reserve;

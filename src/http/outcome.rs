@@ -27,9 +27,6 @@ use crate::{
     client::attempts::{KEY_FORGOTTEN, Stated, WriteAttempts, without_assurance},
 };
 
-/// On an import from a facade: the term in which it has chosen the receiver as the leader.
-pub(crate) const TERM: HeaderName = HeaderName::from_static("pygmy-term");
-
 /// The only write that a key does not make safe to repeat.
 const WITHOUT_KEY: &str = "v1/cluster/members";
 
@@ -40,8 +37,8 @@ const EARLIER_ATTEMPT: &str = "An earlier attempt may have been applied.";
 /// [`without_assurance`] recognizes the last sentence of each by the name of the header.
 const ADVICE: &str = "Send the same request again with the Idempotency-Key and Pygmy-Retry-Since \
                       of this reply: no part of it is applied twice.";
-const ADVICE_AFTER_CORRECTION: &str = "If the cause can be removed, then send the request again with the Idempotency-Key and \
-     Pygmy-Retry-Since of this reply: no part of it is applied twice.";
+const ADVICE_AFTER_CORRECTION: &str = "If the cause can be removed, then send the request again \
+    with the Idempotency-Key and Pygmy-Retry-Since of this reply: no part of it is applied twice.";
 const NO_KEY: &str = "Without an idempotency key, a retry may apply it twice.";
 
 /// The kind of server that generates a key. The key is `NAME-RANDOM-INDEX`, so that a retry which

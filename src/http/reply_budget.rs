@@ -28,13 +28,13 @@ const FREE_BYTES: u64 = 32 << 10;
 /// The same on HTTP/2, where a connection has hundreds of streams. A short order fits.
 const HTTP2_FREE_BYTES: u64 = 1 << 10;
 
-/// The bytes of the long replies of a server that are not sent yet.
+/// The bytes of the long replies of a node that are not sent yet.
 #[derive(Default)]
-pub(crate) struct ReplyBudget(Arc<AtomicUsize>);
+pub(super) struct ReplyBudget(Arc<AtomicUsize>);
 
 impl ReplyBudget {
     /// Counts a long reply until its last byte is dropped. Streams have limits of their own.
-    pub(crate) fn admit(&self, response: Response, is_write: bool, version: Version) -> Response {
+    pub(super) fn admit(&self, response: Response, is_write: bool, version: Version) -> Response {
         let free = if version == Version::HTTP_2 { HTTP2_FREE_BYTES } else { FREE_BYTES };
         if response.body().size_hint().exact().is_none_or(|bytes| bytes <= free) {
             return response;
@@ -58,12 +58,12 @@ impl ReplyBudget {
 /// The error that replaces a reply.
 pub(super) fn refusal(is_write: bool) -> ApiError {
     if !is_write {
-        let detail = "This server is at its limit of memory for replies. Retry later, request a \
-                      shorter page, or send the request to another one.";
+        let detail = "This node is at its limit of memory for replies. Retry later, request a \
+                      shorter page, or send the request to another node.";
         return ApiError::new(Code::Overloaded, detail);
     }
     // Released facades take `overloaded` for a write that was not applied.
-    let detail = "This server is at its limit of memory for replies, and cannot send this one. The \
+    let detail = "This node is at its limit of memory for replies, and cannot send this one. The \
                   write may have been applied.";
     ApiError::new(Code::Timeout, detail).outcome(WriteOutcome::Unknown)
 }

@@ -27,5 +27,8 @@ pub(crate) fn admits(method: &Method, uri: &Uri, headers: &HeaderMap) -> bool {
         }
         _ => level == Some("stale"),
     };
-    is_stale && !is_write(method, uri.path())
+    // A facade retries these until the deadline.
+    let is_bounded = query_value(uri, "max_staleness_ms").is_some()
+        || headers.contains_key(header::MAX_STALENESS_MS);
+    is_stale && !is_bounded && !is_write(method, uri.path())
 }

@@ -1,15 +1,16 @@
 //! Feeds and imports at members that are paused or cut off.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures_util::{StreamExt, stream};
 use http::Method;
 use pygmy::client::{Client, ClientError, ImportFile, Timeouts};
 use serde_json::{Value, json};
-use tokio::time::timeout;
+use tokio::{sync::mpsc, time::timeout};
 
 use crate::harness::{
     cluster::{Cluster, Spec},
+    process::pygmy_ok,
     until,
 };
 
@@ -62,32 +63,45 @@ async fn client_leaves_paused_member() {
 #[tokio::test]
 async fn resumed_leader_drops_abandoned_import() {
     let mut cluster = Cluster::start(Spec::three()).await;
-    let leader = cluster.leader().await;
-    let import = cluster.http.request(Method::POST, &cluster.facade("/v1/import"));
-    let import = import.header("content-type", "text/csv").body(FILE).timeout(SOON);
-    let mut as_facade = import
-        .try_clone()
-        .unwrap()
-        .header("pygmy-term", cluster.status().await.term)
-        .build()
-        .unwrap();
-    *as_facade.url_mut() = cluster.node(&leader, "/v1/import").parse().unwrap();
+    let (leader, http) = (cluster.leader().await, cluster.http.clone());
+    let import = |url: String| {
+        let request = http.request(Method::POST, &url).header("content-type", "text/csv");
+        tokio::spawn(request.body(FILE).timeout(2 * SOON).send())
+    };
     cluster.process(&leader).pause();
-    let reply = import.send().await.expect("the facade replies");
+    let paused = Instant::now();
+    let direct = import(cluster.node(&leader, "/v1/import"));
+    let reply = timeout(SOON, import(cluster.facade("/v1/import"))).await;
+    let reply = reply.expect("the facade replies").unwrap().unwrap();
     // On a busy machine the facade may have noticed the pause first.
     if !reply.status().is_success() {
         assert!(reply.headers().contains_key("idempotency-key"), "{reply:?}");
     }
     let (price, item) = (json!({ "price_cents": 222 }), cluster.facade("/v1/items/1"));
-    until("the price is changed", async || {
-        let patched = cluster.http.send(Method::PATCH, &item, Some(&price), None).await;
-        patched.ok().filter(|reply| reply.status == 200)
+    until("the price is changed during a long pause", async || {
+        let patched = http.send(Method::PATCH, &item, Some(&price), None).await;
+        patched.ok().filter(|reply| reply.status == 200 && paused.elapsed().as_secs() >= 3)
     })
     .await;
     cluster.process(&leader).resume();
-    // The reply to the same request on an open connection shows that the node has decided.
-    let (http, _) = cluster.http.request(Method::GET, &item).build_split();
-    assert_eq!(http.execute(as_facade).await.unwrap().status(), 503);
+    assert_eq!(direct.await.unwrap().unwrap().status(), 503);
     cluster.await_serving().await;
-    assert_eq!(cluster.http.get(&item).await.json()["price_cents"], 222);
+    assert_eq!(http.get(&item).await.json()["price_cents"], 222);
+}
+
+#[tokio::test]
+async fn drain_of_leader_cuts_no_import() {
+    let cluster = Cluster::start(Spec::three()).await;
+    let (leader, url) = (cluster.leader().await, cluster.facade(""));
+    let (rows, mut queue) = mpsc::channel(1);
+    let file = stream::poll_fn(move |cx| queue.poll_recv(cx)).map(|row: &str| Ok(row.into()));
+    let (client, options) = (Client::new(&url).unwrap(), ImportFile::default());
+    let upload = async move {
+        for part in [FILE, "2,Imported,Misc,111\n", "3,Imported,Misc,111\n"] {
+            rows.send(part).await.unwrap();
+        }
+        pygmy_ok(&["cluster", "drain", &leader, "--url", &url]).await;
+    };
+    let (report, ()) = tokio::join!(client.import_file(file, &options, "k"), upload);
+    assert_eq!(report.unwrap().replaced, 3);
 }

@@ -121,10 +121,15 @@ async fn slow_reply_with_progress_is_not_cut() {
 
 #[tokio::test]
 async fn waiting_reads_leave_permits_for_stale_ones() {
+    fill_with("/v1/orders/7").await;
+    fill_with("/v1/orders/7?consistency=stale&max_staleness_ms=100").await;
+}
+
+async fn fill_with(waits: &'static str) {
     let store = one_member().await;
     let client = store.facade(|settings| settings.max_in_flight = 16).await;
     store.nodes[0].set_behaviour(Behaviour { hold: Some("/v1/orders"), ..Behaviour::default() });
-    let waiting: Vec<_> = (0..20).map(|_| client.spawn_get("/v1/orders/7")).collect();
+    let waiting: Vec<_> = (0..20).map(|_| client.spawn_get(waits)).collect();
     let refused = || waiting.iter().filter(|read| read.is_finished()).count();
     until("each is held or refused", async || store.counts("/v1/orders")[0] + refused() == 20)
         .await;

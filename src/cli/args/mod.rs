@@ -217,7 +217,7 @@ It never expires earlier than before. Exits with 1 if it has ended.")]
   pygmy changes --follow
   pygmy changes --follow --after 1200 --json
 With --follow, it prints a line for each new change until it is interrupted, and reconnects when the
-store restarts. Exits with 3 when the store is unreachable for longer than --timeout.")]
+store restarts. Exits with 3 when it is unreachable or leaderless for longer than --timeout.")]
     Changes(Changes),
     /// Create or replace an item
     #[command(after_help = "Examples:

@@ -23,7 +23,6 @@ use crate::{
     http::{
         app::App,
         node::tests::refusing::{Refusal, RefusingNode},
-        outcome::TERM,
     },
 };
 
@@ -107,8 +106,6 @@ impl Network {
         if let Some(stream) = stream {
             request.body = to_bytes(stream, usize::MAX).await.unwrap();
         }
-        // The terms of the script are not those of the node.
-        request.headers.remove(TERM);
         if self.bug == Some(Bug::KeyChanges) {
             request.headers.insert(header::IDEMPOTENCY_KEY, rand::random::<u64>().into());
         }

@@ -26,6 +26,7 @@ use super::{
     Node, Settings, batch, body,
     errors::{not_applied, read_error, rejection, write_error},
     feed::Feeds,
+    import::watch_pauses,
     metrics_history::sample_orders,
     render::json_reply,
     request_headers::{timeout, write_key},
@@ -99,6 +100,7 @@ impl Api {
             settings.feed_comment_interval,
             draining,
         );
+        watch_pauses();
         Self(Arc::new(Shared {
             name,
             metrics,

@@ -9,14 +9,14 @@
 //! [`crate::table`] reads the files. It checks the beginning of a file before the first row is
 //! written, and all of it if its length is known and at most 8 MiB.
 
-mod fence;
 mod parameters;
+mod pause;
 mod read;
 mod repeats;
 mod rows;
 mod write;
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Instant};
 
 use axum::{
     body::{Body, HttpBody},
@@ -28,12 +28,10 @@ use pygmy_raft::node::Freshness;
 use pygmy_storage::command::PutItemsRow;
 use tokio::sync::mpsc;
 
+pub(super) use self::pause::watch_pauses;
 pub use self::read::{ParsedItems, parse_items};
 pub(crate) use self::rows::parse as parse_row;
-use self::{
-    fence::Fence,
-    write::{Progress, Writer},
-};
+use self::write::{Progress, Writer};
 use super::{
     authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,
     render::json_reply, request_headers::write_key,
@@ -128,6 +126,7 @@ async fn run(
     params: Params,
     body: Body,
 ) -> Result<Response, Response> {
+    let began = Instant::now();
     let refuse = |error: ApiError| not_applied(error).into_response();
     let options = parameters::options(api, headers, params).map_err(refuse)?;
     let key = write_key(headers).map_err(refuse)?.expect("a node generates the key of an import");
@@ -147,10 +146,9 @@ async fn run(
     // Also if this node requires no token: a facade that does checks it only at the start.
     let has_token = api.settings.require_token || recheck(api, headers).is_ok();
     let credentials = has_token.then_some(headers);
-    let fence = Fence::of(headers);
     let key = &key;
     let mut writer =
-        Writer { api, credentials, key, terms, fence, stock, timeout, dry_run_view, next_entry: 0 };
+        Writer { api, credentials, key, terms, began, stock, timeout, dry_run_view, next_entry: 0 };
     let mut progress = Progress::default();
     let length = body.size_hint().exact();
     let mut body = body.into_data_stream();

@@ -21,7 +21,7 @@ use pygmy_storage::{
 };
 use tokio::{sync::mpsc, time::Instant};
 
-use super::{EntryRows, Problems, fence::Fence};
+use super::{EntryRows, Problems, pause};
 use crate::{
     api::{RowProblem, WriteOutcome},
     http::{
@@ -73,7 +73,7 @@ pub(super) struct Writer<'a> {
     pub(super) credentials: Option<&'a HeaderMap>,
     pub(super) key: &'a str,
     pub(super) terms: KeyTerms,
-    pub(super) fence: Option<Fence>,
+    pub(super) began: std::time::Instant,
     pub(super) stock: ImportStock,
     /// The timeout for each group.
     pub(super) timeout: Duration,
@@ -192,7 +192,7 @@ impl Writer<'_> {
     /// Writes entries. Retries them until the timeout while their outcome is unknown, which is safe
     /// because each has a key.
     async fn write_until_known(
-        &mut self,
+        &self,
         entries: &[Entry],
         progress: &mut Progress,
     ) -> Result<Vec<Reply>, ApiError> {
@@ -202,14 +202,14 @@ impl Writer<'_> {
         terms.since = terms.since.filter(|_| terms.is_retry && !progress.has_new);
         let deadline = Instant::now() + self.timeout;
         loop {
-            if let Some(fence) = &mut self.fence {
-                fence.check(self.api).await?;
-            }
+            pause::check(self.began)?;
             let left = deadline.saturating_duration_since(Instant::now());
             let with_claim =
                 |one: &Entry| (Some(terms.applied_to(self.key, one.claim)), one.command.clone());
             let commands = entries.iter().map(with_claim).collect();
-            let error = match self.api.node.write_many(commands, left).await {
+            let write = self.api.node.write_many(commands, left);
+            let written = pause::unless_paused(self.began, write).await;
+            let error = match written.inspect_err(|_| progress.is_in_doubt = true)? {
                 Ok(replies) => return Ok(replies),
                 Err(error) => error,
             };
