@@ -88,6 +88,8 @@ def filter_case(context, case):
         return False
     if {"if-match", "if-none-match"} <= headers and case.method == "PUT":
         return False
+    if "pygmy-retry-since" in headers and "idempotency-key" not in headers:
+        return False
     # A generated cursor is never valid, and a search accepts only some words.
     query = case.query or {}
     # Search forms send their empty fields, which the store ignores.
@@ -126,6 +128,8 @@ def before_call(context, case, **kwargs):
         (case.query, "min_index"),
         (case.query, "after"),
         (case.headers, "Pygmy-Min-Index"),
+        (case.headers, "Pygmy-Since"),
+        (case.headers, "Pygmy-Retry-Since"),
     ):
         value = values.get(name) if values else None
         if type(value) in (int, str) and re.fullmatch("[0-9]+", str(value)) and int(value) < 2**64:

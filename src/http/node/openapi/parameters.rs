@@ -185,8 +185,8 @@ parameters! {
         header(
             "Pygmy-Retry-Since",
             "On a retry after `unknown` or a lost reply: a `Pygmy-Index` from before the first \
-             attempt. Then the write is not applied twice even if its key is forgotten, and each \
-             refusal that is not recorded has the outcome `unknown`.",
+             attempt. It needs that attempt's key. Then the write is not applied twice even if the \
+             key is forgotten, and each refusal that is not recorded has the outcome `unknown`.",
             number(0, None),
         ),
         header(
