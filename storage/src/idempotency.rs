@@ -3,7 +3,7 @@
 //! A request with an idempotency key has a [`KeyClaim`](crate::command::KeyClaim). `apply` stores
 //! the outcome of the first such request in a [`KeyRecord`], and answers retries from the record.
 //!
-//! Keys that servers have generated are in a [`Pool`] of their own, so that they displace no key of
+//! Keys that servers have generated are in a pool of their own, so that they displace no key of
 //! a client. The records of both pools share one range of numbers, and so one kind of chunk.
 
 use std::{
