@@ -186,13 +186,15 @@ async fn fill_and_free(disk: &Path) {
         let name = NAMES[cycle % NAMES.len()];
         readers.restarted.set(Some(name));
         cluster.kill(name);
+        let rest = Filler::new(disk.join("rest"));
         cluster.start_node(name);
         cluster.await_node(name).await;
         readers.restarted.set(None);
+        // Some bytes may be free by now: a snapshot from the leader replaces larger files.
         let disk = cluster.readiness(name).await["disk"].clone();
-        assert!(disk["free_bytes"].as_u64().unwrap() < 1 << 20, "{disk}");
+        assert_eq!(disk["room"], "full", "{disk}");
 
-        drop(filler);
+        drop((filler, rest));
         buyers.await_confirmed(50).await;
         let outcomes = buyers.stop().await;
         outcomes.check(&cluster.http, &cluster.facade("")).await;
