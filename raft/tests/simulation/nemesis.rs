@@ -107,7 +107,9 @@ impl Nemesis {
                 cluster.set_free_bytes(slot, Some(FULL_FREE_BYTES[chance.index(2)]));
                 self.later(300, 3000, move |cluster| cluster.set_free_bytes(slot, None));
             }
-            Kind::DamagedSnapshot => self.damage_snapshot(slot),
+            Kind::DamagedSnapshot => {
+                self.damage_snapshot(slot).or_else(|| self.damage_snapshot(other));
+            }
             Kind::Transfer => {
                 let Some(leader) = cluster.leader() else { return };
                 trace.count("leadership transfers");
@@ -142,14 +144,14 @@ impl Nemesis {
     }
 
     /// Deletes the snapshot of a node, or flips one of its bits. The node must have a checkpoint
-    /// with the same entries: otherwise it has lost data.
-    fn damage_snapshot(&self, slot: usize) {
+    /// with the same entries: otherwise it has lost data. `None` if it has none.
+    fn damage_snapshot(&self, slot: usize) -> Option<()> {
         let SimCluster { chance, trace, .. } = &*self.cluster;
-        let Some(node) = self.cluster.node(slot) else { return };
+        let node = self.cluster.node(slot)?;
         let volume = self.cluster.slot(slot).volume.clone();
-        let Some((name, header, _)) = store::newest_snapshot(&volume).unwrap() else { return };
+        let (name, header, _) = store::newest_snapshot(&volume).unwrap()?;
         if header.applied >= Some(node.read_views().checkpointed()) {
-            return;
+            return None;
         }
         trace.count("snapshots damaged");
         let mut bytes = volume::read_file(&volume, &name).unwrap().unwrap();
@@ -159,6 +161,7 @@ impl Nemesis {
             true => volume.remove_file(&name).unwrap(),
             false => volume.corrupt_file(&name, bytes),
         }
+        Some(())
     }
 
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
