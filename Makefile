@@ -46,7 +46,7 @@ help:
 	@echo "make clients-check [ARGS='go python']   generate clients from the OpenAPI document, place orders"
 	@echo "make shop-examples-check [ARGS=python]  run the programs of examples/ while the leader is killed"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
-	@echo "make guide-check                        execute the commands of docs/operating.md"
+	@echo "make guide-check                        execute the commands of docs/operating/"
 	@echo "make upgrade-check [FROM=e829025]       upgrade a cluster of that commit under load"
 	@echo "make power-cut [CUTS=20]                cut the power of real file systems under load; as root"
 	@echo "make sim [SEEDS=1000]                   simulate clusters with faults, one run for each seed"

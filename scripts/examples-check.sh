@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Runs the requests of README.md and docs/api.md against three nodes and a facade, and compares
+# Runs the requests of README.md and docs/api/ against three nodes and a facade, and compares
 # the replies with those in the documents.
 #
 #   scripts/examples-check.sh             takes half a minute after the build
-#   scripts/examples-check.sh --record    writes the replies to docs/api.md instead
+#   scripts/examples-check.sh --record    writes the replies to docs/api/ instead
 #
 # Needs curl and python3. The servers listen on free ports of loopback, store their data in a
 # temporary directory, and stop with this script. PYGMY_BIN names another binary and skips the
@@ -27,7 +27,7 @@ source scripts/throwaway-cluster.sh
 
 failed=0
 # Each document has a new store.
-for document in README.md docs/api.md; do
+for document in README.md docs/api; do
     cluster
     python3 scripts/examples.py "$document" "$URL" "$@" || failed=1
     all_alive || failed=1

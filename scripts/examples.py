@@ -2,7 +2,7 @@
 
 A ```json or ```text block directly after it is the expected reply to its last request. Of values
 that change with each run, only the type is compared. These are errors: a different reply, an
-undocumented problem, and in docs/api.md an endpoint without an example.
+undocumented problem, and in docs/api/ an endpoint without an example.
 """
 
 import json
@@ -10,9 +10,10 @@ import re
 import shlex
 import subprocess
 import sys
+from pathlib import Path
 
-# The page that has an example for each endpoint.
-REFERENCE = "docs/api.md"
+# The pages that have an example for each endpoint. They share one store.
+REFERENCE = Path("docs/api")
 PUBLISHED = "http://127.0.0.1:8080"
 WIDTH = 104
 TIMEOUT_S = 60
@@ -151,14 +152,20 @@ def uncovered(text, url):
                 yield f"{method.upper()} {path}"
 
 
-def main():
-    name, url, *options = sys.argv[1:]
-    with open(name, encoding="utf-8") as file:
-        text = file.read()
-    record = options == ["--record"] and name == REFERENCE
-    failures, count, out, done = [], 0, [], 0
+def pages(directory):
+    """The index of a directory, and then its pages in the order of the index's table."""
+    index = directory / "README.md"
+    names = re.findall(r"^\| \[.*?\]\((.*?)\)", index.read_text("utf-8"), re.MULTILINE)
+    listed = [index, *(directory / name for name in names)]
+    for page in set(directory.glob("*.md")) - set(listed):
+        sys.exit(f"{page} is missing from the table in {index}")
+    return listed
+
+
+def run_page(page, text, url, record):
+    """Returns the failures of a page, and its text with the recorded replies."""
+    failures, out, done = [], [], 0
     for block, after in examples(text):
-        count += 1
         line = text[: block.start()].count("\n") + 2
         try:
             output = run(block[2], url)
@@ -169,12 +176,25 @@ def main():
             else:
                 check(output, after)
         except (Mismatch, subprocess.TimeoutExpired) as error:
-            failures.append(f"{name}:{line}: {error}")
-    if name == REFERENCE:
-        failures += [f"{name}: {operation} has no example" for operation in uncovered(text, url)]
+            failures.append(f"{page}:{line}: {error}")
+    return failures, "".join(out) + text[done:]
+
+
+def main():
+    name, url, *options = sys.argv[1:]
+    is_reference = Path(name) == REFERENCE
+    record = options == ["--record"] and is_reference
+    failures, texts = [], {}
+    for page in pages(REFERENCE) if is_reference else [Path(name)]:
+        failed, texts[page] = run_page(page, page.read_text("utf-8"), url, record)
+        failures += failed
+    whole = "\n".join(texts.values())
+    count = len(list(examples(whole)))
+    if is_reference:
+        failures += [f"{name}: {operation} has no example" for operation in uncovered(whole, url)]
     if record and not failures:
-        with open(name, "w", encoding="utf-8") as file:
-            file.write("".join(out) + text[done:])
+        for page, text in texts.items():
+            page.write_text(text, "utf-8")
     print(*failures, f"{name}: {count} examples, {len(failures)} failures", sep="\n")
     if failures or not count:
         sys.exit(1)

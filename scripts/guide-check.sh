@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Executes the commands of docs/operating.md: scripts/guide/scenario.py. Takes about a minute.
+# Executes the commands of docs/operating/: scripts/guide/scenario.py. Takes about a minute.
 #
-# It runs in a network namespace of its own, which has the addresses of the document and reaches no
+# It runs in a network namespace of its own, which has the addresses of the guide and reaches no
 # others. Needs python3, openssl, ip, and root or user namespaces. PYGMY_BIN names another binary
 # and skips the build.
 

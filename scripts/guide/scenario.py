@@ -1,4 +1,4 @@
-"""The life of a secured cluster, by docs/operating.md. All machines share one directory."""
+"""The life of a secured cluster, by docs/operating/. All machines share one directory."""
 
 import json
 import os

@@ -6,7 +6,11 @@ import subprocess
 import time
 from pathlib import Path
 
-GUIDE = Path("docs/operating.md").read_text()
+INDEX = Path("docs/operating/README.md")
+# The pages of the guide, in the order of the table in its index.
+PAGES = re.findall(r"^\| \[.*?\]\((.*?)\)", INDEX.read_text(), re.MULTILINE)
+assert {INDEX.name, *PAGES} == {page.name for page in INDEX.parent.glob("*.md")}, PAGES
+GUIDE = "\n".join(INDEX.with_name(page).read_text() for page in PAGES)
 BLOCK = re.compile(r"^ *```(\w+)\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 # Only a failing check waits this long.
 TIMEOUT_S = 90
