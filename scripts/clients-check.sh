@@ -19,11 +19,8 @@ readonly NPM_PACKAGES=(openapi-typescript@7.13.0 openapi-fetch@0.17.0)
 # The commands that each language needs.
 declare -rA TOOLS=([java]="java javac" [go]="java go" [typescript]="node npm" [python]="")
 
-say() { printf 'clients-check: %s\n' "$*"; }
-die() {
-    say "$*" >&2
-    exit 1
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
 
 languages=("$@")
 ((${#languages[@]} > 0)) || languages=(java go typescript python)

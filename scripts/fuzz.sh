@@ -20,11 +20,9 @@ readonly INPUT_SECONDS_MAX=10
 # Maximum virtual memory of a parser. Some reserve the 256 MB of the largest record.
 readonly MEMORY_KB_MAX=$((3 << 20))
 
-say() { printf 'fuzz: %s\n' "$*"; }
-die() {
-    say "$*" >&2
-    exit 2
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
+DIE_STATUS=2
 
 # Only the crates of the workspace are instrumented. The build covers the tests of the whole
 # workspace, so that other libraries have the same features as in `make test` and are not built

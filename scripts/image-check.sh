@@ -8,11 +8,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly TARGET="${CARGO_TARGET_DIR:-target}"
 
-say() { printf 'image-check: %s\n' "$*"; }
-die() {
-    say "$*" >&2
-    exit 1
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
 
 # shellcheck source=scripts/venv.sh
 source scripts/venv.sh

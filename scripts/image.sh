@@ -10,10 +10,8 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022
 
-die() {
-    echo "image: $*" >&2
-    exit 1
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
 
 builder=${IMAGE_BUILDER:-}
 for candidate in docker podman buildah; do

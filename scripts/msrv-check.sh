@@ -8,10 +8,9 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-die() {
-    printf 'msrv-check: %s\n' "$*" >&2
-    exit 2
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
+DIE_STATUS=2
 
 version=$(sed -n 's/^rust-version = "\(.*\)"$/\1/p' Cargo.toml)
 out="$(realpath -m "${CARGO_TARGET_DIR:-target}")/msrv"

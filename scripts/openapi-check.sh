@@ -18,11 +18,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly SEED="${CHECK_SEED:-20190401}"
 
-say() { printf 'openapi-check: %s\n' "$*"; }
-die() {
-    say "$*" >&2
-    exit 1
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
 
 # shellcheck source=scripts/throwaway-cluster.sh
 source scripts/throwaway-cluster.sh

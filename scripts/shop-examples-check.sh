@@ -16,11 +16,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # Customers of each language.
 readonly CUSTOMERS=34
 
-say() { printf 'shop-examples-check: %s\n' "$*"; }
-die() {
-    say "$*" >&2
-    exit 1
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
 
 for command in curl python3; do
     command -v "$command" >/dev/null ||

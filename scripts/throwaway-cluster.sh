@@ -3,7 +3,7 @@
 # directory. The processes stop and the data is deleted when the calling script ends. PYGMY_BIN
 # names another binary and skips the build.
 #
-# A script that sources this file defines `say` and `die`. `cluster` starts the processes and sets
+# A script sources scripts/common.sh before this file. `cluster` starts the processes and sets
 # URL, `end_cluster` stops them, and `all_alive` fails if one of them ended. `kill_leader` kills the
 # leader and sets KILLED, its name, for `start_node`.
 

@@ -14,11 +14,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly PACKAGES=(playwright-core@1.64.1 axe-core@4.14.1)
 
-say() { printf 'ui-check: %s\n' "$*"; }
-die() {
-    say "$*" >&2
-    exit 1
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
 
 [[ $* == "" || $* == --record ]] || die "usage: scripts/ui-check.sh [--record]"
 for command in npm python3 ${1:+pngquant}; do

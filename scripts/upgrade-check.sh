@@ -13,12 +13,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly MISSING=4
 
-die() {
-    local status=$1
-    shift
-    printf 'upgrade-check: %s\n' "$*" >&2
-    exit "$status"
-}
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
+DIE_STATUS=2
 
 # build COMMIT DIRECTORY: builds the program of the commit as DIRECTORY/pygmy.
 build() {
@@ -36,10 +33,12 @@ build() {
 }
 
 from=${1:-}
-[[ -n $from ]] || die 2 "name the commit to upgrade from: make upgrade-check FROM=COMMIT"
+[[ -n $from ]] || die "name the commit to upgrade from: make upgrade-check FROM=COMMIT"
 shift
-commit=$(git rev-parse --verify --quiet "$from^{commit}") ||
-    die "$MISSING" "this clone lacks the commit $from; fetch the history: git fetch --unshallow"
+commit=$(git rev-parse --verify --quiet "$from^{commit}") || {
+    DIE_STATUS=$MISSING
+    die "this clone lacks the commit $from; fetch the history: git fetch --unshallow"
+}
 
 mkdir -p "${CARGO_TARGET_DIR:-target}"
 target=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)
