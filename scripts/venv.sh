@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Python tools of the checks. A script that sources this file defines `say`, `die` and TARGET.
+# Python tools of the checks. A script first sources scripts/common.sh and sets TARGET.
 
 # venv NAME: installs scripts/requirements/NAME.txt into a virtual environment, and sets VENV.
 venv() {
