@@ -19,7 +19,6 @@ mod partial_file;
 mod printable;
 mod reload;
 mod restart;
-mod scheduling;
 pub mod server;
 pub mod shop;
 mod table;

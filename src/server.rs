@@ -32,11 +32,12 @@ use crate::{
         frames::with_guarded_frames,
         lifecycle::Lifecycle,
         node::{self, app as api_app},
+        scheduling,
         serve::{self, Limits},
     },
     open_files,
     reload::Reloader,
-    restart, scheduling,
+    restart,
     tls::Tls,
 };
 

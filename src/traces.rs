@@ -27,10 +27,6 @@ use crate::api::header;
 
 const ENDPOINTS: [&str; 2] = ["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"];
 
-/// Facades and load balancers poll these routes. Their spans would hide those of clients.
-const POLLED: [&str; 7] =
-    ["/livez", "/readyz", "/clusterz", "/metrics", "/v1/cluster", "/v1/changes", "/v1/identity"];
-
 static TRACER: OnceLock<SdkTracer> = OnceLock::new();
 
 /// Exports the remaining spans when it is dropped.
@@ -77,7 +73,7 @@ pub(crate) struct RequestSpan(Context);
 
 impl RequestSpan {
     pub(crate) fn begin(method: &str, route: &str, headers: &mut HeaderMap) -> Option<Self> {
-        let tracer = TRACER.get().filter(|_| !POLLED.contains(&route))?;
+        let tracer = TRACER.get()?;
         let parent = TraceContextPropagator::new().extract(&Headers(&*headers));
         let span = tracer.span_builder(format!("{method} {route}")).with_kind(SpanKind::Server);
         let span = span.with_attributes([

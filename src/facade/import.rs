@@ -26,8 +26,8 @@ use super::{
 use crate::{
     api::WriteOutcome,
     http::{
-        node,
         problem::{ApiError, Code},
+        request_headers,
     },
 };
 
@@ -39,7 +39,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Streams an import to the leader; waits for one if there is none.
 pub(super) async fn import(core: &Core, mut request: UpstreamRequest, body: Body) -> Response {
     let refuse = |error: ApiError| error.outcome(WriteOutcome::NotApplied).into_response();
-    let limit = node::timeout(&request.headers, core.settings.deadline);
+    let limit = request_headers::timeout(&request.headers, core.settings.deadline);
     let (limit, mut attempts) = match (limit, attempts_of(core, &request)) {
         (Ok(limit), Ok((attempts, _))) => (limit, attempts),
         (Err(error), _) | (_, Err(error)) => return refuse(error),

@@ -18,7 +18,7 @@ use super::{
     cache::path_key,
     health::json_response,
     read_retry::{NoReply, ReplicaRead, ReplicaReply, Timeouts},
-    route::{Invalidates, LegacyEndpoint, Read, Role, Route, Scope, Write},
+    route::{LegacyEndpoint, Route, Write},
     upstream::UpstreamReply,
 };
 use crate::{
@@ -29,7 +29,7 @@ use crate::{
     },
 };
 
-/// Classifies a request of the legacy API; `None` for any other.
+/// Classifies a request of the legacy API that is not forwarded; `None` for any other.
 pub(super) fn classify(method: &Method, segments: &[&str]) -> Option<Route> {
     let endpoint = match (method, segments) {
         (_, ["update" | "update_order" | "sync", ..]) | (&Method::PUT, ["heartbeat"]) => {
@@ -37,28 +37,10 @@ pub(super) fn classify(method: &Method, segments: &[&str]) -> Option<Route> {
         }
         (&Method::GET | &Method::HEAD, ["heartbeat"]) => LegacyEndpoint::Heartbeat,
         (&Method::DELETE, ["invalidate", item]) => LegacyEndpoint::Invalidate(item.parse().ok()),
-        (&Method::GET, ["buy", item]) => {
-            let invalidates = Invalidates::item(item);
-            let write = Write { invalidates, keyed: true, legacy_buy: true, import: false };
-            return Some(Route::Write(write));
-        }
-        (_, ["buy", _]) => LegacyEndpoint::BuyWithoutGet,
-        (&Method::GET | &Method::HEAD | &Method::OPTIONS, ["search" | "lookup", ..]) => {
-            return Some(Route::Read(classify_read(segments)));
-        }
+        (_, ["buy", _]) if method != Method::GET => LegacyEndpoint::BuyWithoutGet,
         _ => return None,
     };
     Some(Route::Legacy(endpoint))
-}
-
-fn classify_read(segments: &[&str]) -> Read {
-    let scope = match segments {
-        ["search", _] => Some(Scope::AllItems),
-        ["lookup", item] => item.parse().ok().map(Scope::Item),
-        _ => None,
-    };
-    let legacy = segments.len() == 2;
-    Read { role: Some(Role::Catalog), scope, legacy, long: false, changes: false }
 }
 
 /// Sends a read at the default consistency of the legacy API: `session`, at this facade's newest

@@ -69,9 +69,10 @@ use crate::{
     api::{WriteOutcome, header},
     http::{
         app::{Answer, App},
-        around, is_write,
+        around,
+        endpoints::route_of,
+        is_write,
         metrics::RequestMetrics,
-        node::{methods_of, paths},
         outcome::KeyMaker,
         problem::{ApiError, Code},
         rate_limit::Counted,
@@ -148,7 +149,7 @@ impl Facade {
             cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
             cache_hits: AtomicU64::new(0),
             tokens: authentication::KnownTokens::new(),
-            metrics: RequestMetrics::new(paths()),
+            metrics: RequestMetrics::start(),
             read_index,
             requests: semaphore(settings.max_in_flight),
             writes: semaphore(writes_max),
@@ -250,7 +251,8 @@ impl Core {
 fn classify(method: &Method, uri: &Uri) -> Route {
     let mut segments = [""; SEGMENTS_MAX];
     let Some(segments) = route::split(uri.path(), &mut segments) else { return Route::BadPath };
-    legacy::classify(method, segments).unwrap_or_else(|| route::classify(method, segments))
+    legacy::classify(method, segments)
+        .unwrap_or_else(|| route::classify(method, uri.path(), segments))
 }
 
 async fn answer(core: &Arc<Core>, request: Request) -> Response {
@@ -338,7 +340,7 @@ fn add_headers(core: &Core, response: &mut Response) {
 /// retry it.
 fn unknown_method(route: Route, method: &Method, uri: &Uri) -> Response {
     let path = uri.path();
-    let Some(methods) = methods_of(path) else {
+    let Some(methods) = route_of(path).map(|route| route.allow()) else {
         let error = ApiError::new(Code::NotFound, format!("There is no route {path}."));
         return refuse(route, method, uri, error);
     };

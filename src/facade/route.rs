@@ -6,6 +6,8 @@
 use http::Method;
 pub(super) use pygmy_raft::member::Role;
 
+use crate::http::endpoints::{self, Effect, Found, Items, Mark, Retry};
+
 /// The data that a reply depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scope {
@@ -131,71 +133,48 @@ fn strip_dot(segment: &str) -> Option<&str> {
     [".", "%2e", "%2E"].iter().find_map(|dot| segment.strip_prefix(dot))
 }
 
-/// Classifies a request that does not belong to the legacy API.
-pub(super) fn classify(method: &Method, segments: &[&str]) -> Route {
+/// Classifies a request that is not one for [`Route::Legacy`]. `segments` are those of `path`.
+pub(super) fn classify(method: &Method, path: &str, segments: &[&str]) -> Route {
     match (method, segments) {
         (&Method::GET | &Method::HEAD, ["livez"]) => Route::Livez,
         (&Method::GET | &Method::HEAD, ["readyz"]) => Route::Readyz,
         (&Method::GET | &Method::HEAD, ["metrics"]) => Route::Metrics,
         (&Method::GET | &Method::HEAD, ["v1", "metrics", "requests"]) => Route::RequestHistory,
         (&Method::GET | &Method::HEAD, ["ui", ..]) => Route::Ui,
-        (&Method::GET | &Method::HEAD | &Method::OPTIONS, segments) => Route::Read(read(segments)),
-        (&Method::POST | &Method::PUT | &Method::PATCH | &Method::DELETE, segments) => {
-            Route::Write(write(method, segments))
+        (&Method::GET | &Method::HEAD | &Method::OPTIONS, _)
+        | (&Method::POST | &Method::PUT | &Method::PATCH | &Method::DELETE, _) => {
+            forwarded(method, endpoints::find(method, path))
         }
         _ => Route::UnknownMethod,
     }
 }
 
-fn read(segments: &[&str]) -> Read {
-    let role = match segments {
-        ["v1", "items" | "topics" | "changes", ..] => Some(Role::Catalog),
-        ["v1", "orders" | "reservations", ..] => Some(Role::Order),
-        _ => None,
-    };
-    let scope = match segments {
-        ["v1", "items" | "topics"] => Some(Scope::AllItems),
-        ["v1", "items", item] => item.parse().ok().map(Scope::Item),
-        _ => None,
-    };
-    Read {
-        role,
-        scope,
-        legacy: false,
-        long: matches!(segments, ["v1", "verify" | "backup" | "export"]),
-        changes: matches!(segments, ["v1", "changes"]),
-    }
-}
-
-fn write(method: &Method, segments: &[&str]) -> Write {
-    let invalidates = match segments {
-        ["v1", "items"] => Invalidates::ShownItem,
-        ["v1", "orders"]
-        | ["v1", "orders", "batch"]
-        | ["v1", "orders", _, "cancel" | "return"]
-        | ["v1", "reservations"]
-        | ["v1", "reservations", _]
-        | ["v1", "reservations", _, "confirm"] => Invalidates::OrderedItems,
-        ["v1", "items", item] | ["v1", "items", item, "stock"] => Invalidates::item(item),
-        ["v1", "policy" | "customers" | "tokens", ..]
-        | ["v1", "cluster", "maintenance" | "level" | "members"]
-        | ["v1", "orders", _]
-        | ["v1", "reservations", _, "extend"] => Invalidates::Nothing,
-        _ => Invalidates::Everything,
-    };
-    let keyed = match segments {
-        ["v1", "cluster", "maintenance" | "level"] => true,
-        ["v1", "cluster" | "import", ..] => false,
-        _ => true,
-    };
-    // Any other method is forwarded as usual, and a member refuses it.
-    let import = *method == Method::POST && matches!(segments, ["v1", "import"]);
-    Write { invalidates, keyed, legacy_buy: false, import }
-}
-
-impl Invalidates {
-    /// The item with the id in a segment.
-    pub(super) fn item(segment: &str) -> Self {
-        segment.parse().map_or(Self::Everything, Self::Item)
+fn forwarded(method: &Method, Found { endpoint, parameter }: Found<'_>) -> Route {
+    let item = || parameter.parse().ok();
+    match endpoint.effect {
+        Effect::Read { role, cached } => Route::Read(Read {
+            role,
+            scope: match cached {
+                Items::InPath => item().map(Scope::Item),
+                Items::All => Some(Scope::AllItems),
+                Items::None | Items::Shown | Items::Ordered => None,
+            },
+            legacy: endpoint.is(Mark::Legacy) && endpoint.is(Mark::Stale),
+            long: endpoint.is(Mark::Slow),
+            changes: endpoint.is(Mark::Feed),
+        }),
+        Effect::Write { changes, retry } => Route::Write(Write {
+            invalidates: match changes {
+                Items::None => Invalidates::Nothing,
+                Items::InPath => item().map_or(Invalidates::Everything, Invalidates::Item),
+                Items::Shown => Invalidates::ShownItem,
+                Items::Ordered => Invalidates::OrderedItems,
+                Items::All => Invalidates::Everything,
+            },
+            keyed: retry == Retry::WithKey,
+            legacy_buy: endpoint.method == Method::GET,
+            // Any other method is forwarded as usual, and a member refuses it.
+            import: endpoint.is(Mark::Upload) && endpoint.method == method,
+        }),
     }
 }

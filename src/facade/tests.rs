@@ -12,9 +12,9 @@ use super::{
     route::{Invalidates, LegacyEndpoint, Role, Write},
     *,
 };
-use crate::{api::Problem, http::node::operations};
+use crate::{api::Problem, http::endpoints::operations};
 
-/// The list of operations comes from the node's routes, so it includes each new one.
+/// The operations come from the endpoint table, so they include each new one.
 #[tokio::test]
 async fn foreign_page_changes_nothing_on_any_route() {
     let facade = Facade::start(Settings::default());

@@ -26,9 +26,9 @@ use crate::{
     api::{Problem, WriteOutcome, header},
     client::attempts::{Answered, Attempt, WriteAttempts},
     http::{
-        node,
         outcome::{Date, KeyMaker, as_unknown, is_generated},
         problem::{ApiError, Code},
+        request_headers,
     },
 };
 
@@ -85,7 +85,10 @@ pub(super) async fn complete(
     mut request: UpstreamRequest,
 ) -> Response {
     write.keyed &= request.headers.contains_key(header::IDEMPOTENCY_KEY);
-    match (node::timeout(&request.headers, core.settings.deadline), attempts_of(core, &request)) {
+    match (
+        request_headers::timeout(&request.headers, core.settings.deadline),
+        attempts_of(core, &request),
+    ) {
         (Ok(limit), Ok((attempts, date))) => {
             // Nodes of earlier versions do not recognize a generated key that a client returns.
             let key = request.headers.get(header::IDEMPOTENCY_KEY).filter(|_| date.is_some());

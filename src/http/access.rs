@@ -3,7 +3,7 @@
 use http::{HeaderMap, Method, header::AUTHORIZATION};
 
 use super::{
-    is_write,
+    endpoints,
     problem::{ApiError, Code},
 };
 use crate::api::{Identity, Scope};
@@ -14,21 +14,9 @@ pub(crate) const IDENTITY: &str = "/v1/identity";
 /// With this prefix, a bearer token is a proof of the cluster secret. It creates the first token.
 pub(crate) const SECRET_PREFIX: &str = "cluster_";
 
-/// The scope that a request needs; `None` if it needs no token. A write that is not listed here
-/// needs `admin`.
+/// The scope that a request needs; `None` if it needs no token.
 pub(crate) fn required_scope(method: &Method, path: &str) -> Option<Scope> {
-    let mut segments = path.trim_start_matches('/').split('/');
-    let [first, second] = [(); 2].map(|()| segments.next().unwrap_or_default());
-    Some(match (is_write(method, path), first, second) {
-        (false, "livez" | "readyz" | "clusterz" | "openapi.json" | "docs" | "ui", _) => {
-            return None;
-        }
-        (false, "v1", "tokens" | "backup" | "verify") => Scope::Admin,
-        (false, ..) => Scope::Read,
-        (true, "buy", _) | (true, "v1", "orders" | "reservations") => Scope::Order,
-        (true, "restock" | "invalidate", _) | (true, "v1", "items" | "import") => Scope::Stock,
-        (true, ..) => Scope::Admin,
-    })
+    endpoints::find(method, path).endpoint.scope
 }
 
 /// The bearer token of a request (RFC 6750).

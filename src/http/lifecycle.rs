@@ -20,11 +20,10 @@ use serde_json::json;
 use tokio::{sync::watch, time::Instant};
 
 use super::{
-    HEALTH,
     app::{Answer, App},
-    node::refuse,
+    endpoints::HEALTH,
     problem::{ApiError, Code},
-    request_id,
+    refuse, request_id,
 };
 use crate::api::header;
 

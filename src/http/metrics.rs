@@ -19,7 +19,10 @@ use prometheus::{
 use rustix::process::{Resource, getrlimit};
 
 pub(crate) use self::{history::History, requests::RequestHistory};
-use super::problem::{ApiError, Code};
+use super::{
+    endpoints::{Route, route_of},
+    problem::{ApiError, Code},
+};
 
 const VALID: &str = "the names of metrics and labels are distinct, valid constants";
 /// The upper bounds of the buckets of request durations, in seconds.
@@ -32,7 +35,6 @@ static METHODS: [Method; 6] =
 
 /// The metrics of the requests to one server.
 pub(crate) struct RequestMetrics {
-    routes: matchit::Router<String>,
     requests: IntCounterVec,
     errors: IntCounterVec,
     durations: HistogramVec,
@@ -43,17 +45,13 @@ pub(crate) struct RequestMetrics {
 pub(crate) struct Measurement<'a> {
     metrics: &'a RequestMetrics,
     pub(super) method: &'static str,
-    pub(super) route: &'a str,
+    pub(super) route: Option<&'static Route>,
     began: Instant,
 }
 
 impl RequestMetrics {
-    /// Metrics for the paths of a route table. Must be called within a tokio runtime.
-    pub(crate) fn new(paths: Vec<String>) -> Self {
-        let mut routes = matchit::Router::new();
-        for path in paths {
-            routes.insert(path.clone(), path).expect("the router accepts the same paths");
-        }
+    /// Must be called within a tokio runtime.
+    pub(crate) fn start() -> Self {
         let requests = Opts::new("pygmy_http_requests_total", "Answered requests.");
         let errors = Opts::new("pygmy_http_errors_total", "Errors that this process has issued.");
         let help = "Time until the head of the reply.";
@@ -62,7 +60,6 @@ impl RequestMetrics {
             .expect(VALID);
         let sampled = durations.clone();
         Self {
-            routes,
             requests: IntCounterVec::new(requests, &["method", "route", "status"]).expect(VALID),
             errors: IntCounterVec::new(errors, &["code"]).expect(VALID),
             durations,
@@ -77,7 +74,7 @@ impl RequestMetrics {
 
     pub(crate) fn begin(&self, request: &Request) -> Measurement<'_> {
         let method = METHODS.iter().find(|known| *known == request.method());
-        let route = self.routes.at(request.uri().path()).map_or(OTHER, |found| found.value);
+        let route = route_of(request.uri().path());
         let method = method.map_or(OTHER, Method::as_str);
         Measurement { metrics: self, method, route, began: Instant::now() }
     }
@@ -109,8 +106,13 @@ impl RequestMetrics {
 }
 
 impl Measurement<'_> {
+    /// The path of the route, with placeholders.
+    pub(super) fn label(&self) -> &'static str {
+        self.route.map_or(OTHER, |route| route.path)
+    }
+
     pub(crate) fn end(self, response: &Response) {
-        let Self { metrics, method, route, began } = self;
+        let (route, Self { metrics, method, began, .. }) = (self.label(), self);
         metrics.requests.with_label_values(&[method, route, response.status().as_str()]).inc();
         let seconds = began.elapsed().as_secs_f64();
         metrics.durations.with_label_values(&[method, route]).observe(seconds);

@@ -5,6 +5,7 @@
 
 pub(crate) mod access;
 pub mod app;
+pub(crate) mod endpoints;
 pub mod event_stream;
 pub mod frames;
 pub(crate) mod gzip;
@@ -19,22 +20,29 @@ pub(crate) mod outcome;
 pub mod problem;
 pub mod rate_limit;
 mod reply_budget;
+pub(crate) mod request_headers;
 pub mod request_id;
+pub(crate) mod scheduling;
 pub mod serve;
 pub(crate) mod stale_reserve;
 pub(crate) mod ui;
 pub mod unread;
 
-use axum::{extract::Request, response::Response};
+use axum::{
+    extract::Request,
+    response::{IntoResponse, Response},
+};
 use futures_util::FutureExt;
 use http::{HeaderValue, Method, Uri, header::CACHE_CONTROL};
 
 use self::{
+    endpoints::Mark,
     metrics::RequestMetrics,
     origin::Origins,
     outcome::{KeyMaker, WriteRequest},
+    problem::ApiError,
 };
-use crate::traces::RequestSpan;
+use crate::{api::WriteOutcome, traces::RequestSpan};
 
 /// The prefix of the only paths where GET changes something.
 pub(crate) const BUY: &str = "/buy/";
@@ -91,7 +99,10 @@ pub(crate) async fn around<F: Future<Output = Response>>(
     answer: impl FnOnce(Request) -> F,
 ) -> Response {
     let measurement = metrics.begin(&request);
-    let span = RequestSpan::begin(measurement.method, measurement.route, request.headers_mut());
+    let span = match measurement.route.is_some_and(|route| route.is(Mark::Polled)) {
+        true => None,
+        false => RequestSpan::begin(measurement.method, measurement.label(), request.headers_mut()),
+    };
     let is_versioned = request.uri().path().starts_with("/v1/");
     let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
     let write = WriteRequest::begin(&mut request, maker, index);
@@ -121,9 +132,19 @@ pub(crate) async fn around<F: Future<Output = Response>>(
     response
 }
 
-/// The paths of health checks and metrics. They are served beyond the connection limit and are
-/// exempt from the rate limit, so that an overloaded process is not taken for a dead one.
-pub(crate) const HEALTH: [&str; 4] = ["/livez", "/readyz", "/clusterz", "/metrics"];
+/// The reply for a request that is refused before a handler gets it. For a write it says that
+/// nothing was applied.
+pub(crate) fn refuse(error: ApiError, request: &Request) -> Response {
+    let path = request.uri().path();
+    if !is_write(request.method(), path) {
+        return error.into_response();
+    }
+    let error = error.outcome(WriteOutcome::NotApplied);
+    match path.starts_with(BUY) {
+        true => legacy_removed::buy_unavailable(error),
+        false => error.into_response(),
+    }
+}
 
 /// The former name of [`legacy_removed`].
 #[deprecated(note = "use `http::legacy_removed`")]

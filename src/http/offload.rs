@@ -11,7 +11,7 @@ use tokio::{
     task::JoinError,
 };
 
-use crate::scheduling;
+use super::scheduling;
 
 /// A bound on the threads for one kind of work. Further work waits, in the order of arrival.
 pub(super) struct Threads {

@@ -36,7 +36,7 @@ use ipnet::IpNet;
 use quick_cache::sync::Cache;
 
 use super::{
-    HEALTH,
+    endpoints::HEALTH,
     problem::{ApiError, Code},
 };
 use crate::api::header;

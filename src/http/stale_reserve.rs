@@ -4,7 +4,10 @@
 use http::{HeaderMap, Method, Uri};
 use tokio::sync::Semaphore;
 
-use super::{is_write, query_value};
+use super::{
+    endpoints::{self, Mark},
+    query_value,
+};
 use crate::api::header;
 
 /// The reserved part of the permits, as a divisor.
@@ -19,16 +22,11 @@ pub(crate) fn is_reached(permits: &Semaphore, total: usize) -> bool {
 pub(crate) fn admits(method: &Method, uri: &Uri, headers: &HeaderMap) -> bool {
     let in_header = || headers.get(header::CONSISTENCY)?.to_str().ok();
     let level = query_value(uri, "consistency").or_else(in_header);
-    let mut segments = uri.path().trim_start_matches('/').split('/');
-    let is_stale = match (segments.next(), segments.next()) {
-        (Some("v1"), Some("changes" | "export" | "backup" | "verify")) => false,
-        (Some("search" | "lookup"), _) | (Some("v1"), Some("cluster" | "identity")) => {
-            level.is_none_or(|level| level == "stale")
-        }
-        _ => level == Some("stale"),
-    };
+    let endpoint = endpoints::find(method, uri.path()).endpoint;
+    let is_stale = level.map_or(endpoint.is(Mark::Stale), |level| level == "stale");
+    let is_brief = !endpoint.is(Mark::Slow) && !endpoint.is(Mark::Feed);
     // A facade retries these until the deadline.
     let is_bounded = query_value(uri, "max_staleness_ms").is_some()
         || headers.contains_key(header::MAX_STALENESS_MS);
-    is_stale && !is_bounded && !is_write(method, uri.path())
+    is_stale && is_brief && !is_bounded && !endpoint.writes()
 }

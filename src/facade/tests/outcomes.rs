@@ -37,7 +37,7 @@ use super::{
 use crate::{
     api::{WriteOutcome, header},
     client::{Client, ClientError, ImportFile, Timeouts, attempts::Stated},
-    http::node::{operations, tests::refusing::RefusingNode},
+    http::{endpoints::operations, node::tests::refusing::RefusingNode},
 };
 
 const ATTEMPTS_MAX: usize = 3;
@@ -286,7 +286,7 @@ fn facade_tells_truth_without_key() {
     enumerate(&writes::ALL[1..], Sender::Keyless, 2);
 }
 
-/// The operations come from the OpenAPI document, so that a new route cannot be left out.
+/// The operations come from the endpoint table, so that a new route cannot be left out.
 #[test]
 fn every_write_route_is_enumerated() {
     let enumerated: BTreeSet<String> = with_fixture(None, async |fixture| {
@@ -298,7 +298,7 @@ fn every_write_route_is_enumerated() {
         });
         operations.into()
     });
-    let writes = operations().into_iter().filter(|(method, path)| {
+    let writes = operations().filter(|(method, path)| {
         matches!(classify(method, &path.parse().unwrap()), Route::Write(_))
     });
     assert_eq!(enumerated, writes.map(|(method, path)| format!("{method} {path}")).collect());

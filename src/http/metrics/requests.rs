@@ -8,14 +8,10 @@ use super::{
     BUCKETS,
     history::{History, rounded},
 };
-use crate::http::HEALTH;
+use crate::http::endpoints::{Mark, route_of};
 
 /// The cumulative count of each bucket, and then that of all requests.
 pub(super) const COUNTERS: usize = BUCKETS.len() + 1;
-
-/// Prefixes of the routes that only observe the store. An open web page would otherwise show its
-/// own polling, and each long poll as a slow request.
-const OBSERVING: [&str; 5] = ["/ui", "/heartbeat", "/v1/changes", "/v1/cluster", "/v1/metrics"];
 
 /// The requests to one node or facade in the last hour.
 #[derive(Serialize, ToSchema)]
@@ -55,9 +51,7 @@ impl RequestHistory {
 
 /// Adds up the histograms of all routes that count.
 pub(super) fn counts(durations: &HistogramVec) -> [u64; COUNTERS] {
-    let observes = |route: &str| {
-        HEALTH.contains(&route) || OBSERVING.iter().any(|prefix| route.starts_with(prefix))
-    };
+    let observes = |label: &str| route_of(label).is_some_and(|route| route.is(Mark::Observes));
     let mut counts = [0; COUNTERS];
     for metric in durations.collect().iter().flat_map(|family| family.get_metric()) {
         if metric.get_label().iter().any(|label| observes(label.value())) {
@@ -96,7 +90,7 @@ mod tests {
 
     #[tokio::test]
     async fn percentiles_cover_the_routes_that_count() {
-        let durations = RequestMetrics::new(Vec::new()).durations;
+        let durations = RequestMetrics::start().durations;
         let observe = |route, seconds, times| {
             (0..times).for_each(|_| durations.with_label_values(&["GET", route]).observe(seconds));
         };

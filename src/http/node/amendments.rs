@@ -19,7 +19,6 @@ use super::{
     openapi,
     orders::{find, no_such_order, shown},
     render::{json_reply, with_write_headers},
-    request_headers::idempotency_key,
     validation::Validator,
 };
 use crate::{
@@ -27,7 +26,7 @@ use crate::{
         self, AMOUNT_MAX, CANCEL_REASON_BYTES_MAX, LABEL_BYTES_MAX, ORDER_LINES_MAX,
         RETURNED_UNITS_MAX, WriteOutcome,
     },
-    http::problem::ApiError,
+    http::{problem::ApiError, request_headers::idempotency_key},
 };
 
 /// `PATCH /v1/orders/{id}`

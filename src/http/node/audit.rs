@@ -7,10 +7,12 @@ use axum::{body::Body, extract::Request};
 use http::{Method, StatusCode};
 use http_body_util::BodyExt;
 
-use super::methods_of;
 use crate::{
     api::{Identity, Scope},
-    http::request_id,
+    http::{
+        endpoints::{Mark, route_of},
+        request_id,
+    },
 };
 
 /// The logged part of a path or a body.
@@ -30,13 +32,10 @@ impl AuditRecord {
     /// `None` for a request that is not audited.
     pub(super) fn begin(scope: Scope, client: &Identity, request: &mut Request) -> Option<Self> {
         let path = request.uri().path();
-        if scope != Scope::Admin || methods_of(path).is_none() {
-            return None;
-        }
+        let route = route_of(path).filter(|_| scope == Scope::Admin)?;
         let path: String = path.chars().take(LOGGED_BYTES_MAX).collect();
         let body = Arc::<Mutex<Vec<u8>>>::default();
-        // The log must not keep the name of an erased customer.
-        if !path.starts_with("/v1/customers") {
+        if !route.is(Mark::Private) {
             let copy = Arc::clone(&body);
             let copied = std::mem::take(request.body_mut()).map_frame(move |frame| {
                 let mut copy = copy.lock().unwrap_or_else(PoisonError::into_inner);

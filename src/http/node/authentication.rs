@@ -12,12 +12,13 @@ use http::{HeaderMap, header::VIA};
 use pygmy_raft::{credentials::SecretProof, node::Freshness};
 use pygmy_storage::tokens::TokenHash;
 
-use super::{audit::AuditRecord, node_api::Api, routing::refuse, tokens::scopes};
+use super::{audit::AuditRecord, node_api::Api, tokens::scopes};
 use crate::{
     api::{Identity, Scope},
     http::{
         access::{SECRET_PREFIX, authorize, bearer, unauthenticated},
         problem::{ApiError, Code},
+        refuse,
     },
 };
 

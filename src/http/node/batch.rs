@@ -25,7 +25,6 @@ use super::{
     node_api::{Api, KeyTerms, remaining},
     openapi, orders,
     render::{self, sized_json_reply},
-    request_headers::{idempotency_key, is_idempotency_key, write_key},
     validation::Validator,
 };
 use crate::{
@@ -33,6 +32,7 @@ use crate::{
     http::{
         outcome::is_of_server,
         problem::{ApiError, Code},
+        request_headers::{idempotency_key, is_idempotency_key, write_key},
     },
 };
 

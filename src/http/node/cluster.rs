@@ -12,12 +12,14 @@ use super::{
     node_api::{Api, ReadReply},
     openapi,
     render::json_reply,
-    request_headers::idempotency_key,
     validation::Validator,
 };
 use crate::{
     api::{self, Consistency, PAGE_LIMIT_MAX},
-    http::problem::{ApiError, Code},
+    http::{
+        problem::{ApiError, Code},
+        request_headers::idempotency_key,
+    },
 };
 
 /// `GET /v1/cluster`

@@ -17,12 +17,11 @@ use super::{
     node_api::{Api, remaining},
     openapi,
     render::{json_reply, with_write_headers},
-    request_headers::idempotency_key,
     validation::Validator,
 };
 use crate::{
     api::{self, REFERENCE_BYTES_MAX},
-    http::problem::ApiError,
+    http::{problem::ApiError, request_headers::idempotency_key},
 };
 
 /// The kind of the cursors.

@@ -5,7 +5,6 @@
 //! the headers that every reply has.
 
 mod descriptions;
-mod docs;
 mod examples;
 mod finish;
 
@@ -19,14 +18,10 @@ use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
 use serde_json::Value;
 use utoipa::OpenApi;
 
-pub(super) use self::docs::{docs, docs_file};
-use super::{
-    amendments, backup, batch, changes, cluster, customers, export, health, import, items, legacy,
-    members, metrics, metrics_history, orders, policy, reservations, tokens, ui,
-};
-use crate::{api, http::BUY};
+use super::routes::Operations;
+use crate::api;
 
-/// The document as generated from the handlers. Add new handlers to `paths`.
+/// The document without its operations.
 #[derive(OpenApi)]
 #[openapi(
     info(
@@ -51,124 +46,16 @@ use crate::{api, http::BUY};
         (name = "documentation", description = "This document."),
         (name = "pages", description = "The web pages for the shop's office and the operator."),
     ),
-    paths(
-        items::list,
-        items::get,
-        items::put,
-        items::change_stock,
-        items::topics,
-        items::ledger,
-        items::create,
-        items::patch,
-        items::delete,
-        items::prices,
-        orders::list,
-        orders::create,
-        batch::create,
-        orders::get,
-        orders::cancel,
-        reservations::list,
-        reservations::create,
-        reservations::get,
-        reservations::release,
-        reservations::confirm,
-        reservations::extend,
-        amendments::patch,
-        amendments::return_units,
-        customers::erase,
-        changes::changes,
-        import::import,
-        export::export,
-        backup::backup,
-        cluster::members,
-        cluster::raise_level,
-        members::change,
-        cluster::verify,
-        tokens::identity,
-        tokens::list,
-        tokens::create,
-        tokens::revoke,
-        policy::get,
-        policy::put,
-        policy::get_currency,
-        policy::put_currency,
-        policy::set_maintenance,
-        health::livez,
-        health::readyz,
-        health::clusterz,
-        metrics::metrics,
-        metrics_history::requests,
-        metrics_history::orders,
-        legacy::welcome,
-        legacy::search,
-        legacy::lookup,
-        legacy::buy,
-        legacy::invalidate,
-        legacy::restock,
-        legacy::heartbeat,
-        document,
-        docs::docs,
-        docs::docs_file,
-        ui::page,
-        ui::file,
-    ),
     components(schemas(api::Consistency, api::ProblemDetails))
 )]
 struct Document;
 
 /// The finished document. It does not change while the program runs.
 pub(super) static DOCUMENT: LazyLock<Value> = LazyLock::new(|| {
-    let document = serde_json::to_value(Document::openapi());
+    let document = serde_json::to_value(Document::openapi().merge_from(Operations::openapi()));
     finish::finish(document.expect("a document has string keys and plain values only"))
 });
 static DOCUMENT_BYTES: LazyLock<Bytes> = LazyLock::new(|| DOCUMENT.to_string().into());
-
-/// The methods that a path supports, for the header `Allow`. `None` if the path does not exist.
-pub(crate) fn methods_of(path: &str) -> Option<String> {
-    let paths = DOCUMENT["paths"].as_object()?;
-    let matching = paths.iter().filter(|(template, _)| matches_template(path, template));
-    // `/v1/orders/batch` matches `/v1/orders/{id}`, too: the template with fewer parameters wins.
-    let (template, item) = matching.min_by_key(|(template, _)| template.matches('{').count())?;
-    let mut methods: Vec<_> =
-        item.as_object()?.keys().map(|method| method.to_uppercase()).collect();
-    if methods.iter().any(|method| method == "GET") && !template.starts_with(BUY) {
-        methods.push("HEAD".to_owned());
-    }
-    Some(methods.join(", "))
-}
-
-/// Whether a path matches a template. Legacy paths also match without their trailing slash.
-fn matches_template(path: &str, template: &str) -> bool {
-    let path = match template.strip_suffix('/') {
-        Some(_) => path.strip_suffix('/').unwrap_or(path),
-        None => path,
-    };
-    let template = template.strip_suffix('/').unwrap_or(template);
-    let (mut parts, mut templates) = (path.split('/'), template.split('/'));
-    loop {
-        match (parts.next(), templates.next()) {
-            (None, None) => return true,
-            (Some(part), Some(wanted)) if wanted.starts_with('{') && !part.is_empty() => {}
-            (Some(part), Some(wanted)) if part == wanted => {}
-            _ => return false,
-        }
-    }
-}
-
-/// Every operation: its method, and its path with 1 for each parameter.
-#[cfg(test)]
-pub(crate) fn operations() -> Vec<(http::Method, String)> {
-    let paths = DOCUMENT["paths"].as_object().expect("the document has paths");
-    let operations = paths.iter().flat_map(|(template, item)| {
-        let parts = template.split('/').map(|part| if part.starts_with('{') { "1" } else { part });
-        let path = parts.collect::<Vec<_>>().join("/");
-        let methods = item.as_object().expect("a path has operations").keys();
-        methods.map(move |method| {
-            (method.to_uppercase().parse().expect("it is a method"), path.clone())
-        })
-    });
-    operations.collect()
-}
 
 /// Returns this document.
 #[utoipa::path(

@@ -5,7 +5,6 @@
 use axum::{
     extract::State,
     response::{IntoResponse, Response},
-    routing::{delete, get, post},
 };
 use http::{
     HeaderMap, HeaderValue, StatusCode,
@@ -24,33 +23,15 @@ use super::{
     node_api::{Api, ReadReply},
     openapi,
     render::{json_reply, with_write_headers},
-    request_headers::idempotency_key,
-    routing::{Routes, method_not_allowed},
 };
 use crate::{
     api::Consistency,
-    http::{legacy_removed, problem::ApiError, request_id},
+    http::{legacy_removed, problem::ApiError, request_headers::idempotency_key, request_id},
 };
 
 /// The maximum number of items in the reply to a search.
 const SEARCH_MAX: usize = 10_000;
 const WELCOME: &str = "Welcome to Pygmy.com, the world's smallest book store!";
-
-/// Adds the legacy routes, each with and without a trailing slash.
-pub(super) fn routes(routes: Routes) -> Routes {
-    let mut routes = routes.route("/", get(welcome));
-    for slash in ["", "/"] {
-        routes = routes
-            .route(&format!("/search/{{topic}}{slash}"), get(search))
-            .route(&format!("/lookup/{{n}}{slash}"), get(lookup))
-            // `get` alone would also route HEAD to the handler, which sells.
-            .route(&format!("/buy/{{n}}{slash}"), get(buy).head(method_not_allowed))
-            .route(&format!("/invalidate/{{n}}{slash}"), delete(invalidate))
-            .route(&format!("/restock{slash}"), post(restock))
-            .route(&format!("/heartbeat{slash}"), get(heartbeat));
-    }
-    routes
-}
 
 /// `GET /`
 #[utoipa::path(

@@ -11,12 +11,14 @@ use super::{
     node_api::Api,
     openapi,
     render::json_reply,
-    request_headers::idempotency_key,
     validation::Validator,
 };
 use crate::{
     api::{self, MemberAction, WriteOutcome},
-    http::problem::{ApiError, Code},
+    http::{
+        problem::{ApiError, Code},
+        request_headers::idempotency_key,
+    },
 };
 
 /// `POST /v1/cluster/members`

@@ -15,6 +15,7 @@ mod charges;
 mod cluster;
 mod conditions;
 mod customers;
+mod docs;
 mod document;
 mod errors;
 mod export;
@@ -33,25 +34,18 @@ mod openapi;
 mod orders;
 mod policy;
 mod render;
-mod request_headers;
 mod reservations;
-mod routing;
+mod routes;
 #[cfg(test)]
 pub(crate) mod tests;
 mod tokens;
 mod ui;
+mod unrouted;
 mod validation;
 
 use std::{sync::Arc, time::Duration};
 
-use axum::{
-    Router,
-    body::HttpBody,
-    extract::Request,
-    handler::Handler,
-    response::Response,
-    routing::{delete, get, post},
-};
+use axum::{Router, body::HttpBody, extract::Request, handler::Handler, response::Response};
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, Method, header::ACCEPT};
 use pygmy_raft::{environment::Tokio, member::ClusterId, network::http::HttpTransport};
@@ -59,36 +53,27 @@ use pygmy_storage::idempotency::DATED_CLAIMS;
 use tokio::sync::watch;
 use tower::Service;
 
-#[cfg(test)]
-pub(crate) use self::document::operations;
-pub(in crate::http) use self::routing::refuse;
-pub(crate) use self::{
-    document::methods_of, extract::parse_json_in_file, import::parse_row, render::time,
-    request_headers::timeout,
-};
+use self::node_api::Api;
 /// The parser of imports and the writer of exports, public for the fuzzer only.
 #[doc(hidden)]
 pub use self::{
     export::write_items,
     import::{ParsedItems, parse_items},
 };
-use self::{
-    node_api::Api,
-    routing::{Routes, method_not_allowed, not_found},
-};
+pub(crate) use self::{extract::parse_json_in_file, import::parse_row, render::time};
 use crate::{
     api::{Scope, header},
     http::{
-        HEALTH,
         access::required_scope,
         app::{Answer, App},
+        endpoints::{HEALTH, Mark, route_of},
         event_stream, is_write,
         metrics::RequestMetrics,
         origin::Origins,
         outcome::KeyMaker,
         problem::{ApiError, Code},
         rate_limit::{Counted, RateLimit},
-        stale_reserve,
+        refuse, stale_reserve,
     },
 };
 
@@ -150,12 +135,8 @@ impl Default for Settings {
 /// When `draining` becomes true, live feeds end, so that their subscribers connect to another node.
 /// Other requests are still answered.
 pub fn app(node: Arc<Node>, settings: Settings, draining: watch::Receiver<bool>) -> App {
-    let Routes { router, paths } = routes();
-    let api = Api::new(node, settings, RequestMetrics::new(paths), draining);
-    let router = router
-        .fallback(not_found)
-        .method_not_allowed_fallback(method_not_allowed)
-        .with_state(api.clone());
+    let api = Api::new(node, settings, RequestMetrics::start(), draining);
+    let router = routes::router().with_state(api.clone());
     App::new(Interface { api, router })
 }
 
@@ -169,72 +150,6 @@ impl Answer for Interface {
     fn answer(&self, request: Request) -> BoxFuture<'static, Response> {
         around(self.api.clone(), self.router.clone(), request).boxed()
     }
-}
-
-/// The route table. To add an endpoint:
-///
-/// 1. Add its route here.
-/// 2. Put `#[utoipa::path(...)]` on its handler, with the fitting sets of parameters and errors
-///    from [`openapi`]: `openapi::Read` and `openapi::ReadErrors` for reads, `openapi::Write` and
-///    `openapi::WriteErrors` for writes, `openapi::BodyErrors` for requests with a body, and
-///    `openapi::NotFoundErrors`, `openapi::ConflictErrors` and `openapi::PreconditionErrors` where
-///    these can occur.
-/// 3. Add the handler to `paths` in `document.rs`.
-/// 4. Derive `ToSchema` for its types in `crate::api`, with the limits that the handler checks, and
-///    add a line for each limit to `tests/openapi.rs`.
-fn routes() -> Routes {
-    let version_1 = Routes::default()
-        .route("/v1/items", get(items::list).post(items::create))
-        .route(
-            "/v1/items/{id}",
-            get(items::get).put(items::put).patch(items::patch).delete(items::delete),
-        )
-        .route("/v1/items/{id}/stock", post(items::change_stock))
-        .route("/v1/items/{id}/ledger", get(items::ledger))
-        .route("/v1/items/{id}/prices", get(items::prices))
-        .route("/v1/topics", get(items::topics))
-        .route("/v1/orders", get(orders::list).post(orders::create))
-        .route("/v1/orders/batch", post(batch::create))
-        .route("/v1/orders/{id}", get(orders::get).patch(amendments::patch))
-        .route("/v1/orders/{id}/cancel", post(orders::cancel))
-        .route("/v1/orders/{id}/return", post(amendments::return_units))
-        .route("/v1/customers/erase", post(customers::erase))
-        .route("/v1/reservations", get(reservations::list).post(reservations::create))
-        .route("/v1/reservations/{id}", get(reservations::get).delete(reservations::release))
-        .route("/v1/reservations/{id}/confirm", post(reservations::confirm))
-        .route("/v1/reservations/{id}/extend", post(reservations::extend))
-        .route("/v1/changes", get(changes::changes))
-        .route("/v1/import", post(import::import))
-        .route("/v1/export", get(export::export))
-        .route("/v1/backup", get(backup::backup))
-        .route("/v1/cluster", get(cluster::members))
-        .route("/v1/cluster/members", post(members::change))
-        .route("/v1/metrics/requests", get(metrics_history::requests))
-        .route("/v1/metrics/orders", get(metrics_history::orders))
-        .route("/v1/identity", get(tokens::identity))
-        .route("/v1/tokens", get(tokens::list).post(tokens::create))
-        .route("/v1/tokens/{name}", delete(tokens::revoke))
-        .route("/v1/verify", get(cluster::verify))
-        .route("/v1/policy", get(policy::get).put(policy::put))
-        .route("/v1/policy/currency", get(policy::get_currency).put(policy::put_currency))
-        .route("/v1/cluster/maintenance", post(policy::set_maintenance))
-        .route("/v1/cluster/level", post(cluster::raise_level));
-    legacy::routes(version_1)
-        .route("/livez", get(health::livez))
-        .route("/readyz", get(health::readyz))
-        .route("/clusterz", get(health::clusterz))
-        .route("/metrics", get(metrics::metrics))
-        .route("/openapi.json", get(document::document))
-        .route("/docs", get(document::docs))
-        .route("/docs/{file}", get(document::docs_file))
-        .route("/ui", get(ui::page))
-        .route("/ui/", get(ui::page))
-        .route("/ui/{file}", get(ui::file))
-}
-
-/// The paths of all routes, with placeholders for their parameters.
-pub(crate) fn paths() -> Vec<String> {
-    routes().paths
 }
 
 /// Answers a request: [`crate::http::around`], the node's name in the reply, the client's rate
@@ -255,7 +170,7 @@ async fn around(api: Api, router: Router, request: Request) -> Response {
         response
     };
     // Below this level, generated keys displace those of clients. An import always needs one.
-    let makes_keys = api.node.level() >= DATED_CLAIMS || request.uri().path() == "/v1/import";
+    let makes_keys = api.node.level() >= DATED_CLAIMS || is_marked(&request, Mark::Upload);
     let keys = (makes_keys.then_some(KeyMaker::Node), api.node.read_views().applied().unwrap_or(0));
     let mut response =
         crate::http::around(&api.settings.origins, &api.metrics, keys, request, answer).await;
@@ -320,7 +235,11 @@ fn route(api: &Api, mut router: Router, request: Request) -> BoxFuture<'static, 
 
 /// Whether the request is for a live feed.
 fn is_feed(request: &Request) -> bool {
-    request.uri().path() == "/v1/changes" && event_stream::is_wanted(request.headers())
+    event_stream::is_wanted(request.headers()) && is_marked(request, Mark::Feed)
+}
+
+fn is_marked(request: &Request, mark: Mark) -> bool {
+    route_of(request.uri().path()).is_some_and(|route| route.is(mark))
 }
 
 /// The reply for a client that does not accept JSON. The legacy API, exports, backups and live
@@ -339,10 +258,9 @@ fn not_acceptable(request: &Request) -> Option<Response> {
     };
     let mut ranges = request.headers().get_all(ACCEPT).iter().peekable();
     ranges.peek()?;
-    let path = request.uri().path();
-    if !path.starts_with("/v1/")
-        || ["/v1/export", "/v1/backup"].contains(&path)
+    if !request.uri().path().starts_with("/v1/")
         || ranges.any(accepts_json)
+        || is_marked(request, Mark::Download)
         || is_feed(request)
     {
         return None;

@@ -29,7 +29,6 @@ use super::{
     import::watch_pauses,
     metrics_history::sample_orders,
     render::json_reply,
-    request_headers::{timeout, write_key},
 };
 use crate::{
     api::header,
@@ -38,6 +37,7 @@ use crate::{
         outcome::{Date, KeyMaker, is_generated},
         problem::{ApiError, Code},
         reply_budget::ReplyBudget,
+        request_headers::{timeout, write_key},
     },
     traces::CommitSpan,
 };

@@ -20,7 +20,6 @@ use super::{
     node_api::{Api, ReadReply, remaining},
     openapi,
     render::{self, json_reply, with_location, with_write_headers},
-    request_headers::idempotency_key,
     validation::Validator,
 };
 use crate::{
@@ -28,7 +27,10 @@ use crate::{
         self, AMOUNT_MAX, CANCEL_REASON_BYTES_MAX, Consistency, ORDER_LINES_MAX, QUANTITY_MAX,
         REFERENCE_BYTES_MAX, SKU_BYTES_MAX,
     },
-    http::problem::{ApiError, Code},
+    http::{
+        problem::{ApiError, Code},
+        request_headers::idempotency_key,
+    },
 };
 
 /// `POST /v1/orders`

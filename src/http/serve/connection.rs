@@ -33,8 +33,8 @@ use super::{
 use crate::{
     api::{WriteOutcome, header},
     http::{
-        HEALTH,
         app::App,
+        endpoints::HEALTH,
         host, is_write,
         outcome::WriteRequest,
         problem::{ApiError, Code},

@@ -34,11 +34,14 @@ pub(crate) use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
 use super::{
     authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,
-    render::json_reply, request_headers::write_key,
+    render::json_reply,
 };
 use crate::{
     api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header},
-    http::problem::{ApiError, Code},
+    http::{
+        problem::{ApiError, Code},
+        request_headers::write_key,
+    },
 };
 
 /// The maximum number of rows in an entry.

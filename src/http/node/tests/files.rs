@@ -6,13 +6,10 @@ use bytes::Bytes;
 use futures_util::stream;
 use serde_json::{Value, json};
 
-use super::{
-    super::routes,
-    store::{Store, TIMEOUT, TestReply, TestRequest, buy, put, request, settings},
-};
+use super::store::{Store, TIMEOUT, TestReply, TestRequest, buy, put, request, settings};
 use crate::{
     api::{IMPORT_PROBLEMS_MAX, IMPORT_ROW_BYTES_MAX, WriteOutcome, header},
-    http::problem::Code,
+    http::{endpoints::route_of, problem::Code},
 };
 
 const HEADER: &str = "id,title,topic,price_cents,stock\n";
@@ -47,8 +44,7 @@ fn catalog(rows: u64) -> String {
 
 #[test]
 fn import_and_export_are_routed() {
-    let paths = routes().paths;
-    assert!(["/v1/import", "/v1/export"].iter().all(|path| paths.iter().any(|p| p == path)));
+    assert!(["/v1/import", "/v1/export"].into_iter().all(|path| route_of(path).is_some()));
 }
 
 #[tokio::test]

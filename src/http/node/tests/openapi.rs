@@ -6,7 +6,7 @@ use http::header::{ALLOW, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYP
 use serde_json::{Value, json};
 
 use super::{
-    super::{document::DOCUMENT, methods_of, routes},
+    super::document::DOCUMENT,
     store::{Store, post, request},
 };
 use crate::{
@@ -17,7 +17,10 @@ use crate::{
         PAGE_LIMIT_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX, RESERVATION_TTL_SECONDS_DEFAULT,
         RETURNED_UNITS_MAX, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX, policy_range as range,
     },
-    http::problem::Code,
+    http::{
+        endpoints::{ENDPOINTS, route_of, routes},
+        problem::Code,
+    },
 };
 
 const METHODS: [&str; 8] = ["get", "put", "post", "delete", "options", "head", "patch", "trace"];
@@ -41,39 +44,22 @@ fn filled(path: &str) -> String {
 }
 
 #[tokio::test]
-async fn document_lists_exactly_the_routes() {
+async fn table_router_and_document_agree() {
     let store = Store::start().await;
     let mut routed = BTreeSet::new();
-    for path in routes().paths {
+    for path in routes().iter().map(|route| route.path) {
         // The reply to an unknown method lists the methods of the path.
-        let reply = store.send(request("BREW", &filled(&path))).await;
+        let reply = store.send(request("BREW", &filled(path))).await;
         reply.problem(Code::MethodNotAllowed, Some(crate::api::WriteOutcome::NotApplied));
         let allow: Vec<_> = reply.header(ALLOW.as_str()).split(',').map(str::trim).collect();
-        // Legacy paths are documented once, with their trailing slash.
-        let slashed = format!("{path}/");
-        let path = if routes().paths.contains(&slashed) { slashed } else { path };
+        // An optional slash is documented as part of the path.
+        let path = route_of(path).unwrap().endpoints[0].path;
         let methods = allow.iter().filter(|method| **method != "HEAD");
         routed.extend(methods.map(|method| format!("{method} {path}")));
     }
-    assert_eq!(documented(), routed);
-}
-
-#[test]
-fn methods_of_a_path_need_no_node() {
-    for (path, methods) in [
-        ("/v1/orders/batch", Some("POST")),
-        ("/v1/orders/5", Some("GET, PATCH, HEAD")),
-        ("/v1/orders/5/return", Some("POST")),
-        ("/v1/items/5", Some("DELETE, GET, PATCH, PUT, HEAD")),
-        ("/buy/5", Some("GET")),
-        ("/buy/5/", Some("GET")),
-        ("/", Some("GET, HEAD")),
-        ("/v1/items/5/", None),
-        ("/v1/items/", None),
-        ("/nowhere", None),
-    ] {
-        assert_eq!(methods_of(path).as_deref(), methods, "{path}");
-    }
+    let rows = ENDPOINTS.iter().map(|row| format!("{} {}", row.method, row.path));
+    assert_eq!(routed, rows.collect());
+    assert_eq!(routed, documented());
 }
 
 #[test]

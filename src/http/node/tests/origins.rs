@@ -4,8 +4,9 @@ use super::store::{Store, TestRequest, buy, get, request, settings};
 use crate::{
     api::{Problem, WriteOutcome},
     http::{
+        endpoints::operations,
         is_write,
-        node::{Settings, operations},
+        node::Settings,
         origin::{EXPOSED, Origins},
         problem::Code,
     },
@@ -26,7 +27,7 @@ fn with(request: TestRequest, headers: &[(&str, &str)]) -> TestRequest {
     headers.iter().fold(request, |request, (name, value)| request.header(name, *value))
 }
 
-/// The routes come from the document, so new ones are included. A GET route that changes the
+/// The routes come from the endpoint table, so new ones are included. A GET route that changes the
 /// state must be in `is_write`; otherwise this test detects the change.
 #[tokio::test]
 async fn foreign_page_changes_nothing_on_any_route() {

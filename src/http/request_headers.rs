@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// The idempotency key of a request.
-pub(super) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+pub(crate) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
     let mut values = headers.get_all(header::IDEMPOTENCY_KEY).iter();
     let Some(value) = values.next() else { return Ok(None) };
     if values.next().is_some() {
@@ -30,7 +30,7 @@ pub(super) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, Api
 }
 
 /// The idempotency key of a write that has no other keys. A retry must have one.
-pub(super) fn write_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+pub(crate) fn write_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
     let key = idempotency_key(headers)?;
     if key.is_none() && headers.contains_key(header::RETRY_SINCE) {
         let detail = "Pygmy-Retry-Since needs the Idempotency-Key of the first attempt.";
@@ -40,7 +40,7 @@ pub(super) fn write_key(headers: &HeaderMap) -> Result<Option<String>, ApiError>
 }
 
 /// Whether a string is valid as an idempotency key.
-pub(super) fn is_idempotency_key(text: &str) -> bool {
+pub(crate) fn is_idempotency_key(text: &str) -> bool {
     (1..=IDEMPOTENCY_KEY_BYTES_MAX).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_graphic())
 }

@@ -65,7 +65,7 @@ const FILES: [&str; 3] = ["swagger-ui.css", "swagger-ui-bundle.js", "favicon-32x
     tag = "documentation",
     responses((status = 200, description = "The page", body = String, content_type = "text/html")),
 )]
-pub(in crate::http::node) async fn docs() -> Response {
+pub(super) async fn docs() -> Response {
     page_part(PAGE.into(), "text/html; charset=utf-8")
 }
 
@@ -82,7 +82,7 @@ pub(in crate::http::node) async fn docs() -> Response {
         NotFoundErrors,
     ),
 )]
-pub(in crate::http::node) async fn docs_file(
+pub(super) async fn docs_file(
     file: Result<Path<String>, axum::extract::rejection::PathRejection>,
 ) -> Result<Response, ApiError> {
     let name = file.map(|Path(name)| name).unwrap_or_default();
