@@ -10,9 +10,7 @@ use std::{
 
 use anyhow::{Context, Result, anyhow};
 use jiff::Timestamp;
-use pygmy_raft::{
-    environment::Tokio, log_throttle::LogThrottle, network::http::HttpTransport, node::Node,
-};
+use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle, production::Node};
 use tokio::{
     signal::unix::{Signal, SignalKind, signal},
     task::{JoinSet, spawn_blocking},
@@ -21,7 +19,7 @@ use tokio::{
 use crate::{
     config::{ClusterSection, FacadeConfig, NodeConfig, Secret, Sources},
     logging,
-    tls::{Tls, TlsFiles},
+    tls::{self, Tls, TlsFiles},
 };
 
 /// The interval at which certificate files are compared with the loaded ones.
@@ -31,7 +29,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 const RELOADED: [&str; 4] =
     ["log.filter", "cluster.secret", "cluster.secret_file", "cluster.accepted_secrets_file"];
 
-type RunningNode = Arc<Node<Tokio, HttpTransport>>;
+type RunningNode = Arc<Node>;
 
 /// The parts of a server that a reload changes.
 pub(crate) struct Reloader {
@@ -130,8 +128,8 @@ impl Reloader {
         // Turning TLS on or off needs a restart.
         for pair in self.tls.iter().zip(&files) {
             if let (Some(tls), Some(files)) = pair {
-                certificates.push((tls, files.load()?));
-                applied.extend(files.settings());
+                certificates.push((tls, tls::files::load(files)?));
+                applied.extend(tls::files::settings(files));
             }
         }
         logging::set_filter(&log.filter).map_err(|error| anyhow!(error))?;
@@ -190,9 +188,9 @@ impl Reloader {
 
 fn load_if_changed(tls: &Tls) -> Result<()> {
     let current = tls.current();
-    if current.files.digest()? != current.digest {
-        tls.replace(current.files.load()?);
-        tracing::info!(keys = %current.files.settings().join(", "), "loaded changed certificates");
+    if tls::files::digest(&current.files)? != current.digest {
+        tls.replace(tls::files::load(&current.files)?);
+        tracing::info!(keys = %tls::files::settings(&current.files).join(", "), "loaded changed certificates");
     }
     Ok(())
 }

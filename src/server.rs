@@ -12,9 +12,8 @@ use std::{
 use anyhow::{Context, bail};
 use futures_util::future::BoxFuture;
 use pygmy_raft::{
-    environment::Tokio,
-    network::{http::HttpTransport, listener::router as peer_router},
-    node::Node,
+    network::http::HttpTransport,
+    production::{self, Node, peer_router},
 };
 use pygmy_storage::volume::DirVolume;
 use tokio::{
@@ -26,7 +25,7 @@ use tokio::{
 
 use crate::{
     config::{FacadeConfig, NodeConfig, Sources},
-    facade::{self, Facade},
+    facade,
     http::{
         app::App,
         frames::with_guarded_frames,
@@ -114,7 +113,7 @@ async fn start_node(
     config: NodeConfig,
     tls: Option<Arc<Tls>>,
     cancelled: oneshot::Receiver<()>,
-) -> anyhow::Result<Option<Arc<Node<Tokio, HttpTransport>>>> {
+) -> anyhow::Result<Option<Arc<Node>>> {
     let runtime = Handle::current();
     let (started, result) = oneshot::channel();
     let start = async move {
@@ -122,8 +121,7 @@ async fn start_node(
         let volume = Arc::new(DirVolume::open(&config.node.data_dir, cache_bytes)?);
         let transport =
             HttpTransport::new().context("cannot create the client for other members")?;
-        let node =
-            Node::<Tokio, _>::start(volume.clone(), config.settings(), transport.with_tls(tls));
+        let node = production::start(volume.clone(), config.settings(), transport.with_tls(tls));
         tokio::select! {
             // The node must not be polled after a cancellation: its timers end with the runtime.
             biased;
@@ -236,8 +234,7 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
     let settings = node::Settings { max_feeds: files.feeds, ..settings };
     lifecycle.serve(api_app(node.clone(), settings, feeds_ending));
 
-    let establishing = node.clone();
-    let mut established = tokio::spawn(async move { establishing.establish().await });
+    let mut established = tokio::spawn(production::establish(&node));
     let mut is_establishing = true;
     let delay = Duration::from_millis(config.api.shutdown_delay_ms);
     let mut stop_requested = pin!(signals.stop_after_delay(&lifecycle, delay));
@@ -315,7 +312,7 @@ pub(crate) async fn run_facade(
     let settings = facade::Settings { max_feeds: files.feeds, ..section.settings() };
     let lifecycle = Lifecycle::new(&section.name, settings.deadline);
     let delay = Duration::from_millis(section.shutdown_delay_ms);
-    let facade = Facade::start_with(settings, nodes_tls);
+    let facade = facade::start_with(settings, nodes_tls);
     lifecycle.serve(facade.app());
     let (stopping, app) = (facade.clone(), App::new(lifecycle.clone()));
     let stop = async move {

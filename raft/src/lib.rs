@@ -21,6 +21,8 @@ pub mod member_change;
 pub mod network;
 pub mod node;
 pub mod offline_backup;
+#[doc(hidden)]
+pub mod production;
 pub mod proposal;
 pub mod read_view;
 pub mod restore;

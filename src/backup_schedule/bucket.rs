@@ -12,12 +12,12 @@ use object_store::{
     ClientConfigKey, MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, PutPayloadMut,
     RetryConfig,
     aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key},
-    path::Path,
 };
 use pygmy_storage::snapshot;
 use tokio::{sync::mpsc, task::spawn_blocking};
 
 use super::{NewBackup, SUFFIX};
+use crate::config::backup_schedule::Location;
 
 /// All parts but the last have this size. S3 accepts 10,000 parts, so 78 GiB.
 const PART_BYTES: usize = 8 << 20;
@@ -25,23 +25,7 @@ const PART_BYTES: usize = 8 << 20;
 /// Without one of these, the library would ask the metadata address of a cloud machine.
 const CREDENTIALS: [&str; 2] = ["AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"];
 
-/// A folder in a bucket.
-#[derive(Debug, Clone)]
-pub(crate) struct Location {
-    bucket: String,
-    folder: Path,
-}
-
 impl Location {
-    /// Parses `s3://BUCKET/FOLDER`.
-    pub(crate) fn parse(url: &str) -> Option<Self> {
-        let rest = url.strip_prefix("s3://")?;
-        let (bucket, folder) = rest.split_once('/').unwrap_or((rest, ""));
-        let is_plain = bucket.bytes().all(|b| b.is_ascii_alphanumeric() || b"-._".contains(&b));
-        let folder = Path::parse(folder).ok()?;
-        (is_plain && !bucket.is_empty()).then(|| Self { bucket: bucket.to_owned(), folder })
-    }
-
     async fn connect(&self) -> anyhow::Result<AmazonS3> {
         if CREDENTIALS.iter().all(|name| std::env::var_os(name).is_none()) {
             bail!("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in its environment");
@@ -87,12 +71,6 @@ impl Location {
             store.delete(&old.location).await.context("deleting a backup")?;
         }
         Ok(())
-    }
-}
-
-impl std::fmt::Display for Location {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "s3://{}/{}", self.bucket, self.folder)
     }
 }
 

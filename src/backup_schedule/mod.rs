@@ -8,17 +8,15 @@ mod bucket;
 mod directory;
 
 use std::{
-    path::PathBuf,
     sync::Arc,
     time::{Duration, SystemTime},
 };
 
 use bytes::Bytes;
-use pygmy_raft::node::Freshness;
+use pygmy_raft::{node::Freshness, production::Node};
 use tokio::sync::mpsc;
 
-pub(crate) use self::bucket::Location;
-use crate::http::node::Node;
+use crate::config::backup_schedule::{Schedule, Target};
 
 /// Shorter than the time for which the status shows a warning.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -26,21 +24,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const RETRY_DELAY: Duration = Duration::from_secs(60);
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 const SUFFIX: &str = ".backup";
-
-/// Where and how often backups are written.
-#[derive(Debug, Clone)]
-pub(crate) struct Schedule {
-    pub(crate) target: Target,
-    pub(crate) interval: Duration,
-    pub(crate) keep: usize,
-}
-
-#[derive(Debug, Clone)]
-pub(crate) enum Target {
-    /// It is never created: a missing one is probably a volume that is not mounted.
-    Directory(PathBuf),
-    Bucket(Location),
-}
 
 /// A backup for a target.
 struct NewBackup {

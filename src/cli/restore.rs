@@ -163,7 +163,7 @@ fn create(
         }
     };
     let row = config.member();
-    let restored = pygmy_raft::restore::restore_corrected::<Tokio>(
+    let restored = pygmy_raft::production::restore(
         &volume,
         (row.id, row.into()),
         latest_ms,

@@ -18,6 +18,7 @@
 //! This module starts nothing and logs nothing. A secret leaves it only through [`Secret::expose`].
 
 mod api;
+pub(crate) mod backup_schedule;
 mod cluster;
 mod document;
 mod facade;

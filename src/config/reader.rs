@@ -9,6 +9,7 @@ use pygmy_storage::currency::Currency;
 
 use super::TlsFiles;
 use super::document::{Document, Entry, Origin, Table, Value};
+use crate::tls;
 
 /// Maximum length of the name of a node, a cluster or a facade, which appears in headers and paths.
 const NAME_BYTES_MAX: usize = 64;
@@ -486,7 +487,7 @@ fn described(value: &Value) -> String {
 /// TLS as a guard for [`Reader::listen`].
 pub(super) fn tls_guard(tls: Option<&TlsFiles>) -> (&'static str, bool) {
     let key = if tls.is_some() { "tls_optional = false" } else { "tls_cert_file" };
-    (key, TlsFiles::is_required(tls))
+    (key, tls::files::is_required(tls))
 }
 
 /// Whether `text` is `host:port` with a port other than 0.

@@ -4,8 +4,10 @@ use std::{path::PathBuf, time::Duration};
 
 use pygmy_raft::{node::Settings, state_machine::CheckpointPolicy};
 
-use super::reader::Reader;
-use crate::backup_schedule::{Location, Schedule, Target};
+use super::{
+    backup_schedule::{Location, Schedule, Target},
+    reader::Reader,
+};
 
 /// `[storage]` of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -123,51 +123,7 @@ pub struct Facade {
 impl Facade {
     /// Starts the background tasks. Must be called within a tokio runtime.
     pub fn start(settings: Settings) -> Arc<Self> {
-        Self::start_with(settings, None)
-    }
-
-    /// [`Self::start`], with TLS to the members if it is given.
-    pub(crate) fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Self> {
-        let backoff = Backoff { min: settings.probe_min, max: settings.probe_max };
-        let writes_max = settings.max_in_flight.saturating_mul(3).div_ceil(4);
-        let semaphore =
-            |permits: usize| Arc::new(Semaphore::new(permits.min(Semaphore::MAX_PERMITS)));
-        let longest_bodies = settings.body_limit.saturating_mul(LONGEST_BODIES_MIN);
-        let body_budget = settings.body_budget.max(longest_bodies);
-        let via = format!("1.1 pygmy-facade-{:016x}", rand::random::<u64>());
-        let (read_index, pending_reads) = ReadIndex::new();
-        let names = resolver::NameService::default();
-        let core = Arc::new(Core {
-            client: upstream::client(
-                settings.connect_timeout,
-                settings.max_in_flight,
-                tls.clone(),
-                names.clone(),
-            ),
-            stream_client: upstream::stream_client(settings.connect_timeout, tls, names),
-            members: Members::new(&settings.seeds, backoff),
-            cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
-            cache_hits: AtomicU64::new(0),
-            tokens: authentication::KnownTokens::new(),
-            metrics: RequestMetrics::start(),
-            read_index,
-            requests: semaphore(settings.max_in_flight),
-            writes: semaphore(writes_max),
-            feeds: semaphore(settings.max_feeds),
-            body_budget: semaphore(body_budget / proxy::BODY_UNIT),
-            #[cfg(test)]
-            network: std::sync::OnceLock::new(),
-            via: HeaderValue::from_str(&via).expect("letters and digits are a header value"),
-            loop_detected: AtomicBool::new(false),
-            stopping: tokio::sync::watch::Sender::new(false),
-            settings,
-        });
-        let tasks = vec![
-            tokio::spawn(health_check::run(Arc::clone(&core))).abort_handle(),
-            tokio::spawn(invalidation::run(Arc::clone(&core))).abort_handle(),
-            tokio::spawn(read_index::run(Arc::clone(&core), pending_reads)).abort_handle(),
-        ];
-        Arc::new(Self { core, tasks: Mutex::new(tasks) })
+        start_with(settings, None)
     }
 
     /// The whole API, for [`crate::http::serve::serve`].
@@ -188,6 +144,49 @@ impl Facade {
             task.abort();
         }
     }
+}
+
+/// [`Facade::start`], with TLS to the members if it is given.
+pub(crate) fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Facade> {
+    let backoff = Backoff { min: settings.probe_min, max: settings.probe_max };
+    let writes_max = settings.max_in_flight.saturating_mul(3).div_ceil(4);
+    let semaphore = |permits: usize| Arc::new(Semaphore::new(permits.min(Semaphore::MAX_PERMITS)));
+    let longest_bodies = settings.body_limit.saturating_mul(LONGEST_BODIES_MIN);
+    let body_budget = settings.body_budget.max(longest_bodies);
+    let via = format!("1.1 pygmy-facade-{:016x}", rand::random::<u64>());
+    let (read_index, pending_reads) = ReadIndex::new();
+    let names = resolver::NameService::default();
+    let core = Arc::new(Core {
+        client: upstream::client(
+            settings.connect_timeout,
+            settings.max_in_flight,
+            tls.clone(),
+            names.clone(),
+        ),
+        stream_client: upstream::stream_client(settings.connect_timeout, tls, names),
+        members: Members::new(&settings.seeds, backoff),
+        cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
+        cache_hits: AtomicU64::new(0),
+        tokens: authentication::KnownTokens::new(),
+        metrics: RequestMetrics::start(),
+        read_index,
+        requests: semaphore(settings.max_in_flight),
+        writes: semaphore(writes_max),
+        feeds: semaphore(settings.max_feeds),
+        body_budget: semaphore(body_budget / proxy::BODY_UNIT),
+        #[cfg(test)]
+        network: std::sync::OnceLock::new(),
+        via: HeaderValue::from_str(&via).expect("letters and digits are a header value"),
+        loop_detected: AtomicBool::new(false),
+        stopping: tokio::sync::watch::Sender::new(false),
+        settings,
+    });
+    let tasks = vec![
+        tokio::spawn(health_check::run(Arc::clone(&core))).abort_handle(),
+        tokio::spawn(invalidation::run(Arc::clone(&core))).abort_handle(),
+        tokio::spawn(read_index::run(Arc::clone(&core), pending_reads)).abort_handle(),
+    ];
+    Arc::new(Facade { core, tasks: Mutex::new(tasks) })
 }
 
 struct Interface(Arc<Facade>);

@@ -311,24 +311,6 @@ impl ApiError {
         }))
     }
 
-    /// [`ApiError::new`] with a code that was added later.
-    pub(crate) fn added(code: AddedCode, detail: impl Into<String>) -> Self {
-        let mut error = Self::new(code.like, detail);
-        error.0.added_code = Some(code);
-        error
-    }
-
-    /// Sets whether the record of the write's key decides the refusal.
-    #[must_use]
-    pub(crate) fn recorded(mut self, is_recorded: bool) -> Self {
-        self.0.is_recorded = is_recorded;
-        self
-    }
-
-    pub(crate) fn is_recorded(&self) -> bool {
-        self.0.is_recorded
-    }
-
     /// The name and the title of the code.
     fn names(&self) -> (&'static str, &'static str) {
         let Fields { code, added_code, .. } = *self.0;
@@ -510,6 +492,27 @@ impl From<&ApiError> for Problem {
     fn from(error: &ApiError) -> Self {
         error.to_problem()
     }
+}
+
+// `pygmy` exports `ApiError` with all its methods, so those for the servers alone are functions.
+
+/// [`ApiError::new`] with a code that was added later.
+pub(crate) fn added(code: AddedCode, detail: impl Into<String>) -> ApiError {
+    let mut error = ApiError::new(code.like, detail);
+    error.0.added_code = Some(code);
+    error
+}
+
+/// Sets whether the record of the write's key decides the refusal.
+#[must_use]
+pub(crate) fn recorded(mut error: ApiError, is_recorded: bool) -> ApiError {
+    error.0.is_recorded = is_recorded;
+    error
+}
+
+/// Whether the record of the write's key decides the refusal.
+pub(crate) fn is_recorded(error: &ApiError) -> bool {
+    error.0.is_recorded
 }
 
 impl IntoResponse for ApiError {

@@ -24,11 +24,12 @@ use crate::client::tls::{
 };
 
 /// The PEM files for one kind of connections.
+// `pygmy` exports this type, and would export its methods. So it has none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TlsFiles {
     kind: Kind,
     /// Whether connections without TLS are allowed too, while TLS is introduced.
-    pub(crate) is_optional: bool,
+    pub(super) is_optional: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,7 +52,7 @@ struct PemFile {
 /// The checked content of [`TlsFiles`].
 pub(crate) struct Loaded {
     pub(crate) files: TlsFiles,
-    /// See [`TlsFiles::digest`].
+    /// See [`digest`].
     pub(crate) digest: blake3::Hash,
     pub(super) server: Option<Arc<ServerConfig>>,
     pub(super) client: Option<Arc<ClientConfig>>,
@@ -72,109 +73,116 @@ impl PemFile {
     }
 }
 
-impl TlsFiles {
-    fn of(kind: Kind) -> Self {
-        Self { kind, is_optional: false }
-    }
+fn of(kind: Kind) -> TlsFiles {
+    TlsFiles { kind, is_optional: false }
+}
 
-    /// Whether a listener with these files accepts only connections with TLS.
-    pub(crate) fn is_required(files: Option<&Self>) -> bool {
-        files.is_some_and(|files| !files.is_optional)
-    }
+/// Allows connections without TLS too, or not.
+pub(crate) fn set_optional(files: &mut TlsFiles, is_optional: bool) {
+    files.is_optional = is_optional;
+}
 
-    pub(crate) fn listener(section: &str, cert: &Path, key: &Path) -> Self {
-        Self::of(Kind::Listener {
-            cert: PemFile::new(section, "tls_cert_file", cert),
-            key: PemFile::new(section, "tls_key_file", key),
-        })
-    }
+/// Whether a listener with these files accepts only connections with TLS.
+pub(crate) fn is_required(files: Option<&TlsFiles>) -> bool {
+    files.is_some_and(|files| !files.is_optional)
+}
 
-    pub(crate) fn member(cert: &Path, key: &Path, ca: &Path) -> Self {
-        Self::of(Kind::Member {
-            cert: PemFile::new("peer", "tls_cert_file", cert),
-            key: PemFile::new("peer", "tls_key_file", key),
-            ca: PemFile::new("peer", "tls_ca_file", ca),
-            address: None,
-        })
-    }
+/// The files of a listener for clients.
+pub(crate) fn listener(section: &str, cert: &Path, key: &Path) -> TlsFiles {
+    of(Kind::Listener {
+        cert: PemFile::new(section, "tls_cert_file", cert),
+        key: PemFile::new(section, "tls_key_file", key),
+    })
+}
 
-    pub(crate) fn nodes(ca: &Path) -> Self {
-        Self::of(Kind::Nodes { ca: PemFile::new("facade", "nodes_ca_file", ca) })
-    }
+/// The files for both directions between members.
+pub(crate) fn member(cert: &Path, key: &Path, ca: &Path) -> TlsFiles {
+    of(Kind::Member {
+        cert: PemFile::new("peer", "tls_cert_file", cert),
+        key: PemFile::new("peer", "tls_key_file", key),
+        ca: PemFile::new("peer", "tls_ca_file", ca),
+        address: None,
+    })
+}
 
-    /// Sets the address at which the other members reach this one.
-    pub(crate) fn set_address(&mut self, own: &str) {
-        if let Kind::Member { address, .. } = &mut self.kind {
-            *address = Some(own.to_owned());
+/// The files for the connections of a facade to nodes.
+pub(crate) fn nodes(ca: &Path) -> TlsFiles {
+    of(Kind::Nodes { ca: PemFile::new("facade", "nodes_ca_file", ca) })
+}
+
+/// Sets the address at which the other members reach this one.
+pub(crate) fn set_address(files: &mut TlsFiles, own: &str) {
+    if let Kind::Member { address, .. } = &mut files.kind {
+        *address = Some(own.to_owned());
+    }
+}
+
+fn all(files: &TlsFiles) -> Vec<&PemFile> {
+    match &files.kind {
+        Kind::Listener { cert, key } => vec![cert, key],
+        Kind::Member { cert, key, ca, .. } => vec![cert, key, ca],
+        Kind::Nodes { ca } => vec![ca],
+    }
+}
+
+/// The settings that name the files, as `section.key`.
+pub(crate) fn settings(files: &TlsFiles) -> Vec<&str> {
+    all(files).into_iter().map(|file| file.setting.as_str()).collect()
+}
+
+/// A hash of the content of the files. Their times would miss a replaced symbolic link.
+pub(crate) fn digest(files: &TlsFiles) -> Result<blake3::Hash> {
+    let mut hasher = blake3::Hasher::new();
+    for file in all(files) {
+        hasher.update(&file.read()?);
+    }
+    Ok(hasher.finalize())
+}
+
+/// Reads and checks the files.
+pub(crate) fn load(files: &TlsFiles) -> Result<Loaded> {
+    // The digest is taken first, so that a change in between is loaded the next time.
+    let digest = digest(files)?;
+    let mut loaded =
+        Loaded { files: files.clone(), digest, server: None, client: None, validities: vec![] };
+    let provider = Arc::new(aws_lc_rs::default_provider());
+    let server = ServerConfig::builder_with_provider(Arc::clone(&provider));
+    match &files.kind {
+        Kind::Listener { cert, key } => {
+            let identity = Arc::new(SingleCertAndKey::from(loaded.identity(cert, key)?));
+            let server = server.with_safe_default_protocol_versions()?;
+            let mut server = server.with_no_client_auth().with_cert_resolver(identity);
+            server.alpn_protocols = vec![b"h2".into(), b"http/1.1".into(), b"http/1.0".into()];
+            loaded.server = Some(Arc::new(server));
+        }
+        Kind::Member { cert, key, ca, address } => {
+            let identity = loaded.identity(cert, key)?;
+            let verifier = MemberVerifier::new(loaded.authorities(ca)?, provider)?;
+            let name = address.as_deref().map(server_name).transpose();
+            let name = name.map_err(|error| cert.refuse(error))?;
+            let checked = verifier.check_own(&identity.cert, name.as_ref());
+            checked.map_err(|error| cert.refuse(describe(&error)))?;
+            let identity = Arc::new(SingleCertAndKey::from(identity));
+            let mut server = server
+                .with_protocol_versions(&[&TLS13])?
+                .with_client_cert_verifier(verifier.of_clients())
+                .with_cert_resolver(identity.clone());
+            let mut client = config_builder()
+                .dangerous()
+                .with_custom_certificate_verifier(Arc::new(verifier))
+                .with_client_cert_resolver(identity);
+            // A resumed session would skip the check of the certificates.
+            server.session_storage = Arc::new(NoServerSessionStorage {});
+            server.send_tls13_tickets = 0;
+            client.resumption = Resumption::disabled();
+            (loaded.server, loaded.client) = (Some(Arc::new(server)), Some(Arc::new(client)));
+        }
+        Kind::Nodes { ca } => {
+            let client = config_builder().with_root_certificates(loaded.authorities(ca)?);
+            loaded.client = Some(Arc::new(client.with_no_client_auth()));
         }
     }
-
-    fn all(&self) -> Vec<&PemFile> {
-        match &self.kind {
-            Kind::Listener { cert, key } => vec![cert, key],
-            Kind::Member { cert, key, ca, .. } => vec![cert, key, ca],
-            Kind::Nodes { ca } => vec![ca],
-        }
-    }
-
-    /// The settings that name the files, as `section.key`.
-    pub(crate) fn settings(&self) -> Vec<&str> {
-        self.all().into_iter().map(|file| file.setting.as_str()).collect()
-    }
-
-    /// A hash of the content of the files. Their times would miss a replaced symbolic link.
-    pub(crate) fn digest(&self) -> Result<blake3::Hash> {
-        let mut hasher = blake3::Hasher::new();
-        for file in self.all() {
-            hasher.update(&file.read()?);
-        }
-        Ok(hasher.finalize())
-    }
-
-    /// Reads and checks the files.
-    pub(crate) fn load(&self) -> Result<Loaded> {
-        // The digest is taken first, so that a change in between is loaded the next time.
-        let (files, digest) = (self.clone(), self.digest()?);
-        let mut loaded = Loaded { files, digest, server: None, client: None, validities: vec![] };
-        let provider = Arc::new(aws_lc_rs::default_provider());
-        let server = ServerConfig::builder_with_provider(Arc::clone(&provider));
-        match &self.kind {
-            Kind::Listener { cert, key } => {
-                let identity = Arc::new(SingleCertAndKey::from(loaded.identity(cert, key)?));
-                let server = server.with_safe_default_protocol_versions()?;
-                let mut server = server.with_no_client_auth().with_cert_resolver(identity);
-                server.alpn_protocols = vec![b"h2".into(), b"http/1.1".into(), b"http/1.0".into()];
-                loaded.server = Some(Arc::new(server));
-            }
-            Kind::Member { cert, key, ca, address } => {
-                let identity = loaded.identity(cert, key)?;
-                let verifier = MemberVerifier::new(loaded.authorities(ca)?, provider)?;
-                let name = address.as_deref().map(server_name).transpose();
-                let name = name.map_err(|error| cert.refuse(error))?;
-                let checked = verifier.check_own(&identity.cert, name.as_ref());
-                checked.map_err(|error| cert.refuse(describe(&error)))?;
-                let identity = Arc::new(SingleCertAndKey::from(identity));
-                let mut server = server
-                    .with_protocol_versions(&[&TLS13])?
-                    .with_client_cert_verifier(verifier.of_clients())
-                    .with_cert_resolver(identity.clone());
-                let mut client = config_builder()
-                    .dangerous()
-                    .with_custom_certificate_verifier(Arc::new(verifier))
-                    .with_client_cert_resolver(identity);
-                // A resumed session would skip the check of the certificates.
-                server.session_storage = Arc::new(NoServerSessionStorage {});
-                server.send_tls13_tickets = 0;
-                client.resumption = Resumption::disabled();
-                (loaded.server, loaded.client) = (Some(Arc::new(server)), Some(Arc::new(client)));
-            }
-            Kind::Nodes { ca } => {
-                let client = config_builder().with_root_certificates(loaded.authorities(ca)?);
-                loaded.client = Some(Arc::new(client.with_no_client_auth()));
-            }
-        }
-        Ok(loaded)
-    }
+    Ok(loaded)
 }
 
 impl Loaded {

@@ -1,6 +1,6 @@
 //! TLS of servers: certificates that can be replaced while connections stay open.
 
-mod files;
+pub(crate) mod files;
 mod member;
 mod validity;
 
@@ -29,7 +29,7 @@ impl Tls {
     /// Loads the files, if TLS is configured.
     pub(crate) fn open(files: Option<&TlsFiles>) -> anyhow::Result<Option<Arc<Self>>> {
         let Some(files) = files else { return Ok(None) };
-        let loaded = RwLock::new(Arc::new(files.load()?));
+        let loaded = RwLock::new(Arc::new(files::load(files)?));
         Ok(Some(Arc::new(Self {
             loaded,
             is_optional: files.is_optional,

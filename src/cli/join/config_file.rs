@@ -18,6 +18,7 @@ use crate::{
     cli::{CommandError, args::NewMember, certs},
     config::{MEMBERS_MAX, NodeConfig, TlsFiles},
     partial_file::{Partial, cannot},
+    tls,
 };
 
 const HEADER: &str =
@@ -65,7 +66,11 @@ impl Draft {
 
     pub(super) fn peer_tls(&self) -> Option<TlsFiles> {
         let file = |key: &str| self.0.get("peer")?.get(key)?.as_str().map(Path::new);
-        Some(TlsFiles::member(file("tls_cert_file")?, file("tls_key_file")?, file("tls_ca_file")?))
+        Some(tls::files::member(
+            file("tls_cert_file")?,
+            file("tls_key_file")?,
+            file("tls_ca_file")?,
+        ))
     }
 
     /// The text of the file. `id` only fills the entry: the leader assigns the real one.

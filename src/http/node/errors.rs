@@ -15,7 +15,7 @@ use super::render::with_write_headers;
 use crate::{
     api::{LineProblem, WriteOutcome},
     http::{
-        problem::{AddedCode, ApiError, Code},
+        problem::{self, AddedCode, ApiError, Code},
         request_id,
     },
 };
@@ -189,7 +189,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         .shortage(0, *item, *requested, stock.saturating_sub(*reserved)),
         Rejection::Overflow => ApiError::new(Code::Invalid, detail),
         Rejection::KeyReused => ApiError::new(Code::IdempotencyKeyReused, detail),
-        Rejection::KeyForgotten { .. } => ApiError::added(AddedCode::KEY_FORGOTTEN, detail),
+        Rejection::KeyForgotten { .. } => problem::added(AddedCode::KEY_FORGOTTEN, detail),
         Rejection::WrongState(
             WrongState::ItemReserved { item, .. } | WrongState::ItemOwed { item, .. },
         ) => ApiError::new(Code::WrongState, detail).item(*item),
@@ -235,7 +235,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             ApiError::new(Code::Invalid, detail).error("/metadata", rejection.to_string())
         }
     };
-    not_applied(error).recorded(rejection.is_recorded())
+    problem::recorded(not_applied(error), rejection.is_recorded())
 }
 
 /// One of several refused lines.

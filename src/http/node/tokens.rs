@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{
     api::{self, Consistency, CreateToken, Scope, WriteOutcome},
-    http::problem::{ApiError, Code},
+    http::problem::{self, ApiError, Code},
 };
 
 /// Lets scanners for leaked secrets recognize a token.
@@ -130,7 +130,7 @@ pub(super) async fn create(
              again. Revoke it, and create it with a new key."
         );
         let error = ApiError::new(Code::WrongState, detail).outcome(WriteOutcome::Applied);
-        return Ok(with_write_headers(&reply, error.recorded(true).into_response()));
+        return Ok(with_write_headers(&reply, problem::recorded(error, true).into_response()));
     }
     let mut response = json_reply(StatusCode::CREATED, &api::CreatedToken::new(name, secret));
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));

@@ -103,7 +103,7 @@ fn only_trusted_proxies_name_clients() {
 fn health_checks_are_not_counted() {
     let (limit, _) = limit(1, 1, &[]);
     let count = |path| limit.count(path, &HeaderMap::new(), &Extensions::new());
-    for path in HEALTH {
+    for path in HEALTH.iter() {
         assert!((0..5).all(|_| count(path).is_none()), "{path}");
     }
     // Requests without an address are counted, too.

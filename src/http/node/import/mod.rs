@@ -39,7 +39,7 @@ use super::{
 use crate::{
     api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header},
     http::{
-        problem::{ApiError, Code},
+        problem::{self, ApiError, Code},
         request_headers::write_key,
     },
 };
@@ -199,13 +199,13 @@ async fn run(
 /// The reply to an import that failed before the end of the file.
 fn incomplete(error: ApiError, progress: &Progress) -> Response {
     // Replayed rows before a reused key are those of another file.
-    let is_other_file = error.is_recorded() && !progress.has_new && !progress.is_in_doubt;
+    let is_other_file = problem::is_recorded(&error) && !progress.has_new && !progress.is_in_doubt;
     if is_other_file || progress.index == 0 && !progress.is_in_doubt {
         let outcome = error.write_outcome().unwrap_or(WriteOutcome::NotApplied);
         return error.outcome(outcome).into_response();
     }
     // The import is applied in part. No outcome says that; `unknown` makes clients send it again.
-    let mut error = error.outcome(WriteOutcome::Unknown).recorded(false);
+    let mut error = problem::recorded(error.outcome(WriteOutcome::Unknown), false);
     if progress.index > 0 {
         let detail = format!(
             "{} The rows up to line {} are stored: {} in all.",

@@ -7,6 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use pygmy_raft::production;
 use pygmy_storage::volume::{MemoryVolume, Space};
 use serde_json::{Value, json};
 
@@ -183,7 +184,7 @@ async fn no_leader() -> Vec<Code> {
         assert_eq!(code_and_outcome(&reply), (Code::NoLeader, NOT_APPLIED), "{reply:?}");
         seen.push(Code::NoLeader);
     }
-    store.node.establish().await.unwrap();
+    production::establish(&store.node).await.unwrap();
     store.add_items().await;
     let (items, orders) = store.contents().await;
     assert_eq!(orders["orders"], json!([]));

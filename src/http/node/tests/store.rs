@@ -13,6 +13,7 @@ use pygmy_raft::{
     member::{Member, Role},
     network::http::HttpTransport,
     node::{Freshness, Settings as NodeSettings, Timing},
+    production,
     state_machine::CheckpointPolicy,
 };
 use pygmy_storage::{
@@ -78,7 +79,7 @@ impl Store {
     /// Starts a node without items.
     pub(super) async fn start_empty(volume: Arc<dyn Volume>, settings: Settings) -> Self {
         let store = Self::without_cluster(volume, settings).await;
-        store.node.establish().await.unwrap();
+        production::establish(&store.node).await.unwrap();
         // Reads are served after the initial policy, and then the node makes no more entries of its
         // own.
         store.node.read(Freshness::Linearizable, TIMEOUT).await.unwrap();
@@ -88,16 +89,17 @@ impl Store {
     /// Starts a node that has no cluster yet.
     pub(super) async fn without_cluster(volume: Arc<dyn Volume>, settings: Settings) -> Self {
         let transport = HttpTransport::new().unwrap();
-        let node = Node::start(volume, node_settings(), transport).await.unwrap();
+        let node = production::start(volume, node_settings(), transport).await.unwrap();
         Self::serving(node, settings)
     }
 
     /// Starts a node of a feature level, with the items of [`Store::add_items`].
     pub(super) async fn start_at(level: Level) -> Self {
         let (volume, transport) = (Arc::new(MemoryVolume::new()), HttpTransport::new().unwrap());
-        let node = Node::start(volume, NodeSettings { level, ..node_settings() }, transport).await;
+        let node =
+            production::start(volume, NodeSettings { level, ..node_settings() }, transport).await;
         let store = Self::serving(node.unwrap(), settings());
-        store.node.establish().await.unwrap();
+        production::establish(&store.node).await.unwrap();
         store.node.read(Freshness::Linearizable, TIMEOUT).await.unwrap();
         store.add_items().await;
         store

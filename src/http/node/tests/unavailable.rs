@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use pygmy_raft::production;
 use pygmy_storage::volume::MemoryVolume;
 
 use super::{
@@ -116,7 +117,7 @@ async fn node_without_cluster_refuses_reads_and_writes() {
         (&serde_json::Value::Null, &"".into())
     );
 
-    store.node.establish().await.unwrap();
+    production::establish(&store.node).await.unwrap();
     let formed = store.with_settings(settings());
     assert_eq!(formed.get("/v1/items").await.status, 200);
     assert_eq!(formed.get("/clusterz").await.status, 200);
