@@ -7,21 +7,11 @@ pub use pygmy_bench as bench;
 pub use pygmy_client as client;
 pub use pygmy_client::api;
 
-mod amount;
-mod backup_schedule;
+pub use self::exports::{facade, http, shop};
+
 pub mod cli;
 pub mod config;
-pub mod facade;
-pub mod http;
+mod exports;
 pub mod logging;
-mod open_files;
 mod partial_file;
-mod printable;
-mod reload;
-mod restart;
 pub mod server;
-pub mod shop;
-mod table;
-mod timestamp;
-mod tls;
-mod traces;

@@ -8,11 +8,15 @@ use std::{
 };
 
 /// The crates of the workspace, by directory.
-const CRATES: [&str; 10] = [
+const CRATES: [&str; 14] = [
     "",
     "bench",
     "client",
     "raft",
+    "src/facade",
+    "src/http",
+    "src/rest",
+    "src/table",
     "storage",
     "tests/chaos",
     "tests/fuzz",
@@ -184,18 +188,38 @@ fn dependencies_point_one_way() {
     let own = |directory: &str| -> BTreeSet<String> {
         dependencies(directory).into_iter().filter(|name| name.starts_with("pygmy")).collect()
     };
-    let set = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
+    let set = |names: &[&str]| -> BTreeSet<String> {
+        names.iter().map(|name| (*name).to_owned()).collect()
+    };
     assert_eq!(own("storage"), set(&[]));
     assert_eq!(own("raft"), set(&["pygmy-storage"]));
     assert_eq!(own("client"), set(&[]));
     assert_eq!(own("bench"), set(&["pygmy-client"]));
-    assert_eq!(own(""), set(&["pygmy-bench", "pygmy-client", "pygmy-raft", "pygmy-storage"]));
+    assert_eq!(own("src/table"), set(&["pygmy-client"]));
+    let shared = ["pygmy-client", "pygmy-raft", "pygmy-storage"];
+    let above = |more: &[&str]| set(&[&shared, more].concat());
+    assert_eq!(own("src/http"), above(&[]));
+    assert_eq!(own("src/rest"), above(&["pygmy-http", "pygmy-table"]));
+    // Only its tests use a node.
+    assert_eq!(own("src/facade"), above(&["pygmy-http", "pygmy-rest"]));
+    let is_test = |file: &str| file.starts_with("src/facade/tests/");
+    let found =
+        forbidden_uses(&["pygmy_rest"], |file| !file.starts_with("src/facade/") || is_test(file));
+    expect_none(&found, "the facade does not use the handlers of a node");
+    let servers = ["pygmy-bench", "pygmy-facade", "pygmy-http", "pygmy-rest", "pygmy-table"];
+    assert_eq!(own(""), above(&servers));
     assert_eq!(own("tests/chaos"), set(&["pygmy-client"]));
     assert_eq!(own("tests/fuzz"), set(&["pygmy", "pygmy-raft", "pygmy-storage"]));
     assert_eq!(own("tests/instructions"), set(&["pygmy-raft", "pygmy-storage"]));
     assert_eq!(own("tests/baselines"), set(&["pygmy-bench", "pygmy-chaos", "pygmy-client"]));
     assert_eq!(own("tests/released-client"), set(&["pygmy"]));
     assert_eq!(members(), set(&CRATES[1..]));
+}
+
+#[test]
+fn layers_within_crates_point_one_way() {
+    let found = forbidden_uses(&["server::"], |file| !file.starts_with("src/config/"));
+    expect_none(&found, "the configuration is below the server");
 }
 
 #[test]

@@ -3,15 +3,13 @@
 //! The whole file is parsed before the request is sent. The store refuses the whole batch if an
 //! order is invalid.
 
+use pygmy_rest::parse_json_in_file;
+use pygmy_table::{Content, Options, amount::cents};
+
 use super::{
     CommandError, CommandOutput, Exit, args::OrderBatch, files, pending_write::PendingWrite, show,
 };
-use crate::{
-    amount::cents,
-    api::{NewBatchOrderBody, NewOrderBatchBody, OrderResultDetails, OrderResultStatus},
-    http::node::parse_json_in_file,
-    table::{self, Content, Options},
-};
+use crate::api::{NewBatchOrderBody, NewOrderBatchBody, OrderResultDetails, OrderResultStatus};
 
 /// Maximum size of a file, far above the limit of a store.
 const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -42,7 +40,7 @@ pub(super) async fn order_batch(args: OrderBatch) -> Result<CommandOutput, Comma
 fn parse(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
     // The store checks the lengths of orders.
     let options = Options::new(true, FILE_BYTES_MAX, usize::MAX - 1);
-    let mut reader = table::open(file, options).map_err(|refusal| refusal.detail)?;
+    let mut reader = pygmy_table::open(file, options).map_err(|refusal| refusal.detail)?;
     let mut orders = Vec::new();
     while let Some(row) = reader.next().map_err(|refusal| refusal.detail)? {
         let Ok(Content::Json(order)) = row.content else {

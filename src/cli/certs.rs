@@ -8,6 +8,7 @@ use std::{
 };
 
 use jiff::{SignedDuration, Timestamp};
+use pygmy_http::tls::Validity;
 use rcgen::{
     BasicConstraints, Certificate, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, date_time_ymd,
@@ -25,7 +26,6 @@ use super::{
 use crate::{
     client::tls::{authorities, certificates, read_pem},
     partial_file::{Partial, cannot},
-    tls::Validity,
 };
 
 /// The name of the authority's files.

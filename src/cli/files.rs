@@ -10,6 +10,7 @@ use std::{
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use indicatif::{ProgressBar, ProgressStyle};
+use pygmy_http::serve::Limits;
 use tokio::sync::{Semaphore, mpsc};
 
 use super::{
@@ -21,7 +22,6 @@ use super::{
 use crate::{
     api,
     client::{ClientError, Exported, Failure, FileFormat, ImportFile, ImportOptions},
-    http::serve::Limits,
     partial_file::{Partial, cannot},
 };
 

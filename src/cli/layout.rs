@@ -2,7 +2,7 @@
 
 use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Table, Width, presets};
 
-use crate::printable::printable;
+use super::printable::printable;
 
 /// A table with these headings. A leading `#` marks a column of numbers, which is right-aligned.
 pub(super) fn table(headings: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String {

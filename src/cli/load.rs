@@ -16,7 +16,9 @@ use std::{
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use indicatif::ProgressBar;
+use pygmy_rest::parse_row;
 use pygmy_storage::command::PutItemsRow;
+use pygmy_table::{ColumnMap, DecimalMark, Options, Reader, Refusal};
 
 use super::{
     CommandError, CommandOutput, Exit,
@@ -26,8 +28,6 @@ use super::{
 use crate::{
     api::{IMPORT_ROW_BYTES_MAX, PutItemBody, RowProblem},
     client::{Client, ClientError, Precondition},
-    http::node::parse_row,
-    table::{self, ColumnMap, DecimalMark, Options, Reader, Refusal},
 };
 
 /// Maximum size of a file; all of it is in memory.
@@ -60,7 +60,7 @@ impl Catalog {
     /// The items with their numbers, in the order of the file.
     fn items(&self) -> impl Iterator<Item = (u64, PutItemBody)> + use<> {
         // The check has read the same bytes without an error.
-        let mut reader = table::open_shared(self.file.clone(), self.options.clone()).ok();
+        let mut reader = pygmy_table::open_shared(self.file.clone(), self.options.clone()).ok();
         iter::from_fn(move || {
             let reader = reader.as_mut()?;
             let row = parse_row(reader.next().ok()??, reader).ok()?;
@@ -151,11 +151,12 @@ pub(super) fn read(path: &Path, form: &FileForm) -> Result<Catalog, CommandError
     options.map = ColumnMap::parse(&form.map.join(",")).map_err(CommandError::usage)?;
     if let Some(name) = &form.encoding {
         let unknown = || CommandError::usage(format!("{name:?} is not an encoding"));
-        options.encoding = Some(table::encoding(name).ok_or_else(unknown)?);
+        options.encoding = Some(pygmy_table::encoding(name).ok_or_else(unknown)?);
     }
     let file = Bytes::from(file);
     let mut check = Check::default();
-    let notes = table::open_shared(file.clone(), options.clone()).and_then(|rows| check.run(rows));
+    let notes =
+        pygmy_table::open_shared(file.clone(), options.clone()).and_then(|rows| check.run(rows));
     let Check { numbers, problems, has_more_problems, lacks_columns } = check;
     if lacks_columns {
         return Err(CommandError::usage(format!(

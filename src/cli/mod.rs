@@ -18,10 +18,12 @@ mod local;
 mod members;
 mod pending_write;
 mod policy;
+mod printable;
 mod read;
 mod restore;
 mod rolling_restart;
 mod serve;
+pub(crate) mod shop;
 mod show;
 mod tokens;
 mod verify;
@@ -46,13 +48,14 @@ use tokio::{
 pub use self::args::Cli;
 use self::args::{ClusterCommand, Command, MaintenanceCommand, PolicyCommand};
 use crate::{
-    api::MemberAction,
-    api::WriteOutcome,
+    api::{MemberAction, WriteOutcome},
+    cli::{
+        printable::printable,
+        shop::{Pipe, Shop, Terminal},
+    },
     client::ClientError,
     config::ConfigError,
     partial_file::{FileError, cannot},
-    printable::printable,
-    shop::{Pipe, Shop, Terminal},
 };
 
 /// The exit code of the process.

@@ -1,12 +1,13 @@
 //! Subcommands that read.
 
+use pygmy_table::amount::cents;
+
 use super::{
     CommandError, CommandOutput, Exit,
     args::{Items, Ledger, Orders, Page, ReadNumber, Reading, Reservations, Search},
     show,
 };
 use crate::{
-    amount::cents,
     api::Consistency,
     client::{
         ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery, ReservationFilter,

@@ -6,6 +6,7 @@ use pygmy_raft::{
     environment::{Environment, Tokio},
     restore::{AHEAD_MS, Phase, RestoreError, Restored},
 };
+use pygmy_rest::time;
 use pygmy_storage::{
     Error,
     ids::LogTimeMs,
@@ -14,7 +15,7 @@ use pygmy_storage::{
 use serde::Serialize;
 
 use super::{CommandError, CommandOutput, Exit, args::Restore, backup, no, serve};
-use crate::{config::NodeConfig, http::node::time};
+use crate::config::NodeConfig;
 
 /// Approximate progress in bytes between two calls while the state is loaded.
 const STEP_BYTES: u64 = 1 << 20;

@@ -2,15 +2,16 @@
 
 use std::{ffi::OsString, num::NonZero, path::Path};
 
+use pygmy_http::traces;
+
 use super::{
     CommandError, CommandOutput, Exit,
     args::{Facade, Own, Serve},
 };
 use crate::{
     config::{FacadeConfig, LogSection, NodeConfig, Sources},
-    logging, restart,
-    server::{self, Threads},
-    traces,
+    logging,
+    server::{self, Threads, restart},
 };
 
 pub(super) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {

@@ -1,10 +1,9 @@
 //! Formats replies as tables.
 
 pub(super) use super::layout::table;
-use crate::{
-    amount::cents,
-    api::{ItemDetails, LedgerRow, Metadata, OrderDetails, PreviewRow, ReservationDetails},
-};
+use pygmy_table::amount::cents;
+
+use crate::api::{ItemDetails, LedgerRow, Metadata, OrderDetails, PreviewRow, ReservationDetails};
 
 /// A time to the second. The space lets it wrap in a narrow column.
 pub(super) fn time(rfc3339: &str) -> String {

@@ -1,5 +1,6 @@
 //! `pygmy token`: creates, lists and revokes access tokens.
 
+use pygmy_http::access::SECRET_PREFIX;
 use pygmy_raft::credentials::SecretProof;
 
 use super::{
@@ -12,7 +13,6 @@ use crate::{
     api::CreateToken,
     client::{Bearer, Client},
     config::NodeConfig,
-    http::access::SECRET_PREFIX,
 };
 
 pub(super) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {

@@ -7,8 +7,11 @@ use std::{
     time::Duration,
 };
 
-use super::{CommandError, CommandOutput, Exit, args::Reading, members, print, print_error, show};
-use crate::{api::ClusterStatus, printable::printable};
+use super::{
+    CommandError, CommandOutput, Exit, args::Reading, members, print, print_error,
+    printable::printable, show,
+};
+use crate::api::ClusterStatus;
 
 const INTERVAL: Duration = Duration::from_millis(500);
 /// An older status is not left on the screen.

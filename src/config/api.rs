@@ -2,16 +2,15 @@
 
 use std::{net::SocketAddr, time::Duration};
 
-use super::{MemberConfig, SHUTDOWN_DELAY, TlsFiles, limits, reader::Reader};
-use crate::{
-    api::BATCH_ORDERS_MAX,
-    http::{
-        node::Settings,
-        origin::Origins,
-        rate_limit::{self, RateLimit},
-        serve::Limits,
-    },
+use pygmy_http::{
+    origin::Origins,
+    rate_limit::{self, RateLimit},
+    serve::Limits,
 };
+use pygmy_rest::Settings;
+
+use super::{MemberConfig, SHUTDOWN_DELAY, TlsFiles, limits, reader::Reader};
+use crate::api::BATCH_ORDERS_MAX;
 
 /// `[api]` of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]

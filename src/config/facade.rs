@@ -2,19 +2,18 @@
 
 use std::{net::SocketAddr, time::Duration};
 
+use pygmy_facade::Settings;
+use pygmy_http::{
+    origin::Origins,
+    rate_limit::{self, RateLimit},
+    serve::Limits,
+};
+
 use super::{
     ConfigError, LogSection, SHUTDOWN_DELAY, Sources, TlsFiles, document::Document, limits,
     reader::Reader,
 };
-use crate::{
-    client::Bearer,
-    facade::Settings,
-    http::{
-        origin::Origins,
-        rate_limit::{self, RateLimit},
-        serve::Limits,
-    },
-};
+use crate::client::Bearer;
 
 /// Maximum number of seed addresses; one that answers is enough.
 const SEEDS_MAX: usize = 64;

@@ -50,8 +50,8 @@ pub use self::{
     secret::Secret,
     storage::StorageSection,
 };
-use crate::http::serve::Limits;
-pub use crate::tls::TlsFiles;
+use pygmy_http::serve::Limits;
+pub use pygmy_http::tls::TlsFiles;
 
 /// The default log filter. It leaves out the warnings of openraft, which logs each retry of each
 /// call between nodes.

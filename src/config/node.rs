@@ -161,7 +161,7 @@ impl NodeConfig {
         let log = LogSection::read(document.section("log"));
         let own = cluster.members.iter().find(|member| member.name == node.name);
         if let (Some(tls), Some(own)) = (&mut peer.tls, own) {
-            crate::tls::files::set_address(tls, &own.peer);
+            pygmy_http::tls::files::set_address(tls, &own.peer);
         }
         document.check_tls([&api.tls, &peer.tls]);
         document.finish()?;

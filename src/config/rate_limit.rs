@@ -3,9 +3,9 @@
 use std::{net::IpAddr, num::NonZeroU32};
 
 use ipnet::IpNet;
+use pygmy_http::rate_limit::Settings;
 
 use super::reader::Reader;
-use crate::http::rate_limit::Settings;
 
 /// Maximum rate in requests per second; a higher one would have no effect.
 const RATE_MAX: u64 = 1_000_000;

@@ -4,12 +4,14 @@ use std::{
     collections::BTreeMap, net::SocketAddr, ops::RangeInclusive, path::PathBuf, time::Duration,
 };
 
+use pygmy_http::tls;
 use pygmy_raft::member::ClusterId;
 use pygmy_storage::currency::Currency;
 
-use super::TlsFiles;
-use super::document::{Document, Entry, Origin, Table, Value};
-use crate::tls;
+use super::{
+    TlsFiles,
+    document::{Document, Entry, Origin, Table, Value},
+};
 
 /// Maximum length of the name of a node, a cluster or a facade, which appears in headers and paths.
 const NAME_BYTES_MAX: usize = 64;

@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
+use pygmy_http::tls;
+
 use super::{
     TlsFiles,
     document::{Document, Value},
     reader::{Reader, Setting},
 };
-use crate::tls;
 
 impl Reader<'_> {
     /// The path of a file. An empty string means none.

@@ -10,23 +10,21 @@ use http::{
     header::{AUTHORIZATION, VIA},
     request::Parts,
 };
+use pygmy_client::api::Identity;
+use pygmy_http::{
+    access::{IDENTITY, authorize, bearer, required_scope, unauthenticated},
+    problem::{ApiError, Code},
+    stale_reserve,
+};
 use pygmy_storage::tokens::{TOKENS_MAX, TokenHash};
 use quick_cache::sync::Cache;
 use tokio::time::Instant;
 
-use super::{
+use crate::{
     Core,
     read_retry::{ReplicaRead, Timeouts},
     route::Read,
     upstream::UpstreamRequest,
-};
-use crate::{
-    api::Identity,
-    http::{
-        access::{IDENTITY, authorize, bearer, required_scope, unauthenticated},
-        problem::{ApiError, Code},
-        stale_reserve,
-    },
 };
 
 /// How long the answer of a member is used.

@@ -17,7 +17,7 @@ use http::{HeaderMap, StatusCode};
 use quick_cache::{Weighter, sync::Cache as Entries};
 use tokio::{sync::Notify, time::Instant};
 
-use super::route::Scope;
+use crate::route::Scope;
 
 /// The longest body that is cached.
 const BODY_BYTES_MAX: usize = 64 * 1024;

@@ -7,13 +7,11 @@
 use std::sync::atomic::Ordering;
 
 use http::HeaderValue;
+use pygmy_client::api::header;
+use pygmy_http::problem::{ApiError, Code};
 use tokio::time::{Instant, timeout_at};
 
-use super::{Core, upstream::UpstreamRequest, view::ClusterView};
-use crate::{
-    api::header,
-    http::problem::{ApiError, Code},
-};
+use crate::{Core, upstream::UpstreamRequest, view::ClusterView};
 
 impl Core {
     /// Names the cluster in a request to a member. Errors: see [`Core::check_cluster`].

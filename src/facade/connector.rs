@@ -11,13 +11,14 @@ use futures_util::future::BoxFuture;
 use http::Uri;
 use hyper_rustls::MaybeHttpsStream;
 use hyper_util::{client::legacy::connect::HttpConnector, rt::TokioIo};
+use pygmy_client::tls::server_name;
+use pygmy_http::tls::Tls;
 use pygmy_raft::network::http::PeerTls;
 use tokio::{net::TcpStream, time::timeout};
 use tokio_rustls::TlsConnector;
 use tower::{BoxError, Service};
 
-use super::resolver::NameService;
-use crate::{client::tls::server_name, tls::Tls};
+use crate::resolver::NameService;
 
 #[derive(Clone)]
 pub(super) struct Connector {

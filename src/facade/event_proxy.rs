@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use tokio::{sync::watch, time::sleep};
 
-use super::{Core, invalidation::is_healthy, replica::Replica};
+use crate::{Core, invalidation::is_healthy, replica::Replica};
 
 /// The interval at which the replica's health is checked while its feed is silent.
 const HEALTH_INTERVAL: Duration = Duration::from_secs(1);

@@ -15,17 +15,15 @@ use http::{
 };
 use http_body_util::Full;
 use hyper_util::rt::TokioIo;
+use pygmy_client::api::header;
+use pygmy_http::{frames, is_write};
 use pygmy_raft::network::link::{Answer, Link, Writes};
 use tokio::time::{Instant, timeout_at};
 
-use super::{
+use crate::{
     Core,
     replica::{InFlight, Replica},
     upstream::{self, ReplyBody, UpstreamError, UpstreamReply, UpstreamRequest, granted_ms},
-};
-use crate::{
-    api::header,
-    http::{frames, is_write},
 };
 
 /// How long a member counts as one that does not support frames.

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use axum::response::{IntoResponse, Response};
 use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
+use pygmy_http::problem::{ApiError, Code};
 use serde_json::{Value, json};
 
-use super::Core;
-use crate::http::problem::{ApiError, Code};
+use crate::Core;
 
 /// The facade is ready if a member was heard from within this time.
 const HEARD_WITHIN: Duration = Duration::from_secs(3);

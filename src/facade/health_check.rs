@@ -10,16 +10,16 @@ use std::{collections::HashSet, sync::Arc, time::Duration};
 use futures_util::{StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use http::{HeaderMap, Request, StatusCode, Uri, header::VIA};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
+use pygmy_client::api::ClusterStatus;
 use tokio::time::{Instant, sleep_until};
 
-use super::{
+use crate::{
     Core,
     cluster::describe_conflict,
     replica::{Failure, Repeats, Replica},
     upstream::HttpClient,
     view::{REPORT_TTL, Reports},
 };
-use crate::api::ClusterStatus;
 
 /// The timeout of a poll.
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);

@@ -15,20 +15,18 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use hyper::body::{Frame, SizeHint};
+use pygmy_client::api::WriteOutcome;
+use pygmy_http::{
+    problem::{ApiError, Code},
+    request_headers,
+};
 use tokio::time::{Instant, sleep};
 
-use super::{
+use crate::{
     Core,
     replica::{Failure, Replica},
     upstream::{UpstreamError, UpstreamRequest, send_stream},
     write::{attempts_of, note_attempt},
-};
-use crate::{
-    api::WriteOutcome,
-    http::{
-        problem::{ApiError, Code},
-        request_headers,
-    },
 };
 
 /// An import is given up after this many checks in a row have found its member silent, and the

@@ -8,15 +8,15 @@
 use std::{sync::Arc, time::Duration};
 
 use http::{HeaderValue, StatusCode};
+use pygmy_client::api::{ChangePage, PAGE_LIMIT_MAX, header};
 use tokio::time::{Instant, sleep};
 
-use super::{
+use crate::{
     Core,
     replica::{Backoff, Replica},
     route::Role,
     upstream::{UpstreamReply, UpstreamRequest, send},
 };
-use crate::api::{ChangePage, PAGE_LIMIT_MAX, header};
 
 /// How long a replica may hold a request until there is a change (long polling).
 const WAIT_MS: u64 = 5_000;

@@ -9,24 +9,22 @@
 
 use axum::response::{IntoResponse, Response};
 use http::{HeaderValue, Method, StatusCode, Uri, header::CACHE_CONTROL};
+use pygmy_client::api::{WriteOutcome, header};
+use pygmy_http::{
+    legacy_removed,
+    problem::{ApiError, Code},
+};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tokio::time::Instant;
 
-use super::{
+use crate::{
     Core,
     cache::path_key,
     health::json_response,
     read_retry::{NoReply, ReplicaRead, ReplicaReply, Timeouts},
     route::{LegacyEndpoint, Route, Write},
     upstream::UpstreamReply,
-};
-use crate::{
-    api::{WriteOutcome, header},
-    http::{
-        legacy_removed,
-        problem::{ApiError, Code},
-    },
 };
 
 /// Classifies a request of the legacy API that is not forwarded; `None` for any other.

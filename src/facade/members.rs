@@ -14,7 +14,7 @@ use tokio::{
     time::Instant,
 };
 
-use super::{
+use crate::{
     replica::{Backoff, Failure, Replica},
     route::Role,
     view::{ClusterView, KnownMember},

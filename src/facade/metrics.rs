@@ -3,9 +3,9 @@
 use std::sync::{Arc, atomic::Ordering};
 
 use axum::response::Response;
+use pygmy_http::metrics::Scrape;
 
-use super::Core;
-use crate::http::metrics::Scrape;
+use crate::Core;
 
 pub(super) async fn answer(core: &Arc<Core>) -> Response {
     let shared = Arc::clone(core);

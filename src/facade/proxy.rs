@@ -15,9 +15,15 @@ use http::{
     header::{CONTENT_LENGTH, VIA},
     request::Parts,
 };
+use pygmy_client::api::WriteOutcome;
+use pygmy_http::{
+    event_stream,
+    problem::{ApiError, Code},
+    stale_reserve,
+};
 use tokio::{sync::OwnedSemaphorePermit, time::timeout};
 
-use super::{
+use crate::{
     Core, authentication,
     cluster::loop_error,
     import::import,
@@ -25,14 +31,6 @@ use super::{
     route::{Read, Write},
     upstream::UpstreamRequest,
     write,
-};
-use crate::{
-    api::WriteOutcome,
-    http::{
-        event_stream,
-        problem::{ApiError, Code},
-        stale_reserve,
-    },
 };
 
 /// The unit of the budget for request bodies, in bytes.

@@ -12,9 +12,15 @@ use http::{
     header::{ACCEPT, AGE, AUTHORIZATION, CACHE_CONTROL, CONTENT_LENGTH, DATE, RANGE},
     request::Parts,
 };
+use pygmy_client::api::header;
+use pygmy_http::{
+    gzip, is_tracking,
+    problem::{ApiError, Code},
+    query_value,
+};
 use tokio::time::Instant;
 
-use super::{
+use crate::{
     Core,
     cache::{Entry, ReadStart, path_key},
     event_proxy::stream_events,
@@ -23,14 +29,6 @@ use super::{
     read_retry::{NoReply, ReplicaRead, Timeouts},
     route::{Read, Scope},
     upstream::{UpstreamReply, UpstreamRequest},
-};
-use crate::{
-    api::header,
-    http::{
-        gzip, is_tracking,
-        problem::{ApiError, Code},
-        query_value,
-    },
 };
 
 /// The consistency that a request asks for.

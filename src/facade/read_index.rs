@@ -20,18 +20,18 @@ use std::{
 };
 
 use http::StatusCode;
+use pygmy_client::api::header;
 use tokio::{
     sync::{mpsc, oneshot},
     time::Instant,
 };
 
-use super::{
+use crate::{
     Core,
     cache::Entry,
     frame_client::{self, Timeout},
     upstream::UpstreamRequest,
 };
-use crate::api::header;
 
 /// A linearizable read with a short reply. Only its index is used.
 const TARGET: &str = "/v1/policy";

@@ -3,21 +3,19 @@
 use std::{sync::Arc, time::Duration};
 
 use http::{HeaderValue, Uri};
+use pygmy_client::api::header;
+use pygmy_http::{
+    problem::{ApiError, Code},
+    query_value,
+};
 use tokio::time::Instant;
 
-use super::{
+use crate::{
     Core,
     frame_client::{self, Timeout},
     replica::{Backoff, Failure, Replica},
     route::Read,
     upstream::{self, UpstreamError, UpstreamReply, UpstreamRequest},
-};
-use crate::{
-    api::header,
-    http::{
-        problem::{ApiError, Code},
-        query_value,
-    },
 };
 
 /// The timeout of reads whose reply takes long.

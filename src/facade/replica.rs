@@ -1,7 +1,7 @@
 //! The health of one member, as this facade observes it: a circuit breaker.
 //!
 //! Health is passive here: it follows from the results of requests. The cluster's own opinion of a
-//! member is in [`super::view`]; a replica is used when both agree.
+//! member is in [`crate::view`]; a replica is used when both agree.
 
 use std::{
     sync::{
@@ -14,7 +14,7 @@ use std::{
 use pygmy_raft::environment::Tokio;
 use tokio::time::Instant;
 
-use super::frame_client::FrameClient;
+use crate::frame_client::FrameClient;
 
 /// How long a replica must be healthy before its earlier failures no longer count.
 const FAILURES_RESET_AFTER: Duration = Duration::from_secs(10);

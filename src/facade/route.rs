@@ -6,7 +6,7 @@
 use http::Method;
 pub(super) use pygmy_raft::member::Role;
 
-use crate::http::endpoints::{self, Effect, Found, Items, Mark, Retry};
+use pygmy_http::endpoints::{self, Effect, Found, Items, Mark, Retry};
 
 /// The data that a reply depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,7 +68,7 @@ pub(super) enum Route {
     Read(Read),
     /// Forwarded to the leader.
     Write(Write),
-    /// Answered by [`super::legacy`].
+    /// Answered by [`crate::legacy`].
     Legacy(LegacyEndpoint),
     /// Whether the process of the facade is alive.
     Livez,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::http::{origin::Origins, rate_limit::RateLimit};
+use pygmy_http::{origin::Origins, rate_limit::RateLimit};
 
 /// The settings of a facade. The defaults suit a cluster on a local network.
 #[derive(Debug, Clone)]
@@ -56,7 +56,7 @@ pub struct Settings {
     /// Whether `GET /buy/{n}` of the legacy API sells.
     pub legacy_get_buy: bool,
     /// The rate limit of each client. The listener must tell the clients' addresses
-    /// ([`tell_peer`](crate::http::serve::Limits::tell_peer)).
+    /// ([`tell_peer`](pygmy_http::serve::Limits::tell_peer)).
     pub rate_limit: Option<RateLimit>,
     /// The web pages that may use the facade.
     pub origins: Origins,

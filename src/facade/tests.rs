@@ -1,5 +1,6 @@
 //! Decisions of the facade that need no members, and the outcomes of writes.
 
+mod mocked;
 mod network;
 mod outcomes;
 mod writes;
@@ -8,11 +9,13 @@ use axum::body::{Body, to_bytes};
 use http::Request;
 
 pub(super) use self::network::Network;
-use super::{
+use pygmy_client::api::Problem;
+use pygmy_http::endpoints::operations;
+
+use crate::{
     route::{Invalidates, LegacyEndpoint, Role, Write},
     *,
 };
-use crate::{api::Problem, http::endpoints::operations};
 
 /// The operations come from the endpoint table, so they include each new one.
 #[tokio::test]

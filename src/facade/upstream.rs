@@ -9,9 +9,8 @@ use std::{sync::Arc, time::Duration};
 use axum::{body::Body, response::Response};
 use bytes::Bytes;
 use http::{
-    HeaderMap, HeaderValue, Method, Request, StatusCode, Uri,
-    header::{self as std_header, HeaderName},
-    request::Parts,
+    HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header as std_header,
+    header::HeaderName, request::Parts,
 };
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Body as _;
@@ -19,18 +18,19 @@ use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::{TokioExecutor, TokioTimer},
 };
+use pygmy_client::{
+    api::{WriteOutcome, header},
+    attempts::Stated,
+};
+use pygmy_http::{
+    event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody, tls::Tls,
+};
 
-use super::{
+use crate::{
     Core,
     connector::Connector,
     replica::{Failure, InFlight},
     resolver::NameService,
-};
-use crate::{
-    api::{WriteOutcome, header},
-    client::attempts::Stated,
-    http::{event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody},
-    tls::Tls,
 };
 
 /// Replies up to this length are buffered before the client gets them, so that a reply that fails

@@ -10,10 +10,10 @@ use std::{
 };
 
 use http::HeaderValue;
+use pygmy_client::api::Cluster;
 use tokio::time::Instant;
 
-use super::{replica::Replica, route::Role};
-use crate::api::Cluster;
+use crate::{replica::Replica, route::Role};
 
 /// The most members that are accepted from a report. A Raft group has three to nine.
 const MEMBERS_MAX: usize = 64;
@@ -303,8 +303,9 @@ fn members(report: &Cluster, old: &ClusterView) -> Vec<KnownMember> {
 
 #[cfg(test)]
 mod tests {
+    use pygmy_client::api::Member;
+
     use super::*;
-    use crate::api::Member;
 
     fn report(cluster: &str, term: u64, leader: Option<&str>, up: [bool; 3]) -> Cluster {
         let member = |n: u64, up| Member {

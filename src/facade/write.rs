@@ -9,11 +9,20 @@ use std::{sync::Arc, time::Duration};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http::{HeaderValue, header::RETRY_AFTER};
+use pygmy_client::{
+    api::{Problem, WriteOutcome, header},
+    attempts::{Answered, Attempt, WriteAttempts},
+};
+use pygmy_http::{
+    outcome::{Date, KeyMaker, as_unknown, is_generated},
+    problem::{ApiError, Code},
+    request_headers,
+};
 use pygmy_raft::sabotage;
 use serde::Deserialize;
 use tokio::time::Instant;
 
-use super::{
+use crate::{
     Core,
     frame_client::{self, Timeout},
     legacy,
@@ -21,15 +30,6 @@ use super::{
     route::{Invalidates, Write},
     upstream::{self, REPLY_RESERVE_MIN, UpstreamError, UpstreamReply, UpstreamRequest},
     view::ClusterView,
-};
-use crate::{
-    api::{Problem, WriteOutcome, header},
-    client::attempts::{Answered, Attempt, WriteAttempts},
-    http::{
-        outcome::{Date, KeyMaker, as_unknown, is_generated},
-        problem::{ApiError, Code},
-        request_headers,
-    },
 };
 
 /// The back-off before a retry. A change of the membership ends it early.

@@ -1,32 +1,32 @@
 //! Authorization: the scope that each request needs. Nodes and facades share these rules.
 
 use http::{HeaderMap, Method, header::AUTHORIZATION};
+use pygmy_client::api::{Identity, Scope};
 
-use super::{
+use crate::{
     endpoints,
     problem::{ApiError, Code},
 };
-use crate::api::{Identity, Scope};
 
 /// The route that tells the name and the scopes of a token.
-pub(crate) const IDENTITY: &str = "/v1/identity";
+pub const IDENTITY: &str = "/v1/identity";
 
 /// With this prefix, a bearer token is a proof of the cluster secret. It creates the first token.
-pub(crate) const SECRET_PREFIX: &str = "cluster_";
+pub const SECRET_PREFIX: &str = "cluster_";
 
 /// The scope that a request needs; `None` if it needs no token.
-pub(crate) fn required_scope(method: &Method, path: &str) -> Option<Scope> {
+pub fn required_scope(method: &Method, path: &str) -> Option<Scope> {
     endpoints::find(method, path).endpoint.scope
 }
 
 /// The bearer token of a request (RFC 6750).
-pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
+pub fn bearer(headers: &HeaderMap) -> Option<&str> {
     let (scheme, token) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
 /// The error for a request without a valid token.
-pub(crate) fn unauthenticated(headers: &HeaderMap) -> ApiError {
+pub fn unauthenticated(headers: &HeaderMap) -> ApiError {
     let detail = match bearer(headers) {
         None => "This store requires a token. Send it as `Authorization: Bearer TOKEN`.",
         Some(_) => "The token is unknown or revoked. `pygmy token create` makes a new one.",
@@ -35,7 +35,7 @@ pub(crate) fn unauthenticated(headers: &HeaderMap) -> ApiError {
 }
 
 /// Checks that a client has a scope.
-pub(crate) fn authorize(client: &Identity, scope: Scope) -> Result<(), ApiError> {
+pub fn authorize(client: &Identity, scope: Scope) -> Result<(), ApiError> {
     if client.scopes.contains(&scope) {
         return Ok(());
     }

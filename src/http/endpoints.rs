@@ -7,27 +7,27 @@ mod lookup;
 
 use pygmy_raft::member::Role;
 
-pub(crate) use self::lookup::{Found, HEALTH, Route, find, operations, route_of, routes};
-use crate::api::Scope;
+pub use self::lookup::{Found, HEALTH, Route, find, operations, route_of, routes};
+use pygmy_client::api::Scope;
 
 /// One method of one path.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Endpoint {
+pub struct Endpoint {
     /// GET includes HEAD, unless it writes.
-    pub(crate) method: &'static str,
+    pub method: &'static str,
     /// With placeholders for parameters. A trailing slash is optional in requests.
-    pub(crate) path: &'static str,
+    pub path: &'static str,
     /// The scope that a token needs; `None` if the request needs no token. Requests that need
     /// `admin` are audited.
-    pub(crate) scope: Option<Scope>,
+    pub scope: Option<Scope>,
     /// Whether it reads or writes.
-    pub(crate) effect: Effect,
+    pub effect: Effect,
     marks: &'static [Mark],
 }
 
 /// Whether a request reads or writes, and what that means for a facade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Effect {
+pub enum Effect {
     /// A facade retries it freely.
     Read {
         /// The role of the replicas that serve it; `None` for any.
@@ -46,7 +46,7 @@ pub(crate) enum Effect {
 
 /// A set of items, as far as a path tells.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Items {
+pub enum Items {
     /// No item.
     None,
     /// The item whose number is in the path.
@@ -61,7 +61,7 @@ pub(crate) enum Items {
 
 /// Whether a write may be sent again after an attempt with an unknown outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Retry {
+pub enum Retry {
     /// Its idempotency key makes that safe.
     WithKey,
     /// It has no key, or a facade does not keep its body.
@@ -70,7 +70,7 @@ pub(crate) enum Retry {
 
 /// A property that few endpoints have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Mark {
+pub enum Mark {
     /// It belongs to the legacy API.
     Legacy,
     /// It is served beyond the limits on connections and rates, so that an overloaded process is
@@ -97,17 +97,17 @@ pub(crate) enum Mark {
 
 impl Endpoint {
     /// Whether it has a property.
-    pub(crate) fn is(&self, mark: Mark) -> bool {
+    pub fn is(&self, mark: Mark) -> bool {
         self.marks.contains(&mark)
     }
 
     /// Whether it can change something.
-    pub(crate) fn writes(&self) -> bool {
+    pub fn writes(&self) -> bool {
         matches!(self.effect, Effect::Write { .. })
     }
 
     /// The paths that requests may have: without and with an optional slash.
-    pub(crate) fn paths(&self) -> impl Iterator<Item = &'static str> + use<> {
+    pub fn paths(&self) -> impl Iterator<Item = &'static str> + use<> {
         let bare = self.path.strip_suffix('/').filter(|bare| !bare.is_empty());
         bare.into_iter().chain([self.path])
     }
@@ -136,7 +136,7 @@ const fn write(
 
 /// Every endpoint.
 #[rustfmt::skip]
-pub(crate) static ENDPOINTS: &[Endpoint] = {
+pub static ENDPOINTS: &[Endpoint] = {
     use Items::{All, InPath, Ordered, Shown};
     use Mark::*;
     use Retry::{Never, WithKey};

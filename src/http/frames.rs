@@ -27,20 +27,20 @@ use http::{
 use http_body_util::{BodyExt, Limited};
 use hyper::{body::Body as _, upgrade::OnUpgrade};
 use hyper_util::rt::TokioIo;
+use pygmy_client::api::header;
 use pygmy_raft::network::link::{self, Limits, Writes};
 use pygmy_storage::codec;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeSeq};
 use tokio::{sync::watch, task::JoinSet};
 
 use self::unwritten::{CountedStream, Unwritten};
-use super::{
+use crate::{
     access::IDENTITY,
     app::{Answer, App},
     is_write,
     problem::{ApiError, Code},
     reply_budget,
 };
-use crate::api::header;
 
 /// The path of the upgrade.
 pub const PATH: &str = "/frames";
@@ -111,7 +111,7 @@ pub fn with_frames(app: App) -> (App, Frames) {
 
 /// [`with_frames`] for an app that may require tokens. Then the upgrade needs one, too, so that
 /// anonymous clients cannot use up the connections. Each request still carries its own token.
-pub(crate) fn with_guarded_frames(app: App, require_token: bool) -> (App, Frames) {
+pub fn with_guarded_frames(app: App, require_token: bool) -> (App, Frames) {
     let (connections, unwritten) = Default::default();
     let stopping = watch::Sender::new(false);
     let shared = Arc::new(Shared { app, require_token, stopping, connections, unwritten });
@@ -376,7 +376,7 @@ mod tests {
     };
 
     use super::*;
-    use crate::http::serve;
+    use crate::serve;
 
     async fn upgraded(address: SocketAddr) -> TcpStream {
         let mut stream = TcpStream::connect(address).await.unwrap();

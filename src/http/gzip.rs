@@ -23,7 +23,7 @@ use http::{
     header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, ETAG, VARY},
 };
 
-use super::{
+use crate::{
     event_stream::takes_gzip,
     offload,
     problem::{ApiError, Code},
@@ -41,18 +41,18 @@ const INLINE_BYTES_MAX: usize = 32 << 10;
 const STEP_BYTES: usize = 1 << 10;
 
 /// Whether the client accepts compressed replies. `None` for a path that has none.
-pub(crate) fn accepted(path: &str, headers: &HeaderMap) -> Option<bool> {
+pub fn accepted(path: &str, headers: &HeaderMap) -> Option<bool> {
     let has_any = path.starts_with("/v1/") || path == "/openapi.json";
     has_any.then(|| takes_gzip(headers))
 }
 
 /// Whether a reply is compressed for clients that accept it.
-pub(crate) fn is_compressible(response: &Response) -> bool {
+pub fn is_compressible(response: &Response) -> bool {
     is_long(response.body()) && is_plain_json(response.headers())
 }
 
 /// Compresses such a reply, or tells caches that other clients may get it compressed.
-pub(crate) async fn compress(response: Response, is_accepted: bool) -> Response {
+pub async fn compress(response: Response, is_accepted: bool) -> Response {
     let (mut head, body) = response.into_parts();
     if !is_accepted {
         add_vary(&mut head.headers);
@@ -107,14 +107,14 @@ fn is_plain_json(headers: &HeaderMap) -> bool {
 }
 
 /// The compressed bytes.
-pub(crate) fn pack(bytes: &[u8]) -> Bytes {
+pub fn pack(bytes: &[u8]) -> Bytes {
     let mut encoder = GzEncoder::new(Vec::with_capacity(bytes.len() / 4), Compression::fast());
     let packed = encoder.write_all(bytes).and_then(|()| encoder.finish());
     packed.expect("a Vec accepts every write").into()
 }
 
 /// Changes the headers of a reply to those of its compressed form.
-pub(crate) fn mark_packed(headers: &mut HeaderMap) {
+pub fn mark_packed(headers: &mut HeaderMap) {
     headers.remove(CONTENT_LENGTH);
     headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     add_vary(headers);
@@ -137,7 +137,7 @@ fn add_vary(headers: &mut HeaderMap) {
 /// Whether the body of a request is compressed.
 ///
 /// Errors: another encoding than gzip.
-pub(crate) fn is_packed(headers: &HeaderMap) -> Result<bool, ApiError> {
+pub fn is_packed(headers: &HeaderMap) -> Result<bool, ApiError> {
     let Some(encoding) = headers.get(CONTENT_ENCODING) else { return Ok(false) };
     let encoding = encoding.to_str().unwrap_or_default().trim();
     if encoding.is_empty() || encoding.eq_ignore_ascii_case("identity") {
@@ -154,10 +154,10 @@ pub(crate) fn is_packed(headers: &HeaderMap) -> Result<bool, ApiError> {
 }
 
 /// The body of a request without its compression. Limits apply to the unpacked bytes. Not for
-/// imports: [`crate::table`] unpacks files itself, also those without a `Content-Encoding`.
+/// imports: [`pygmy_table`] unpacks files itself, also those without a `Content-Encoding`.
 ///
 /// Errors: another encoding than gzip.
-pub(crate) fn unpack(headers: &HeaderMap, body: Body) -> Result<Body, ApiError> {
+pub fn unpack(headers: &HeaderMap, body: Body) -> Result<Body, ApiError> {
     if body.is_end_stream() || !is_packed(headers)? {
         return Ok(body);
     }

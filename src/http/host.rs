@@ -1,12 +1,12 @@
 //! Validation of the `Host` header (RFC 9112, section 3.2), which hyper leaves to its user.
 
 use http::{HeaderValue, Version, header::HOST, uri::Authority};
+use pygmy_client::api::WriteOutcome;
 
-use super::{
+use crate::{
     is_write,
     problem::{ApiError, Code},
 };
-use crate::api::WriteOutcome;
 
 /// Refuses a request whose `Host` header is missing, repeated or invalid.
 pub fn check<B>(request: &http::Request<B>) -> Result<(), ApiError> {

@@ -8,11 +8,9 @@ use http::{
     HeaderValue, Method, StatusCode,
     header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER},
 };
+use pygmy_client::api::{WriteOutcome, header};
 
-use crate::{
-    api::{WriteOutcome, header},
-    http::problem::{ApiError, Code},
-};
+use crate::problem::{ApiError, Code};
 
 /// The error for a former server-to-server endpoint: `/update/…`, `/update_order/`, `/sync/` and
 /// `PUT /heartbeat/`. `None` for any other request.

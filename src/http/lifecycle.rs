@@ -16,16 +16,16 @@ use axum::{
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, StatusCode, header::VIA};
+use pygmy_client::api::header;
 use serde_json::json;
 use tokio::{sync::watch, time::Instant};
 
-use super::{
+use crate::{
     app::{Answer, App},
     endpoints::HEALTH,
     problem::{ApiError, Code},
     refuse, request_id,
 };
-use crate::api::header;
 
 const LIVEZ: &str = "/livez";
 const READYZ: &str = "/readyz";
@@ -46,7 +46,7 @@ enum Phase {
 
 /// The phase of a server, and its replies in that phase. Clones share their state.
 #[derive(Clone)]
-pub(crate) struct Lifecycle(Arc<Shared>);
+pub struct Lifecycle(Arc<Shared>);
 
 struct Shared {
     app: OnceLock<App>,
@@ -59,7 +59,7 @@ struct Shared {
 
 impl Lifecycle {
     /// A server that is starting.
-    pub(crate) fn new(name: &str, start_timeout: Duration) -> Self {
+    pub fn new(name: &str, start_timeout: Duration) -> Self {
         let name =
             HeaderValue::from_str(name).unwrap_or_else(|_| HeaderValue::from_static("unnamed"));
         let (phase, polls) = (watch::Sender::new(Phase::Starting), Mutex::default());
@@ -67,7 +67,7 @@ impl Lifecycle {
     }
 
     /// Ends the start: from now on `app` answers requests.
-    pub(crate) fn serve(&self, app: App) {
+    pub fn serve(&self, app: App) {
         // There is one start. A stop before its end is not undone.
         let _ = self.0.app.set(app);
         self.0.phase.send_if_modified(|phase| {
@@ -80,12 +80,12 @@ impl Lifecycle {
     }
 
     /// Starts the shutdown: fails `/readyz`, and all requests that wait for the end of the start.
-    pub(crate) fn stop(&self) {
+    pub fn stop(&self) {
         self.0.phase.send_replace(Phase::Stopping);
     }
 
     /// Whether a load balancer polls `/readyz`, and needs time to detect that it fails.
-    pub(crate) fn is_polled(&self) -> bool {
+    pub fn is_polled(&self) -> bool {
         let polls = self.0.polls();
         polls.len() >= POLLS_MIN && polls.iter().all(|at| at.elapsed() < POLLED_WITHIN)
     }

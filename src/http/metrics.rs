@@ -18,8 +18,8 @@ use prometheus::{
 };
 use rustix::process::{Resource, getrlimit};
 
-pub(crate) use self::{history::History, requests::RequestHistory};
-use super::{
+pub use self::{history::History, requests::RequestHistory};
+use crate::{
     endpoints::{Route, route_of},
     problem::{ApiError, Code},
 };
@@ -34,7 +34,7 @@ static METHODS: [Method; 6] =
     [Method::GET, Method::POST, Method::PUT, Method::PATCH, Method::DELETE, Method::HEAD];
 
 /// The metrics of the requests to one server.
-pub(crate) struct RequestMetrics {
+pub struct RequestMetrics {
     requests: IntCounterVec,
     errors: IntCounterVec,
     durations: HistogramVec,
@@ -42,7 +42,7 @@ pub(crate) struct RequestMetrics {
 }
 
 /// A request that is being measured.
-pub(crate) struct Measurement<'a> {
+pub struct Measurement<'a> {
     metrics: &'a RequestMetrics,
     pub(super) method: &'static str,
     pub(super) route: Option<&'static Route>,
@@ -51,7 +51,7 @@ pub(crate) struct Measurement<'a> {
 
 impl RequestMetrics {
     /// Must be called within a tokio runtime.
-    pub(crate) fn start() -> Self {
+    pub fn start() -> Self {
         let requests = Opts::new("pygmy_http_requests_total", "Answered requests.");
         let errors = Opts::new("pygmy_http_errors_total", "Errors that this process has issued.");
         let help = "Time until the head of the reply.";
@@ -68,11 +68,11 @@ impl RequestMetrics {
     }
 
     /// The reply to `GET /v1/metrics/requests`.
-    pub(crate) fn history(&self) -> Response {
+    pub fn history(&self) -> Response {
         axum::Json(RequestHistory::new(&self.history)).into_response()
     }
 
-    pub(crate) fn begin(&self, request: &Request) -> Measurement<'_> {
+    pub fn begin(&self, request: &Request) -> Measurement<'_> {
         let method = METHODS.iter().find(|known| *known == request.method());
         let route = route_of(request.uri().path());
         let method = method.map_or(OTHER, Method::as_str);
@@ -81,7 +81,7 @@ impl RequestMetrics {
 
     /// The reply to `GET /metrics`. `collect` adds the metrics of the node or the facade, on a
     /// thread that may block.
-    pub(crate) async fn scrape(&self, collect: impl FnOnce(&Scrape) + Send + 'static) -> Response {
+    pub async fn scrape(&self, collect: impl FnOnce(&Scrape) + Send + 'static) -> Response {
         let scrape = Scrape(Registry::new());
         // A rate needs the zero before the first error.
         for code in Code::ALL {
@@ -123,25 +123,25 @@ impl Measurement<'_> {
 }
 
 /// The metrics of one reply.
-pub(crate) struct Scrape(Registry);
+pub struct Scrape(Registry);
 
 impl Scrape {
     fn add(&self, metric: impl Collector + 'static) {
         self.0.register(Box::new(metric)).expect(VALID);
     }
 
-    pub(crate) fn counter(&self, name: &str, help: &str, value: f64) {
+    pub fn counter(&self, name: &str, help: &str, value: f64) {
         let counter = Counter::new(name, help).expect(VALID);
         counter.inc_by(value);
         self.add(counter);
     }
 
-    pub(crate) fn gauge(&self, name: &str, help: &str, value: f64) {
+    pub fn gauge(&self, name: &str, help: &str, value: f64) {
         self.gauges(name, help, [], [([], value)]);
     }
 
     /// A gauge with a value for each combination of labels.
-    pub(crate) fn gauges<'a, const N: usize>(
+    pub fn gauges<'a, const N: usize>(
         &self,
         name: &str,
         help: &str,

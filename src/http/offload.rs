@@ -11,10 +11,10 @@ use tokio::{
     task::JoinError,
 };
 
-use super::scheduling;
+use crate::scheduling;
 
 /// A bound on the threads for one kind of work. Further work waits, in the order of arrival.
-pub(super) struct Threads {
+pub struct Threads {
     count: usize,
     /// Work waits here and not in the pool, so that a cancelled request leaves none behind.
     permits: Semaphore,
@@ -24,9 +24,9 @@ pub(super) struct Threads {
 }
 
 /// For work that may wait for the disk.
-pub(super) static DISK: Threads = Threads::new(8);
+pub static DISK: Threads = Threads::new(8);
 /// For long work in memory, which continues while the disk hangs.
-pub(super) static CPU: Threads = Threads::new(4);
+pub static CPU: Threads = Threads::new(4);
 
 impl Threads {
     const fn new(count: usize) -> Self {
@@ -42,7 +42,7 @@ impl Threads {
     }
 
     /// Errors: the work has panicked.
-    pub(super) async fn run<T: Send + 'static>(
+    pub async fn run<T: Send + 'static>(
         &'static self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, JoinError> {

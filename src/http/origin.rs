@@ -37,12 +37,12 @@ use http::{
         USER_AGENT, VARY,
     },
 };
+use pygmy_client::api::WriteOutcome;
 
-use super::{
+use crate::{
     is_write,
     problem::{ApiError, Code},
 };
-use crate::api::WriteOutcome;
 
 /// The relation between the page that sent a request and the server (Fetch Metadata).
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");

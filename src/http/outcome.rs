@@ -16,15 +16,15 @@ use http::{
     response::Parts,
 };
 use http_body_util::BodyExt;
+use pygmy_client::{
+    api::{WriteOutcome, header},
+    attempts::{KEY_FORGOTTEN, Stated, WriteAttempts, without_assurance},
+};
 use serde_json::{Value, json};
 
-use super::{
+use crate::{
     is_write,
     problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
-};
-use crate::{
-    api::{WriteOutcome, header},
-    client::attempts::{KEY_FORGOTTEN, Stated, WriteAttempts, without_assurance},
 };
 
 /// The only write that a key does not make safe to repeat.
@@ -44,7 +44,7 @@ const NO_KEY: &str = "Without an idempotency key, a retry may apply it twice.";
 /// The kind of server that generates a key. The key is `NAME-RANDOM-INDEX`, so that a retry which
 /// has nothing but the key still names a log index from before its first attempt.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum KeyMaker {
+pub enum KeyMaker {
     Facade,
     Node,
 }
@@ -58,7 +58,7 @@ impl KeyMaker {
     }
 
     /// The value of `Pygmy-Key-Made`.
-    pub(crate) fn mark(self) -> &'static str {
+    pub fn mark(self) -> &'static str {
         match self {
             Self::Facade => "true",
             Self::Node => "node",
@@ -80,27 +80,27 @@ fn index_in(key: &str) -> Option<u64> {
 }
 
 /// Whether a server has generated a key, and has dated it.
-pub(crate) fn is_generated(key: &str) -> bool {
+pub fn is_generated(key: &str) -> bool {
     index_in(key).is_some()
 }
 
 /// Whether a server of any version has generated a key.
-pub(crate) fn is_of_server(key: &str) -> bool {
+pub fn is_of_server(key: &str) -> bool {
     after_random(key) == Some("") || is_generated(key)
 }
 
 /// From when the attempts of a write date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Date {
+pub struct Date {
     /// A log index from before the first attempt.
-    pub(crate) since: u64,
+    pub since: u64,
     /// Whether an earlier attempt may have been applied.
-    pub(crate) is_retry: bool,
+    pub is_retry: bool,
 }
 
 impl Date {
     /// The date that a request names.
-    pub(crate) fn of(headers: &HeaderMap) -> Result<Option<Self>, ApiError> {
+    pub fn of(headers: &HeaderMap) -> Result<Option<Self>, ApiError> {
         let index = |name: HeaderName, shown: &str| {
             let Some(value) = headers.get(name) else { return Ok(None) };
             value.to_str().ok().and_then(|text| text.parse().ok()).map(Some).ok_or_else(|| {
@@ -120,7 +120,7 @@ impl Date {
     }
 
     /// What the request says about its attempts so far.
-    pub(crate) fn attempts(self) -> WriteAttempts {
+    pub fn attempts(self) -> WriteAttempts {
         match self.is_retry {
             true => WriteAttempts::retry(self.since),
             false => WriteAttempts::first(self.since),
@@ -212,7 +212,7 @@ impl WriteRequest {
 }
 
 /// Changes the outcome of an error to `unknown`.
-pub(crate) fn as_unknown(response: Response) -> Response {
+pub fn as_unknown(response: Response) -> Response {
     let (head, body) = response.into_parts();
     rewrite(head, &in_memory(body).unwrap_or_default(), |_| None)
 }

@@ -13,12 +13,12 @@ use http::{
     Method, StatusCode, Uri,
     header::{CONTENT_TYPE, HeaderValue, RETRY_AFTER},
 };
-
-use crate::{
+use pygmy_client::{
     api::{FieldError, LineProblem, Problem, ProblemDetails, WriteOutcome, header},
-    client::attempts,
-    http::request_id,
+    attempts,
 };
+
+use crate::request_id;
 
 /// The media type of RFC 9457.
 pub const CONTENT_TYPE_PROBLEM: &str = "application/problem+json";
@@ -240,22 +240,22 @@ impl Code {
 
 /// A code that was added after [`Code`] was closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct AddedCode {
-    pub(crate) name: &'static str,
-    pub(crate) title: &'static str,
+pub struct AddedCode {
+    pub name: &'static str,
+    pub title: &'static str,
     /// The code whose status and retry rule it shares.
-    pub(crate) like: Code,
+    pub like: Code,
 }
 
 impl AddedCode {
     /// The store may have forgotten the key of an earlier attempt.
-    pub(crate) const KEY_FORGOTTEN: Self = Self {
+    pub const KEY_FORGOTTEN: Self = Self {
         name: attempts::KEY_FORGOTTEN,
         title: "Idempotency key forgotten",
         like: Code::IdempotencyKeyReused,
     };
 
-    pub(crate) const ALL: [Self; 1] = [Self::KEY_FORGOTTEN];
+    pub const ALL: [Self; 1] = [Self::KEY_FORGOTTEN];
 }
 
 /// An error for a client. Boxed, so that a `Result` with it stays small.
@@ -497,7 +497,7 @@ impl From<&ApiError> for Problem {
 // `pygmy` exports `ApiError` with all its methods, so those for the servers alone are functions.
 
 /// [`ApiError::new`] with a code that was added later.
-pub(crate) fn added(code: AddedCode, detail: impl Into<String>) -> ApiError {
+pub fn added(code: AddedCode, detail: impl Into<String>) -> ApiError {
     let mut error = ApiError::new(code.like, detail);
     error.0.added_code = Some(code);
     error
@@ -505,13 +505,13 @@ pub(crate) fn added(code: AddedCode, detail: impl Into<String>) -> ApiError {
 
 /// Sets whether the record of the write's key decides the refusal.
 #[must_use]
-pub(crate) fn recorded(mut error: ApiError, is_recorded: bool) -> ApiError {
+pub fn recorded(mut error: ApiError, is_recorded: bool) -> ApiError {
     error.0.is_recorded = is_recorded;
     error
 }
 
 /// Whether the record of the write's key decides the refusal.
-pub(crate) fn is_recorded(error: &ApiError) -> bool {
+pub fn is_recorded(error: &ApiError) -> bool {
     error.0.is_recorded
 }
 

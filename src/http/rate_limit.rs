@@ -33,13 +33,13 @@ use governor::{
 };
 use http::{Extensions, HeaderMap, HeaderName, HeaderValue};
 use ipnet::IpNet;
+use pygmy_client::api::header;
 use quick_cache::sync::Cache;
 
-use super::{
+use crate::{
     endpoints::HEALTH,
     problem::{ApiError, Code},
 };
-use crate::api::header;
 
 /// The most clients whose buckets are kept. One more evicts the bucket of a client with few
 /// requests, which starts with a full one the next time: memory is bounded, and no client is

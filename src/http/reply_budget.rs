@@ -15,11 +15,9 @@ use axum::{
 use futures_util::FutureExt;
 use http::Version;
 use http_body_util::BodyExt;
+use pygmy_client::api::WriteOutcome;
 
-use crate::{
-    api::WriteOutcome,
-    http::problem::{ApiError, Code},
-};
+use crate::problem::{ApiError, Code};
 
 /// From this many unread bytes on, long replies to writes are replaced.
 const BUDGET_BYTES: usize = 64 << 20;
@@ -30,11 +28,11 @@ const HTTP2_FREE_BYTES: u64 = 1 << 10;
 
 /// The bytes of the long replies of a node that are not sent yet.
 #[derive(Default)]
-pub(super) struct ReplyBudget(Arc<AtomicUsize>);
+pub struct ReplyBudget(Arc<AtomicUsize>);
 
 impl ReplyBudget {
     /// Counts a long reply until its last byte is dropped. Streams have limits of their own.
-    pub(super) fn admit(&self, response: Response, is_write: bool, version: Version) -> Response {
+    pub fn admit(&self, response: Response, is_write: bool, version: Version) -> Response {
         let free = if version == Version::HTTP_2 { HTTP2_FREE_BYTES } else { FREE_BYTES };
         if response.body().size_hint().exact().is_none_or(|bytes| bytes <= free) {
             return response;
@@ -56,7 +54,7 @@ impl ReplyBudget {
 }
 
 /// The error that replaces a reply.
-pub(super) fn refusal(is_write: bool) -> ApiError {
+pub fn refusal(is_write: bool) -> ApiError {
     if !is_write {
         let detail = "This node is at its limit of memory for replies. Retry later, request a \
                       shorter page, or send the request to another node.";

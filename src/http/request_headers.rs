@@ -3,14 +3,12 @@
 use std::time::Duration;
 
 use http::HeaderMap;
+use pygmy_client::api::{IDEMPOTENCY_KEY_BYTES_MAX, header};
 
-use crate::{
-    api::{IDEMPOTENCY_KEY_BYTES_MAX, header},
-    http::problem::{ApiError, Code},
-};
+use crate::problem::{ApiError, Code};
 
 /// The idempotency key of a request.
-pub(crate) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
     let mut values = headers.get_all(header::IDEMPOTENCY_KEY).iter();
     let Some(value) = values.next() else { return Ok(None) };
     if values.next().is_some() {
@@ -30,7 +28,7 @@ pub(crate) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, Api
 }
 
 /// The idempotency key of a write that has no other keys. A retry must have one.
-pub(crate) fn write_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+pub fn write_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
     let key = idempotency_key(headers)?;
     if key.is_none() && headers.contains_key(header::RETRY_SINCE) {
         let detail = "Pygmy-Retry-Since needs the Idempotency-Key of the first attempt.";
@@ -40,13 +38,13 @@ pub(crate) fn write_key(headers: &HeaderMap) -> Result<Option<String>, ApiError>
 }
 
 /// Whether a string is valid as an idempotency key.
-pub(crate) fn is_idempotency_key(text: &str) -> bool {
+pub fn is_idempotency_key(text: &str) -> bool {
     (1..=IDEMPOTENCY_KEY_BYTES_MAX).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_graphic())
 }
 
 /// The timeout of a write: what the request asks for, and at most `max`.
-pub(crate) fn timeout(headers: &HeaderMap, max: Duration) -> Result<Duration, ApiError> {
+pub fn timeout(headers: &HeaderMap, max: Duration) -> Result<Duration, ApiError> {
     let Some(value) = headers.get(header::TIMEOUT_MS) else { return Ok(max) };
     match value.to_str().ok().and_then(|text| text.parse().ok()) {
         Some(millis) => Ok(max.min(Duration::from_millis(millis))),

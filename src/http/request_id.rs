@@ -5,9 +5,8 @@
 
 use axum::{extract::Request, response::Response};
 use http::HeaderValue;
+use pygmy_client::api::header;
 use tracing::Instrument;
-
-use crate::api::header;
 
 /// The longest id that is accepted from a client, in bytes.
 const BYTES_MAX: usize = 128;
@@ -103,10 +102,11 @@ pub async fn around<F: Future<Output = Response>>(
 #[cfg(test)]
 mod tests {
     use axum::{Router, body::Body, routing};
+    use pygmy_client::api::Problem;
     use tower::ServiceExt;
 
     use super::*;
-    use crate::{api::Problem, http::problem};
+    use crate::problem;
 
     fn routes() -> Router {
         Router::new().route("/id", routing::get(|| async { text() })).fallback(problem::no_route)

@@ -67,23 +67,23 @@ impl SchedPolicy {
 /// Chooses the policy of the current thread. Called each time it parks; the first call sets
 /// SCHED_BATCH.
 #[cfg(target_os = "linux")]
-pub(crate) fn on_park() {
+pub fn on_park() {
     linux::choose();
 }
 
 /// Sets SCHED_OTHER for a new thread, which inherits the policy of the thread that started it.
 #[cfg(target_os = "linux")]
-pub(crate) fn on_start() {
+pub fn on_start() {
     if linux::HAS_CHOSEN.load(std::sync::atomic::Ordering::Relaxed) {
         linux::reset();
     }
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn on_park() {}
+pub fn on_park() {}
 
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn on_start() {}
+pub fn on_start() {}
 
 #[cfg(target_os = "linux")]
 mod linux {

@@ -29,10 +29,9 @@ use tokio::{
     time::Instant,
 };
 
-pub(crate) use self::body::TimedBody;
+pub use self::body::TimedBody;
 use self::spare::{SpareFiles, is_shortage};
-use super::app::App;
-use crate::tls::Tls;
+use crate::{app::App, tls::Tls};
 
 /// The shortest and the longest back-off after a failed accept.
 const ACCEPT_BACKOFF_MIN: Duration = Duration::from_millis(10);
@@ -120,7 +119,7 @@ pub async fn serve(
 }
 
 /// [`serve`], with TLS if it is given.
-pub(crate) async fn serve_with(
+pub async fn serve_with(
     listener: TcpListener,
     tls: Option<Arc<Tls>>,
     app: impl Into<App>,

@@ -2,24 +2,24 @@
 //! time out.
 
 use http::{HeaderMap, Method, Uri};
+use pygmy_client::api::header;
 use tokio::sync::Semaphore;
 
-use super::{
+use crate::{
     endpoints::{self, Mark},
     query_value,
 };
-use crate::api::header;
 
 /// The reserved part of the permits, as a divisor.
 const RESERVED_PART: usize = 8;
 
 /// Whether only the reserved ones of `total` permits are left.
-pub(crate) fn is_reached(permits: &Semaphore, total: usize) -> bool {
+pub fn is_reached(permits: &Semaphore, total: usize) -> bool {
     permits.available_permits() <= total / RESERVED_PART
 }
 
 /// Whether a request without a body may use the reserve: a replica answers it at once and alone.
-pub(crate) fn admits(method: &Method, uri: &Uri, headers: &HeaderMap) -> bool {
+pub fn admits(method: &Method, uri: &Uri, headers: &HeaderMap) -> bool {
     let in_header = || headers.get(header::CONSISTENCY)?.to_str().ok();
     let level = query_value(uri, "consistency").or_else(in_header);
     let endpoint = endpoints::find(method, uri.path()).endpoint;

@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use super::{Fault, lines::Record};
+use crate::{Fault, lines::Record};
 
 /// The most cells of a record.
 const CELLS_MAX: usize = 2_000;

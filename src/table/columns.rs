@@ -4,7 +4,7 @@
 //! in exports of WooCommerce and Shopify are known, and those that spreadsheets usually have. The
 //! client can map any others.
 
-use super::{Refusal, cells::Cell, products::Role, short};
+use crate::{Refusal, cells::Cell, products::Role, short};
 
 /// A field of an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -175,7 +175,7 @@ fn folded(name: &str) -> String {
 
 /// The names of columns as the client maps them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct ColumnMap(Vec<Mapping>);
+pub struct ColumnMap(Vec<Mapping>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Mapping {
@@ -189,7 +189,7 @@ struct Mapping {
 impl ColumnMap {
     /// Parses pairs such as `Artikel=title,Notes=`, separated by commas. A column without a field
     /// is left out. The name of a column may contain commas and equal signs.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String> {
         let mut pairs = Vec::new();
         let mut rest = text;
         while !rest.is_empty() {

@@ -14,7 +14,7 @@ use encoding_rs::{
     WINDOWS_1252,
 };
 
-use super::cells::is_padding;
+use crate::cells::is_padding;
 
 /// The letters and signs of Windows-1252 that Western European texts have, in lower case.
 const WESTERN: &str = "àáâãäåæçèéêëìíîïñòóôõöøùúûüßœ¡¿ªº²³¼½¾£¥µ€‚„…‰‹‘’“”•–—™›§©«®°±´¶·»×\u{a0}";

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use super::{
+use crate::{
     Refusal,
     cells::{self, Cell},
     columns::{self, ColumnMap, Columns},

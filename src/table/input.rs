@@ -5,7 +5,7 @@ use std::io::Write;
 use bytes::{Buf, Bytes};
 use flate2::write::MultiGzDecoder;
 
-use super::{PIECE_BYTES, Refusal};
+use crate::{PIECE_BYTES, Refusal};
 
 /// The packed bytes that are unpacked in one step. gzip yields at most 1032 times as many.
 const STEP_BYTES: usize = 1024;
@@ -112,7 +112,7 @@ pub(super) mod tests {
 
     use super::*;
 
-    pub(in crate::table) fn gzip(text: &[u8]) -> Vec<u8> {
+    pub(crate) fn gzip(text: &[u8]) -> Vec<u8> {
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(text).unwrap();
         encoder.finish().unwrap()

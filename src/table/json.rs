@@ -1,11 +1,11 @@
 //! Splits JSON into records: the elements of an array, or objects that continue over lines.
 
 use bytes::{Buf, BytesMut};
+use pygmy_client::api::Object;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{Refusal, lines::Record, number};
-use crate::api::Object;
+use crate::{Refusal, lines::Record, number};
 
 /// How JSON text holds its records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,7 +72,7 @@ pub(super) fn check_cents(record: &Record) -> Result<(), Refusal> {
 
 /// The message of a JSON parser about a value that begins on this line of a file. The parser counts
 /// lines from the beginning of the value.
-pub(crate) fn locate_error(message: &str, first_line: u64) -> String {
+pub fn locate_error(message: &str, first_line: u64) -> String {
     let place = message.rsplit_once(" at line ").and_then(|(start, place)| {
         let (line, column) = place.split_once(" column ")?;
         Some((start, line.parse::<u64>().ok()?, column))

@@ -2,7 +2,7 @@
 
 use bytes::{Buf, Bytes, BytesMut};
 
-use super::Refusal;
+use crate::Refusal;
 
 /// A record without its line break.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,7 +6,9 @@
 
 use std::borrow::Cow;
 
-use crate::{amount::cents, api::AMOUNT_MAX};
+use pygmy_client::api::AMOUNT_MAX;
+
+use crate::amount::cents;
 
 /// Currencies that may stand before or after an amount, in lower case.
 const CURRENCIES: [&str; 39] = [
@@ -21,17 +23,17 @@ const NUMBER_CHARS_MAX: usize = 60;
 
 /// The mark before the decimals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DecimalMark {
+pub enum DecimalMark {
     Point,
     Comma,
 }
 
 impl DecimalMark {
     /// The names in the interface.
-    pub(crate) const NAMES: [&str; 2] = ["point", "comma"];
+    pub const NAMES: [&str; 2] = ["point", "comma"];
 
     /// The mark with this name in the interface.
-    pub(crate) fn parse(name: &str) -> Option<Self> {
+    pub fn parse(name: &str) -> Option<Self> {
         match name {
             "point" => Some(Self::Point),
             "comma" => Some(Self::Comma),

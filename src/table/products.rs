@@ -8,7 +8,7 @@ use std::{
     hash::{BuildHasher, RandomState},
 };
 
-use crate::api::TOPIC_BYTES_MAX;
+use pygmy_client::api::TOPIC_BYTES_MAX;
 
 /// The most products whose topics are kept for their variations.
 const PRODUCTS_MAX: usize = 10_000;

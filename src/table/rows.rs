@@ -1,6 +1,6 @@
 //! Turns the cells of a row into the values of an item.
 
-use super::{
+use crate::{
     Fault, ItemValues, Refusal,
     cells::{Cell, Kind, line_breaks},
     columns::{Columns, Field, Use},

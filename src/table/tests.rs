@@ -2,7 +2,7 @@
 
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 
-use super::{input::tests::gzip, xlsx::tests::workbook, *};
+use crate::{input::tests::gzip, xlsx::tests::workbook, *};
 
 const ROW_BYTES_MAX: usize = 64 * 1024;
 

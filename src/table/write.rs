@@ -8,8 +8,7 @@
 use bytes::Bytes;
 use csv::StringRecord;
 
-use super::{cells::is_padding, number::DecimalMark, rows::needs_mark};
-use crate::amount::cents;
+use crate::{amount::cents, cells::is_padding, number::DecimalMark, rows::needs_mark};
 
 /// The end of the names of columns with cents.
 const CENTS: &str = "_cents";
@@ -37,7 +36,7 @@ enum Counted {
 
 /// Rewrites the CSV of an export, chunk by chunk. A chunk has whole rows, and the first one begins
 /// with the header.
-pub(crate) struct TableWriter {
+pub struct TableWriter {
     /// For a spreadsheet: the mark before the decimals.
     decimal: Option<DecimalMark>,
     /// The names of the columns, once a spreadsheet has its header.
@@ -46,17 +45,17 @@ pub(crate) struct TableWriter {
 
 impl TableWriter {
     /// Writes tables that read back the same.
-    pub(crate) fn exact() -> Self {
+    pub fn exact() -> Self {
         Self { decimal: None, columns: Vec::new() }
     }
 
     /// Writes tables for spreadsheets whose language has this mark before decimals.
-    pub(crate) fn for_spreadsheet(decimal: DecimalMark) -> Self {
+    pub fn for_spreadsheet(decimal: DecimalMark) -> Self {
         Self { decimal: Some(decimal), columns: Vec::new() }
     }
 
     /// Rewrites the next chunk.
-    pub(crate) fn write(&mut self, chunk: Bytes) -> Bytes {
+    pub fn write(&mut self, chunk: Bytes) -> Bytes {
         if self.decimal.is_none() && !has_padded_cell(&chunk) {
             return chunk;
         }

@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use clap::{Args, value_parser};
 use pygmy_storage::search::Sort;
+use pygmy_table::{DecimalMark, amount::parse_cents};
 
 use super::{Page, Reading, Remote, Writing, orders::parse_time};
-use crate::{amount::parse_cents, api::AMOUNT_MAX, table::DecimalMark};
+use crate::api::AMOUNT_MAX;
 
 /// Reasons for stock changes.
 const REASONS: [&str; 5] = ["received", "count", "damaged", "returned", "correction"];

@@ -3,17 +3,15 @@
 use std::path::PathBuf;
 
 use clap::{Args, value_parser};
+use pygmy_rest::timestamp;
 use pygmy_storage::{orders::OrderStatus, reservations::ReservationStatus};
+use pygmy_table::amount::parse_cents;
 
 use super::{
     Page, Reading, Writing,
     catalog::{parse_entry, parse_entry_change},
 };
-use crate::{
-    amount::parse_cents,
-    api::{NewOrderLine, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT},
-    timestamp,
-};
+use crate::api::{NewOrderLine, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Buy {

@@ -7,6 +7,7 @@ use std::{
     path::{self, Path},
 };
 
+use pygmy_http::tls;
 use pygmy_raft::{
     member::{Member, NodeId},
     network::wire::LeaderStatus,
@@ -18,7 +19,6 @@ use crate::{
     cli::{CommandError, args::NewMember, certs},
     config::{MEMBERS_MAX, NodeConfig, TlsFiles},
     partial_file::{Partial, cannot},
-    tls,
 };
 
 const HEADER: &str =

@@ -12,6 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use pygmy_http::tls::Tls;
 use pygmy_raft::{
     credentials::SecretProof,
     member::{Member, Role},
@@ -26,10 +27,7 @@ use super::{
     args::{JoinCommand, NewMember},
     no, serve,
 };
-use crate::{
-    config::{NodeConfig, Sources},
-    tls::Tls,
-};
+use crate::config::{NodeConfig, Sources};
 
 /// Between two requests for the status of the cluster.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

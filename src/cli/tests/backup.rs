@@ -6,6 +6,7 @@ use pygmy_raft::{
     environment::{Environment, Tokio},
     types::alias::{LeaderId, LogId, StoredMembership},
 };
+use pygmy_rest::time;
 use pygmy_storage::{
     Error,
     apply::{Effects, apply},
@@ -22,7 +23,6 @@ use pygmy_storage::{
 };
 
 use super::*;
-use crate::http::node::time;
 
 /// A backup of a state with an item and an order. It belongs to no cluster, so it can be checked
 /// but not restored.

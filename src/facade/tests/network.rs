@@ -11,19 +11,15 @@ use std::{
 
 use axum::body::{Body, to_bytes};
 use http::{HeaderValue, Request};
+use pygmy_client::api::header;
+use pygmy_http::app::App;
+use pygmy_rest::fixtures::refusing::{Refusal, RefusingNode};
 use tokio::{runtime::Handle, time};
 
-use super::super::{
+use crate::{
     Core,
     upstream::{ReplyBody, UpstreamError, UpstreamReply, UpstreamRequest},
     view::ClusterView,
-};
-use crate::{
-    api::header,
-    http::{
-        app::App,
-        node::tests::refusing::{Refusal, RefusingNode},
-    },
 };
 
 /// What happens to one attempt.
@@ -77,7 +73,7 @@ pub(super) struct Case {
     late: Vec<UpstreamRequest>,
 }
 
-pub(in crate::facade) struct Network {
+pub(crate) struct Network {
     pub(super) node: RefusingNode,
     runtime: Handle,
     bug: Option<Bug>,
@@ -95,7 +91,7 @@ impl Network {
     }
 
     /// Replaces the exchange with a member. `stream` is the body of an import.
-    pub(in crate::facade) async fn exchange(
+    pub(crate) async fn exchange(
         &self,
         core: &Core,
         request: &UpstreamRequest,

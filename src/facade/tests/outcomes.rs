@@ -20,6 +20,13 @@ use axum::{
 };
 use futures_util::stream;
 use http::{HeaderMap, header::RETRY_AFTER};
+use pygmy_client::{
+    Client, ClientError, ImportFile, Timeouts,
+    api::{WriteOutcome, header},
+    attempts::Stated,
+};
+use pygmy_http::endpoints::operations;
+use pygmy_rest::fixtures::refusing::RefusingNode;
 use serde_json::json;
 use tokio::{
     net::TcpListener,
@@ -28,16 +35,11 @@ use tokio::{
 };
 
 use super::{
-    super::{
-        Facade, Settings, classify, route::Route, upstream::UpstreamRequest, view::ClusterView,
-    },
     network::{Bug, Case, Network, Step},
     writes::{self, REPEATABLE, Write},
 };
 use crate::{
-    api::{WriteOutcome, header},
-    client::{Client, ClientError, ImportFile, Timeouts, attempts::Stated},
-    http::{endpoints::operations, node::tests::refusing::RefusingNode},
+    Facade, Settings, classify, route::Route, upstream::UpstreamRequest, view::ClusterView,
 };
 
 const ATTEMPTS_MAX: usize = 3;

@@ -4,7 +4,8 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, header::CONTENT_TYPE};
 use serde_json::{Value, json};
 
-use super::{super::upstream::UpstreamRequest, network::Network};
+use super::network::Network;
+use crate::upstream::UpstreamRequest;
 
 /// Makes the request of the case with this number, after the writes that it needs.
 pub(super) type Write = fn(&Network, u64) -> UpstreamRequest;

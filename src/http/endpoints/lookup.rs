@@ -3,27 +3,28 @@
 use std::{collections::BTreeMap, sync::LazyLock};
 
 use http::Method;
+use pygmy_client::api::Scope;
 
 use super::{ENDPOINTS, Effect, Endpoint, Items, Mark, Retry};
-use crate::{api::Scope, http::is_write};
+use crate::is_write;
 
 /// A path and its endpoints.
 #[derive(Debug)]
-pub(crate) struct Route {
+pub struct Route {
     /// With placeholders for parameters.
-    pub(crate) path: &'static str,
+    pub path: &'static str,
     /// One for each method.
-    pub(crate) endpoints: Vec<&'static Endpoint>,
+    pub endpoints: Vec<&'static Endpoint>,
 }
 
 impl Route {
     /// Whether one of its endpoints has a property.
-    pub(crate) fn is(&self, mark: Mark) -> bool {
+    pub fn is(&self, mark: Mark) -> bool {
         self.endpoints.iter().any(|endpoint| endpoint.is(mark))
     }
 
     /// The value of the header `Allow`.
-    pub(crate) fn allow(&self) -> String {
+    pub fn allow(&self) -> String {
         let mut methods: Vec<_> = self.endpoints.iter().map(|endpoint| endpoint.method).collect();
         methods.sort_unstable();
         if self.endpoints.iter().any(|endpoint| !endpoint.writes()) {
@@ -50,22 +51,22 @@ static ROUTER: LazyLock<matchit::Router<&'static Route>> = LazyLock::new(|| {
 });
 
 /// The paths with [`Mark::Health`]. A list, because each request is compared with it several times.
-pub(crate) static HEALTH: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
+pub static HEALTH: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
     routes().iter().filter(|route| route.is(Mark::Health)).map(|route| route.path).collect()
 });
 
 /// Every path that a node routes.
-pub(crate) fn routes() -> &'static [Route] {
+pub fn routes() -> &'static [Route] {
     &ROUTES
 }
 
 /// The route that a node chooses for a path.
-pub(crate) fn route_of(path: &str) -> Option<&'static Route> {
+pub fn route_of(path: &str) -> Option<&'static Route> {
     ROUTER.at(path).ok().map(|found| *found.value)
 }
 
 /// Each endpoint's method, and its path with 1 for each parameter: for tests that visit them all.
-pub(crate) fn operations() -> impl Iterator<Item = (Method, String)> {
+pub fn operations() -> impl Iterator<Item = (Method, String)> {
     ENDPOINTS.iter().map(|Endpoint { method, path, .. }| {
         let parts = path.split('/').map(|part| if part.starts_with('{') { "1" } else { part });
         (method.parse().expect("the table has methods"), parts.collect::<Vec<_>>().join("/"))
@@ -74,16 +75,16 @@ pub(crate) fn operations() -> impl Iterator<Item = (Method, String)> {
 
 /// How a request is treated.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Found<'a> {
+pub struct Found<'a> {
     /// Its row, or a substitute.
-    pub(crate) endpoint: Endpoint,
+    pub endpoint: Endpoint,
     /// The parameter in its path, not decoded; empty if it has none.
-    pub(crate) parameter: &'a str,
+    pub parameter: &'a str,
 }
 
 /// The treatment of any request. Surplus slashes at both ends of the path are ignored, and an
 /// unsupported method is treated like a supported one of its kind, read or write.
-pub(crate) fn find<'a>(method: &Method, path: &'a str) -> Found<'a> {
+pub fn find<'a>(method: &Method, path: &'a str) -> Found<'a> {
     let writes = is_write(method, path);
     let surplus = (path.len() - path.trim_start_matches('/').len()).saturating_sub(1);
     let bare = Some(path[surplus..].trim_end_matches('/')).filter(|bare| !bare.is_empty());

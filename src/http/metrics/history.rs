@@ -16,19 +16,19 @@ const SAMPLES_MAX: usize = 720;
 
 /// The increase of `N` counters in one interval.
 #[derive(Clone)]
-pub(crate) struct Sample<const N: usize> {
+pub struct Sample<const N: usize> {
     end: jiff::Timestamp,
     duration: Duration,
-    pub(crate) counts: [u64; N],
+    pub counts: [u64; N],
 }
 
 impl<const N: usize> Sample<N> {
     /// The end of the interval, RFC 3339 UTC.
-    pub(crate) fn at(&self) -> String {
+    pub fn at(&self) -> String {
         format!("{:.3}", self.end)
     }
 
-    pub(crate) fn per_second(&self, count: u64) -> f64 {
+    pub fn per_second(&self, count: u64) -> f64 {
         rounded(count as f64 / self.duration.as_secs_f64())
     }
 }
@@ -39,12 +39,12 @@ pub(super) fn rounded(value: f64) -> f64 {
 }
 
 /// The newest samples of `N` counters. Sampling ends when it is dropped.
-pub(crate) struct History<const N: usize>(Arc<Mutex<VecDeque<Sample<N>>>>);
+pub struct History<const N: usize>(Arc<Mutex<VecDeque<Sample<N>>>>);
 
 impl<const N: usize> History<N> {
     /// Starts sampling. The intervals before and after a `None` of `read` get no sample. Must be
     /// called within a tokio runtime.
-    pub(crate) fn start(mut read: impl FnMut() -> Option<[u64; N]> + Send + 'static) -> Self {
+    pub fn start(mut read: impl FnMut() -> Option<[u64; N]> + Send + 'static) -> Self {
         let history = Self(Arc::default());
         let samples = Arc::downgrade(&history.0);
         tokio::spawn(async move {
@@ -71,7 +71,7 @@ impl<const N: usize> History<N> {
     }
 
     /// The samples, oldest first.
-    pub(crate) fn samples(&self) -> Vec<Sample<N>> {
+    pub fn samples(&self) -> Vec<Sample<N>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
     }
 }

@@ -8,14 +8,14 @@ use super::{
     BUCKETS,
     history::{History, rounded},
 };
-use crate::http::endpoints::{Mark, route_of};
+use crate::endpoints::{Mark, route_of};
 
 /// The cumulative count of each bucket, and then that of all requests.
 pub(super) const COUNTERS: usize = BUCKETS.len() + 1;
 
 /// The requests to one node or facade in the last hour.
 #[derive(Serialize, ToSchema)]
-pub(crate) struct RequestHistory {
+pub struct RequestHistory {
     /// One sample for each 5 seconds, oldest first.
     samples: Vec<RequestSample>,
 }

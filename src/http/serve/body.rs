@@ -15,7 +15,7 @@ use super::watchdog::ActiveRequest;
 
 /// A body that fails if its sender pauses for too long or is too slow on average. Only the time in
 /// which the receiver waits for data counts.
-pub(crate) struct TimedBody {
+pub struct TimedBody {
     inner: Incoming,
     pause_max: Duration,
     /// The least average rate in bytes per second, after one `pause_max`.
@@ -26,7 +26,7 @@ pub(crate) struct TimedBody {
 }
 
 impl TimedBody {
-    pub(crate) fn new(inner: Incoming, pause_max: Duration) -> Self {
+    pub fn new(inner: Incoming, pause_max: Duration) -> Self {
         let (bytes, waited) = (0, Duration::ZERO);
         Self { inner, pause_max, rate_min: None, bytes, waited, pause: None }
     }

@@ -16,6 +16,7 @@ use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
     server::conn::auto::Builder,
 };
+use pygmy_client::api::{WriteOutcome, header};
 use tokio::{
     net::TcpStream,
     sync::{OwnedSemaphorePermit, watch},
@@ -31,15 +32,12 @@ use super::{
     watchdog::{ActiveRequest, Activity, Verdict},
 };
 use crate::{
-    api::{WriteOutcome, header},
-    http::{
-        app::App,
-        endpoints::HEALTH,
-        host, is_write,
-        outcome::WriteRequest,
-        problem::{ApiError, Code},
-        request_id::RequestId,
-    },
+    app::App,
+    endpoints::HEALTH,
+    host, is_write,
+    outcome::WriteRequest,
+    problem::{ApiError, Code},
+    request_id::RequestId,
     tls::Tls,
 };
 

@@ -13,6 +13,7 @@ use std::{
 };
 
 use http::StatusCode;
+use pygmy_client::api::WriteOutcome;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
     sync::OwnedSemaphorePermit,
@@ -21,11 +22,8 @@ use tokio::{
 
 use super::{admission::RequestAdmission, stream::Stream, watchdog::Activity};
 use crate::{
-    api::WriteOutcome,
-    http::{
-        problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
-        request_id::RequestId,
-    },
+    problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
+    request_id::RequestId,
 };
 
 /// The most bytes that are read from a refused client before the socket is closed. Closing with
@@ -230,7 +228,7 @@ pub(super) fn raw_reply(error: &ApiError, id: &RequestId) -> Vec<u8> {
         "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-type: {CONTENT_TYPE_PROBLEM}\r\n\
          content-length: {}\r\n{}: {}\r\n{retry_after}\r\n{body}",
         body.len(),
-        crate::api::header::REQUEST_ID,
+        pygmy_client::api::header::REQUEST_ID,
         id.as_str(),
     )
     .into_bytes()

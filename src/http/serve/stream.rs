@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use pygmy_client::{api::WriteOutcome, tls::explain};
 use tokio::{
     io::{AsyncBufRead, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf},
     net::TcpStream,
@@ -17,12 +18,8 @@ use tokio_rustls::{TlsAcceptor, server::TlsStream};
 
 use super::{admission::RequestAdmission, io::raw_reply};
 use crate::{
-    api::WriteOutcome,
-    client::tls::explain,
-    http::{
-        problem::{ApiError, Code},
-        request_id::RequestId,
-    },
+    problem::{ApiError, Code},
+    request_id::RequestId,
     tls::Tls,
 };
 

@@ -24,7 +24,7 @@ use tokio::{
 };
 
 use super::*;
-use crate::http::app::{Answer, App};
+use crate::app::{Answer, App};
 
 /// Far longer than any limit below: if a test reaches it, the server did nothing.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -151,7 +151,7 @@ fn problem_code(reply: &str) -> String {
     let head = head.to_ascii_lowercase();
     assert!(head.contains("content-type: application/problem+json"), "{reply}");
     assert!(head.contains("x-request-id: "), "{reply}");
-    let problem: crate::api::Problem = serde_json::from_str(body).unwrap();
+    let problem: pygmy_client::api::Problem = serde_json::from_str(body).unwrap();
     assert!(problem.instance.is_some());
     assert!(head.starts_with(&format!("http/1.1 {}", problem.status)), "{reply}");
     problem.code

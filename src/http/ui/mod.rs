@@ -20,7 +20,7 @@ use http::{
     },
 };
 
-use super::{
+use crate::{
     event_stream::takes_gzip,
     gzip,
     problem::{ApiError, Code},
@@ -75,7 +75,7 @@ static FILES: [File; 25] = files![
 ];
 
 /// The reply to a `GET` of `/ui` or a path below it.
-pub(crate) fn answer(path: &str, headers: &HeaderMap) -> Response {
+pub fn answer(path: &str, headers: &HeaderMap) -> Response {
     let name = match path {
         "/ui" | "/ui/" => Some("index.html"),
         _ => path.strip_prefix("/ui/"),

@@ -11,7 +11,7 @@ use std::{
 use zip::ZipArchive;
 
 use super::{memory::Budget, xml::Xml};
-use crate::table::Refusal;
+use crate::Refusal;
 
 /// The most bytes that are read to find and list the parts: enough for 10,000 of them. The library
 /// keeps ten times as many, and reads a damaged directory again for each end record in the file.

@@ -1,7 +1,7 @@
 //! The memory of a workbook: a budget, and containers that grow by blocks. A `Vec` that doubles
 //! needs up to three times the size of its content while it grows.
 
-use crate::table::Refusal;
+use crate::Refusal;
 
 /// The values in one block of [`Blocks`].
 const BLOCK_VALUES: usize = 4096;

@@ -24,7 +24,7 @@ use self::{
     structure::Structure,
     styles::Styles,
 };
-use super::{Refusal, cells::Cell};
+use crate::{Refusal, cells::Cell};
 
 /// The largest workbook, as it arrives.
 pub(super) const PACKED_BYTES_MAX: usize = 16 << 20;

@@ -11,7 +11,7 @@ use super::{
     unreadable,
     xml::{Element, Token, Xml},
 };
-use crate::table::{
+use crate::{
     Refusal,
     cells::{Cell, Kind},
     short,

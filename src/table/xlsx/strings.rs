@@ -5,7 +5,7 @@ use super::{
     unreadable,
     xml::{Token, Xml, append},
 };
-use crate::table::Refusal;
+use crate::Refusal;
 
 /// The shared strings. They are the first texts of the workbook, so they keep their numbers.
 #[derive(Default)]

@@ -8,7 +8,7 @@ use super::{
     unreadable,
     xml::{Token, Xml},
 };
-use crate::table::{Refusal, short};
+use crate::{Refusal, short};
 
 /// The longest name of the workbook's folder. The path of each sheet repeats it.
 const FOLDER_BYTES_MAX: usize = 256;

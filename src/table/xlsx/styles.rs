@@ -6,7 +6,7 @@ use super::{
     memory::{Blocks, Budget, ENTRY_BYTES},
     xml::{Token, Xml},
 };
-use crate::table::Refusal;
+use crate::Refusal;
 
 #[derive(Default)]
 pub(super) struct Styles {

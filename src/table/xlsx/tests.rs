@@ -7,7 +7,7 @@ use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use zip::{ZipWriter, write::SimpleFileOptions};
 
 use super::*;
-use crate::table::cells::Kind;
+use crate::cells::Kind;
 
 const MAIN: &str = "http://schemas.openxmlformats.org/spreadsheetml/2006/main";
 const OFFICE: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
@@ -24,7 +24,7 @@ fn pack(parts: &[(String, String)]) -> Vec<u8> {
 }
 
 /// A workbook with these sheets: a name, and the XML of the rows.
-pub(in crate::table) fn workbook(sheets: &[(&str, &str)], strings: &str) -> Vec<u8> {
+pub(crate) fn workbook(sheets: &[(&str, &str)], strings: &str) -> Vec<u8> {
     workbook_with(sheets, strings, "", "")
 }
 

@@ -12,7 +12,7 @@ use quick_xml::{
 };
 
 use super::{memory::TEXT_BYTES_MAX, unreadable};
-use crate::table::Refusal;
+use crate::Refusal;
 
 /// The longest tag, text or comment. The parser buffers each as a whole.
 const EVENT_BYTES_MAX: u64 = 4 << 20;

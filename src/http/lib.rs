@@ -1,0 +1,166 @@
+//! Internal to Pygmy: the HTTP server that nodes and facades share.
+//!
+//! Listener, middleware, endpoint table, problems and web pages. Nothing here depends on the log or
+//! the storage engine, and every error is rendered by [`problem`].
+
+// Most items are public for the other crates of Pygmy only.
+#![allow(missing_docs)]
+
+pub mod access;
+pub mod app;
+pub mod endpoints;
+pub mod event_stream;
+pub mod frames;
+pub mod gzip;
+pub mod host;
+pub mod legacy_removed;
+pub mod lifecycle;
+pub mod metrics;
+pub mod offload;
+pub mod origin;
+pub mod outcome;
+pub mod problem;
+pub mod rate_limit;
+pub mod reply_budget;
+pub mod request_headers;
+pub mod request_id;
+pub mod scheduling;
+pub mod serve;
+pub mod stale_reserve;
+pub mod tls;
+pub mod traces;
+pub mod ui;
+pub mod unread;
+
+use axum::{
+    extract::Request,
+    response::{IntoResponse, Response},
+};
+use futures_util::FutureExt;
+use http::{HeaderValue, Method, Uri, header::CACHE_CONTROL};
+use pygmy_client::api::WriteOutcome;
+
+use self::{
+    endpoints::Mark,
+    metrics::RequestMetrics,
+    origin::Origins,
+    outcome::{KeyMaker, WriteRequest},
+    problem::ApiError,
+};
+use crate::traces::RequestSpan;
+
+/// The prefix of the only paths where GET changes something.
+pub const BUY: &str = "/buy/";
+
+/// Whether a request can change something. Its errors then tell the outcome.
+pub fn is_write(method: &Method, path: &str) -> bool {
+    // A facade treats several leading slashes as one.
+    !method.is_safe() || path.trim_start_matches('/').starts_with(&BUY[1..])
+}
+
+/// The value of a query parameter, not decoded.
+pub fn query_value<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
+    uri.query()?.split('&').find_map(|pair| match pair.split_once('=') {
+        Some((key, value)) => (key == name).then_some(value),
+        None => (pair == name).then_some(""),
+    })
+}
+
+/// Query parameters that programs add to any URL, to bypass caches or to track visitors.
+const TRACKING: [&str; 18] = [
+    "_",
+    "_ga",
+    "_gl",
+    "_hsenc",
+    "_hsmi",
+    "dclid",
+    "fbclid",
+    "gbraid",
+    "gclid",
+    "gclsrc",
+    "igshid",
+    "li_fat_id",
+    "mc_cid",
+    "mc_eid",
+    "msclkid",
+    "ttclid",
+    "twclid",
+    "wbraid",
+];
+
+/// Whether a query parameter of this name is ignored, because it has no meaning for any route.
+pub fn is_tracking(name: &str) -> bool {
+    name.starts_with("utm_") || TRACKING.contains(&name)
+}
+
+/// The middleware of nodes and facades: the key and the outcome of a write, the request id, unread
+/// request bodies, the check of the origin, compression, `Cache-Control`, metrics and traces.
+/// `maker` and `index` are those of [`WriteRequest::begin`].
+pub async fn around<F: Future<Output = Response>>(
+    origins: &Origins,
+    metrics: &RequestMetrics,
+    (maker, index): (Option<KeyMaker>, u64),
+    mut request: Request,
+    answer: impl FnOnce(Request) -> F,
+) -> Response {
+    let measurement = metrics.begin(&request);
+    let span = match measurement.route.is_some_and(|route| route.is(Mark::Polled)) {
+        true => None,
+        false => RequestSpan::begin(measurement.method, measurement.label(), request.headers_mut()),
+    };
+    let is_versioned = request.uri().path().starts_with("/v1/");
+    let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
+    let write = WriteRequest::begin(&mut request, maker, index);
+    let answer = |request| {
+        let answered = unread::around(request, |request| origins.around(request, answer));
+        answered.map(|response| match write {
+            Some(write) => write.finish(response),
+            None => response,
+        })
+    };
+    let mut response = request_id::around(request, answer).await;
+    if let Some(is_accepted) = accepts_gzip
+        && gzip::is_compressible(&response)
+    {
+        response = gzip::compress(response, is_accepted).await;
+    }
+    // Without this header caches choose a lifetime themselves, also for 404 and 410 (RFC 9111,
+    // section 4.2.2). With it they revalidate each time, which an ETag makes cheap. Replies of the
+    // legacy API do not change.
+    if is_versioned && !response.headers().contains_key(CACHE_CONTROL) {
+        response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    }
+    measurement.end(&response);
+    if let Some(span) = span {
+        span.end(&response);
+    }
+    response
+}
+
+/// The reply for a request that is refused before a handler gets it. For a write it says that
+/// nothing was applied.
+pub fn refuse(error: ApiError, request: &Request) -> Response {
+    let path = request.uri().path();
+    if !is_write(request.method(), path) {
+        return error.into_response();
+    }
+    let error = error.outcome(WriteOutcome::NotApplied);
+    match path.starts_with(BUY) {
+        true => legacy_removed::buy_unavailable(error),
+        false => error.into_response(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn query_value_is_found_by_exact_name() {
+        let uri: Uri = "/x?min_index=5&verbose&a=b=c".parse().unwrap();
+        assert_eq!(query_value(&uri, "min_index"), Some("5"));
+        assert_eq!(query_value(&uri, "verbose"), Some(""));
+        assert_eq!(query_value(&uri, "a"), Some("b=c"));
+        assert_eq!(query_value(&uri, "index"), None);
+    }
+}

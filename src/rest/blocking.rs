@@ -1,0 +1,39 @@
+//! Reads that may wait for the disk or take long, moved off the threads that serve requests.
+
+use pygmy_http::{
+    offload,
+    problem::{ApiError, Code},
+    request_id,
+};
+use tokio::task::JoinError;
+
+/// Runs a read that may wait for the disk.
+pub(super) async fn read_blocking<T: Send + 'static>(
+    read: impl FnOnce() -> pygmy_storage::Result<T> + Send + 'static,
+) -> Result<T, ApiError> {
+    offload::DISK.run(move || read_in_place(read)).await.map_err(interrupted)?
+}
+
+/// Runs long work on data in memory.
+pub(super) async fn compute<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, ApiError> {
+    offload::CPU.run(work).await.map_err(interrupted)
+}
+
+fn interrupted(error: JoinError) -> ApiError {
+    tracing::error!(%error, request = request_id::text(), "a read was interrupted");
+    let detail = "This node is shutting down. Send the request to another node.";
+    ApiError::new(Code::ShuttingDown, detail)
+}
+
+/// Runs a read on the current thread. For data in memory only.
+pub(super) fn read_in_place<T>(
+    read: impl FnOnce() -> pygmy_storage::Result<T>,
+) -> Result<T, ApiError> {
+    read().map_err(|error| {
+        tracing::error!(%error, request = request_id::text(), "a read of stored data failed");
+        let detail = "This replica cannot read its stored data. Send the request to another node.";
+        ApiError::new(Code::Internal, detail)
+    })
+}

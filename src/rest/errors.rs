@@ -1,0 +1,280 @@
+//! Errors of the node and refusals of the store, as HTTP errors.
+
+use axum::response::{IntoResponse, Response};
+use pygmy_client::api::{LineProblem, WriteOutcome};
+use pygmy_http::{
+    problem::{self, AddedCode, ApiError, Code},
+    request_id,
+};
+use pygmy_raft::{
+    node::{Freshness, ReadError},
+    proposal::{Reply, WriteError},
+};
+use pygmy_storage::{
+    command::{Outcome, RefusedLine, Rejection, WrongState},
+    orders::OrderStatus,
+    tokens::TokenRefusal,
+};
+
+use crate::render::with_write_headers;
+
+/// Marks the error of a write that has no log entry.
+pub(super) fn not_applied(error: ApiError) -> ApiError {
+    error.outcome(WriteOutcome::NotApplied)
+}
+
+/// The error of a read that got no view.
+pub(super) fn read_error(error: &ReadError, freshness: Freshness) -> ApiError {
+    match error {
+        ReadError::NoLeader => ApiError::new(
+            Code::NoLeader,
+            "No leader confirmed the read in time. Retry, or read with consistency=stale.",
+        ),
+        ReadError::Behind { wanted, have } => {
+            let detail =
+                format!("This replica is at index {have} and did not reach {wanted} in time.");
+            match freshness {
+                Freshness::Linearizable => ApiError::new(Code::Timeout, detail),
+                Freshness::AtIndex(_) | Freshness::Stale(_) => {
+                    ApiError::new(Code::TooStale, detail)
+                }
+            }
+        }
+        ReadError::TooStale { staleness_ms } => {
+            let age = staleness_ms.map_or("of unknown age".to_owned(), |ms| format!("{ms} ms old"));
+            let detail = format!(
+                "The state of this replica is {age}, and the request sets a lower limit. Send it \
+                 to another node."
+            );
+            ApiError::new(Code::TooStale, detail)
+        }
+        ReadError::Recovering => ApiError::new(
+            Code::Recovering,
+            "This replica has restarted and may lag behind a state that it showed before. It \
+             answers reads again after contact with a quorum.",
+        ),
+        ReadError::Overloaded => ApiError::new(
+            Code::Overloaded,
+            "Too many reads are pending on this node. Retry later, or send the request to another \
+             node.",
+        ),
+        ReadError::ShuttingDown => ApiError::new(
+            Code::ShuttingDown,
+            "This node is shutting down. Send the request to another node.",
+        ),
+    }
+}
+
+/// The error of a write that got no outcome from the log.
+pub(super) fn write_error(error: &WriteError) -> ApiError {
+    let (code, detail) = match error {
+        WriteError::NoLeader | WriteError::NotLeader(_) => {
+            (Code::NoLeader, "No leader was found in time. Nothing was changed. Retry.")
+        }
+        WriteError::LeadershipLost => (
+            Code::LeadershipLost,
+            "The leader changed or did not reply before the write was confirmed. It may have been \
+             applied.",
+        ),
+        WriteError::Timeout => {
+            (Code::Timeout, "The write was not confirmed in time. It may have been applied.")
+        }
+        WriteError::Overloaded => (
+            Code::Overloaded,
+            "Too many writes are pending on this node. Nothing was changed. Retry later.",
+        ),
+        WriteError::ShuttingDown => (
+            Code::ShuttingDown,
+            "This node is shutting down. Nothing was changed. Send the request to another node.",
+        ),
+        WriteError::DiskFull(full) => {
+            let detail = format!(
+                "The disk of {} is full. Nothing was changed. Reads are still answered, and writes \
+                 are accepted again when there is free space.",
+                full.members
+            );
+            return not_applied(ApiError::new(Code::DiskFull, detail));
+        }
+        WriteError::LevelTooLow(_) => {
+            let detail = format!(
+                "{}. Nothing was changed. The level rises when every member runs the new version: \
+                 see `pygmy cluster status` and `pygmy cluster raise-level`.",
+                capitalized(error.to_string())
+            );
+            return not_applied(ApiError::new(Code::WrongState, detail));
+        }
+    };
+    let outcome = match error.not_applied() {
+        true => WriteOutcome::NotApplied,
+        false => WriteOutcome::Unknown,
+    };
+    ApiError::new(code, detail).outcome(outcome)
+}
+
+/// The first letter in upper case, as at the beginning of a sentence.
+fn capitalized(mut text: String) -> String {
+    if let Some(first) = text.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    text
+}
+
+/// Why a write was refused and, where that is not obvious, what to do next.
+fn detail(rejection: &Rejection) -> String {
+    let next = match rejection {
+        Rejection::PriceChanged { .. } => " Show the new price before you order again.",
+        Rejection::TotalMismatch { .. } => {
+            " It is the sum of the lines - discount_cents + shipping_cents + tax_cents, unless the \
+             tax is included."
+        }
+        Rejection::VersionMismatch { current: Some(_) } => " Read it again before you change it.",
+        Rejection::KeyReused => " Use a new key for a new request.",
+        Rejection::KeyForgotten { .. } => {
+            " If this is a retry, look for the effect of its first attempt: for an order in GET \
+             /v1/orders by reference, customer or time, for an import with dry_run=true. If there \
+             is none, send the request with a new key."
+        }
+        Rejection::TooManyReservations { .. } => " Try again when some have ended.",
+        Rejection::StockTooLow { reserved: 1.., .. } => {
+            " If they are missing, send the counted stock as `set` to /v1/items/{id}/stock."
+        }
+        Rejection::WrongState(WrongState::ItemReserved { .. }) => {
+            " Try again when they are confirmed, released or expired."
+        }
+        Rejection::WrongState(WrongState::ItemOwed { .. }) => {
+            " Add them to the stock when they arrive, or cancel their orders."
+        }
+        Rejection::Maintenance => " Nothing was changed; try again later.",
+        Rejection::TtlTooLong { ttl_ms, max_ms } => {
+            return format!(
+                "A reservation may last {} seconds at most, not {}.",
+                max_ms / 1000,
+                ttl_ms / 1000
+            );
+        }
+        _ => "",
+    };
+    format!("{}.{next}", capitalized(rejection.to_string()))
+}
+
+/// The error of a write that the store refused.
+pub(super) fn rejection(rejection: &Rejection) -> ApiError {
+    let detail = detail(rejection);
+    let error = match rejection {
+        Rejection::UnknownItem { line, item } => {
+            ApiError::new(Code::NotFound, detail).item(*item).line(*line as usize)
+        }
+        Rejection::OutOfStock { line, item, requested, available } => ApiError::new(
+            Code::OutOfStock,
+            detail,
+        )
+        .shortage(*line as usize, *item, *requested, *available),
+        Rejection::PriceChanged { line, item, current_cents, .. } => {
+            let error = ApiError::new(Code::PriceChanged, detail).price_cents(*current_cents);
+            error.item(*item).line(*line as usize)
+        }
+        Rejection::VersionMismatch { current } => {
+            let error = ApiError::new(Code::VersionMismatch, detail);
+            match current {
+                Some(version) => error.current_version(*version),
+                None => error,
+            }
+        }
+        Rejection::StockTooLow { item, stock, reserved, requested } => ApiError::new(
+            Code::OutOfStock,
+            detail,
+        )
+        .shortage(0, *item, *requested, stock.saturating_sub(*reserved)),
+        Rejection::Overflow => ApiError::new(Code::Invalid, detail),
+        Rejection::KeyReused => ApiError::new(Code::IdempotencyKeyReused, detail),
+        Rejection::KeyForgotten { .. } => problem::added(AddedCode::KEY_FORGOTTEN, detail),
+        Rejection::WrongState(
+            WrongState::ItemReserved { item, .. } | WrongState::ItemOwed { item, .. },
+        ) => ApiError::new(Code::WrongState, detail).item(*item),
+        Rejection::WrongState(WrongState::OrderCancelled { .. }) => {
+            ApiError::new(Code::WrongState, detail).state(OrderStatus::Cancelled.as_str())
+        }
+        Rejection::WrongState(WrongState::ReservationEnded { status, .. }) => {
+            ApiError::new(Code::WrongState, detail).state(status.as_str())
+        }
+        Rejection::TooManyReservations { .. } => ApiError::new(Code::WrongState, detail),
+        Rejection::UnknownOrder { .. } | Rejection::UnknownReservation { .. } => {
+            ApiError::new(Code::NotFound, detail)
+        }
+        Rejection::TtlTooLong { .. } => ApiError::new(Code::Invalid, detail),
+        Rejection::DiscountTooHigh { item: None, .. } => {
+            ApiError::new(Code::Invalid, detail).error("/discount_cents", rejection.to_string())
+        }
+        Rejection::DiscountTooHigh { item: Some(item), .. }
+        | Rejection::NotReserved { item, .. } => ApiError::new(Code::Invalid, detail).item(*item),
+        Rejection::TotalMismatch { .. } => ApiError::new(Code::Invalid, detail)
+            .error("/expected_total_cents", rejection.to_string()),
+        Rejection::Maintenance => ApiError::new(Code::Maintenance, detail),
+        Rejection::SkuTaken { item, .. } => ApiError::new(Code::SkuTaken, detail).item(*item),
+        Rejection::Lines { lines } => {
+            let first = lines.first().map(|line| self::rejection(&(*line).into()));
+            let error = first.unwrap_or_else(|| ApiError::new(Code::Invalid, ""));
+            error.detail(detail).lines(lines.iter().map(line_problem).collect())
+        }
+        Rejection::UnknownSku { line, .. } => {
+            ApiError::new(Code::NotFound, detail).line(*line as usize)
+        }
+        Rejection::NotReturnable { item, .. } => {
+            ApiError::new(Code::WrongState, detail).item(*item)
+        }
+        Rejection::Token(TokenRefusal::Missing(_)) => ApiError::new(Code::NotFound, detail),
+        Rejection::TooManyReturns { .. } | Rejection::Token(_) => {
+            ApiError::new(Code::WrongState, detail)
+        }
+        Rejection::RefundTooHigh { .. } => {
+            ApiError::new(Code::Invalid, detail).error("/refund_cents", rejection.to_string())
+        }
+        Rejection::MetadataTooLarge { .. } => {
+            ApiError::new(Code::Invalid, detail).error("/metadata", rejection.to_string())
+        }
+    };
+    problem::recorded(not_applied(error), rejection.is_recorded())
+}
+
+/// One of several refused lines.
+fn line_problem(refused: &RefusedLine) -> LineProblem {
+    match *refused {
+        RefusedLine::UnknownItem { line, item } => {
+            LineProblem::new(line as usize, item, Code::NotFound.as_str())
+        }
+        RefusedLine::OutOfStock { line, item, requested, available } => {
+            let mut problem = LineProblem::new(line as usize, item, Code::OutOfStock.as_str());
+            (problem.requested, problem.available) = (Some(requested), Some(available));
+            problem
+        }
+        RefusedLine::PriceChanged { line, item, current_cents, .. } => {
+            let mut problem = LineProblem::new(line as usize, item, Code::PriceChanged.as_str());
+            problem.price_cents = Some(current_cents);
+            problem
+        }
+    }
+}
+
+/// The reply to a write whose outcome is not the expected one. Handlers match the outcome of their
+/// command and leave all others to this function: a rejection, or else a bug.
+pub(super) fn refused(reply: &Reply) -> Response {
+    with_write_headers(reply, refusal(reply).into_response())
+}
+
+/// [`refused`] for a command about one item. It has no lines, but its rejection can name line 0.
+pub(super) fn refused_item(reply: &Reply) -> Response {
+    with_write_headers(reply, refusal(reply).without_line().into_response())
+}
+
+fn refusal(reply: &Reply) -> ApiError {
+    match &reply.applied.outcome {
+        Outcome::Rejected(why) => rejection(why),
+        _ => unexpected_outcome(reply).outcome(WriteOutcome::Applied),
+    }
+}
+
+/// The error for an outcome that the command cannot have. Logs it.
+pub(super) fn unexpected_outcome(reply: &Reply) -> ApiError {
+    tracing::error!(?reply, request = request_id::text(), "a command has an unexpected outcome");
+    ApiError::new(Code::Internal, "The store returned an unexpected outcome.")
+}

@@ -1,0 +1,181 @@
+//! `GET /v1/changes`: the changes after a log index, as pages or as a live feed.
+
+use std::time::{Duration, Instant};
+
+use axum::{
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use http::{
+    HeaderMap, HeaderValue, StatusCode,
+    header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE},
+};
+use pygmy_client::api;
+use pygmy_http::{
+    event_stream::{self, CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
+    problem::ApiError,
+};
+use pygmy_storage::{changes::ChangeKind, ids::LogIndex};
+
+use crate::{
+    extract::Params,
+    feed::{FeedOptions, Kinds, read_changes},
+    node_api::Api,
+    openapi,
+    render::{self, json_reply},
+};
+
+/// How long a replica waits for an index that it has not applied. Shorter than a facade's timeout
+/// for one replica, so that the facade still gets the error and can try the next one.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(750);
+
+/// The kinds that the request asks for; all of them by default.
+fn requested_kinds(params: &mut Params) -> Kinds {
+    let Some(names) = params.text("kinds") else { return ChangeKind::ALL.into_iter().collect() };
+    let kinds = names.split(',').filter_map(|name| {
+        let kind = ChangeKind::ALL.into_iter().find(|kind| kind.as_str() == name);
+        if kind.is_none() {
+            let all = ChangeKind::ALL.map(ChangeKind::as_str).join(", ");
+            params.refuse("kinds", format!("{name:?} is not one of {all}"));
+        }
+        kind
+    });
+    kinds.collect()
+}
+
+/// `GET /v1/changes`
+#[utoipa::path(
+    get,
+    path = "/v1/changes",
+    operation_id = "list_changes",
+    tag = "changes",
+    summary = "Lists the changes after an index, in log order",
+    description = "With `Accept: text/event-stream` the reply is a live feed (server-sent events). \
+        The `id` of an event is a log index, its data the list of changes at this index. \
+        `Last-Event-ID` resumes a feed without gaps or duplicates. A feed does not accept `limit` \
+        and `wait_ms`.",
+    params(openapi::Changes),
+    responses(
+        (status = 200, description = "A page. It may be empty although later pages are not.",
+            content((api::ChangePage = "application/json"), (String = "text/event-stream"))),
+        openapi::GoneErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn changes(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let after = params.number("after", 0..=u64::MAX);
+    let kinds = requested_kinds(&mut params);
+    let mut response = match event_stream::is_wanted(&headers) {
+        true => feed(&api, &headers, params, after, kinds).await,
+        false => page(&api, params, after, kinds).await,
+    }?;
+    // A restored store has other changes at the same positions.
+    if let Some(Ok(id)) = api.node.cluster().map(|id| id.to_string().parse()) {
+        response.headers_mut().insert(api::header::CLUSTER_ID, id);
+    }
+    Ok(response)
+}
+
+async fn page(
+    api: &Api,
+    mut params: Params,
+    after: Option<LogIndex>,
+    kinds: Kinds,
+) -> Result<Response, ApiError> {
+    let wait_ms = params.number("wait_ms", 0..=openapi::WAIT_MS_MAX).unwrap_or(0);
+    let limit = params.limit();
+    params.finish()?;
+    let after = match start_index(api, after).await {
+        Ok(after) => after,
+        Err(error) => return Ok(error_reply(api, error)),
+    };
+    let mut found = read_changes(&api.node, after, limit).await;
+    if let Ok(page) = &found
+        && page.changes.is_empty()
+        && wait_ms > 0
+    {
+        let wait = api.node.read_views().wait_past(page.next_after);
+        // After a change and after the timeout alike, the current page is the reply.
+        let _ = tokio::time::timeout(Duration::from_millis(wait_ms), wait).await;
+        found = read_changes(&api.node, after, limit).await;
+    }
+    let page = match found {
+        Ok(page) => page,
+        Err(error) => return Ok(error_reply(api, error)),
+    };
+    let changes = page.changes.iter().filter(|change| kinds.has(change.kind));
+    let body = api::ChangePage {
+        changes: changes.map(render::change).collect(),
+        next_after: page.next_after,
+    };
+    Ok(with_index(json_reply(StatusCode::OK, &body), page.next_after))
+}
+
+/// The index after which to begin: by default the newest one of this replica. Waits until the
+/// replica has applied the index.
+async fn start_index(api: &Api, after: Option<LogIndex>) -> Result<LogIndex, ApiError> {
+    let newest = api.node.view().index();
+    match after {
+        Some(after) if after > newest => {
+            api.read_at(after, Instant::now() + CATCH_UP_TIMEOUT).await?;
+            Ok(after)
+        }
+        Some(after) => Ok(after),
+        None => Ok(newest),
+    }
+}
+
+/// An error with the newest index of this replica, from which a client can continue after it has
+/// read the current state.
+fn error_reply(api: &Api, error: ApiError) -> Response {
+    with_index(error.into_response(), api.node.view().index())
+}
+
+/// Starts a live feed. `Last-Event-ID` has precedence over `after`: a browser that reconnects
+/// repeats the `after` of its first request.
+async fn feed(
+    api: &Api,
+    headers: &HeaderMap,
+    mut params: Params,
+    after: Option<LogIndex>,
+    kinds: Kinds,
+) -> Result<Response, ApiError> {
+    let last_seen = match headers.get(LAST_EVENT_ID) {
+        Some(value) if !value.is_empty() => {
+            let index = value.to_str().ok().and_then(|text| text.parse().ok());
+            if index.is_none() {
+                params.refuse("Last-Event-ID", "is not a log index");
+            }
+            index
+        }
+        Some(_) | None => None,
+    };
+    params.finish()?;
+    let after = match start_index(api, last_seen.or(after)).await {
+        Ok(after) => after,
+        Err(error) => return Ok(error_reply(api, error)),
+    };
+    let gzip = event_stream::takes_gzip(headers);
+    let body = match api.feeds.subscribe(FeedOptions { kinds, gzip }, after).await {
+        Ok(body) => body,
+        Err(error) => return Ok(error_reply(api, error)),
+    };
+    let mut response = Response::new(body);
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(CONTENT_TYPE_EVENTS));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    if gzip {
+        headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+    }
+    Ok(with_index(response, after))
+}
+
+/// Adds the log index that a reply reflects.
+fn with_index(mut response: Response, index: LogIndex) -> Response {
+    response.headers_mut().insert(api::header::INDEX, HeaderValue::from(index));
+    response
+}

@@ -1,0 +1,124 @@
+//! `/livez`, `/readyz`, `/clusterz`.
+
+use std::time::{Duration, Instant};
+
+use axum::{extract::State, response::Response};
+use http::StatusCode;
+use pygmy_client::api::header;
+use pygmy_http::problem::{ApiError, Code};
+use pygmy_raft::node::Freshness;
+use serde_json::{Map, Value, json};
+
+use crate::{
+    extract::Params,
+    node_api::{Api, check_divergence},
+    openapi,
+    render::json_reply,
+};
+
+/// The timeout of `/clusterz`. Probes often have a timeout of 1 s.
+const CLUSTER_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
+
+/// `GET /livez`: the process is alive.
+#[utoipa::path(
+    get,
+    path = "/livez",
+    tag = "health",
+    summary = "Checks that the process is alive",
+    responses((status = 200, description = "Alive", body = openapi::Health)),
+)]
+pub(super) async fn livez(State(api): State<Api>) -> Response {
+    let mut response = json_reply(StatusCode::OK, &json!({ "status": "ok" }));
+    // Clients date their first write with it.
+    if let Some(index) = api.node.read_views().applied() {
+        response.headers_mut().insert(header::INDEX, index.into());
+    }
+    response
+}
+
+/// `GET /readyz`: this node can answer requests.
+#[utoipa::path(
+    get,
+    path = "/readyz",
+    tag = "health",
+    summary = "Checks that this node or facade can answer requests",
+    description = "It does not require a leader, so that the nodes of a stopped cluster can start \
+        in any order.",
+    params(openapi::Probe),
+    responses(
+        (status = 200, description = "Ready", body = openapi::Health),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn readyz(
+    State(api): State<Api>,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let verbose = params.text("verbose").is_some();
+    let excluded: Vec<String> = params
+        .text("exclude")
+        .map(|names| names.split(',').map(str::to_owned).collect())
+        .unwrap_or_default();
+    // Unknown parameters are ignored, as by a facade: an error would report a healthy process as
+    // failed.
+    let checks = [
+        ("not_draining", !api.node.is_draining() && !api.node.is_drained()),
+        ("recovered", api.node.has_recovered()),
+    ];
+    if !excluded.iter().any(|name| name == "recovered") {
+        check_divergence(&api.node)?;
+    }
+    let mut included = checks.iter().filter(|(name, _)| !excluded.iter().any(|e| e == name));
+    if let Some((name, _)) = included.find(|(_, ok)| !ok) {
+        let code = match *name {
+            "recovered" => Code::Recovering,
+            _ => Code::ShuttingDown,
+        };
+        return Err(ApiError::new(
+            code,
+            format!("This node is not ready: the check {name} failed."),
+        ));
+    }
+    let mut body = Map::from_iter([("status".to_owned(), json!("ok"))]);
+    if verbose {
+        let checks = checks.iter().map(|(name, ok)| ((*name).to_owned(), Value::Bool(*ok)));
+        let status = api.node.status();
+        body.insert("checks".to_owned(), Value::Object(checks.collect()));
+        body.insert("state".to_owned(), json!(status.state));
+        body.insert("term".to_owned(), json!(status.term));
+        body.insert("applied_index".to_owned(), json!(status.applied_index));
+        body.insert("last_log_index".to_owned(), json!(status.last_log_index));
+        body.insert("snapshot_index".to_owned(), json!(status.snapshot_index));
+        body.insert("purged_index".to_owned(), json!(status.purged_index));
+        let log = api.node.log_stats();
+        let log = json!({
+            "entries": log.entries, "syncs": log.syncs, "disk_bytes": log.disk_bytes,
+        });
+        body.insert("log".to_owned(), log);
+        let mut disk = json!({ "room": api.node.disk_state().as_str() });
+        if let Ok(Some(space)) = api.node.disk_space() {
+            disk["free_bytes"] = json!(space.free_bytes);
+            disk["total_bytes"] = json!(space.total_bytes);
+        }
+        body.insert("disk".to_owned(), disk);
+    }
+    Ok(json_reply(StatusCode::OK, &Value::Object(body)))
+}
+
+/// `GET /clusterz`: the cluster has a leader and answers linearizable reads.
+#[utoipa::path(
+    get,
+    path = "/clusterz",
+    tag = "health",
+    summary = "Checks that the cluster has a leader and answers linearizable reads",
+    description = "Replies within one second.",
+    responses(
+        (status = 200, description = "Available", body = openapi::Health),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn clusterz(State(api): State<Api>) -> Result<Response, ApiError> {
+    let deadline = Instant::now() + CLUSTER_PROBE_TIMEOUT.min(api.settings.request_timeout);
+    let reply = api.read_until(Freshness::Linearizable, deadline).await?;
+    Ok(reply.json(&json!({ "status": "ok" })))
+}

@@ -1,0 +1,218 @@
+//! `POST /v1/import`: items from a file of any length, in bounded memory.
+//!
+//! Two halves run concurrently. The reading half parses and validates rows and collects them in
+//! groups of log entries. The writing half writes one group after the other, so that of two rows
+//! with the same number the later one wins. The entries of a group are in flight together. The
+//! idempotency key of an entry consists of the import's key and the entry's number, so that entries
+//! and whole files can be sent again.
+//!
+//! [`pygmy_table`] reads the files. It checks the beginning of a file before the first row is
+//! written, and all of it if its length is known and at most 8 MiB.
+
+mod parameters;
+mod pause;
+mod read;
+mod repeats;
+mod rows;
+mod write;
+
+use std::{sync::Arc, time::Instant};
+
+use axum::{
+    body::{Body, HttpBody},
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use http::{HeaderMap, HeaderValue, StatusCode};
+use pygmy_raft::node::Freshness;
+use pygmy_storage::command::PutItemsRow;
+use tokio::sync::mpsc;
+
+pub(crate) use self::pause::watch_pauses;
+pub use self::read::{ParsedItems, parse_items};
+pub use self::rows::parse as parse_row;
+use pygmy_client::api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header};
+use pygmy_http::{
+    problem::{self, ApiError, Code},
+    request_headers::write_key,
+};
+
+use self::write::{Progress, Writer};
+use crate::{
+    authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,
+    render::json_reply,
+};
+
+/// The maximum number of rows in an entry.
+const ENTRY_ROWS_MAX: usize = 500;
+/// The maximum size of the texts in an entry.
+const ENTRY_BYTES_MAX: usize = 256 * 1024;
+/// The maximum number of entries in a group, which are in flight together.
+const GROUP_ENTRIES_MAX: usize = 4;
+/// The maximum length of the description of a row's problem.
+const PROBLEM_CHARS_MAX: usize = 200;
+
+/// The rows of one log entry.
+#[derive(Default)]
+struct EntryRows {
+    rows: Vec<PutItemsRow>,
+    /// The line of each row.
+    lines: Vec<u64>,
+    bytes: usize,
+    /// Whether the numbers of the rows are those of another shop.
+    has_foreign_numbers: bool,
+}
+
+/// The problems of rows. Only the first ones are reported in full.
+#[derive(Default)]
+struct Problems {
+    reported: Vec<RowProblem>,
+    /// The number of all problems.
+    count: u64,
+}
+
+impl Problems {
+    fn add(&mut self, problem: impl FnOnce() -> RowProblem) {
+        self.count += 1;
+        if self.reported.len() < IMPORT_PROBLEMS_MAX {
+            let RowProblem { line, pointer, detail } = problem();
+            // Both texts may quote the row, which can be long.
+            let truncate = |text: String| text.chars().take(PROBLEM_CHARS_MAX).collect();
+            let (pointer, detail) = (truncate(pointer), truncate(detail));
+            self.reported.push(RowProblem { line, pointer, detail });
+        }
+    }
+}
+
+/// `POST /v1/import`
+#[utoipa::path(
+    post,
+    path = "/v1/import",
+    operation_id = "import_items",
+    tag = "files",
+    summary = "Creates or replaces items from a file",
+    description = "CSV with a header line (`id,title,topic,price_cents,stock,sku,metadata,\
+        backorder_limit` in any order; those from `stock` on are optional) or NDJSON with these \
+        fields on each line. A column `price` has amounts such as 19.99, in place of \
+        `price_cents`. Tables of spreadsheets are accepted with any separator, encoding and mark \
+        before decimals, also as xlsx or packed with gzip, and so are the product exports of \
+        WooCommerce and Shopify. A row without an `id` applies to the item with its `sku`, or \
+        creates an item. A table without the column `title` or `topic` changes existing items \
+        only, and only the fields that it has, for example `sku,price_cents`. Invalid rows are \
+        skipped and reported; all others are stored when the reply arrives. Of several rows with \
+        the same number the last one wins. To continue an interrupted import, send the file again \
+        with the same `Idempotency-Key`: no row is stored twice. A dry run compares each row \
+        with the store at the beginning of the import. A JSON array of rows is accepted as NDJSON.",
+    params(openapi::Import, openapi::Write),
+    request_body(content((String = "text/csv"), (String = "application/x-ndjson"))),
+    responses(
+        (status = 200, description = "The result of the rows", body = api::ImportReport),
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn import(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+    body: Body,
+) -> Response {
+    match run(&api, &headers, params, body).await {
+        Ok(response) | Err(response) => response,
+    }
+}
+
+async fn run(
+    api: &Api,
+    headers: &HeaderMap,
+    params: Params,
+    body: Body,
+) -> Result<Response, Response> {
+    let began = Instant::now();
+    let refuse = |error: ApiError| not_applied(error).into_response();
+    let options = parameters::options(api, headers, params).map_err(refuse)?;
+    let key = write_key(headers).map_err(refuse)?.expect("a node generates the key of an import");
+    let terms = api.key_terms(headers).map_err(refuse)?;
+    let timeout = api.timeout(headers).map_err(refuse)?;
+    let Ok(permit) = Arc::clone(&api.imports).try_acquire_owned().map(Arc::new) else {
+        let detail = "This node is at its limit of concurrent imports. Retry later.";
+        return Err(refuse(ApiError::new(Code::Overloaded, detail)));
+    };
+    let dry_run = match options.dry_run {
+        true => Some(api.read(Freshness::Linearizable).await.map_err(refuse)?),
+        false => None,
+    };
+    let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
+    let (groups, mut queue) = mpsc::channel(1);
+    let stock = options.stock;
+    // Also if this node requires no token: a facade that does checks it only at the start.
+    let has_token = api.settings.require_token || recheck(api, headers).is_ok();
+    let credentials = has_token.then_some(headers);
+    let key = &key;
+    let mut writer =
+        Writer { api, credentials, key, terms, began, stock, timeout, dry_run_view, next_entry: 0 };
+    let mut progress = Progress::default();
+    let length = body.size_hint().exact();
+    let mut body = body.into_data_stream();
+    let (file, written) = tokio::join!(
+        read::read(&options, length, &mut body, groups, Arc::clone(&permit)),
+        writer.write_all(&mut queue, &mut progress)
+    );
+    if let Err(error) = written.and(file.result) {
+        return Err(incomplete(error, &progress));
+    }
+    let mut problems = file.problems;
+    let refused = problems.count + progress.problems.count;
+    problems.reported.append(&mut progress.problems.reported);
+    problems.reported.sort();
+    problems.reported.truncate(IMPORT_PROBLEMS_MAX);
+    let reported = problems.reported.len() as u64;
+    let mut report = api::ImportReport::from(api::Import {
+        dry_run: options.dry_run,
+        rows: file.rows,
+        created: progress.created,
+        replaced: progress.replaced,
+        unchanged: progress.unchanged,
+        refused,
+        problems: problems.reported,
+        problems_left_out: refused - reported,
+    });
+    report.stock_kept = progress.stock_kept;
+    (report.repeated, report.repeated_items) = (file.repeats.count, file.repeats.first);
+    report.notes = file.notes;
+    report.preview = file.preview;
+    let mut response = json_reply(StatusCode::OK, &report);
+    if let Some(dry_run) = &dry_run {
+        return Ok(dry_run.with_headers(response));
+    }
+    let headers = response.headers_mut();
+    if progress.index > 0 {
+        headers.insert(header::INDEX, HeaderValue::from(progress.index));
+    }
+    if progress.has_replayed && !progress.has_new {
+        headers.insert(header::IDEMPOTENT_REPLAYED, HeaderValue::from_static("true"));
+    }
+    Ok(response)
+}
+
+/// The reply to an import that failed before the end of the file.
+fn incomplete(error: ApiError, progress: &Progress) -> Response {
+    // Replayed rows before a reused key are those of another file.
+    let is_other_file = problem::is_recorded(&error) && !progress.has_new && !progress.is_in_doubt;
+    if is_other_file || progress.index == 0 && !progress.is_in_doubt {
+        let outcome = error.write_outcome().unwrap_or(WriteOutcome::NotApplied);
+        return error.outcome(outcome).into_response();
+    }
+    // The import is applied in part. No outcome says that; `unknown` makes clients send it again.
+    let mut error = problem::recorded(error.outcome(WriteOutcome::Unknown), false);
+    if progress.index > 0 {
+        let detail = format!(
+            "{} The rows up to line {} are stored: {} in all.",
+            error.to_problem().detail,
+            progress.line,
+            progress.created + progress.replaced + progress.unchanged
+        );
+        error = error.detail(detail).index(progress.index);
+    }
+    error.into_response()
+}

@@ -1,0 +1,379 @@
+//! The writing half of an import: writes groups of log entries and retries each until its outcome
+//! is known.
+//!
+//! Entries are written one at a time until one is new. Before that, the key may belong to another
+//! file or be forgotten, and entries in flight behind the refused one would be applied.
+
+use std::time::Duration;
+
+use http::HeaderMap;
+use pygmy_client::api::{RowProblem, WriteOutcome};
+use pygmy_http::problem::ApiError;
+use pygmy_raft::{
+    node::Freshness,
+    proposal::{Reply, WriteError},
+};
+use pygmy_storage::{
+    command::{
+        AbsentFields, Command, ImportOutcome, ImportStock, KeyClaim, Outcome, PutItems,
+        PutItemsRow, Rejection,
+    },
+    ids::LogIndex,
+    query::View,
+};
+use tokio::{sync::mpsc, time::Instant};
+
+use super::{EntryRows, Problems, pause};
+use crate::{
+    authentication::recheck,
+    errors::{rejection, unexpected_outcome, write_error},
+    node_api::{Api, KeyTerms},
+};
+
+/// The pause before a group is retried.
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
+
+/// The result of the rows written so far.
+#[derive(Default)]
+pub(super) struct Progress {
+    pub(super) created: u64,
+    pub(super) replaced: u64,
+    pub(super) unchanged: u64,
+    /// The number of rows whose stock differs from that of their item, which keeps its own.
+    pub(super) stock_kept: u64,
+    pub(super) problems: Problems,
+    /// The log index of the last entry; 0 before the first.
+    pub(super) index: LogIndex,
+    /// The line of the last row written.
+    pub(super) line: u64,
+    /// Whether an entry was a replay of an earlier import with the same key.
+    pub(super) has_replayed: bool,
+    /// Whether an entry was new.
+    pub(super) has_new: bool,
+    /// Whether entries without a recorded outcome may have been applied.
+    pub(super) is_in_doubt: bool,
+}
+
+/// A log entry of the import.
+struct Entry {
+    claim: KeyClaim,
+    command: Command,
+    /// The line of each row.
+    lines: Vec<u64>,
+}
+
+/// Writes the rows, or predicts their result in a dry run.
+pub(super) struct Writer<'a> {
+    pub(super) api: &'a Api,
+    /// The headers with the token that each group needs. `None`: the client is anonymous.
+    pub(super) credentials: Option<&'a HeaderMap>,
+    pub(super) key: &'a str,
+    pub(super) terms: KeyTerms,
+    pub(super) began: std::time::Instant,
+    pub(super) stock: ImportStock,
+    /// The timeout for each group.
+    pub(super) timeout: Duration,
+    /// The view that a dry run compares the rows with. `None` writes them.
+    pub(super) dry_run_view: Option<&'a View>,
+    /// The number of the next entry.
+    pub(super) next_entry: u64,
+}
+
+impl Writer<'_> {
+    pub(super) async fn write_all(
+        &mut self,
+        queue: &mut mpsc::Receiver<Vec<EntryRows>>,
+        progress: &mut Progress,
+    ) -> Result<(), ApiError> {
+        while let Some(mut group) = queue.recv().await {
+            group.retain(|entry| !entry.rows.is_empty());
+            if group.is_empty() {
+                continue;
+            }
+            if let Err(error) = self.write_or_predict(group, progress).await {
+                // Ends the reading half even while it waits for the body.
+                queue.close();
+                while queue.try_recv().is_ok() {}
+                return Err(error);
+            }
+        }
+        Ok(())
+    }
+
+    async fn write_or_predict(
+        &mut self,
+        mut group: Vec<EntryRows>,
+        progress: &mut Progress,
+    ) -> Result<(), ApiError> {
+        if let Some(headers) = self.credentials {
+            recheck(self.api, headers)?;
+        }
+        let Some(view) = self.dry_run_view else { return self.write(group, progress).await };
+        for entry in &mut group {
+            refuse_other_items(view, entry, progress);
+            self.predict(view, entry, progress);
+        }
+        Ok(())
+    }
+
+    async fn write(
+        &mut self,
+        group: Vec<EntryRows>,
+        progress: &mut Progress,
+    ) -> Result<(), ApiError> {
+        let stored = match group.iter().any(|entry| entry.has_foreign_numbers) {
+            true => Some(self.api.read(Freshness::Linearizable).await?.view),
+            false => None,
+        };
+        let mut entries = Vec::with_capacity(group.len());
+        for mut entry in group {
+            let command = |rows| Command::PutItems(PutItems { rows, stock: self.stock });
+            // The fingerprint must not depend on the state, which a retry finds changed.
+            let in_file = stored.as_ref().map(|view| {
+                let in_file = command(entry.rows.clone());
+                refuse_other_items(view, &mut entry, progress);
+                in_file
+            });
+            let command = command(entry.rows);
+            // Keys of clients have no spaces, so they cannot collide with this one.
+            let key = format!("{} {}", self.key, self.next_entry);
+            let claim = KeyClaim::new(&key, in_file.as_ref().unwrap_or(&command));
+            self.next_entry += 1;
+            if !entry.lines.is_empty() {
+                entries.push(Entry { claim, command, lines: entry.lines });
+            }
+        }
+        drop(stored);
+        let mut rest = &entries[..];
+        while !rest.is_empty() {
+            let (next, later) = rest.split_at(if progress.has_new { rest.len() } else { 1 });
+            let replies = self.write_until_known(next, progress).await?;
+            self.add_replies(next, &replies, progress)?;
+            rest = later;
+        }
+        Ok(())
+    }
+
+    /// Counts the rows of all applied entries, also of those after a refused one.
+    fn add_replies(
+        &self,
+        entries: &[Entry],
+        replies: &[Reply],
+        progress: &mut Progress,
+    ) -> Result<(), ApiError> {
+        let mut result = Ok(());
+        for (reply, Entry { command, lines, .. }) in replies.iter().zip(entries) {
+            let outcome = match &reply.applied.outcome {
+                Outcome::Imported(outcome) => outcome,
+                Outcome::Rejected(why) => {
+                    result = result.and(Err(rejection(why)));
+                    continue;
+                }
+                _ => return Err(unexpected_outcome(reply).outcome(WriteOutcome::Unknown)),
+            };
+            add_outcome(outcome, lines, progress);
+            progress.stock_kept += self.stock_kept(outcome, command);
+            progress.index = progress.index.max(reply.applied.index);
+            if result.is_ok() {
+                progress.line = lines.last().copied().unwrap_or(progress.line);
+            }
+            match reply.applied.replayed {
+                true => progress.has_replayed = true,
+                false => progress.has_new = true,
+            }
+        }
+        result
+    }
+
+    /// Writes entries. Retries them until the timeout while their outcome is unknown, which is safe
+    /// because each has a key.
+    async fn write_until_known(
+        &self,
+        entries: &[Entry],
+        progress: &mut Progress,
+    ) -> Result<Vec<Reply>, ApiError> {
+        let mut terms = self.terms;
+        // Earlier attempts have ended before the first new entry. A first attempt is not dated,
+        // because its sender could not send the file again with a newer date.
+        terms.since = terms.since.filter(|_| terms.is_retry && !progress.has_new);
+        let deadline = Instant::now() + self.timeout;
+        loop {
+            pause::check(self.began)?;
+            let left = deadline.saturating_duration_since(Instant::now());
+            let with_claim =
+                |one: &Entry| (Some(terms.applied_to(self.key, one.claim)), one.command.clone());
+            let commands = entries.iter().map(with_claim).collect();
+            let write = self.api.node.write_many(commands, left);
+            let written = pause::unless_paused(self.began, write).await;
+            let error = match written.inspect_err(|_| progress.is_in_doubt = true)? {
+                Ok(replies) => return Ok(replies),
+                Err(error) => error,
+            };
+            progress.is_in_doubt |= !error.not_applied();
+            let is_retryable = match error {
+                WriteError::LeadershipLost | WriteError::Overloaded => true,
+                WriteError::NoLeader
+                | WriteError::NotLeader(_)
+                | WriteError::Timeout
+                | WriteError::ShuttingDown
+                | WriteError::LevelTooLow(_)
+                | WriteError::DiskFull(_) => false,
+            };
+            if !is_retryable || Instant::now() + RETRY_PAUSE >= deadline {
+                return Err(write_error(&error));
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
+    }
+
+    /// The number of rows whose stock was not used although it differs from that of their item.
+    fn stock_kept(&self, outcome: &ImportOutcome, command: &Command) -> u64 {
+        // A view makes later writes copy what it shares. An import of new items needs none.
+        let has_existing = outcome.replaced > 0 || outcome.unchanged > 0;
+        match command {
+            Command::PutItems(import) if has_existing && self.stock == ImportStock::OnlyNew => {
+                let view = self.api.node.view();
+                let keeps = |row: &&PutItemsRow| keeps_stock(&view, row);
+                import.rows.iter().filter(keeps).count() as u64
+            }
+            _ => 0,
+        }
+    }
+
+    fn predict(&self, view: &View, entry: &EntryRows, progress: &mut Progress) {
+        for (row, &line) in entry.rows.iter().zip(&entry.lines) {
+            if self.stock == ImportStock::OnlyNew && keeps_stock(view, row) {
+                progress.stock_kept += 1;
+            }
+            match prediction(view, row, self.stock) {
+                Prediction::Created => progress.created += 1,
+                Prediction::Replaced => progress.replaced += 1,
+                Prediction::Unchanged => progress.unchanged += 1,
+                Prediction::Refused(pointer, detail) => {
+                    let pointer = pointer.to_owned();
+                    progress.problems.add(|| RowProblem { line, pointer, detail });
+                }
+            }
+        }
+    }
+}
+
+/// Refuses rows with the number of another item. The numbers of another shop are not those of this
+/// store, and such a row would replace an item that it does not mean.
+fn refuse_other_items(view: &View, entry: &mut EntryRows, progress: &mut Progress) {
+    if !entry.has_foreign_numbers {
+        return;
+    }
+    let (rows, lines) = (std::mem::take(&mut entry.rows), std::mem::take(&mut entry.lines));
+    for (row, line) in rows.into_iter().zip(lines) {
+        if is_other_item(view, &row) {
+            progress.problems.add(|| RowProblem {
+                line,
+                pointer: "id".to_owned(),
+                detail: format!(
+                    "{} is the number of an item with another title and SKU; to find the items of \
+                     this file by their SKU, leave its numbers out with map=ID=",
+                    row.id
+                ),
+            });
+        } else {
+            entry.rows.push(row);
+            entry.lines.push(line);
+        }
+    }
+}
+
+/// Whether the item with the number of a row is another one: as far as the file says, neither its
+/// title nor its SKU is that of the row.
+fn is_other_item(view: &View, row: &PutItemsRow) -> bool {
+    let Some(item) = view.item(row.id).filter(|_| !row.by_sku) else { return false };
+    let has_same_sku = row.sku.as_deref() == item.sku.as_deref();
+    match row.absent.title {
+        true => row.sku.is_some() && !has_same_sku,
+        false => !has_same_sku && *row.title != *item.title,
+    }
+}
+
+/// Whether the item of a row exists and has another stock.
+fn keeps_stock(view: &View, row: &PutItemsRow) -> bool {
+    let item = match &row.sku {
+        Some(sku) if row.by_sku => view.item_with_sku(sku),
+        Some(_) | None => view.item(row.id).filter(|_| !row.by_sku),
+    };
+    row.stock.is_some_and(|stock| item.is_some_and(|item| item.stock != stock))
+}
+
+enum Prediction {
+    Created,
+    Replaced,
+    Unchanged,
+    /// The column and the reason.
+    Refused(&'static str, String),
+}
+
+/// The result that a row would have.
+fn prediction(view: &View, row: &PutItemsRow, mode: ImportStock) -> Prediction {
+    let sku_owner = row.sku.as_deref().and_then(|sku| view.item_with_sku(sku));
+    let item = if row.by_sku { sku_owner } else { view.item(row.id) };
+    if let Some(other) = sku_owner.filter(|other| !row.by_sku && other.id != row.id) {
+        return Prediction::Refused("sku", format!("item {} has this SKU", other.id));
+    }
+    let Some(item) = item else {
+        return match (row.absent.any(), &row.sku) {
+            (false, _) => Prediction::Created,
+            (true, Some(sku)) if row.by_sku => {
+                let sku = sku.as_str().into();
+                Prediction::Refused("", detail(&Rejection::UnknownSku { line: 0, sku }))
+            }
+            (true, _) => {
+                let unknown = Rejection::UnknownItem { line: 0, item: row.id };
+                Prediction::Refused("", detail(&unknown))
+            }
+        };
+    };
+    let stock = row.stock.filter(|stock| mode == ImportStock::Set && *stock != item.stock);
+    let AbsentFields { title, topic, price } = row.absent;
+    let is_same = (title || *row.title == *item.title)
+        && (topic || *row.topic == *item.topic)
+        && (price || row.price_cents == item.price_cents)
+        && (row.sku.is_none() || row.sku.as_deref() == item.sku.as_deref())
+        && row.metadata.as_ref().is_none_or(|metadata| *metadata == item.metadata)
+        && row.backorder_limit.is_none_or(|limit| limit == item.backorder_limit.unwrap_or(0));
+    match stock {
+        // With back-orders, more units can be reserved than there are.
+        Some(stock) if stock < item.reserved.min(item.stock) => {
+            Prediction::Refused("stock", format!("{} units are reserved", item.reserved))
+        }
+        None if is_same => Prediction::Unchanged,
+        Some(_) | None => Prediction::Replaced,
+    }
+}
+
+/// Why a row was refused and, where that is not obvious, what to do.
+fn detail(reason: &Rejection) -> String {
+    match reason {
+        // Only rows without some fields need an existing item.
+        Rejection::UnknownItem { .. } | Rejection::UnknownSku { .. } => {
+            format!("{reason}; a new item needs the columns title, topic and price_cents")
+        }
+        _ => reason.to_string(),
+    }
+}
+
+/// Adds the outcome of an entry.
+fn add_outcome(outcome: &ImportOutcome, lines: &[u64], progress: &mut Progress) {
+    progress.created += u64::from(outcome.created);
+    progress.replaced += u64::from(outcome.replaced);
+    progress.unchanged += u64::from(outcome.unchanged);
+    for refusal in &outcome.refusals {
+        let line = lines.get(refusal.position as usize).copied().unwrap_or(0);
+        progress.problems.add(|| RowProblem {
+            line,
+            pointer: String::new(),
+            detail: detail(&refusal.reason),
+        });
+    }
+    // The outcome lists the first refusals only.
+    progress.problems.count +=
+        u64::from(outcome.refused).saturating_sub(outcome.refusals.len() as u64);
+}

@@ -1,0 +1,640 @@
+//! `/v1/items`, `/v1/topics`.
+
+use axum::{
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use http::{HeaderMap, StatusCode, header::ETAG};
+use pygmy_client::api::{
+    self, AMOUNT_MAX, Consistency, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, TITLE_BYTES_MAX,
+    TOPIC_BYTES_MAX,
+};
+use pygmy_http::problem::{ApiError, Code};
+use pygmy_raft::proposal::Reply;
+use pygmy_storage::{
+    catalog::StockReason,
+    command::{
+        ChangeStock, Command, CreateItem, DeleteItem, Outcome, PatchItem, Precondition, PutItem,
+        StockChange,
+    },
+    query::View,
+};
+
+use crate::{
+    blocking::{compute, read_blocking},
+    conditions, errors,
+    extract::{self, Id, Json, MergePatch, Params, parse_write},
+    listing,
+    node_api::Api,
+    openapi,
+    render::{self, etag, json_reply, with_location, with_write_headers},
+    validation::Validator,
+};
+
+/// `GET /v1/items`
+#[utoipa::path(
+    get,
+    path = "/v1/items",
+    operation_id = "list_items",
+    tag = "items",
+    summary = "Lists items: all, those of a topic, or the matches of a search",
+    params(openapi::Items, openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::ItemDetailsPage),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn list(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    let (limit, (listing, after)) = (params.limit(), listing::from_params(&mut params));
+    params.finish()?;
+    // The search index must not be newer than the view, so it is taken first.
+    let index = api.node.read_views().search_index();
+    let reply = api.read(freshness).await?;
+    let read = {
+        let (view, listing) = (reply.view.clone(), listing.clone());
+        move || {
+            let read = |limit| view.listing(index.as_deref(), &listing, after.as_ref(), limit);
+            let page = read(limit);
+            match render::items_of_page(&page.rows) {
+                fitting if fitting < page.rows.len() => read(fitting),
+                _ => page,
+            }
+        }
+    };
+    let page = match listing.may_be_slow() {
+        false => read(),
+        true => compute(read).await?,
+    };
+    let items = page.rows.iter().map(|item| render::item(item)).collect();
+    let next_cursor = page.next.map(|position| listing::cursor(&listing, &position));
+    Ok(reply.json(&api::ItemDetailsPage::new(items, next_cursor)))
+}
+
+/// `GET /v1/topics`
+#[utoipa::path(
+    get,
+    path = "/v1/topics",
+    operation_id = "list_topics",
+    tag = "items",
+    summary = "Lists the topics with their item counts",
+    params(openapi::Read),
+    responses((status = 200, description = "All topics", body = api::Topics), openapi::ReadErrors),
+)]
+pub(super) async fn topics(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    let topics = reply.view.topics();
+    let topics =
+        topics.map(|(topic, items)| api::Topic { topic: topic.to_owned(), items }).collect();
+    Ok(reply.json(&api::Topics { topics }))
+}
+
+/// `GET /v1/items/{id}`
+#[utoipa::path(
+    get,
+    path = "/v1/items/{id}",
+    operation_id = "get_item",
+    tag = "items",
+    summary = "Returns an item",
+    params(
+        ("id" = u64, Path, description = "The item number"),
+        openapi::IfMatchRead,
+        openapi::IfNoneMatch,
+        openapi::Read,
+    ),
+    responses(
+        (status = 200, description = "The item", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        (status = 304, description = "The item still has the version that the client has",
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::PreconditionErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(crate) async fn get(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    let Some(item) = reply.view.item(id) else {
+        return Ok(reply.error(no_such_item(id)));
+    };
+    if let Err(error) = conditions::check_match(&headers, item.version) {
+        return Ok(reply.error(error));
+    }
+    let mut response = match conditions::none_match(&headers, item.version) {
+        true => reply.with_headers(StatusCode::NOT_MODIFIED.into_response()),
+        false => reply.json(&render::item(item)),
+    };
+    response.headers_mut().insert(ETAG, etag(item.version));
+    Ok(response)
+}
+
+/// `GET /v1/items/{id}/ledger`
+#[utoipa::path(
+    get,
+    path = "/v1/items/{id}/ledger",
+    operation_id = "get_item_ledger",
+    tag = "items",
+    summary = "Lists the stock movements of an item, newest first; also of a deleted item",
+    params(("id" = u64, Path, description = "The item number"), openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::LedgerPage),
+        openapi::NotFoundErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn ledger(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    let (limit, before) = (params.limit(), params.ledger_cursor());
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    let view = reply.view.clone();
+    let page = read_blocking(move || view.ledger(id, before, limit)).await?;
+    let has_no_rows = page.rows.is_empty() && page.next.is_none() && before.is_none();
+    if has_no_rows && reply.view.item(id).is_none() {
+        return Ok(reply.error(no_such_item(id)));
+    }
+    let rows = page.rows.iter().map(render::movement).collect();
+    let next_cursor = page.next.map(extract::ledger_cursor);
+    Ok(reply.json(&api::LedgerPage { rows, next_cursor }))
+}
+
+/// `GET /v1/items/{id}/prices`
+#[utoipa::path(
+    get,
+    path = "/v1/items/{id}/prices",
+    operation_id = "get_item_prices",
+    tag = "items",
+    summary = "Returns the price history of an item and its lowest price of the last 30 days",
+    params(("id" = u64, Path, description = "The item number"), openapi::Read),
+    responses(
+        (status = 200, description = "The retained prices", body = api::PricesDetails),
+        openapi::NotFoundErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn prices(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    Ok(match reply.view.prices(id) {
+        Some(prices) => reply.json(&render::prices(&prices)),
+        None => reply.error(no_such_item(id)),
+    })
+}
+
+fn no_such_item(id: u64) -> ApiError {
+    ApiError::new(Code::NotFound, format!("There is no item {id}.")).item(id)
+}
+
+/// `POST /v1/items`
+#[utoipa::path(
+    post,
+    path = "/v1/items",
+    operation_id = "create_item",
+    tag = "items",
+    summary = "Creates an item; the store assigns its number",
+    params(openapi::Write),
+    request_body = api::NewItemBody,
+    responses(
+        (status = 201, description = "Created", body = api::ItemDetails,
+            headers(
+                ("ETag" = String, description = "Its version, in quotes"),
+                ("Location" = String, description = "The path of the item"),
+            )),
+        openapi::ItemConflictErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn create(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::NewItemBody>, ApiError>,
+) -> Result<Response, ApiError> {
+    let command = parse_write(|| {
+        params.finish()?;
+        let Json(body) = body?;
+        let api::NewItemBody { title, topic, price_cents, stock, sku, .. } = body;
+        let (metadata, backorder_limit) = (body.metadata.unwrap_or_default(), body.backorder_limit);
+        let mut validator = validate_item(
+            Some(&title),
+            Some(&topic),
+            Some(price_cents),
+            Some(stock),
+            sku.as_deref(),
+        );
+        validator.check_metadata(&metadata, "/metadata");
+        check_backorder_limit(backorder_limit, &mut validator);
+        validator.finish()?;
+        Ok(Command::CreateItem(CreateItem {
+            title,
+            topic,
+            price_cents,
+            stock,
+            sku,
+            metadata: metadata.into_iter().collect(),
+            backorder_limit: backorder_limit.unwrap_or(0),
+        }))
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(item_reply(&reply))
+}
+
+/// `PUT /v1/items/{id}`
+#[utoipa::path(
+    put,
+    path = "/v1/items/{id}",
+    operation_id = "put_item",
+    tag = "items",
+    summary = "Creates or replaces an item",
+    description = "An item that is replaced keeps the optional fields that the body does not have. \
+        The body may be an item as it was read: the fields that the store computes are ignored, \
+        and with `version` the item is replaced only if it still has this version. Without \
+        `version` and `If-Match`, `stock` undoes the sales since the item was read: leave it out.",
+    params(
+        ("id" = u64, Path, description = "The item number"),
+        openapi::IfMatch,
+        openapi::IfAbsent,
+        openapi::Write,
+    ),
+    request_body = api::PutItemBody,
+    responses(
+        (status = 200, description = "Replaced", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        (status = 201, description = "Created", body = api::ItemDetails,
+            headers(
+                ("ETag" = String, description = "Its version, in quotes"),
+                ("Location" = String, description = "The path of the item"),
+            )),
+        openapi::NotFoundErrors,
+        openapi::ItemConflictErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(crate) async fn put(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::PutItemBody>, ApiError>,
+) -> Result<Response, ApiError> {
+    let version = |view: &View| view.item(id).map(|item| item.version);
+    let precondition = api.precondition(&headers, true, version).await;
+    let command = parse_write(|| {
+        params.finish()?;
+        let Json(body) = body?;
+        let api::PutItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
+        let mut validator =
+            validate_item(Some(&title), Some(&topic), Some(price_cents), stock, sku.as_deref());
+        if let Some(metadata) = &metadata {
+            validator.check_metadata(metadata, "/metadata");
+        }
+        check_backorder_limit(body.backorder_limit, &mut validator);
+        check_id(body.id, id, &mut validator);
+        validator.finish()?;
+        Ok(Command::PutItem(PutItem {
+            id,
+            title,
+            topic,
+            price_cents,
+            stock,
+            precondition: or_version(precondition?, body.version),
+            sku,
+            metadata: metadata.map(|metadata| metadata.into_iter().collect()),
+            backorder_limit: body.backorder_limit,
+        }))
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(item_reply(&reply))
+}
+
+/// The reply to `POST` and `PUT`: 201 with the item's path if it is new, 200 otherwise.
+fn item_reply(reply: &Reply) -> Response {
+    match &reply.applied.outcome {
+        Outcome::Item(item) => {
+            let created = item.created_index == item.version;
+            let status = if created { StatusCode::CREATED } else { StatusCode::OK };
+            let mut response = json_reply(status, &render::item(item));
+            response.headers_mut().insert(ETAG, etag(item.version));
+            if created {
+                response = with_location(response, &format!("/v1/items/{}", item.id));
+            }
+            with_write_headers(reply, response)
+        }
+        _ => errors::refused_item(reply),
+    }
+}
+
+/// `POST /v1/items/{id}/stock`
+#[utoipa::path(
+    post,
+    path = "/v1/items/{id}/stock",
+    operation_id = "change_stock",
+    tag = "items",
+    summary = "Changes the stock of an item",
+    description = "Send either `delta`, the units to add or remove, or `set`, the new stock after \
+        a count. `received` and `returned` need a positive delta, `damaged` a negative one; `set` \
+        needs `count` or `correction`. A delta cannot remove reserved units. A count can be lower: \
+        then the reserved units that are missing are `backordered`.",
+    params(
+        ("id" = u64, Path, description = "The item number"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
+    request_body = api::ChangeStock,
+    responses(
+        (status = 200, description = "Changed", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::ConflictErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn change_stock(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::ChangeStock>, ApiError>,
+) -> Result<Response, ApiError> {
+    let version = |view: &View| view.item(id).map(|item| item.version);
+    let precondition = api.precondition(&headers, false, version).await;
+    let command = parse_write(|| {
+        params.finish()?;
+        let Json(body) = body?;
+        let (change, reason) = check_change(&body)?;
+        Ok(Command::ChangeStock(ChangeStock {
+            item: id,
+            change,
+            reason,
+            reference: body.reference,
+            precondition: precondition?,
+        }))
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(changed_reply(&reply))
+}
+
+/// The reply to a change of an existing item.
+fn changed_reply(reply: &Reply) -> Response {
+    match &reply.applied.outcome {
+        Outcome::Item(item) => {
+            let mut response = json_reply(StatusCode::OK, &render::item(item));
+            response.headers_mut().insert(ETAG, etag(item.version));
+            with_write_headers(reply, response)
+        }
+        _ => errors::refused_item(reply),
+    }
+}
+
+/// `PATCH /v1/items/{id}`
+#[utoipa::path(
+    patch,
+    path = "/v1/items/{id}",
+    operation_id = "patch_item",
+    tag = "items",
+    summary = "Changes some attributes of an item",
+    description = "A JSON merge patch (RFC 7396). If no attribute gets a new value, the version \
+        stays the same. The body may have the fields of an item as it was read: those that the \
+        store computes are ignored, and with `version` the item is changed only if it still has \
+        this version.",
+    params(
+        ("id" = u64, Path, description = "The item number"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
+    request_body(content(
+        (api::PatchItemBody = "application/merge-patch+json"),
+        (api::PatchItemBody = "application/json"),
+    )),
+    responses(
+        (status = 200, description = "The item after the change", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::ItemConflictErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn patch(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<MergePatch<api::PatchItemBody>, ApiError>,
+) -> Result<Response, ApiError> {
+    let version = |view: &View| view.item(id).map(|item| item.version);
+    let precondition = api.precondition(&headers, false, version).await;
+    let command = parse_write(|| {
+        params.finish()?;
+        let MergePatch(body) = body?;
+        let api::PatchItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
+        let new_sku = sku.as_ref().and_then(Option::as_deref);
+        let mut validator =
+            validate_item(title.as_deref(), topic.as_deref(), price_cents, stock, new_sku);
+        if let Some(Some(patch)) = &metadata {
+            validator.check_metadata_patch(patch, "/metadata");
+        }
+        let backorder_limit = body.backorder_limit.map(Option::unwrap_or_default);
+        check_backorder_limit(backorder_limit, &mut validator);
+        check_id(body.id, id, &mut validator);
+        let precondition = precondition.map(|condition| or_version(condition, body.version));
+        // It would undo the sales since the item was read.
+        let is_blind = matches!(precondition, Ok(Precondition::None | Precondition::Exists));
+        let detail = "needs `version` or an If-Match with a version; to add or remove units, send \
+                      a delta to /v1/items/{id}/stock";
+        validator.check(stock.is_none() || !is_blind, "/stock", detail);
+        validator.finish()?;
+        Ok(Command::PatchItem(PatchItem {
+            id,
+            title,
+            topic,
+            price_cents,
+            precondition: precondition?,
+            sku,
+            metadata: metadata.map(|patch| patch.map(Into::into)),
+            backorder_limit,
+            stock,
+        }))
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(changed_reply(&reply))
+}
+
+/// `DELETE /v1/items/{id}`
+#[utoipa::path(
+    delete,
+    path = "/v1/items/{id}",
+    operation_id = "delete_item",
+    tag = "items",
+    summary = "Deletes an item from the catalog",
+    description = "Refused while units of it are reserved, or sold as back-orders and not received \
+        yet. Existing orders keep their copy of its title and price.",
+    params(
+        ("id" = u64, Path, description = "The item number"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
+    responses(
+        (status = 204, description = "Deleted"),
+        openapi::NotFoundErrors,
+        openapi::ConflictErrors,
+        openapi::PreconditionErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn delete(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+) -> Result<Response, ApiError> {
+    let version = |view: &View| view.item(id).map(|item| item.version);
+    let precondition = api.precondition(&headers, false, version).await;
+    let command = parse_write(|| {
+        params.finish()?;
+        let precondition = precondition?;
+        Ok(Command::DeleteItem(DeleteItem { id, precondition }))
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(match &reply.applied.outcome {
+        Outcome::Deleted { .. } => {
+            with_write_headers(&reply, StatusCode::NO_CONTENT.into_response())
+        }
+        _ => errors::refused_item(&reply),
+    })
+}
+
+/// Checks the number of units that may be sold beyond the stock.
+pub(super) fn check_backorder_limit(units: Option<u64>, validator: &mut Validator) {
+    let detail = format_args!("must be at most {AMOUNT_MAX}");
+    validator.check(units.unwrap_or(0) <= AMOUNT_MAX, "/backorder_limit", detail);
+}
+
+/// Checks the number of an item that is sent back as it was read.
+fn check_id(in_body: Option<u64>, in_path: u64, validator: &mut Validator) {
+    let detail = format_args!("must be {in_path} as in the path, or left out");
+    validator.check(in_body.is_none_or(|id| id == in_path), "/id", detail);
+}
+
+/// The condition of the headers, or else that of the version in the body. It also means that the
+/// item exists, as `If-Match: *` does.
+fn or_version(condition: Precondition, version: Option<u64>) -> Precondition {
+    match (condition, version) {
+        (Precondition::None | Precondition::Exists, Some(version)) => {
+            Precondition::Version(version)
+        }
+        (condition, _) => condition,
+    }
+}
+
+/// The errors in the attributes of an item, from a request of its own or from an import.
+pub(super) fn validate_item(
+    title: Option<&str>,
+    topic: Option<&str>,
+    price_cents: Option<u64>,
+    stock: Option<u64>,
+    sku: Option<&str>,
+) -> Validator {
+    let mut validator = Validator::default();
+    if let Some(title) = title {
+        validator.check_text(title, 1, TITLE_BYTES_MAX, "/title");
+    }
+    if let Some(topic) = topic {
+        validator.check_text(topic, 1, TOPIC_BYTES_MAX, "/topic");
+    }
+    if let Some(sku) = sku {
+        validator.check_text(sku, 1, SKU_BYTES_MAX, "/sku");
+    }
+    let detail = format_args!("must be at most {AMOUNT_MAX}");
+    validator.check(price_cents.unwrap_or(0) <= AMOUNT_MAX, "/price_cents", detail);
+    validator.check(stock.unwrap_or(0) <= AMOUNT_MAX, "/stock", detail);
+    validator
+}
+
+/// Checks a change of stock: its reason, and whether the reason allows this kind of change.
+fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason), ApiError> {
+    let mut validator = Validator::default();
+    let reason = StockReason::parse(&change.reason);
+    validator.check(
+        reason.is_some(),
+        "/reason",
+        "must be one of received, count, damaged, returned, correction",
+    );
+    if let Some(reference) = &change.reference {
+        validator.check_text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
+    }
+    let kind = match (change.delta, change.set) {
+        (Some(delta), None) => {
+            validator.check(delta != 0, "/delta", "must not be 0");
+            let detail = format_args!("must be from -{AMOUNT_MAX} to {AMOUNT_MAX}");
+            validator.check(delta.unsigned_abs() <= AMOUNT_MAX, "/delta", detail);
+            let sign_fits = match reason {
+                Some(StockReason::Received | StockReason::Returned) => delta > 0,
+                Some(StockReason::Damaged) => delta < 0,
+                Some(
+                    StockReason::Count
+                    | StockReason::Correction
+                    | StockReason::Restock
+                    | StockReason::Deleted
+                    | StockReason::Cancelled,
+                )
+                | None => true,
+            };
+            validator.check(sign_fits, "/delta", "has the wrong sign for this reason");
+            StockChange::Delta(delta)
+        }
+        (None, Some(set)) => {
+            let detail = format_args!("must be at most {AMOUNT_MAX}");
+            validator.check(set <= AMOUNT_MAX, "/set", detail);
+            let allows_set =
+                matches!(reason, Some(StockReason::Count | StockReason::Correction) | None);
+            validator.check(
+                allows_set,
+                "/reason",
+                "must be count or correction for a change with set",
+            );
+            StockChange::Set(set)
+        }
+        (Some(_), Some(_)) | (None, None) => {
+            validator.check(false, "", "must have either delta or set");
+            StockChange::Delta(0)
+        }
+    };
+    validator.finish()?;
+    // An unknown reason was refused above.
+    Ok((kind, reason.unwrap_or(StockReason::Correction)))
+}

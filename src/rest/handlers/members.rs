@@ -1,0 +1,86 @@
+//! `POST /v1/cluster/members`.
+
+use axum::{extract::State, response::Response};
+use http::{HeaderMap, StatusCode};
+use pygmy_client::api::{self, MemberAction, WriteOutcome};
+use pygmy_http::{
+    problem::{ApiError, Code},
+    request_headers::idempotency_key,
+};
+use pygmy_raft::member_change::{Action, ChangeError, Control, MemberChange};
+
+use super::cluster::cluster;
+use crate::{
+    errors::{not_applied, write_error},
+    extract::{Json, Params, parse_write},
+    node_api::Api,
+    openapi,
+    render::json_reply,
+    validation::Validator,
+};
+
+/// `POST /v1/cluster/members`
+#[utoipa::path(
+    post,
+    path = "/v1/cluster/members",
+    operation_id = "change_member",
+    tag = "cluster",
+    summary = "Removes, promotes, demotes, drains or restarts a member, or makes it the leader",
+    description = "A member that is in the requested state already is not changed, so a request \
+        can be repeated. A repeated removal gets 404. A restart has begun when the reply \
+        comes, and is complete when `resume` succeeds.",
+    params(openapi::Write),
+    request_body = api::MemberChange,
+    responses(
+        (status = 200, description = "The cluster after the change", body = api::ClusterStatus),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn change(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::MemberChange>, ApiError>,
+) -> Result<Response, ApiError> {
+    let (change, timeout) = parse_write(|| {
+        params.finish()?;
+        // A retry changes nothing, with or without a key, so the key is only validated.
+        idempotency_key(&headers)?;
+        let Json(api::MemberChange { action, member, force, .. }) = body?;
+        let mut validator = Validator::default();
+        validator.check_text(&member, 1, api::MemberChange::MEMBER_BYTES_MAX, "/member");
+        validator.finish()?;
+        let action = match action {
+            MemberAction::Remove => Action::Remove,
+            MemberAction::Promote => Action::Promote,
+            MemberAction::Demote => Action::Demote,
+            MemberAction::Transfer => Action::Transfer,
+            MemberAction::Drain => Action::Control(Control::Drain),
+            MemberAction::Resume => Action::Control(Control::Resume),
+            MemberAction::Restart => Action::Control(Control::Restart),
+            _ => return Err(ApiError::new(Code::Invalid, "This version lacks the action.")),
+        };
+        Ok((MemberChange { action, member, force }, api.timeout(&headers)?))
+    })?;
+    api.node.change_member(&change, timeout).await.map_err(|error| problem(&error))?;
+    Ok(json_reply(StatusCode::OK, &cluster(&api, &api.node.cluster_status().await)))
+}
+
+fn problem(error: &ChangeError) -> ApiError {
+    let (code, next) = match error {
+        ChangeError::NoSuchMember(_) => (Code::NotFound, ""),
+        ChangeError::Refused(_) => (Code::WrongState, ""),
+        ChangeError::NeedsForce(_) => {
+            (Code::WrongState, " If that is intended, repeat it with --force, or \"force\": true.")
+        }
+        ChangeError::Write(error) if error.not_applied() => return write_error(error),
+        ChangeError::Write(_) => {
+            let detail = "The change was not confirmed, and may have been made. Repeat it.";
+            return ApiError::new(Code::Timeout, detail).outcome(WriteOutcome::Unknown);
+        }
+    };
+    not_applied(ApiError::new(code, format!("The change was refused: {error}.{next}")))
+}

@@ -1,0 +1,77 @@
+//! `GET /metrics` of a node.
+
+use std::time::UNIX_EPOCH;
+
+use axum::{extract::State, response::Response};
+use pygmy_http::metrics::Scrape;
+
+use crate::{Node, node_api::Api};
+
+/// `GET /metrics`
+#[utoipa::path(
+    get,
+    path = "/metrics",
+    tag = "health",
+    summary = "Returns the metrics of this node or facade for Prometheus",
+    responses((status = 200, description = "The metrics in the text format", body = String)),
+)]
+pub(super) async fn metrics(State(api): State<Api>) -> Response {
+    let in_flight = api.settings.max_in_flight.saturating_sub(api.in_flight.available_permits());
+    let node = api.node.clone();
+    let collect = move |scrape: &Scrape| {
+        scrape.gauge("pygmy_http_requests_in_flight", "Admitted requests.", in_flight as f64);
+        collect_replication(&node, scrape);
+        collect_storage(&node, scrape);
+    };
+    api.metrics.scrape(collect).await
+}
+
+fn collect_replication(node: &Node, scrape: &Scrape) {
+    let (status, metrics) = (node.status(), node.metrics());
+    for (name, help, value) in [
+        ("pygmy_has_quorum", "1 if a leader with a quorum is known.", metrics.has_quorum.into()),
+        ("pygmy_is_leader", "1 if this node leads.", u64::from(!metrics.members.is_empty())),
+        ("pygmy_raft_term", "The term, which rises with each election.", status.term),
+        ("pygmy_applied_index", "The newest applied entry.", status.applied_index.unwrap_or(0)),
+        ("pygmy_apply_lag_entries", "Committed entries that are not applied.", metrics.apply_lag),
+        (
+            "pygmy_replica_diverged",
+            "1 if the state differs from others.",
+            node.has_diverged().into(),
+        ),
+        ("pygmy_warnings", "Conditions that need an operator.", metrics.warnings as u64),
+    ] {
+        scrape.gauge(name, help, value as f64);
+    }
+    let up = metrics.members.iter().map(|m| ([m.name.as_str()], m.up.into()));
+    scrape.gauges("pygmy_member_up", "On the leader: 1 if a member is up.", ["member"], up);
+    let lag = metrics.members.iter().map(|m| ([m.name.as_str()], m.lag as f64));
+    let help = "On the leader: entries that a member lacks.";
+    scrape.gauges("pygmy_member_lag_entries", help, ["member"], lag);
+    let queues = metrics.queues.map(|(name, length)| ([name], length as f64));
+    scrape.gauges("pygmy_queue_length", "Requests in a queue.", ["queue"], queues);
+    if let Some(ms) = metrics.clock_offset_ms {
+        let help = "How far the clock is ahead of the members' median.";
+        scrape.gauge("pygmy_clock_offset_seconds", help, ms as f64 / 1000.0);
+    }
+    if let Some(time) = metrics.last_backup {
+        let seconds = time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
+        let help = "The time of the newest scheduled backup; 0 without one.";
+        scrape.gauge("pygmy_last_backup_timestamp_seconds", help, seconds);
+    }
+}
+
+fn collect_storage(node: &Node, scrape: &Scrape) {
+    let (log, view) = (node.log_stats(), node.view());
+    scrape.counter("pygmy_log_entries_total", "Appended entries.", log.entries as f64);
+    scrape.counter("pygmy_log_syncs_total", "Syncs of the log.", log.syncs as f64);
+    let seconds = log.sync_time.as_secs_f64();
+    scrape.counter("pygmy_log_sync_seconds_total", "Time of syncs with their writes.", seconds);
+    scrape.gauge("pygmy_log_bytes", "The size of the log on disk.", log.disk_bytes as f64);
+    scrape.gauge("pygmy_orders", "Orders in the store.", view.state.order_count() as f64);
+    scrape.gauge("pygmy_items", "Items in the catalog.", view.state.item_count() as f64);
+    if let Ok(Some(space)) = node.disk_space() {
+        scrape.gauge("pygmy_disk_free_bytes", "Free space of the disk.", space.free_bytes as f64);
+        scrape.gauge("pygmy_disk_size_bytes", "The size of the disk.", space.total_bytes as f64);
+    }
+}

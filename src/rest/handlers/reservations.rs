@@ -1,0 +1,311 @@
+//! `/v1/reservations`.
+
+use std::time::Instant;
+
+use axum::{extract::State, response::Response};
+use http::{HeaderMap, StatusCode};
+use pygmy_client::api::{self, Consistency};
+use pygmy_http::problem::{ApiError, Code};
+use pygmy_raft::{node::Freshness, proposal::Reply};
+use pygmy_storage::{
+    command::{Command, Outcome, Rejection, Reserve},
+    reservations::ReservationStatus,
+};
+
+use super::orders;
+use crate::{
+    blocking::compute,
+    charges,
+    errors::{self, not_applied},
+    extract::{self, Id, Json, OptionalJson, Params, parse_write},
+    node_api::Api,
+    openapi,
+    render::{self, json_reply, with_location, with_write_headers},
+    validation::Validator,
+};
+
+/// `POST /v1/reservations`
+#[utoipa::path(
+    post,
+    path = "/v1/reservations",
+    operation_id = "reserve",
+    tag = "reservations",
+    summary = "Reserves units for a limited time: all lines or none",
+    description = "Reserved units stay in stock, but cannot be sold to others until the \
+        reservation is released or expires. A replayed reply shows the reservation as it was \
+        created.",
+    params(openapi::Write),
+    request_body = api::NewReservationBody,
+    responses(
+        (status = 201, description = "Reserved", body = api::ReservationDetails,
+            headers(("Location" = String, description = "The path of the reservation"))),
+        openapi::NotFoundErrors,
+        openapi::OrderConflictErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn create(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::NewReservationBody>, ApiError>,
+) -> Result<Response, ApiError> {
+    let command = parse_write(|| {
+        params.finish()?;
+        let Json(body) = body?;
+        check(&body)?;
+        Ok(Command::Reserve(Reserve {
+            lines: orders::to_command_lines(body.lines),
+            // The policy limits the time. The store refuses a longer one and names the limit.
+            ttl_ms: body.ttl_seconds.saturating_mul(1000),
+            customer: body.customer,
+            reference: body.reference,
+            metadata: body.metadata.unwrap_or_default().into_iter().collect(),
+        }))
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(reservation_reply(&reply, StatusCode::CREATED))
+}
+
+fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
+    let mut validator = Validator::default();
+    orders::check_lines(&new.lines, "", &mut validator);
+    charges::refuse_for_reservation(&new.lines, &mut validator);
+    let (customer, reference) = (new.customer.as_deref(), new.reference.as_deref());
+    orders::check_customer_and_reference(customer, reference, "", &mut validator);
+    validator.check(new.ttl_seconds >= 1, "/ttl_seconds", "must be at least 1");
+    if let Some(metadata) = &new.metadata {
+        validator.check_metadata(metadata, "/metadata");
+    }
+    validator.finish()
+}
+
+/// The reply to a write that creates, prolongs or releases a reservation.
+fn reservation_reply(reply: &Reply, status: StatusCode) -> Response {
+    match &reply.applied.outcome {
+        Outcome::Reservation(reservation) => {
+            let mut response = json_reply(status, &render::reservation(reservation));
+            if status == StatusCode::CREATED {
+                let path = format!("/v1/reservations/{}", reservation.id);
+                response = with_location(response, &path);
+            }
+            with_write_headers(reply, response)
+        }
+        _ => errors::refused(reply),
+    }
+}
+
+/// `POST /v1/reservations/{id}/confirm`
+#[utoipa::path(
+    post,
+    path = "/v1/reservations/{id}/confirm",
+    operation_id = "confirm_reservation",
+    tag = "reservations",
+    summary = "Sells the reserved units at the prices of the reservation",
+    description = "The body is optional. It has the amounts that the shop charges, with the rules \
+        of `POST /v1/orders`. A reservation is sold once. If it was confirmed before with another \
+        key or without one, the reply is 409 `wrong_state` with `state: confirmed`, and the member \
+        `order` has that order.",
+    params(("id" = u64, Path, description = "The reservation number"), openapi::Write),
+    request_body = Option<api::ConfirmReservation>,
+    responses(
+        (status = 201, description = "The order", body = api::OrderDetails,
+            headers(("Location" = String, description = "The path of the order"))),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn confirm(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<OptionalJson<api::ConfirmReservation>, ApiError>,
+) -> Result<Response, ApiError> {
+    let command = parse_write(|| {
+        params.finish()?;
+        let OptionalJson(confirm) = body?;
+        let mut validator = Validator::default();
+        charges::check_confirmation(&confirm, &mut validator);
+        validator.finish()?;
+        Ok(charges::confirmation(id, &confirm))
+    })?;
+    let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
+    let reply = api.write(&headers, command).await?;
+    let response = orders::order_reply(&reply);
+    Ok(match (&reply.applied.outcome, reply.orders.first()) {
+        (Outcome::Rejected(why), Some(order)) => {
+            // It may have been cancelled since.
+            let now = async {
+                let at_refusal = Freshness::AtIndex(reply.applied.index);
+                let read = api.read_until(at_refusal, deadline).await?;
+                orders::shown(&read, order).await
+            };
+            let order = now.await.unwrap_or_else(|_| render::order(order, None, None));
+            confirmed_before(response, why, order)
+        }
+        _ => response,
+    })
+}
+
+/// The refusal of a second confirmation, with the order of the first one.
+///
+/// It stays an error, because released programs may take a success for a new order: of two that
+/// confirm the same reservation, only one must ship the goods.
+fn confirmed_before(mut response: Response, why: &Rejection, order: api::OrderDetails) -> Response {
+    let mut problem = errors::rejection(why).to_details();
+    problem.order = Some(order);
+    let body = serde_json::to_vec(&problem);
+    *response.body_mut() = body.expect("it has string keys and plain values only").into();
+    response
+}
+
+/// `POST /v1/reservations/{id}/extend`
+#[utoipa::path(
+    post,
+    path = "/v1/reservations/{id}/extend",
+    operation_id = "extend_reservation",
+    tag = "reservations",
+    summary = "Prolongs a reservation",
+    description = "It expires `ttl_seconds` from now on, but never earlier than before. The body \
+        is optional.",
+    params(("id" = u64, Path, description = "The reservation number"), openapi::Write),
+    request_body = Option<api::ExtendReservation>,
+    responses(
+        (status = 200, description = "The reservation", body = api::ReservationDetails),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn extend(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<OptionalJson<api::ExtendReservation>, ApiError>,
+) -> Result<Response, ApiError> {
+    let command = parse_write(|| {
+        params.finish()?;
+        let OptionalJson(api::ExtendReservation { ttl_seconds, .. }) = body?;
+        let mut validator = Validator::default();
+        validator.check(ttl_seconds >= 1, "/ttl_seconds", "must be at least 1");
+        validator.finish()?;
+        Ok(Command::ExtendReservation { id, ttl_ms: ttl_seconds.saturating_mul(1000) })
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(reservation_reply(&reply, StatusCode::OK))
+}
+
+/// `DELETE /v1/reservations/{id}`
+#[utoipa::path(
+    delete,
+    path = "/v1/reservations/{id}",
+    operation_id = "release_reservation",
+    tag = "reservations",
+    summary = "Releases a reservation: its units can be sold again",
+    params(("id" = u64, Path, description = "The reservation number"), openapi::Write),
+    responses(
+        (status = 200, description = "The reservation, released", body = api::ReservationDetails),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn release(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+) -> Result<Response, ApiError> {
+    params.finish().map_err(not_applied)?;
+    let reply = api.write(&headers, Command::ReleaseReservation { id }).await?;
+    Ok(reservation_reply(&reply, StatusCode::OK))
+}
+
+/// `GET /v1/reservations/{id}`
+#[utoipa::path(
+    get,
+    path = "/v1/reservations/{id}",
+    operation_id = "get_reservation",
+    tag = "reservations",
+    summary = "Returns a reservation",
+    description = "Of the reservations that have ended, the newest are kept; the policy sets their \
+        number.",
+    params(("id" = u64, Path, description = "The reservation number"), openapi::Read),
+    responses(
+        (status = 200, description = "The reservation", body = api::ReservationDetails),
+        openapi::NotFoundErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn get(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    Ok(match reply.view.reservation(id) {
+        Some(reservation) => reply.json(&render::reservation(reservation)),
+        None => {
+            let detail = format!("There is no reservation {id}.");
+            reply.error(ApiError::new(Code::NotFound, detail))
+        }
+    })
+}
+
+/// `GET /v1/reservations`
+#[utoipa::path(
+    get,
+    path = "/v1/reservations",
+    operation_id = "list_reservations",
+    tag = "reservations",
+    summary = "Lists reservations by number",
+    params(openapi::Reservations, openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::ReservationDetailsPage),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn list(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    let (limit, after) = (params.limit(), params.cursor('r'));
+    let (status, customer) = (params.form_field("status"), params.text("customer"));
+    if let Some(name) = &status
+        && !ReservationStatus::NAMES.contains(&name.as_str())
+    {
+        let names = ReservationStatus::NAMES.join(", ");
+        params.refuse("status", format!("{name:?} is not one of {names}"));
+    }
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    let view = reply.view.clone();
+    let read = move || {
+        let mut page = view.reservations(status.as_deref(), customer.as_deref(), after, limit);
+        let sizes = page
+            .rows
+            .iter()
+            .map(|row| render::lines_bytes(&row.lines) + render::metadata_bytes(&row.metadata));
+        let fitting = render::rows_of_page(sizes);
+        if fitting < page.rows.len() {
+            page.rows.truncate(fitting);
+            page.next_after = page.rows.last().map(|row| row.id);
+        }
+        let reservations = page.rows.iter().map(|row| render::reservation(row)).collect();
+        let next_cursor = extract::cursor('r', page.next_after);
+        let page = api::ReservationDetailsPage::new(reservations, next_cursor);
+        json_reply(StatusCode::OK, &page)
+    };
+    Ok(reply.with_headers(compute(read).await?))
+}

@@ -1,0 +1,176 @@
+//! `/v1/tokens`, `/v1/identity`.
+
+use axum::{
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use http::{HeaderMap, HeaderValue, StatusCode, header::CACHE_CONTROL};
+use pygmy_client::api::{self, Consistency, CreateToken, Scope, WriteOutcome};
+use pygmy_http::problem::{self, ApiError, Code};
+use pygmy_storage::{
+    command::{Command, Outcome},
+    tokens::{Token, TokenChange, TokenHash},
+};
+
+use crate::{
+    authentication::authenticate,
+    errors,
+    extract::{Json, Params, PathText, parse_write},
+    node_api::Api,
+    openapi,
+    render::{json_reply, time, with_write_headers},
+    validation::Validator,
+};
+
+/// Lets scanners for leaked secrets recognize a token.
+const TOKEN_PREFIX: &str = "pygmy_";
+
+/// The scopes of a token that this version knows.
+pub(crate) fn scopes(token: &Token) -> Vec<Scope> {
+    token.scopes.iter().filter_map(|name| Scope::parse(name)).collect()
+}
+
+/// `GET /v1/identity`
+#[utoipa::path(
+    get,
+    path = "/v1/identity",
+    operation_id = "get_identity",
+    tag = "tokens",
+    summary = "Shows the name and the scopes of the request's token",
+    responses(
+        (status = 200, description = "The client", body = api::Identity),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn identity(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+) -> Result<Response, ApiError> {
+    params.finish()?;
+    Ok(json_reply(StatusCode::OK, &authenticate(&api, &headers).await?.0))
+}
+
+/// `GET /v1/tokens`
+#[utoipa::path(
+    get,
+    path = "/v1/tokens",
+    operation_id = "list_tokens",
+    tag = "tokens",
+    summary = "Lists the tokens, without their secrets",
+    params(openapi::Read),
+    responses((status = 200, description = "All tokens", body = api::Tokens), openapi::ReadErrors),
+)]
+pub(super) async fn list(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    let tokens = reply.view.state.tokens().list().into_iter();
+    let tokens = tokens.map(|t| api::Token::new(t.name.clone(), scopes(t), time(t.created_ms)));
+    Ok(reply.json(&api::Tokens::new(tokens.collect())))
+}
+
+/// `POST /v1/tokens`
+#[utoipa::path(
+    post,
+    path = "/v1/tokens",
+    operation_id = "create_token",
+    tag = "tokens",
+    summary = "Creates a token",
+    description = "The store keeps only a hash of the secret, so it cannot repeat this reply. A \
+        repeated request gets 409, also with the same key. Revoke the token then.",
+    params(openapi::Write),
+    request_body = api::CreateToken,
+    responses(
+        (status = 201, description = "The token with its secret", body = api::CreatedToken),
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn create(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<CreateToken>, ApiError>,
+) -> Result<Response, ApiError> {
+    let (CreateToken { name, scopes, .. }, timeout) = parse_write(|| {
+        params.finish()?;
+        let Json(new) = body?;
+        let mut validator = Validator::default();
+        validator.check(is_name(&new.name), "/name", "must be 1 to 64 letters, digits, - or _");
+        validator.check(!new.scopes.is_empty(), "/scopes", "must have at least one scope");
+        validator.finish()?;
+        Ok((new, api.timeout(&headers)?))
+    })?;
+    // The default generator is cryptographically secure, and seeded by the operating system.
+    let [high, low]: [u128; 2] = rand::random();
+    let secret = format!("{TOKEN_PREFIX}{high:032x}{low:032x}");
+    let scopes = Scope::ALL.iter().filter(|scope| scopes.contains(scope));
+    let scopes: Vec<_> = scopes.map(|scope| scope.as_str().to_owned()).collect();
+    let with_secret = |secret: &str| {
+        let (name, scopes, hash) = (name.clone(), scopes.clone(), TokenHash::of(secret));
+        Command::ChangeToken(TokenChange::Create { name, scopes, hash })
+    };
+    // Each attempt has another secret.
+    let claim = parse_write(|| api.claim(&headers, &with_secret("")))?;
+    let reply = api.write_within(&headers, claim, with_secret(&secret), timeout).await?;
+    if reply.applied.outcome != Outcome::TokenChanged(()) {
+        return Ok(errors::refused(&reply));
+    }
+    if reply.applied.replayed {
+        let detail = format!(
+            "An earlier attempt has created the token {name:?}, and its secret cannot be shown \
+             again. Revoke it, and create it with a new key."
+        );
+        let error = ApiError::new(Code::WrongState, detail).outcome(WriteOutcome::Applied);
+        return Ok(with_write_headers(&reply, problem::recorded(error, true).into_response()));
+    }
+    let mut response = json_reply(StatusCode::CREATED, &api::CreatedToken::new(name, secret));
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    Ok(with_write_headers(&reply, response))
+}
+
+/// `DELETE /v1/tokens/{name}`
+#[utoipa::path(
+    delete,
+    path = "/v1/tokens/{name}",
+    operation_id = "revoke_token",
+    tag = "tokens",
+    summary = "Revokes a token",
+    params(("name" = String, Path, description = "The name of the token."), openapi::Write),
+    responses(
+        (status = 204, description = "Revoked"),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn revoke(
+    State(api): State<Api>,
+    name: Result<PathText, ApiError>,
+    headers: HeaderMap,
+    params: Params,
+) -> Result<Response, ApiError> {
+    let name = parse_write(|| {
+        params.finish()?;
+        let name = Some(name?.0).filter(|name| is_name(name));
+        name.ok_or_else(|| ApiError::new(Code::NotFound, "This is not the name of a token."))
+    })?;
+    let reply = api.write(&headers, Command::ChangeToken(TokenChange::Revoke(name))).await?;
+    Ok(match reply.applied.outcome {
+        Outcome::TokenChanged(()) => {
+            with_write_headers(&reply, StatusCode::NO_CONTENT.into_response())
+        }
+        _ => errors::refused(&reply),
+    })
+}
+
+fn is_name(text: &str) -> bool {
+    (1..=CreateToken::NAME_BYTES_MAX).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+}

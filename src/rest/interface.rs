@@ -1,0 +1,185 @@
+//! The checks that precede every handler, and the call of the handler.
+
+use std::sync::Arc;
+
+use axum::{Router, body::HttpBody, extract::Request, handler::Handler, response::Response};
+use futures_util::{FutureExt, future::BoxFuture};
+use http::{HeaderValue, Method, header::ACCEPT};
+use pygmy_client::api::{Scope, header};
+use pygmy_http::{
+    access::required_scope,
+    app::{Answer, App},
+    endpoints::{HEALTH, Mark, route_of},
+    event_stream, is_write,
+    metrics::RequestMetrics,
+    outcome::KeyMaker,
+    problem::{ApiError, Code},
+    rate_limit::Counted,
+    refuse, stale_reserve,
+};
+use pygmy_raft::{member::ClusterId, production::Node};
+use pygmy_storage::idempotency::DATED_CLAIMS;
+use tokio::sync::watch;
+use tower::Service;
+
+use crate::{
+    Settings, authentication, body, extract,
+    handlers::{self, items, orders},
+    node_api::Api,
+};
+
+/// Creates the interface of a node. Must be called within a tokio runtime.
+///
+/// When `draining` becomes true, live feeds end, so that their subscribers connect to another node.
+/// Other requests are still answered.
+pub fn app(node: Arc<Node>, settings: Settings, draining: watch::Receiver<bool>) -> App {
+    let api = Api::new(node, settings, RequestMetrics::start(), draining);
+    let router = handlers::router().with_state(api.clone());
+    App::new(Interface { api, router })
+}
+
+/// The routes, with the checks that precede every handler.
+struct Interface {
+    api: Api,
+    router: Router,
+}
+
+impl Answer for Interface {
+    fn answer(&self, request: Request) -> BoxFuture<'static, Response> {
+        around(self.api.clone(), self.router.clone(), request).boxed()
+    }
+}
+
+/// Answers a request: [`pygmy_http::around`], the node's name in the reply, the client's rate
+/// limit, and [`admit`].
+async fn around(api: Api, router: Router, request: Request) -> Response {
+    let api = &api;
+    let answer = async move |request: Request| {
+        let counted = api.settings.rate_limit.as_ref().and_then(|limit| {
+            limit.count(request.uri().path(), request.headers(), request.extensions())
+        });
+        let mut response = match counted.as_ref().and_then(Counted::refusal) {
+            Some(error) => refuse(error, &request),
+            None => admit(api, router, request).await,
+        };
+        if let Some(counted) = counted {
+            counted.tell(&mut response);
+        }
+        response
+    };
+    // Below this level, generated keys displace those of clients. An import always needs one.
+    let makes_keys = api.node.level() >= DATED_CLAIMS || is_marked(&request, Mark::Upload);
+    let keys = (makes_keys.then_some(KeyMaker::Node), api.node.read_views().applied().unwrap_or(0));
+    let mut response =
+        pygmy_http::around(&api.settings.origins, &api.metrics, keys, request, answer).await;
+    response.headers_mut().insert(header::NODE, api.name.clone());
+    response
+}
+
+/// Passes a request to its handler if the client accepts JSON, the request is for this cluster, and
+/// fewer than `max_in_flight` requests are in flight.
+async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
+    if let Some(refused) = not_acceptable(&request) {
+        return refused;
+    }
+    if let Some(error) = other_cluster(api, &request) {
+        return refuse(error, &request);
+    }
+    // Health checks must succeed on a fully loaded node, and feeds have their own limit.
+    if HEALTH.contains(&request.uri().path()) || is_feed(&request) {
+        return authorize(api, router, request).await;
+    }
+    let is_admitted = !stale_reserve::is_reached(&api.in_flight, api.settings.max_in_flight)
+        || request.body().is_end_stream()
+            && stale_reserve::admits(request.method(), request.uri(), request.headers());
+    let Some(_permit) = api.in_flight.try_acquire().ok().filter(|_| is_admitted) else {
+        let detail = "This node is at its limit of concurrent requests. Retry later, or send the \
+                      request to another node.";
+        return refuse(ApiError::new(Code::Overloaded, detail), &request);
+    };
+    let _share = body::BodyShare::attach(&mut request);
+    let is_write = is_write(request.method(), request.uri().path());
+    let version = request.version();
+    api.replies.admit(authorize(api, router, request).await, is_write, version)
+}
+
+/// Routes a request, after the check of its token if it needs one or is audited.
+fn authorize(api: &Api, router: Router, request: Request) -> BoxFuture<'_, Response> {
+    match required_scope(request.method(), request.uri().path()) {
+        Some(scope) if api.settings.require_token || scope == Scope::Admin => {
+            authentication::guard(api, scope, request, |request| route(api, router, request))
+                .boxed()
+        }
+        _ => route(api, router, request),
+    }
+}
+
+/// Calls the handler of a request. The three most frequent requests bypass the router, which would
+/// choose the same handler after a dozen allocations. The router decides all other cases.
+fn route(api: &Api, mut router: Router, request: Request) -> BoxFuture<'static, Response> {
+    let path = request.uri().path();
+    let is_item = path.strip_prefix("/v1/items/").and_then(extract::number).is_some();
+    match *request.method() {
+        Method::GET if is_item => items::get.call(request, api.clone()),
+        Method::PUT if is_item => items::put.call(request, api.clone()),
+        Method::POST if path == "/v1/orders" => orders::create.call(request, api.clone()),
+        // A `Router` is always ready, so `poll_ready` is not needed.
+        _ => {
+            let routed = router.call(request);
+            routed.map(|routed| routed.unwrap_or_else(|never| match never {})).boxed()
+        }
+    }
+}
+
+/// Whether the request is for a live feed.
+fn is_feed(request: &Request) -> bool {
+    event_stream::is_wanted(request.headers()) && is_marked(request, Mark::Feed)
+}
+
+fn is_marked(request: &Request, mark: Mark) -> bool {
+    route_of(request.uri().path()).is_some_and(|route| route.is(mark))
+}
+
+/// The reply for a client that does not accept JSON. The legacy API, exports, backups and live
+/// feeds are exempt.
+fn not_acceptable(request: &Request) -> Option<Response> {
+    let accepts_json = |value: &HeaderValue| {
+        value.to_str().is_ok_and(|text| {
+            text.split(',').any(|range| {
+                let range = range.split(';').next().unwrap_or_default().trim();
+                matches!(
+                    range.to_ascii_lowercase().as_str(),
+                    "" | "*/*" | "application/*" | "application/json" | "application/problem+json"
+                )
+            })
+        })
+    };
+    let mut ranges = request.headers().get_all(ACCEPT).iter().peekable();
+    ranges.peek()?;
+    if !request.uri().path().starts_with("/v1/")
+        || ranges.any(accepts_json)
+        || is_marked(request, Mark::Download)
+        || is_feed(request)
+    {
+        return None;
+    }
+    let detail = "This endpoint returns application/json only. Send Accept: application/json.";
+    Some(refuse(ApiError::new(Code::NotAcceptable, detail), request))
+}
+
+/// The error for a request that names another cluster than this node's. It prevents a facade whose
+/// seeds belong to two clusters from selling from both. The code is that of a missing leader,
+/// because another node may be able to answer.
+fn other_cluster(api: &Api, request: &Request) -> Option<ApiError> {
+    let requested = request.headers().get(header::CLUSTER_ID)?;
+    let own = api.node.cluster();
+    if own.is_some() && requested.to_str().ok().and_then(ClusterId::parse) == own {
+        return None;
+    }
+    let own = own.map_or_else(|| "no cluster yet".to_owned(), |id| format!("cluster {id}"));
+    let detail = format!(
+        "The request is for another cluster: this node belongs to {own}. Send it to a node of the \
+         cluster that Pygmy-Cluster-Id names."
+    );
+    Some(ApiError::new(Code::NoLeader, detail))
+}

@@ -1,0 +1,356 @@
+//! The node as the handlers use it: the state that they share, reads, and writes.
+
+use std::{
+    ops::Deref,
+    pin::pin,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use axum::response::{IntoResponse, Response};
+use http::{HeaderMap, HeaderValue, StatusCode};
+use pygmy_client::api::header;
+use pygmy_http::{
+    metrics::{History, RequestMetrics},
+    outcome::{Date, KeyMaker, is_generated},
+    problem::{ApiError, Code},
+    reply_budget::ReplyBudget,
+    request_headers::{timeout, write_key},
+    traces::CommitSpan,
+};
+use pygmy_raft::{
+    node::Freshness,
+    proposal::{Reply, WriteError},
+};
+use pygmy_storage::{
+    command::{Command, KeyClaim, Rejection},
+    idempotency::DATED_CLAIMS,
+    ids::LogIndex,
+    query::View,
+};
+use serde::Serialize;
+use tokio::sync::{Semaphore, watch};
+
+use crate::{
+    Node, Settings, body,
+    errors::{not_applied, read_error, rejection, write_error},
+    feed::Feeds,
+    handlers::{batch, import::watch_pauses, metrics_history::sample_orders},
+    render::json_reply,
+};
+
+/// Concurrent exports. Each keeps a view in memory until its client has read everything.
+const EXPORTS_MAX: usize = 4;
+/// Concurrent backups. Each costs CPU time, and disk space for a file as large as the state.
+pub(super) const BACKUPS_MAX: usize = 2;
+/// Concurrent full checks. Each reads all data.
+const VERIFICATIONS_MAX: usize = 1;
+
+/// The state that the handlers share. Clones refer to the same state.
+#[derive(Clone)]
+pub(super) struct Api(Arc<Shared>);
+
+/// See [`Api`]. Each semaphore bounds one kind of work. A request that gets no permit is refused
+/// with `overloaded`; only long batches wait for one.
+pub(super) struct Shared {
+    pub(super) node: Arc<Node>,
+    pub(super) settings: Settings,
+    /// The node's name, for the header `Pygmy-Node`.
+    pub(super) name: HeaderValue,
+    pub(super) metrics: RequestMetrics,
+    pub(super) order_history: History<1>,
+    pub(super) feeds: Arc<Feeds>,
+    pub(super) in_flight: Semaphore,
+    /// Bytes of request bodies.
+    pub(super) bodies: Arc<Semaphore>,
+    /// Lines of long batches.
+    pub(super) batch_lines: Arc<Semaphore>,
+    pub(super) replies: ReplyBudget,
+    pub(super) imports: Arc<Semaphore>,
+    pub(super) exports: Arc<Semaphore>,
+    pub(super) backups: Arc<Semaphore>,
+    pub(super) verifications: Semaphore,
+}
+
+impl Deref for Api {
+    type Target = Shared;
+
+    fn deref(&self) -> &Shared {
+        &self.0
+    }
+}
+
+impl Api {
+    /// Must be called within a tokio runtime. `draining` ends the live feeds.
+    pub(super) fn new(
+        node: Arc<Node>,
+        settings: Settings,
+        metrics: RequestMetrics,
+        draining: watch::Receiver<bool>,
+    ) -> Self {
+        // The configuration accepts only names that are valid header values.
+        let name = HeaderValue::from_str(node.name())
+            .unwrap_or_else(|_| HeaderValue::from_static("unnamed"));
+        let feeds = Feeds::new(
+            Arc::clone(&node),
+            settings.max_feeds,
+            settings.feed_comment_interval,
+            draining,
+        );
+        watch_pauses();
+        Self(Arc::new(Shared {
+            name,
+            metrics,
+            order_history: sample_orders(&node),
+            feeds,
+            in_flight: Semaphore::new(settings.max_in_flight),
+            bodies: body::budget(settings.body_limit_bytes),
+            batch_lines: Arc::new(Semaphore::new(batch::LINES_IN_FLIGHT_MAX)),
+            replies: ReplyBudget::default(),
+            imports: Arc::new(Semaphore::new(settings.max_imports)),
+            exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
+            backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
+            verifications: Semaphore::new(VERIFICATIONS_MAX),
+            settings,
+            node,
+        }))
+    }
+}
+
+/// A view to answer a read from. Replies that it makes carry the headers that describe the view.
+pub(super) struct ReadReply {
+    pub(super) view: Arc<View>,
+    staleness_ms: Option<u64>,
+}
+
+impl ReadReply {
+    /// A JSON reply.
+    pub(super) fn json(&self, body: &impl Serialize) -> Response {
+        self.with_headers(json_reply(StatusCode::OK, body))
+    }
+
+    /// Adds the headers that describe the view.
+    pub(super) fn with_headers(&self, mut response: Response) -> Response {
+        let headers = response.headers_mut();
+        headers.insert(header::INDEX, HeaderValue::from(self.view.index()));
+        if let Some(staleness_ms) = self.staleness_ms {
+            headers.insert(header::STALENESS_MS, HeaderValue::from(staleness_ms));
+        }
+        response
+    }
+
+    /// An error that follows from the view, such as a missing item.
+    pub(super) fn error(&self, error: ApiError) -> Response {
+        self.with_headers(error.into_response())
+    }
+}
+
+/// Reads.
+impl Api {
+    /// Returns a view with the requested freshness, within the configured request timeout.
+    pub(super) async fn read(&self, freshness: Freshness) -> Result<ReadReply, ApiError> {
+        self.read_until(freshness, Instant::now() + self.settings.request_timeout).await
+    }
+
+    /// Returns a view with the requested freshness, or an error at the deadline.
+    pub(super) async fn read_until(
+        &self,
+        freshness: Freshness,
+        deadline: Instant,
+    ) -> Result<ReadReply, ApiError> {
+        check_divergence(&self.node)?;
+        // Taken before the view, which can only be newer: the reported staleness is an upper bound.
+        let staleness = self.node.staleness();
+        let view = match freshness {
+            Freshness::AtIndex(index) => self.read_at(index, deadline).await?,
+            Freshness::Linearizable | Freshness::Stale(_) => self
+                .node
+                .read(freshness, remaining(deadline))
+                .await
+                .map_err(|error| read_error(&error, freshness))?,
+        };
+        let staleness_ms = match freshness {
+            Freshness::Stale(_) => {
+                let staleness = staleness.or_else(|| self.node.staleness());
+                let millis = staleness.map(|s| s.as_millis());
+                millis.map(|ms| u64::try_from(ms).unwrap_or(u64::MAX))
+            }
+            Freshness::Linearizable | Freshness::AtIndex(_) => None,
+        };
+        Ok(ReadReply { view, staleness_ms })
+    }
+
+    /// Returns a view that includes an index which the client names.
+    ///
+    /// A replica that has not applied the index also asks for the read index. No member has ever
+    /// shown an index above that one, so a greater index does not exist: the request is refused
+    /// instead of waiting for it.
+    pub(super) async fn read_at(
+        &self,
+        index: LogIndex,
+        deadline: Instant,
+    ) -> Result<Arc<View>, ApiError> {
+        let timeout = remaining(deadline);
+        let at_index = Freshness::AtIndex(index);
+        let mut reached = pin!(self.node.read(at_index, timeout));
+        let confirmed = tokio::select! {
+            biased;
+            reached = &mut reached => {
+                return reached.map_err(|error| read_error(&error, at_index));
+            }
+            confirmed = self.node.read(Freshness::Linearizable, timeout) => confirmed,
+        };
+        match confirmed {
+            Ok(view) if view.index() < index => {
+                let last = view.index();
+                let detail = format!(
+                    "The log ends at index {last}; the request names index {index}, which does not \
+                     exist in this store. Read again without an index, and continue from the \
+                     Pygmy-Index of that reply."
+                );
+                Err(ApiError::new(Code::IndexAhead, detail).index(last))
+            }
+            Ok(view) => Ok(view),
+            // Without a leader the replica may still learn that the index is committed.
+            Err(_) => reached.await.map_err(|error| read_error(&error, at_index)),
+        }
+    }
+}
+
+/// Refuses a request to a replica whose state differs from that of the majority.
+pub(super) fn check_divergence(node: &Node) -> Result<(), ApiError> {
+    let Some(reason) = node.divergence() else { return Ok(()) };
+    let detail = format!("Send the request to another node: {reason}.");
+    Err(ApiError::new(Code::Recovering, detail))
+}
+
+/// What a request adds to the claims of its keys, as far as the feature level allows.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct KeyTerms {
+    pub(super) since: Option<LogIndex>,
+    is_supported: bool,
+    /// Whether an earlier attempt may have been applied.
+    pub(super) is_retry: bool,
+}
+
+impl KeyTerms {
+    /// A claim of this key, or of one that is derived from it.
+    pub(super) fn applied_to(self, key: &str, claim: KeyClaim) -> KeyClaim {
+        let is_generated = self.is_supported && is_generated(key);
+        KeyClaim { since: self.since, is_generated, ..claim }
+    }
+}
+
+/// Writes.
+impl Api {
+    /// Writes one command under the request's idempotency key.
+    pub(super) async fn write(
+        &self,
+        headers: &HeaderMap,
+        command: Command,
+    ) -> Result<Reply, ApiError> {
+        let claim = self.claim(headers, &command).map_err(not_applied)?;
+        let timeout = self.timeout(headers).map_err(not_applied)?;
+        self.write_within(headers, claim, command, timeout).await
+    }
+
+    /// The claim of the request's key for a command.
+    pub(super) fn claim(
+        &self,
+        headers: &HeaderMap,
+        command: &Command,
+    ) -> Result<Option<KeyClaim>, ApiError> {
+        let (key, terms) = (write_key(headers)?, self.key_terms(headers)?);
+        Ok(key.map(|key| terms.applied_to(&key, KeyClaim::new(&key, command))))
+    }
+
+    pub(super) fn key_terms(&self, headers: &HeaderMap) -> Result<KeyTerms, ApiError> {
+        let (date, is_supported) = (Date::of(headers)?, self.node.level() >= DATED_CLAIMS);
+        Ok(KeyTerms {
+            since: date.map(|date| date.since).filter(|_| is_supported),
+            is_supported,
+            is_retry: date.is_some_and(|date| date.is_retry),
+        })
+    }
+
+    fn end_span(&self, span: Option<CommitSpan>, reply: Option<&Reply>) {
+        if let (Some(span), Some(Reply { applied, .. })) = (span, reply) {
+            // The index of a replay is that of an earlier request.
+            span.end(applied.index, self.node.sync_of(applied.index).filter(|_| !applied.replayed));
+        }
+    }
+
+    /// Writes one command and waits for its outcome. Every write of a single command comes here.
+    pub(super) async fn write_within(
+        &self,
+        headers: &HeaderMap,
+        claim: Option<KeyClaim>,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Reply, ApiError> {
+        self.refuse_in_maintenance(headers, claim.as_ref(), &command)?;
+        let span = CommitSpan::begin(headers);
+        let written = self.node.write(claim, command, timeout).await;
+        self.end_span(span, written.as_ref().ok());
+        written.map_err(|error| self.write_error(&error))
+    }
+
+    /// Writes several commands, each with its claim, as separate log entries that are in flight
+    /// together.
+    pub(super) async fn write_many(
+        &self,
+        headers: &HeaderMap,
+        commands: Vec<(Option<KeyClaim>, Command)>,
+        timeout: Duration,
+    ) -> Result<Vec<Reply>, ApiError> {
+        for (claim, command) in &commands {
+            self.refuse_in_maintenance(headers, claim.as_ref(), command)?;
+        }
+        let span = CommitSpan::begin(headers);
+        let written = self.node.write_many(commands, timeout).await;
+        self.end_span(span, written.iter().flatten().last());
+        written.map_err(|error| self.write_error(&error))
+    }
+
+    /// The error of a write that got no outcome. A diverged node refuses writes like one that shuts
+    /// down, but needs other advice.
+    fn write_error(&self, error: &WriteError) -> ApiError {
+        match (error, check_divergence(&self.node)) {
+            (WriteError::ShuttingDown, Err(diverged)) => not_applied(diverged),
+            _ => write_error(error),
+        }
+    }
+
+    /// The timeout of a write: the configured one, or the request's if that is shorter.
+    pub(super) fn timeout(&self, headers: &HeaderMap) -> Result<Duration, ApiError> {
+        timeout(headers, self.settings.request_timeout)
+    }
+
+    /// Refuses new writes during maintenance without a log entry. A request with a key may repeat
+    /// an earlier one, whose reply is in the log's state only: applying the entry decides.
+    fn refuse_in_maintenance(
+        &self,
+        headers: &HeaderMap,
+        claim: Option<&KeyClaim>,
+        command: &Command,
+    ) -> Result<(), ApiError> {
+        let is_own = headers.get(header::KEY_MADE).is_some_and(|by| by == KeyMaker::Node.mark());
+        let has_key = claim.is_some_and(|claim| !is_own || !claim.is_generated)
+            || match command {
+                Command::PlaceOrders(batch) => batch.orders.iter().any(|one| one.key.is_some()),
+                _ => false,
+            };
+        match has_key
+            || command.is_allowed_in_maintenance()
+            || !self.node.view().state.maintenance()
+        {
+            true => Ok(()),
+            false => Err(rejection(&Rejection::Maintenance)),
+        }
+    }
+}
+
+/// The time left until a deadline.
+pub(super) fn remaining(deadline: Instant) -> Duration {
+    deadline.saturating_duration_since(Instant::now())
+}

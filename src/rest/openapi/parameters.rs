@@ -1,0 +1,300 @@
+//! Parameters that endpoints share, with the limits that `extract` checks.
+
+use pygmy_client::api::{
+    AMOUNT_MAX, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, IMPORT_MAP_BYTES_MAX, PAGE_LIMIT_DEFAULT,
+    PAGE_LIMIT_MAX,
+};
+use pygmy_storage::{orders::OrderStatus, reservations::ReservationStatus, search};
+use pygmy_table::DecimalMark;
+use serde_json::{Value, json};
+use utoipa::{
+    IntoParams,
+    openapi::{
+        Required,
+        path::{Parameter, ParameterBuilder, ParameterIn},
+        schema::{KnownFormat, Object, ObjectBuilder, SchemaFormat, Type},
+    },
+};
+
+/// The maximum time that a request for a page of changes can wait for one.
+pub(crate) const WAIT_MS_MAX: u64 = 10_000;
+
+/// Declares types that stand for sets of parameters in `params(...)`.
+macro_rules! parameters {
+    ($($(#[$doc:meta])* $name:ident: $($parameter:expr),+;)+) => {$(
+        $(#[$doc])*
+        pub(crate) enum $name {}
+
+        impl IntoParams for $name {
+            fn into_params(_: impl Fn() -> Option<ParameterIn>) -> Vec<Parameter> {
+                vec![$($parameter),+]
+            }
+        }
+    )+};
+}
+
+parameters! {
+    /// The freshness of a read. Default: linearizable.
+    Read:
+        query("consistency", LEVEL, level(Consistency::Linearizable)),
+        query("min_index", MIN_INDEX, number(0, None)),
+        query("max_staleness_ms", MAX_STALENESS, number(0, None)),
+        header("Pygmy-Consistency", HEADER_FORM, level(Consistency::Linearizable)),
+        header("Pygmy-Min-Index", HEADER_FORM, number(0, None)),
+        header("Pygmy-Max-Staleness-Ms", HEADER_FORM, number(0, None));
+    /// The freshness of a read. Default: stale.
+    ReadStale:
+        query("consistency", LEVEL, level(Consistency::Stale)),
+        query("min_index", MIN_INDEX, number(0, None)),
+        query("max_staleness_ms", MAX_STALENESS, number(0, None)),
+        header("Pygmy-Consistency", HEADER_FORM, level(Consistency::Stale)),
+        header("Pygmy-Min-Index", HEADER_FORM, number(0, None)),
+        header("Pygmy-Max-Staleness-Ms", HEADER_FORM, number(0, None));
+    /// A page of a listing.
+    Page:
+        limit(),
+        query("cursor", "The `next_cursor` of the previous page.", text().min_length(Some(1)));
+    /// The filters and the order of a list of items.
+    Items:
+        query("topic", "Only items with exactly this topic.", text()),
+        query("sku", "Only the item with exactly this SKU.", text()),
+        query(
+            "q",
+            "Only items whose title or topic has words that begin with these, in any order. Case \
+             and accents are ignored.",
+            text().min_length(Some(1)).max_length(Some(search::QUERY_BYTES_MAX)),
+        ),
+        query("in_stock", "Only items that have available units, or only those without.", flag()),
+        query(
+            "available_below",
+            "Only items with fewer available units: those to be ordered again.",
+            number(1, Some(AMOUNT_MAX)),
+        ),
+        query("sort", "The sort key. A leading `-` sorts in descending order.", sort());
+    /// The filters of a list of orders.
+    Orders:
+        query("item", "Only orders with a line of this item.", number(0, None)),
+        query("customer", "Only orders with exactly this customer.", text()),
+        query("reference", "Only orders with exactly this reference.", text()),
+        query(
+            "status",
+            "Only orders with this status.",
+            text().enum_values(Some(OrderStatus::NAMES)),
+        ),
+        query("label", "Only orders with exactly this label.", text()),
+        query("from", FROM, time()),
+        query("to", TO, time()),
+        query(
+            "sort",
+            "`id`: the oldest orders first; `-id`: the newest first.",
+            text().enum_values(Some(["id", "-id"])).default(Some(json!("id"))),
+        );
+    /// The filters of a list of reservations.
+    Reservations:
+        query("customer", "Only reservations of exactly this customer.", text()),
+        query(
+            "status",
+            "Only reservations with this status.",
+            text().enum_values(Some(ReservationStatus::NAMES)),
+        );
+    /// A page of changes.
+    Changes:
+        query(
+            "after",
+            "The log index after which to begin. Default: the newest index of the replica.",
+            number(0, None),
+        ),
+        query(
+            "kinds",
+            "Only changes of these kinds, separated by commas.",
+            text().pattern(Some(KINDS)),
+        ),
+        limit(),
+        query(
+            "wait_ms",
+            "If there is no change yet: the time to wait for one, in milliseconds.",
+            number(0, Some(WAIT_MS_MAX)),
+        );
+    /// The options of an import.
+    Import:
+        query("dry_run", "`true`: report the effect of the file, but change nothing.", flag()),
+        query(
+            "stock",
+            "`new`: use the stock in the file for new items only; `set`: for every item.",
+            text().enum_values(Some(["new", "set"])).default(Some(json!("new"))),
+        ),
+        query(
+            "map",
+            "The fields of columns with names of their own, as `COLUMN=FIELD`, separated by \
+             commas. An empty field leaves the column out. Fields are `id`, `title`, `topic`, \
+             `price_cents`, `price`, `stock` and `sku`.",
+            text().max_length(Some(IMPORT_MAP_BYTES_MAX)),
+        ),
+        query(
+            "encoding",
+            "The encoding of the text, such as `windows-1252`. Default: by its byte order mark or \
+             its content.",
+            text(),
+        ),
+        query(
+            "decimal",
+            "The mark before decimals. Default: as the numbers of the file show.",
+            text().enum_values(Some(DecimalMark::NAMES)),
+        );
+    /// The options of an export.
+    Export:
+        query(
+            "format",
+            "The file format.",
+            text().enum_values(Some(["csv", "ndjson"])).default(Some(json!("csv"))),
+        ),
+        query(
+            "what",
+            "The exported collection.",
+            text().enum_values(Some(["items", "orders"])).default(Some(json!("items"))),
+        ),
+        query("from", "Only with `what=orders`: orders placed at this time or later.", time()),
+        query("to", "Only with `what=orders`: orders placed before this time.", time()),
+        query(
+            "for",
+            "`exchange`: exact, to be imported again. `spreadsheet`: CSV with a byte order mark, \
+             amounts in place of cents, and `'` before texts that a spreadsheet would change.",
+            text().enum_values(Some(["exchange", "spreadsheet"])).default(Some(json!("exchange"))),
+        ),
+        query(
+            "decimal",
+            "For spreadsheets: the mark before decimals. With `comma`, semicolons separate the \
+             cells.",
+            text().enum_values(Some(DecimalMark::NAMES)).default(Some(json!("point"))),
+        );
+    /// The headers of every write.
+    Write:
+        header(
+            "Idempotency-Key",
+            "Makes retries safe: a repeated request with the same key is applied once only, and \
+             the first reply is returned again. Use a new key for each attempt of the customer, \
+             and the same key for each retry of your program.",
+            text()
+                .min_length(Some(1))
+                .max_length(Some(IDEMPOTENCY_KEY_BYTES_MAX))
+                .pattern(Some(r"^[\x21-\x7e]+$")),
+        ),
+        header(
+            "Pygmy-Retry-Since",
+            "On a retry after `unknown` or a lost reply: a `Pygmy-Index` from before the first \
+             attempt. It needs that attempt's key. Then the write is not applied twice even if the \
+             key is forgotten, and each refusal that is not recorded has the outcome `unknown`.",
+            number(0, None),
+        ),
+        header(
+            "Pygmy-Since",
+            "On a first attempt: any recent `Pygmy-Index`. The request is refused if it is delayed \
+             until later keys are forgotten.",
+            number(0, None),
+        ),
+        header(
+            "Pygmy-Timeout-Ms",
+            "The time that the client waits for the reply, in milliseconds. The server replies \
+             within this time, with an error if there is no outcome yet. Its own timeout applies \
+             if that is shorter.",
+            number(0, None),
+        );
+    /// Writes only if the object has one of the given versions.
+    IfMatch:
+        header(
+            "If-Match",
+            "`ETag`s: write only if the object still has one of these versions. `*`: write only if \
+             it exists. Weak tags are accepted. Cannot be combined with `If-None-Match`.",
+            text().pattern(Some(TAGS)),
+        );
+    /// Reads only if the object has one of the given versions.
+    IfMatchRead:
+        header("If-Match", "`ETag`s, or `*`: 412 if none matches.", text().pattern(Some(TAGS)));
+    /// Writes only if the object does not exist.
+    IfAbsent:
+        header(
+            "If-None-Match",
+            "`*`: write only if the object does not exist. Cannot be combined with `If-Match`.",
+            text().enum_values(Some(["*"])),
+        );
+    /// Reads only if the object has another version than the given ones.
+    IfNoneMatch:
+        header("If-None-Match", "`ETag`s, or `*`: 304 if one matches.", text());
+    /// The parameters of a health check.
+    Probe:
+        query("verbose", "If present, also without a value: list each check.", text()),
+        query("exclude", "Checks to ignore, separated by commas.", text());
+}
+
+const LEVEL: &str = "`linearizable`: the reply reflects every write that was confirmed before the \
+                     request. `session`: it reflects at least `min_index`. `stale`: it reflects \
+                     the state of the replica.";
+const MIN_INDEX: &str =
+    "With `session`: the lowest index to answer from, the `Pygmy-Index` of an earlier reply.";
+const MAX_STALENESS: &str = "With `stale`: the maximum age of the state in milliseconds. The reply \
+                             reflects every write that was confirmed earlier than that.";
+/// One or more kinds of changes, separated by commas.
+const KINDS: &str = "^(item|order|reservation|policy)(,(item|order|reservation|policy))*$";
+/// `*`, or entity tags separated by commas.
+const TAGS: &str = r#"^(\*|(W/)?"[\x21\x23-\x7e]+"([ \t]*,[ \t]*(W/)?"[\x21\x23-\x7e]+")*)$"#;
+const FROM: &str =
+    "Only orders placed at this time or later. A date means its first moment in UTC.";
+const TO: &str = "Only orders placed before this time. A date means its first moment in UTC.";
+const HEADER_FORM: &str = "Alternative to the query parameter, which has precedence.";
+
+fn query(name: &str, description: &str, schema: impl Into<Object>) -> Parameter {
+    parameter(ParameterIn::Query, name, description, schema.into())
+}
+
+fn header(name: &str, description: &str, schema: impl Into<Object>) -> Parameter {
+    parameter(ParameterIn::Header, name, description, schema.into())
+}
+
+fn parameter(place: ParameterIn, name: &str, description: &str, schema: Object) -> Parameter {
+    ParameterBuilder::new()
+        .name(name)
+        .parameter_in(place)
+        .required(Required::False)
+        .description(Some(description))
+        .schema(Some(schema))
+        .build()
+}
+
+fn limit() -> Parameter {
+    let rows = number(1, Some(PAGE_LIMIT_MAX as u64)).default(Some(json!(PAGE_LIMIT_DEFAULT)));
+    query("limit", "The maximum number of rows on the page.", rows)
+}
+
+fn level(default: Consistency) -> ObjectBuilder {
+    let levels = [Consistency::Linearizable, Consistency::Session, Consistency::Stale];
+    text()
+        .enum_values(Some(levels.map(Consistency::as_str)))
+        .default(Some(Value::from(default.as_str())))
+}
+
+fn flag() -> ObjectBuilder {
+    ObjectBuilder::new().schema_type(Type::Boolean)
+}
+
+fn sort() -> ObjectBuilder {
+    let sorts = ["id", "-id", "title", "-title", "price", "-price", "updated", "-updated"];
+    text().enum_values(Some(sorts)).default(Some(json!("id")))
+}
+
+fn time() -> ObjectBuilder {
+    text().format(Some(SchemaFormat::KnownFormat(KnownFormat::DateTime)))
+}
+
+fn text() -> ObjectBuilder {
+    ObjectBuilder::new().schema_type(Type::String)
+}
+
+/// An unsigned 64-bit integer. Without `max`, `document::finish` adds the largest one.
+fn number(min: usize, max: Option<u64>) -> ObjectBuilder {
+    let max = max.and_then(|max| usize::try_from(max).ok());
+    ObjectBuilder::new()
+        .schema_type(Type::Integer)
+        .format(Some(SchemaFormat::KnownFormat(KnownFormat::Int64)))
+        .minimum(Some(min))
+        .maximum(max)
+}

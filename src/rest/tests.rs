@@ -1,0 +1,32 @@
+//! Tests of the REST interface without a listener, on a single-node cluster.
+
+mod amendments;
+mod backup;
+mod batch;
+mod bodies;
+mod cancel;
+mod catalog;
+mod charges;
+mod cluster;
+mod customers;
+mod disk;
+mod encodings;
+mod feeds;
+mod files;
+mod idempotency;
+mod items;
+mod legacy;
+mod limits;
+mod openapi;
+mod orders;
+mod origins;
+mod outcomes;
+mod policy;
+mod rate_limit;
+mod reads;
+mod refusals;
+mod reservations;
+mod retries;
+mod search;
+mod spreadsheets;
+mod unavailable;

@@ -1,0 +1,114 @@
+//! Collects all invalid values of a request, each with its place in the body.
+
+use std::fmt::Display;
+
+use pygmy_client::api::{
+    FieldError, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX,
+    METADATA_VALUE_BYTES_MAX, Metadata, MetadataPatch,
+};
+use pygmy_http::problem::{ApiError, Code};
+
+// The store checks the result of a patch with limits of its own.
+const _: () = assert!(
+    METADATA_ENTRIES_MAX == pygmy_storage::metadata::METADATA_ENTRIES_MAX
+        && METADATA_BYTES_MAX == pygmy_storage::metadata::METADATA_BYTES_MAX
+);
+
+/// The invalid values found so far.
+#[derive(Default)]
+pub(super) struct Validator(Vec<FieldError>);
+
+impl Validator {
+    /// Records an error if the value is not valid. Pass `format_args!` for `pointer` and `detail`:
+    /// they are formatted for an error only.
+    pub(super) fn check(&mut self, is_valid: bool, pointer: impl Display, detail: impl Display) {
+        if !is_valid {
+            let (pointer, detail) = (pointer.to_string(), detail.to_string());
+            self.0.push(FieldError { pointer, detail });
+        }
+    }
+
+    /// Checks the length of a text and that it has no control characters.
+    pub(super) fn check_text(&mut self, text: &str, min: usize, max: usize, pointer: impl Display) {
+        let cause = match text.chars().find(|c| c.is_control()) {
+            Some(control) => format!("has {control:?}"),
+            None if (min..=max).contains(&text.len()) => return,
+            None if text.is_empty() => "is empty".to_owned(),
+            None => format!("has {} bytes", text.len()),
+        };
+        let detail =
+            format_args!("must be {min} to {max} bytes without control characters, but {cause}");
+        self.check(false, pointer, detail);
+    }
+
+    /// Checks metadata against its limits.
+    pub(super) fn check_metadata(&mut self, metadata: &Metadata, pointer: impl Display) {
+        let entries = metadata.iter().map(|(key, value)| (key.as_str(), Some(value.as_str())));
+        self.check_entries(&entries.collect::<Vec<_>>(), METADATA_ENTRIES_MAX, pointer);
+    }
+
+    /// Checks a patch as far as this is possible without the metadata that it changes. It may
+    /// replace all entries by others, so it has up to twice as many.
+    pub(super) fn check_metadata_patch(&mut self, patch: &MetadataPatch, pointer: impl Display) {
+        let entries = patch.iter().map(|(key, value)| (key.as_str(), value.as_deref()));
+        self.check_entries(&entries.collect::<Vec<_>>(), 2 * METADATA_ENTRIES_MAX, pointer);
+    }
+
+    /// Checks entries of metadata, or removals of entries, which have no value.
+    fn check_entries(
+        &mut self,
+        entries: &[(&str, Option<&str>)],
+        entries_max: usize,
+        pointer: impl Display,
+    ) {
+        let count = entries.len();
+        let limit = format_args!("must have {entries_max} entries at most, not {count}");
+        self.check(count <= entries_max, &pointer, limit);
+        let set = entries.iter().filter_map(|&(key, value)| Some(key.len() + value?.len()));
+        let bytes: usize = set.sum();
+        let limit = format_args!("must have {METADATA_BYTES_MAX} bytes at most, not {bytes}");
+        self.check(bytes <= METADATA_BYTES_MAX, &pointer, limit);
+        let is_text =
+            |text: &str, bytes_max| text.len() <= bytes_max && !text.chars().any(char::is_control);
+        // With too many entries, a list of all errors could be as long as the body.
+        for &(key, value) in entries.iter().take(entries_max) {
+            self.check(
+                !key.is_empty() && is_text(key, METADATA_KEY_BYTES_MAX),
+                &pointer,
+                format_args!(
+                    "has the key {key:?}: keys are 1 to {METADATA_KEY_BYTES_MAX} bytes without \
+                     control characters"
+                ),
+            );
+            self.check(
+                value.is_none_or(|value| is_text(value, METADATA_VALUE_BYTES_MAX)),
+                format_args!("{pointer}/{}", key.replace('~', "~0").replace('/', "~1")),
+                format_args!(
+                    "must be {METADATA_VALUE_BYTES_MAX} bytes at most without control characters"
+                ),
+            );
+        }
+    }
+
+    /// The number of errors found so far.
+    pub(super) fn error_count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// The first error.
+    pub(super) fn first_error(self) -> Option<FieldError> {
+        self.0.into_iter().next()
+    }
+
+    /// Returns an error that lists all invalid values, if there are any.
+    pub(super) fn finish(self) -> Result<(), ApiError> {
+        match self.0.first() {
+            None => Ok(()),
+            Some(first) => {
+                let place = if first.pointer.is_empty() { "The body" } else { &first.pointer };
+                let detail = format!("{place} {}.", first.detail);
+                Err(ApiError::new(Code::Invalid, detail).errors(self.0))
+            }
+        }
+    }
+}

@@ -1,0 +1,659 @@
+//! Internal to Pygmy: reads and writes the files that people bring, tables and JSON in any form.
+//!
+//! A table is text with any usual separator, quotes, line breaks and encoding, or a workbook. JSON
+//! has an object on each line, or an array. Both can be packed with gzip. What is certain is read.
+//! What can be read in two ways is refused, with the line, the cause and the remedy.
+//!
+//! 1. A [`Sample`] collects the beginning of the file, which shows how it is written: its encoding,
+//!    the separator, the columns, the mark before decimals.
+//! 2. [`Sample::open`] returns a [`Reader`].
+//! 3. The reader takes the other chunks and returns the rows, in bounded memory.
+//!
+//! Nothing here waits or reads files itself, so servers and commands share it.
+
+// Most items are public for the other crates of Pygmy only.
+#![allow(missing_docs)]
+
+pub mod amount;
+mod cells;
+mod columns;
+mod encoding;
+mod header;
+mod input;
+mod json;
+mod lines;
+mod number;
+mod products;
+mod rows;
+#[cfg(test)]
+mod tests;
+mod write;
+mod xlsx;
+
+use std::{cmp::Reverse, iter, mem};
+
+use bytes::Bytes;
+use encoding_rs::Encoding;
+
+pub use self::{columns::ColumnMap, json::locate_error, number::DecimalMark, write::TableWriter};
+use pygmy_client::api::{IMPORT_MAP_BYTES_MAX, Metadata};
+
+use self::{
+    columns::Columns,
+    encoding::TextDecoder,
+    input::Input,
+    json::{Layout, ValueSplitter},
+    lines::{LineSplitter, Record},
+    rows::{RowReader, Survey},
+};
+
+/// The sample of a file whose length is unknown. A client may wait for the effect of its first rows
+/// before it sends the others, so this is not more than the server reads before it writes.
+const SAMPLE_BYTES: usize = 32 * 1024;
+/// The largest sample of a file whose length is known. It has about 150,000 items.
+const SAMPLE_BYTES_MAX: usize = 8 << 20;
+/// The bytes of text that are split into records at a time.
+const PIECE_BYTES: usize = 64 << 10;
+/// The work between two pauses of a reader, in bytes of the file.
+const WORK_BYTES_MAX: usize = 256 << 10;
+/// The work of a record or a row besides its bytes.
+const ROW_WORK_BYTES: usize = 256;
+/// The beginning of workbooks before xlsx, and of encrypted ones.
+const OLD_WORKBOOK_MAGIC: &[u8] = b"\xd0\xcf\x11\xe0";
+
+/// The characters of a file that a message shows.
+const START_CHARS: usize = 40;
+/// The most names in a message.
+const NAMES_MAX: usize = 40;
+/// The most characters of a name in a message.
+const NAME_CHARS_MAX: usize = 60;
+
+/// What the client says about a file.
+#[derive(Debug, Clone)]
+pub struct Options {
+    /// Whether it is JSON.
+    pub is_json: bool,
+    pub encoding: Option<&'static Encoding>,
+    pub decimal: Option<DecimalMark>,
+    pub map: ColumnMap,
+    /// The most bytes of an unpacked file.
+    pub bytes_max: u64,
+    /// The longest row.
+    pub row_bytes_max: usize,
+}
+
+impl Options {
+    /// The options of a file about which the client says nothing else.
+    pub fn new(is_json: bool, bytes_max: u64, row_bytes_max: usize) -> Self {
+        let map = ColumnMap::default();
+        Self { is_json, encoding: None, decimal: None, map, bytes_max, row_bytes_max }
+    }
+}
+
+/// Why a file cannot be read, or not any further.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Refusal {
+    /// Whether a limit was exceeded.
+    pub is_too_large: bool,
+    pub detail: String,
+}
+
+impl Refusal {
+    fn malformed(detail: impl Into<String>) -> Self {
+        Self { is_too_large: false, detail: detail.into() }
+    }
+
+    fn too_large(detail: impl Into<String>) -> Self {
+        Self { is_too_large: true, detail: detail.into() }
+    }
+}
+
+/// Why a row cannot be read. The others can.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Fault {
+    /// The name of the column; empty for the whole row.
+    pub column: String,
+    pub detail: String,
+}
+
+impl Fault {
+    fn row(detail: impl Into<String>) -> Self {
+        Self { column: String::new(), detail: detail.into() }
+    }
+}
+
+/// The values of a row. A column that the table does not have is `None`, as is an empty number.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ItemValues {
+    pub id: Option<u64>,
+    pub sku: Option<String>,
+    pub title: Option<String>,
+    pub topic: Option<String>,
+    pub price_cents: Option<u64>,
+    pub stock: Option<u64>,
+    pub metadata: Option<Metadata>,
+    pub backorder_limit: Option<u64>,
+}
+
+/// The content of a row.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Content {
+    Item(ItemValues),
+    Json(Bytes),
+}
+
+/// A row that is not empty.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Row {
+    /// The number of its first line, or of the row in a workbook, from 1.
+    pub line: u64,
+    pub content: Result<Content, Fault>,
+}
+
+/// The result of one step of a [`Reader`].
+pub enum Step {
+    Row(Row),
+    /// The reader has worked through [`WORK_BYTES_MAX`], so a server should let other tasks run. A
+    /// small packed chunk can hold any number of lines that are no rows.
+    Pause,
+    /// The chunks so far have no further row.
+    Exhausted,
+}
+
+/// The beginning of a file.
+pub struct Sample {
+    options: Options,
+    input: Input,
+    bytes: Vec<u8>,
+    wanted: usize,
+}
+
+impl Sample {
+    /// `length`: that of the whole file, if it is known.
+    pub fn new(options: Options, length: Option<u64>) -> Self {
+        let input = Input::new(options.bytes_max);
+        let wanted = if length.is_some() { SAMPLE_BYTES_MAX } else { SAMPLE_BYTES };
+        Self { options, input, bytes: Vec::new(), wanted }
+    }
+
+    /// Takes the next chunk. Returns whether the sample is complete.
+    pub fn push(&mut self, chunk: &[u8]) -> Result<bool, Refusal> {
+        self.input.push(chunk);
+        self.fill()
+    }
+
+    /// Call after the last chunk of the file.
+    pub fn end(&mut self) -> Result<(), Refusal> {
+        self.input.complete();
+        self.fill().map(drop)
+    }
+
+    fn fill(&mut self) -> Result<bool, Refusal> {
+        while !self.is_complete() {
+            if !self.input.read(&mut self.bytes)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn is_complete(&self) -> bool {
+        // A workbook can only be read as a whole.
+        let is_workbook = self.bytes.starts_with(xlsx::MAGIC);
+        self.bytes.len() > if is_workbook { xlsx::PACKED_BYTES_MAX } else { self.wanted }
+    }
+
+    /// Whether [`Sample::open`] takes long.
+    pub fn takes_long(&self) -> bool {
+        self.bytes.len() > 2 * SAMPLE_BYTES || self.bytes.starts_with(xlsx::MAGIC)
+    }
+
+    /// Finds out how the file is written, and reads a workbook as a whole.
+    pub fn open(self) -> Result<Reader, Refusal> {
+        let Self { options, input, mut bytes, wanted } = self;
+        if bytes.starts_with(xlsx::MAGIC) {
+            return Reader::of_workbook(&bytes, input, &options);
+        }
+        if bytes.starts_with(OLD_WORKBOOK_MAGIC) {
+            return Err(Refusal::malformed(
+                "The file is an old Excel workbook, or one with a password. Save it as xlsx \
+                 without a password, or as \"CSV UTF-8\".",
+            ));
+        }
+        // The number of further bytes depends on the chunks, and the result must not.
+        let rest = bytes.split_off(bytes.len().min(wanted));
+        Reader::of_text(&bytes, rest, input, &options)
+    }
+}
+
+/// Where the rows come from.
+enum Source {
+    Lines(LineSplitter),
+    Values(ValueSplitter),
+    Sheet(xlsx::Workbook, xlsx::Rows),
+}
+
+impl Source {
+    fn of_table(separator: u8, record_max: usize) -> Self {
+        Self::Lines(LineSplitter::new(Some(separator), record_max))
+    }
+
+    fn of_json(layout: Layout, record_max: usize) -> Self {
+        match layout {
+            Layout::Lines => Self::Lines(LineSplitter::new(None, record_max)),
+            Layout::Array | Layout::Objects => {
+                Self::Values(ValueSplitter::new(layout == Layout::Array, record_max))
+            }
+        }
+    }
+
+    fn push(&mut self, text: &[u8]) {
+        match self {
+            Self::Lines(splitter) => splitter.push(text),
+            Self::Values(splitter) => splitter.push(text),
+            Self::Sheet(..) => {}
+        }
+    }
+
+    /// The next complete record of a text.
+    fn record(&mut self) -> Result<Option<Record>, Refusal> {
+        match self {
+            Self::Lines(splitter) => splitter.next(),
+            Self::Values(splitter) => splitter.next(),
+            Self::Sheet(..) => Ok(None),
+        }
+    }
+
+    /// The record at the end of a text, if no line break follows it.
+    fn last_record(&mut self) -> Result<Option<Record>, Refusal> {
+        match self {
+            Self::Lines(splitter) => Ok(splitter.last()),
+            Self::Values(splitter) => splitter.finish().map(|()| None),
+            Self::Sheet(..) => Ok(None),
+        }
+    }
+
+    /// The records of a text up to the first error, which stops a reader as well. `is_whole`: the
+    /// file ends with the text.
+    fn into_records(mut self, text: &[u8], is_whole: bool) -> impl Iterator<Item = Record> {
+        let mut pieces = text.chunks(PIECE_BYTES);
+        iter::from_fn(move || {
+            loop {
+                if let Some(record) = self.record().ok()? {
+                    return Some(record);
+                }
+                match pieces.next() {
+                    Some(piece) => self.push(piece),
+                    None if is_whole => return self.last_record().ok()?,
+                    None => return None,
+                }
+            }
+        })
+    }
+}
+
+/// Reads the rows of a file as it arrives.
+pub struct Reader {
+    source: Source,
+    /// `None` for JSON.
+    rows: Option<RowReader>,
+    separator: u8,
+    /// The records up to the header that are still to be skipped.
+    skipped: usize,
+    /// The records that were surveyed and are still to be read.
+    surveyed: usize,
+    input: Input,
+    /// The bytes that arrived together with the sample.
+    rest: Vec<u8>,
+    decoder: TextDecoder,
+    /// Whether the source has everything up to the end of the file.
+    is_ended: bool,
+    /// The work since the last pause, in bytes.
+    work: usize,
+    notes: Vec<String>,
+}
+
+impl Reader {
+    fn of_text(
+        bytes: &[u8],
+        rest: Vec<u8>,
+        input: Input,
+        options: &Options,
+    ) -> Result<Self, Refusal> {
+        let is_ended = rest.is_empty() && input.is_finished();
+        // The sample may end within a character, but not directly after a line break.
+        let is_break = |byte: &u8| matches!(byte, b'\n' | b'\r');
+        let last_break = bytes.iter().rposition(is_break).filter(|_| !is_ended);
+        let lines = last_break.map_or(bytes, |at| &bytes[..=at]);
+        let detected = encoding::detect(lines, options.encoding);
+        let mut decoder = TextDecoder::new(detected);
+        let text = decoder.decode(&bytes[detected.mark_bytes..], is_ended);
+        let text = text.map_err(Refusal::malformed)?;
+        let mut reader = Self {
+            source: Source::of_json(Layout::Lines, options.row_bytes_max),
+            rows: None,
+            separator: b',',
+            skipped: 0,
+            surveyed: 0,
+            input,
+            rest,
+            decoder,
+            is_ended,
+            work: 0,
+            notes: Vec::new(),
+        };
+        if detected.is_assumed {
+            let name = detected.encoding.name();
+            reader.notes.push(format!("The file is not UTF-8 and was read as {name}."));
+        }
+        match json::layout(&text, options.is_json) {
+            Some(layout) => reader.survey_json(layout, &text, options)?,
+            None => reader.find_columns(&text, options)?,
+        }
+        reader.source.push(&text);
+        Ok(reader)
+    }
+
+    /// Checks the prices of JSON before its first row is read.
+    fn survey_json(
+        &mut self,
+        layout: Layout,
+        text: &[u8],
+        options: &Options,
+    ) -> Result<(), Refusal> {
+        let source = || Source::of_json(layout, options.row_bytes_max);
+        for record in source().into_records(text, self.is_ended) {
+            json::check_cents(&record)?;
+            self.surveyed += 1;
+        }
+        self.source = source();
+        Ok(())
+    }
+
+    /// Reads the header of a text table, and surveys its numbers.
+    fn find_columns(&mut self, text: &[u8], options: &Options) -> Result<(), Refusal> {
+        let found = header::find(text, &options.map, options.row_bytes_max);
+        let header = match found {
+            Ok(Some(header)) => header,
+            Ok(None) if options.is_json => return Ok(()),
+            Ok(None) => {
+                return Err(Refusal::malformed(
+                    "The file is empty. The first line names the columns, for example \
+                     id,title,topic,price_cents,stock,sku.",
+                ));
+            }
+            Err(refusal) if options.is_json && !refusal.is_too_large => {
+                // A character has four bytes at most.
+                let start = String::from_utf8_lossy(&text[..text.len().min(4 * START_CHARS)]);
+                let start: String = start.chars().take(START_CHARS).collect();
+                return Err(Refusal::malformed(format!(
+                    "The file is not JSON: it begins with {start:?}. An object stands on each \
+                     line, or all stand in an array."
+                )));
+            }
+            Err(_) if text.trim_ascii_start().starts_with(b"<") => {
+                return Err(Refusal::malformed(
+                    "The file is a web page or XML. Open it in a spreadsheet, and save it as xlsx \
+                     or as \"CSV UTF-8\".",
+                ));
+            }
+            Err(refusal) => return Err(refusal),
+        };
+        self.separator = header.separator;
+        self.skipped = header.position + 1;
+        let source = || Source::of_table(header.separator, options.row_bytes_max);
+        let mut survey = Survey::default();
+        for record in source().into_records(text, self.is_ended) {
+            if self.surveyed >= self.skipped
+                && let Ok(cells) = cells::parse(&record, header.separator)
+            {
+                survey.note(record.line, &cells, &header.columns)?;
+            }
+            self.surveyed += 1;
+        }
+        self.source = source();
+        if header.position > 0 && !text.starts_with(b"sep=") {
+            self.notes.push(format!(
+                "The names of the columns are on line {}. The lines above were left out.",
+                header.line
+            ));
+        }
+        self.use_columns(header.columns, survey, options);
+        Ok(())
+    }
+
+    fn of_workbook(file: &[u8], input: Input, options: &Options) -> Result<Self, Refusal> {
+        if !input.is_finished() {
+            return Err(Refusal::too_large(format!(
+                "The workbook is larger than {} bytes. Save it as \"CSV UTF-8\", which can have \
+                 any length.",
+                xlsx::PACKED_BYTES_MAX
+            )));
+        }
+        let (workbook, mut sheets) = xlsx::read(file)?;
+        // A list of categories has an ID and a name, too, so the sheet with the most columns is it.
+        let headers = sheets.iter().enumerate().filter_map(|(index, sheet)| {
+            let rows = workbook.rows(sheet.rows.clone()).map(|(_, cells)| as_names(cells));
+            header::position(rows, &options.map).map(|(position, known)| (index, position, known))
+        });
+        let best = headers.max_by_key(|(index, _, known)| (*known, Reverse(*index)));
+        let (index, position, _) = best.unwrap_or_default();
+        if sheets.is_empty() {
+            return Err(Refusal::malformed("The workbook is empty."));
+        }
+        let xlsx::Sheet { name, mut rows } = sheets.remove(index);
+        let header = iter::from_fn(|| workbook.take_row(&mut rows)).nth(position);
+        let (line, names) = header.unwrap_or_default();
+        let columns = Columns::read(&as_names(names), &options.map)?;
+        let mut notes = Vec::new();
+        if !sheets.is_empty() {
+            let others: Vec<_> = sheets.iter().map(|sheet| sheet.name.as_str()).collect();
+            let others = listed(&others);
+            notes.push(format!("Only the sheet {name} was read. These were left out: {others}."));
+        }
+        if position > 0 {
+            notes.push(format!(
+                "The names of the columns are in row {line}. The rows above were left out."
+            ));
+        }
+        let mut survey = Survey::default();
+        for (line, cells) in workbook.rows(rows.clone()) {
+            survey.note(line, &cells, &columns)?;
+        }
+        let mut reader = Self {
+            surveyed: 0,
+            source: Source::Sheet(workbook, rows),
+            rows: None,
+            separator: b',',
+            skipped: 0,
+            input,
+            rest: Vec::new(),
+            decoder: TextDecoder::Utf8,
+            is_ended: true,
+            work: 0,
+            notes,
+        };
+        reader.use_columns(columns, survey, options);
+        Ok(reader)
+    }
+
+    fn use_columns(&mut self, columns: Columns, survey: Survey, options: &Options) {
+        let left_out = columns.left_out();
+        if !left_out.is_empty() {
+            self.notes.push(format!("These columns were left out: {}.", listed(&left_out)));
+        }
+        self.rows = Some(RowReader::new(columns, survey, options.decimal));
+    }
+
+    /// Takes the next chunk.
+    pub fn push(&mut self, chunk: &[u8]) {
+        self.input.push(chunk);
+    }
+
+    /// Call after the last chunk of the file.
+    pub fn end(&mut self) {
+        self.input.complete();
+    }
+
+    /// The next row of the chunks so far.
+    ///
+    /// Errors: the file cannot be read any further.
+    pub fn next(&mut self) -> Result<Option<Row>, Refusal> {
+        loop {
+            match self.step()? {
+                Step::Row(row) => return Ok(Some(row)),
+                Step::Pause => {}
+                Step::Exhausted => return Ok(None),
+            }
+        }
+    }
+
+    /// Like [`Reader::next`], with a limit for the work of one call.
+    pub fn step(&mut self) -> Result<Step, Refusal> {
+        loop {
+            let step = self.take_row()?;
+            if !matches!(step, Step::Exhausted) || !self.feed()? {
+                return Ok(step);
+            }
+        }
+    }
+
+    /// Passes the next bytes to the source. Returns false if there are none at present.
+    fn feed(&mut self) -> Result<bool, Refusal> {
+        let mut bytes = mem::take(&mut self.rest);
+        if bytes.is_empty() && (self.is_ended || !self.input.read(&mut bytes)?) {
+            return Ok(false);
+        }
+        self.is_ended = self.input.is_finished();
+        self.work += bytes.len();
+        let text = self.decoder.decode(&bytes, self.is_ended).map_err(Refusal::malformed)?;
+        self.source.push(&text);
+        Ok(true)
+    }
+
+    fn take_row(&mut self) -> Result<Step, Refusal> {
+        loop {
+            if self.work >= WORK_BYTES_MAX {
+                self.work = 0;
+                return Ok(Step::Pause);
+            }
+            let (line, read) = match (&mut self.source, &mut self.rows) {
+                (Source::Sheet(workbook, rows), Some(reader)) => {
+                    let Some((line, mut cells)) = workbook.take_row(rows) else {
+                        return Ok(Step::Exhausted);
+                    };
+                    // A workbook has no cells after the last one with a value.
+                    let width = reader.columns().all.len().max(cells.len());
+                    cells.resize(width, cells::Cell::text(""));
+                    let bytes: usize = cells.iter().map(|cell| cell.text.len() + 1).sum();
+                    self.work += ROW_WORK_BYTES + bytes;
+                    (line, reader.read(line, &cells))
+                }
+                (source, rows) => {
+                    let (record, is_last) = match source.record()? {
+                        None if self.is_ended => (source.last_record()?, true),
+                        record => (record, false),
+                    };
+                    let Some(record) = record else { return Ok(Step::Exhausted) };
+                    self.work += ROW_WORK_BYTES + record.bytes.len();
+                    let is_surveyed = self.surveyed > 0;
+                    self.surveyed = self.surveyed.saturating_sub(1);
+                    let Some(reader) = rows else {
+                        if record.bytes.trim_ascii().is_empty() {
+                            continue;
+                        }
+                        if !is_surveyed {
+                            json::check_cents(&record)?;
+                        }
+                        let content = Ok(Content::Json(record.bytes));
+                        return Ok(Step::Row(Row { line: record.line, content }));
+                    };
+                    if self.skipped > 0 {
+                        self.skipped -= 1;
+                        continue;
+                    }
+                    let read = match cells::parse(&record, self.separator) {
+                        Ok(cells) => {
+                            if !is_surveyed {
+                                reader.survey(record.line, &cells)?;
+                            }
+                            reader.read(record.line, &cells)
+                        }
+                        Err(fault) => Some(Err(fault)),
+                    };
+                    let is_cut = is_last && !record.bytes.ends_with(b"\n");
+                    (record.line, if is_cut { read.map(may_be_cut) } else { read })
+                }
+            };
+            if let Some(read) = read {
+                return Ok(Step::Row(Row { line, content: read.map(Content::Item) }));
+            }
+        }
+    }
+
+    /// The name of the column that sets the field at a JSON pointer; in JSON the pointer.
+    pub fn column_name<'a>(&'a self, pointer: &'a str) -> &'a str {
+        self.rows.as_ref().map_or(pointer, |rows| rows.columns().name(pointer))
+    }
+
+    /// How the file was read, as far as that is no matter of course.
+    pub fn notes(&self) -> Vec<String> {
+        let of_rows = self.rows.iter().flat_map(RowReader::notes);
+        self.notes.iter().cloned().chain(of_rows).collect()
+    }
+
+    /// Whether the numbers of the rows are those of another shop.
+    pub fn has_foreign_numbers(&self) -> bool {
+        self.rows.as_ref().is_some_and(RowReader::has_foreign_numbers)
+    }
+}
+
+/// The last row of a file, if no line break follows it. A row that lacks a part shows that the file
+/// may lack its end.
+fn may_be_cut(read: Result<ItemValues, Fault>) -> Result<ItemValues, Fault> {
+    read.map_err(|Fault { column, detail }| match column.is_empty() {
+        true => Fault::row(format!("{detail}; the file ends here and may be cut off")),
+        false => Fault { column, detail },
+    })
+}
+
+/// The cells of a workbook as the names of columns. Names are copied, and each cell of a row can
+/// repeat a long text, so they are cut where no `map` can name them any more.
+fn as_names(mut cells: Vec<cells::Cell<'_>>) -> Vec<cells::Cell<'_>> {
+    for cell in cells.iter_mut().filter(|cell| cell.text.len() > IMPORT_MAP_BYTES_MAX) {
+        cell.text = short(&cell.text).into();
+    }
+    cells
+}
+
+/// The beginning of a name, for a message.
+fn short(name: &str) -> String {
+    name.chars().take(NAME_CHARS_MAX).collect()
+}
+
+/// The first names, for a message.
+fn listed(names: &[&str]) -> String {
+    let mut first: Vec<String> = names.iter().take(NAMES_MAX).map(|name| short(name)).collect();
+    if names.len() > NAMES_MAX {
+        first.push(format!("and {} more", names.len() - NAMES_MAX));
+    }
+    first.join(", ")
+}
+
+/// Opens a copy of a file that is in memory.
+pub fn open(file: &[u8], options: Options) -> Result<Reader, Refusal> {
+    open_shared(Bytes::copy_from_slice(file), options)
+}
+
+/// Opens a file that is in memory, without copying it.
+pub fn open_shared(file: Bytes, options: Options) -> Result<Reader, Refusal> {
+    let mut sample = Sample::new(options, Some(file.len() as u64));
+    sample.input.set(file);
+    sample.end()?;
+    sample.open()
+}
+
+/// The encoding with this name.
+pub fn encoding(name: &str) -> Option<&'static Encoding> {
+    Encoding::for_label_no_replacement(name.as_bytes())
+}
