@@ -7,6 +7,7 @@
 
 mod backoff;
 pub mod coalesce;
+mod compat;
 pub mod credentials;
 pub mod disk_state;
 pub mod environment;
