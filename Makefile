@@ -22,7 +22,7 @@ IMAGE ?= localhost/pygmy
 .PHONY: help build package test verify fix chaos sim fuzz power-cut bench endurance followers \
 	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
-	image image-check guide-check msrv-check
+	image image-check guide-check msrv-check api-check
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -39,6 +39,7 @@ help:
 	@echo "make verify                             check format, lints, documents and tests; edits nothing"
 	@echo "make fix                                format, and apply the suggestions of the lints"
 	@echo "make msrv-check                         compile with the oldest supported Rust"
+	@echo "make api-check                          compile a program that names every released Rust item"
 	@echo "make instructions                       count instructions with valgrind and compare them"
 	@echo "make instructions-record                record the instruction counts"
 	@echo "make openapi-check                      test the REST interface against its OpenAPI document"
@@ -87,6 +88,9 @@ fix:
 
 msrv-check:
 	scripts/msrv-check.sh
+
+api-check:
+	cargo check --package pygmy-released-client
 
 chaos:
 	tests/chaos.sh $(ARGS)

@@ -212,7 +212,8 @@ fn dependencies_point_one_way() {
     assert_eq!(own("tests/fuzz"), set(&["pygmy", "pygmy-raft", "pygmy-storage"]));
     assert_eq!(own("tests/instructions"), set(&["pygmy-raft", "pygmy-storage"]));
     assert_eq!(own("tests/baselines"), set(&["pygmy-bench", "pygmy-chaos", "pygmy-client"]));
-    assert_eq!(own("tests/released-client"), set(&["pygmy"]));
+    let released = ["pygmy", "pygmy-bench", "pygmy-client", "pygmy-raft", "pygmy-storage"];
+    assert_eq!(own("tests/released-client"), set(&released));
     assert_eq!(members(), set(&CRATES[1..]));
 }
 

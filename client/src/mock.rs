@@ -18,6 +18,7 @@ use crate::{Client, ClientError, api::header, send::Call};
 
 impl Client {
     /// Sends any write as the typed calls do. An empty body is none.
+    #[doc(hidden)]
     pub async fn write_any(
         &self,
         method: Method,
