@@ -221,6 +221,12 @@ fn dependencies_point_one_way() {
 fn layers_within_crates_point_one_way() {
     let found = forbidden_uses(&["server::"], |file| !file.starts_with("src/config/"));
     expect_none(&found, "the configuration is below the server");
+    let above =
+        ["src/rest/handlers/", "src/rest/interface.rs", "src/rest/lib.rs", "src/rest/tests"];
+    let found = forbidden_uses(&["handlers::"], |file| {
+        !file.starts_with("src/rest/") || above.iter().any(|start| file.starts_with(start))
+    });
+    expect_none(&found, "the handlers use the other modules of their crate, not the reverse");
 }
 
 #[test]

@@ -17,8 +17,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use indicatif::ProgressBar;
 use pygmy_rest::parse_row;
-use pygmy_storage::command::PutItemsRow;
-use pygmy_table::{ColumnMap, DecimalMark, Options, Reader, Refusal};
+use pygmy_table::{ColumnMap, DecimalMark, ItemValues, Options, Reader, Refusal};
 
 use super::{
     CommandError, CommandOutput, Exit,
@@ -63,12 +62,8 @@ impl Catalog {
         let mut reader = pygmy_table::open_shared(self.file.clone(), self.options.clone()).ok();
         iter::from_fn(move || {
             let reader = reader.as_mut()?;
-            let row = parse_row(reader.next().ok()??, reader).ok()?;
-            let mut item = PutItemBody::new(row.title, row.topic, row.price_cents);
-            (item.stock, item.sku) = (row.stock, row.sku);
-            item.metadata = row.metadata.map(|metadata| metadata.entries().collect());
-            item.backorder_limit = row.backorder_limit;
-            Some((row.id, item))
+            let values = parse_row(reader.next().ok()??, reader).ok()?;
+            Some((values.id?, values.into_body()?))
         })
     }
 }
@@ -210,14 +205,16 @@ impl Check {
         Ok(reader.notes())
     }
 
-    fn problem(&mut self, row: Result<PutItemsRow, RowProblem>) -> Option<String> {
+    fn problem(&mut self, row: Result<ItemValues, RowProblem>) -> Option<String> {
         match row {
             Err(RowProblem { pointer, detail, .. }) if pointer.is_empty() => Some(detail),
             Err(RowProblem { pointer, detail, .. }) => Some(format!("{pointer}: {detail}")),
-            Ok(row) if row.by_sku => Some("has no item number; pygmy import needs none".to_owned()),
-            Ok(row) => {
-                self.lacks_columns |= row.absent.any();
-                (!self.numbers.insert(row.id)).then(|| format!("item {} is not unique", row.id))
+            Ok(ItemValues { id: None, .. }) => {
+                Some("has no item number; pygmy import needs none".to_owned())
+            }
+            Ok(values @ ItemValues { id: Some(id), .. }) => {
+                self.lacks_columns |= values.into_body().is_none();
+                (!self.numbers.insert(id)).then(|| format!("item {id} is not unique"))
             }
         }
     }

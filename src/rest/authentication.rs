@@ -16,9 +16,9 @@ use pygmy_http::{
     refuse,
 };
 use pygmy_raft::{credentials::SecretProof, node::Freshness};
-use pygmy_storage::tokens::TokenHash;
+use pygmy_storage::tokens::{Token, TokenHash};
 
-use crate::{audit::AuditRecord, handlers::tokens::scopes, node_api::Api};
+use crate::{audit::AuditRecord, node_api::Api};
 
 /// The time in which this replica must catch up before it calls a token unknown.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -83,6 +83,11 @@ pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Clien
 /// this precedes each write that is made from one.
 pub(super) fn recheck(api: &Api, headers: &HeaderMap) -> Result<(), ApiError> {
     find(api, headers).map(drop).ok_or_else(|| unauthenticated(headers))
+}
+
+/// The scopes of a token that this version knows.
+pub(crate) fn scopes(token: &Token) -> Vec<Scope> {
+    token.scopes.iter().filter_map(|name| Scope::parse(name)).collect()
 }
 
 fn anonymous() -> Client {

@@ -23,6 +23,7 @@ mod interface;
 mod listing;
 mod node_api;
 mod openapi;
+mod pause;
 mod render;
 mod settings;
 #[cfg(test)]

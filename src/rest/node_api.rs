@@ -9,7 +9,7 @@ use std::{
 
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, HeaderValue, StatusCode};
-use pygmy_client::api::header;
+use pygmy_client::api::{BATCH_LINES_MAX, header};
 use pygmy_http::{
     metrics::{History, RequestMetrics},
     outcome::{Date, KeyMaker, is_generated},
@@ -35,7 +35,7 @@ use crate::{
     Node, Settings, body,
     errors::{not_applied, read_error, rejection, write_error},
     feed::Feeds,
-    handlers::{batch, import::watch_pauses, metrics_history::sample_orders},
+    pause::watch_pauses,
     render::json_reply,
 };
 
@@ -45,6 +45,13 @@ const EXPORTS_MAX: usize = 4;
 pub(super) const BACKUPS_MAX: usize = 2;
 /// Concurrent full checks. Each reads all data.
 const VERIFICATIONS_MAX: usize = 1;
+
+/// The most lines of longer batches between their write and their reply. A line takes up to 4 kB:
+/// in its order, and twice in the reply.
+const BATCH_LINES_IN_FLIGHT_MAX: usize = 2 * BATCH_LINES_MAX;
+
+/// An older replica is not sampled: catching up would look like a peak of orders.
+const STALENESS_MAX: Duration = Duration::from_secs(2);
 
 /// The state that the handlers share. Clones refer to the same state.
 #[derive(Clone)]
@@ -105,7 +112,7 @@ impl Api {
             feeds,
             in_flight: Semaphore::new(settings.max_in_flight),
             bodies: body::budget(settings.body_limit_bytes),
-            batch_lines: Arc::new(Semaphore::new(batch::LINES_IN_FLIGHT_MAX)),
+            batch_lines: Arc::new(Semaphore::new(BATCH_LINES_IN_FLIGHT_MAX)),
             replies: ReplyBudget::default(),
             imports: Arc::new(Semaphore::new(settings.max_imports)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),
@@ -353,4 +360,13 @@ impl Api {
 /// The time left until a deadline.
 pub(super) fn remaining(deadline: Instant) -> Duration {
     deadline.saturating_duration_since(Instant::now())
+}
+
+/// Starts to sample the number of orders.
+fn sample_orders(node: &Arc<Node>) -> History<1> {
+    let node = Arc::downgrade(node);
+    History::start(move || {
+        let node = node.upgrade()?;
+        (node.staleness()? <= STALENESS_MAX).then(|| [node.view().state.order_count()])
+    })
 }

@@ -4,62 +4,22 @@
 //! in exports of WooCommerce and Shopify are known, and those that spreadsheets usually have. The
 //! client can map any others.
 
-use crate::{Refusal, cells::Cell, products::Role, short};
-
-/// A field of an item.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Field {
-    Id,
-    Sku,
-    Title,
-    Topic,
-    /// The price in cents.
-    PriceCents,
-    /// The price as an amount.
-    Price,
-    Stock,
-    /// The metadata as JSON.
-    Metadata,
-    BackorderLimit,
-}
+use crate::{
+    Refusal,
+    cells::Cell,
+    fields::{COLUMNS, Field},
+    products::Role,
+    short,
+};
 
 impl Field {
-    /// The names in the interface.
-    const NAMES: [(&str, Self); 9] = [
-        ("id", Self::Id),
-        ("title", Self::Title),
-        ("topic", Self::Topic),
-        ("price_cents", Self::PriceCents),
-        ("stock", Self::Stock),
-        ("sku", Self::Sku),
-        ("price", Self::Price),
-        ("metadata", Self::Metadata),
-        ("backorder_limit", Self::BackorderLimit),
-    ];
-
-    /// The JSON pointer of the field that the column sets.
-    pub(crate) fn pointer(self) -> &'static str {
-        match self {
-            Self::Id => "/id",
-            Self::Sku => "/sku",
-            Self::Title => "/title",
-            Self::Topic => "/topic",
-            Self::PriceCents | Self::Price => "/price_cents",
-            Self::Stock => "/stock",
-            Self::Metadata => "/metadata",
-            Self::BackorderLimit => "/backorder_limit",
-        }
-    }
-
-    fn parse(name: &str) -> Option<Self> {
-        Self::NAMES.iter().find(|(known, _)| *known == name).map(|(_, field)| *field)
-    }
-
     /// The field of a column with this name.
     fn of_column(name: &str) -> Option<Self> {
         let name = folded(name);
         let known = |name: &str| {
-            KNOWN.iter().find(|(_, names)| names.contains(&name)).map(|(field, _)| *field)
+            let synonym = KNOWN.iter().find(|(_, names)| names.contains(&name));
+            let own = || COLUMNS.iter().find(|column| folded(column.name) == name);
+            synonym.map(|(field, _)| *field).or_else(|| own().map(|column| column.field))
         };
         // A price can name its currency, as in `Preis (EUR)`.
         let in_currency = || {
@@ -70,8 +30,8 @@ impl Field {
     }
 }
 
-/// The names of the columns of each field, as [`folded`] returns them.
-const KNOWN: [(Field, &[&str]); 9] = [
+/// The usual names of columns, as [`folded`] returns them.
+const KNOWN: [(Field, &[&str]); 7] = [
     (Field::Id, &["id", "itemnumber"]),
     // Artikelnummer and UGS are the SKU in German and French exports of WooCommerce.
     (Field::Sku, &["sku", "variantsku", "artikelnummer", "artikelnr", "artnr", "ugs"]),
@@ -151,8 +111,6 @@ const KNOWN: [(Field, &[&str]); 9] = [
             "variantinventoryqty",
         ],
     ),
-    (Field::Metadata, &["metadata"]),
-    (Field::BackorderLimit, &["backorderlimit"]),
 ];
 /// The currencies that the name of a price can end with, as [`folded`] returns them.
 const CURRENCIES: [&str; 6] = ["euro", "eur", "usd", "gbp", "chf", "in"];
@@ -203,7 +161,7 @@ impl ColumnMap {
                 Some((&rest[..at], field, after))
             });
             let Some((column, field, after)) = ends else {
-                let names: Vec<_> = Field::NAMES.iter().map(|(name, _)| *name).collect();
+                let names: Vec<_> = COLUMNS.iter().map(|column| column.name).collect();
                 return Err(format!(
                     "{rest:?} does not name a field; write COLUMN=FIELD, where FIELD is one of {}, \
                      or empty to leave the column out",
@@ -289,7 +247,7 @@ impl Columns {
             };
             if let Use::Field(field) = usage {
                 let same = all.iter().find(|(_, other)| match other {
-                    Use::Field(other) => other.pointer() == field.pointer(),
+                    Use::Field(other) => other.column().pointer == field.column().pointer,
                     Use::Product(_) | Use::LeftOut | Use::Unnamed => false,
                 });
                 if let Some((other, _)) = same {
@@ -313,10 +271,10 @@ impl Columns {
     /// Refuses a column that looks like a misspelled field: leaving it out would lose its values.
     fn check_names(&self, map: &ColumnMap) -> Result<(), Refusal> {
         for name in self.unknown(map) {
-            let is_meant = |field: &&(&str, Field)| {
-                !self.has(field.1.pointer()) && is_near(&folded(name), &folded(field.0))
-            };
-            if let Some((field, _)) = Field::NAMES.iter().find(is_meant) {
+            let meant = COLUMNS.iter().find(|column| {
+                !self.has(column.pointer) && is_near(&folded(name), &folded(column.name))
+            });
+            if let Some(field) = meant.map(|column| column.name) {
                 let name = short(name);
                 return Err(Refusal::malformed(format!(
                     "The column {name:?} is unknown. If it is the {field}, set map={name}={field}; \
@@ -356,9 +314,9 @@ impl Columns {
             }
             return Err(Refusal::malformed(detail));
         }
-        let changes =
-            ["/title", "/topic", "/price_cents", "/stock", "/metadata", "/backorder_limit"];
-        let has_changes = changes.into_iter().any(|pointer| self.has(pointer));
+        let mut changes =
+            COLUMNS.iter().filter(|column| !matches!(column.field, Field::Id | Field::Sku));
+        let has_changes = changes.any(|column| self.has(column.pointer));
         match has_changes || (self.has("/id") && self.has("/sku")) {
             true => Ok(()),
             false => {
@@ -391,7 +349,7 @@ impl Columns {
     /// The column that sets the field at a JSON pointer.
     fn position(&self, pointer: &str) -> Option<usize> {
         self.all.iter().position(|(_, usage)| match usage {
-            Use::Field(field) => field.pointer() == pointer,
+            Use::Field(field) => field.column().pointer == pointer,
             Use::Product(role) => role.pointer() == Some(pointer),
             Use::LeftOut | Use::Unnamed => false,
         })

@@ -18,6 +18,7 @@ pub mod amount;
 mod cells;
 mod columns;
 mod encoding;
+mod fields;
 mod header;
 mod input;
 mod json;
@@ -34,10 +35,15 @@ use std::{cmp::Reverse, iter, mem};
 
 use bytes::Bytes;
 use encoding_rs::Encoding;
+use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
 
-pub use self::{columns::ColumnMap, json::locate_error, number::DecimalMark, write::TableWriter};
-use pygmy_client::api::{IMPORT_MAP_BYTES_MAX, Metadata};
-
+pub use self::{
+    columns::ColumnMap,
+    fields::{ItemColumns, ItemValues},
+    json::locate_error,
+    number::DecimalMark,
+    write::TableWriter,
+};
 use self::{
     columns::Columns,
     encoding::TextDecoder,
@@ -120,19 +126,6 @@ impl Fault {
     fn row(detail: impl Into<String>) -> Self {
         Self { column: String::new(), detail: detail.into() }
     }
-}
-
-/// The values of a row. A column that the table does not have is `None`, as is an empty number.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ItemValues {
-    pub id: Option<u64>,
-    pub sku: Option<String>,
-    pub title: Option<String>,
-    pub topic: Option<String>,
-    pub price_cents: Option<u64>,
-    pub stock: Option<u64>,
-    pub metadata: Option<Metadata>,
-    pub backorder_limit: Option<u64>,
 }
 
 /// The content of a row.

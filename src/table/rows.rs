@@ -2,8 +2,9 @@
 
 use crate::{
     Fault, ItemValues, Refusal,
-    cells::{Cell, Kind, line_breaks},
-    columns::{Columns, Field, Use},
+    cells::{Cell, Kind},
+    columns::{Columns, Use},
+    fields::{Field, Form, Value},
     number::{self, DecimalMark, DecimalMarks},
     products::{ProductRow, Products, Role},
     short,
@@ -29,15 +30,13 @@ impl Survey {
         for (cell, (name, usage)) in cells.iter().zip(&columns.all) {
             let Use::Field(field) = usage else { continue };
             let is_plain = cell.text.bytes().all(|byte| byte.is_ascii_digit());
-            match field {
+            match field.column().form {
                 _ if is_plain || matches!(cell.kind, Kind::Other(_)) => {}
-                Field::PriceCents => check_cents(line, name, &cell.text)?,
-                Field::Id | Field::Stock | Field::Price | Field::BackorderLimit => {
-                    if cell.kind == Kind::Text {
-                        self.marks.note(&cell.text, *field != Field::Price);
-                    }
+                Form::Cents => check_cents(line, name, &cell.text)?,
+                form @ (Form::Count | Form::Amount) if cell.kind == Kind::Text => {
+                    self.marks.note(&cell.text, form == Form::Count);
                 }
-                Field::Sku | Field::Title | Field::Topic | Field::Metadata => {}
+                Form::Count | Form::Amount | Form::Text => {}
             }
         }
         Ok(())
@@ -175,10 +174,9 @@ impl RowReader {
 
     /// The first number that has two values without the other numbers of the file.
     fn ambiguous<'a>(&self, cells: &'a [Cell<'_>]) -> Option<&'a str> {
-        use Field::{BackorderLimit, Id, Price, Stock};
         let mut cells = cells.iter().zip(&self.columns.all);
         let found = cells.find(|(cell, (_, usage))| {
-            matches!(usage, Use::Field(Id | Stock | Price | BackorderLimit))
+            matches!(usage, Use::Field(field) if matches!(field.column().form, Form::Count | Form::Amount))
                 && cell.kind == Kind::Text
                 && number::is_ambiguous(&cell.text)
         });
@@ -208,44 +206,8 @@ impl RowReader {
             Kind::Number | Kind::PaddedNumber => Some(DecimalMark::Point),
             Kind::Other(remedy) => return Err(format!("is {text}; {remedy}")),
         };
-        // An optional field can be empty.
-        let optional = |text: &str| match text.is_empty() {
-            true => Ok(None),
-            false => number::whole(text, decimal).map(Some),
-        };
-        match field {
-            Field::Id => values.id = optional(text)?,
-            Field::Stock => values.stock = optional(text)?,
-            Field::BackorderLimit => values.backorder_limit = optional(text)?,
-            Field::PriceCents | Field::Price if text.is_empty() => {
-                return Err("is empty".to_owned());
-            }
-            Field::PriceCents => values.price_cents = Some(number::whole(text, decimal)?),
-            Field::Price => values.price_cents = Some(number::amount(text, decimal)?),
-            Field::Sku if number::is_shortened(text) => {
-                return Err(format!(
-                    "{text:?} is a long number that a spreadsheet has shortened; format the column \
-                     as text, and enter it again"
-                ));
-            }
-            Field::Sku if cell.kind == Kind::PaddedNumber => {
-                return Err(format!(
-                    "{text} is a number that the workbook may show with zeros before it; save the \
-                     sheet as \"CSV UTF-8\", which has it as it is shown"
-                ));
-            }
-            Field::Sku => values.sku = Some(one_line(text)?).filter(|sku| !sku.is_empty()),
-            Field::Title => values.title = Some(one_line(text)?),
-            Field::Topic => values.topic = Some(one_line(text)?),
-            Field::Metadata if text.is_empty() => {}
-            Field::Metadata => {
-                let metadata = serde_json::from_str(text).map_err(|error| {
-                    format!("is not a JSON object of strings like {{\"size\":\"M\"}}: {error}")
-                })?;
-                values.metadata = Some(metadata);
-            }
-        }
-        Ok(())
+        let is_padded = cell.kind == Kind::PaddedNumber;
+        (field.column().read)(Value { text, decimal, is_padded }, values)
     }
 }
 
@@ -253,16 +215,6 @@ impl RowReader {
 fn unmarked<'a>(columns: &Columns, text: &'a str) -> &'a str {
     let unmarked = text.strip_prefix('\'').filter(|rest| needs_mark(rest));
     unmarked.filter(|_| !columns.is_exact).unwrap_or(text)
-}
-
-/// A text of a field that has one line.
-fn one_line(text: &str) -> Result<String, String> {
-    match line_breaks(text) + 1 {
-        1 => Ok(text.to_owned()),
-        lines => Err(format!(
-            "continues over {lines} lines; a quote may be missing, or remove the line breaks"
-        )),
-    }
 }
 
 /// Whether a spreadsheet takes a text for something else: for a formula, or for a number or a date,
@@ -301,9 +253,7 @@ fn product_row<'a>(columns: &Columns, cells: &'a [Cell<'_>]) -> ProductRow<'a> {
             Use::Field(Field::Topic) => row.topic = text.to_owned(),
             Use::Product(Role::Number) => row.id = text,
             Use::Product(role) => row.cells.push((*role, text)),
-            Use::Field(Field::Stock | Field::Metadata | Field::BackorderLimit)
-            | Use::LeftOut
-            | Use::Unnamed => {}
+            Use::Field(_) | Use::LeftOut | Use::Unnamed => {}
         }
     }
     row

@@ -301,7 +301,7 @@ fn metadata_and_backorder_limit_are_read() {
         Ok(Content::Item(item)) => (item.metadata.clone(), item.backorder_limit),
         other => panic!("{other:?}"),
     };
-    let metadata: Metadata = [("size", "M")].into_iter().collect();
+    let metadata: pygmy_client::api::Metadata = [("size", "M")].into_iter().collect();
     assert_eq!(values(&rows[0]), (Some(metadata), Some(5)));
     assert_eq!(values(&rows[1]), (None, None));
     assert!(shown(&rows)[2].contains("Metadata: is not a JSON object of strings"), "{rows:?}");

@@ -24,6 +24,8 @@ use std::{
 use axum::body::Body;
 use bytes::Bytes;
 use futures_util::stream;
+use pygmy_client::api::PAGE_LIMIT_MAX;
+use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::ids::LogIndex;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, watch},
@@ -31,9 +33,6 @@ use tokio::{
 };
 
 pub(super) use self::events::{Kinds, read_changes};
-use pygmy_client::api::PAGE_LIMIT_MAX;
-use pygmy_http::problem::{ApiError, Code};
-
 use self::{
     events::{Renderer, read_slice},
     gzip::{Checksum, Compressor},

@@ -42,10 +42,6 @@ const ERRORS_MAX: usize = 100;
 /// threads would cost more than the rendering.
 const INLINE_LINES_MAX: usize = 250;
 
-/// The most lines of longer batches between their write and their reply. A line takes up to 4 kB:
-/// in its order, and twice in the reply.
-pub(crate) const LINES_IN_FLIGHT_MAX: usize = 2 * BATCH_LINES_MAX;
-
 /// A valid batch.
 struct Batch {
     atomic: bool,

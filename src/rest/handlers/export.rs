@@ -24,7 +24,7 @@ use pygmy_storage::{
     orders::UsedFields,
     query::{OrderFilter, UsedItemFields, View},
 };
-use pygmy_table::{DecimalMark, TableWriter};
+use pygmy_table::{DecimalMark, ItemColumns, TableWriter};
 use serde::Serialize;
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -116,7 +116,7 @@ pub(super) async fn export(
         filter,
         format,
         table,
-        item_fields: UsedItemFields::default(),
+        item_columns: ItemColumns::default(),
         after: None,
         has_header: false,
         _permit: permit,
@@ -141,36 +141,6 @@ pub(super) async fn export(
     Ok(response)
 }
 
-/// An item in CSV.
-#[derive(Serialize)]
-struct ItemCsvRow<'a> {
-    id: Option<u64>,
-    title: &'a str,
-    topic: &'a str,
-    price_cents: u64,
-    stock: Option<u64>,
-    /// The columns that only some stores have.
-    others: Vec<String>,
-}
-
-impl<'a> ItemCsvRow<'a> {
-    fn new(item: &'a ItemFileRow, used: UsedItemFields) -> Self {
-        let mut others = Vec::new();
-        if used.sku {
-            others.push(item.sku.clone().unwrap_or_default());
-        }
-        if used.metadata {
-            let json = item.metadata.as_ref().map(serde_json::to_string);
-            others.push(json.transpose().expect("a map of strings is JSON").unwrap_or_default());
-        }
-        if used.backorder_limit {
-            others.push(item.backorder_limit.map(|limit| limit.to_string()).unwrap_or_default());
-        }
-        let ItemFileRow { id, title, topic, price_cents, stock, .. } = item;
-        Self { id: *id, title, topic, price_cents: *price_cents, stock: *stock, others }
-    }
-}
-
 /// An order line in CSV. Amounts of the whole order are only in its first line, so that columns can
 /// be added up; `total_cents` is older and stays in each line.
 #[derive(Serialize)]
@@ -192,7 +162,6 @@ struct OrderRow<'a> {
     others: Vec<String>,
 }
 
-const ITEM_COLUMNS: [&str; 5] = ["id", "title", "topic", "price_cents", "stock"];
 const ORDER_COLUMNS: [&str; 13] = [
     "order",
     "status",
@@ -220,12 +189,11 @@ const CHARGED_COLUMNS: [&str; 7] = [
 ];
 
 /// The columns of a file of items. Those of the first release are always there.
-fn item_columns(used: UsedItemFields) -> Vec<&'static str> {
-    let mut columns = ITEM_COLUMNS.to_vec();
-    columns.extend(used.sku.then_some("sku"));
-    columns.extend(used.metadata.then_some("metadata"));
-    columns.extend(used.backorder_limit.then_some("backorder_limit"));
-    columns
+fn item_columns(used: UsedItemFields) -> ItemColumns {
+    let UsedItemFields { sku, metadata, backorder_limit } = used;
+    let optional = [("sku", sku), ("metadata", metadata), ("backorder_limit", backorder_limit)];
+    let unused = optional.into_iter().filter(|(_, is_used)| !is_used).map(|(name, _)| name);
+    ItemColumns::without(&unused.collect::<Vec<_>>())
 }
 
 /// The columns of a file of orders.
@@ -290,7 +258,7 @@ struct Export {
     format: Format,
     table: TableWriter,
     /// Of the items, once a table has its header.
-    item_fields: UsedItemFields,
+    item_columns: ItemColumns,
     after: Option<u64>,
     has_header: bool,
     _permit: OwnedSemaphorePermit,
@@ -303,11 +271,11 @@ impl Export {
         if !self.has_header && self.format == Format::Csv {
             match self.collection {
                 Collection::Items => {
-                    self.item_fields = self.view.item_fields();
-                    out.header(&item_columns(self.item_fields));
+                    self.item_columns = item_columns(self.view.item_fields());
+                    out.cells(self.item_columns.names());
                 }
                 Collection::Orders => {
-                    out.header(&order_columns(self.view.state.order_fields()));
+                    out.cells(order_columns(self.view.state.order_fields()));
                 }
             }
         }
@@ -339,7 +307,7 @@ impl Export {
             row.metadata = metadata.map(|metadata| metadata.entries().collect());
             row.backorder_limit = item.backorder_limit.filter(|limit| *limit > 0);
             match self.format {
-                Format::Csv => out.row(&ItemCsvRow::new(&row, self.item_fields)),
+                Format::Csv => out.cells(self.item_columns.cells(&row)),
                 Format::Ndjson => out.row(&row),
             }
         }
@@ -390,9 +358,9 @@ pub fn write_items(is_csv: bool, rows: &[ItemFileRow]) -> Bytes {
         rows.iter().for_each(|row| out.row(row));
         return out.finish();
     }
-    let used = UsedItemFields { sku: true, metadata: true, backorder_limit: true };
-    out.header(&item_columns(used));
-    rows.iter().for_each(|row| out.row(&ItemCsvRow::new(row, used)));
+    let columns = ItemColumns::without(&[]);
+    out.cells(columns.names());
+    rows.iter().for_each(|row| out.cells(columns.cells(row)));
     TableWriter::exact().write(out.finish())
 }
 
@@ -414,12 +382,13 @@ impl RowWriter {
         }
     }
 
-    fn header(&mut self, names: &[&str]) {
-        if let Self::Csv(writer) = self {
-            writer
-                .write_record(names)
-                .expect("a Vec accepts every write, and this is the first row");
-        }
+    /// Writes a row of a table. NDJSON has none.
+    fn cells(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) {
+        let Self::Csv(writer) = self else { return };
+        let written = cells.into_iter().try_for_each(|cell| writer.write_field(cell.as_ref()));
+        written
+            .and_then(|()| writer.write_record(None::<&[u8]>))
+            .expect("a Vec accepts every write, and all rows have the same number of fields");
     }
 
     fn row(&mut self, row: &impl Serialize) {

@@ -2,21 +2,13 @@
 //!
 //! They are two routes because a facade answers the first itself, and has no count of orders.
 
-use std::{sync::Arc, time::Duration};
-
 use axum::{extract::State, response::Response};
 use http::StatusCode;
-use pygmy_http::{
-    metrics::{History, RequestHistory},
-    problem::ApiError,
-};
+use pygmy_http::{metrics::RequestHistory, problem::ApiError};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{Node, extract::Params, node_api::Api, openapi, render::json_reply};
-
-/// An older replica is not sampled: catching up would look like a peak of orders.
-const STALENESS_MAX: Duration = Duration::from_secs(2);
+use crate::{extract::Params, node_api::Api, openapi, render::json_reply};
 
 /// The orders of the whole store in the last hour.
 #[derive(Serialize, ToSchema)]
@@ -32,15 +24,6 @@ struct OrderSample {
     at: String,
     /// Placed orders a second.
     per_second: f64,
-}
-
-/// Starts to sample the number of orders.
-pub(crate) fn sample_orders(node: &Arc<Node>) -> History<1> {
-    let node = Arc::downgrade(node);
-    History::start(move || {
-        let node = node.upgrade()?;
-        (node.staleness()? <= STALENESS_MAX).then(|| [node.view().state.order_count()])
-    })
 }
 
 /// `GET /v1/metrics/requests`

@@ -12,7 +12,7 @@
 
 mod amendments;
 mod backup;
-pub(crate) mod batch;
+mod batch;
 mod changes;
 mod cluster;
 mod customers;
@@ -25,11 +25,11 @@ pub(crate) mod items;
 mod legacy;
 mod members;
 mod metrics;
-pub(crate) mod metrics_history;
+mod metrics_history;
 pub(crate) mod orders;
 mod policy;
 mod reservations;
-pub(crate) mod tokens;
+mod tokens;
 mod ui;
 
 use axum::{

@@ -9,11 +9,11 @@ use pygmy_client::api::{self, Consistency, CreateToken, Scope, WriteOutcome};
 use pygmy_http::problem::{self, ApiError, Code};
 use pygmy_storage::{
     command::{Command, Outcome},
-    tokens::{Token, TokenChange, TokenHash},
+    tokens::{TokenChange, TokenHash},
 };
 
 use crate::{
-    authentication::authenticate,
+    authentication::{authenticate, scopes},
     errors,
     extract::{Json, Params, PathText, parse_write},
     node_api::Api,
@@ -24,11 +24,6 @@ use crate::{
 
 /// Lets scanners for leaked secrets recognize a token.
 const TOKEN_PREFIX: &str = "pygmy_";
-
-/// The scopes of a token that this version knows.
-pub(crate) fn scopes(token: &Token) -> Vec<Scope> {
-    token.scopes.iter().filter_map(|name| Scope::parse(name)).collect()
-}
 
 /// `GET /v1/identity`
 #[utoipa::path(

@@ -10,7 +10,6 @@
 //! written, and all of it if its length is known and at most 8 MiB.
 
 mod parameters;
-mod pause;
 mod read;
 mod repeats;
 mod rows;
@@ -24,19 +23,17 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, HeaderValue, StatusCode};
-use pygmy_raft::node::Freshness;
-use pygmy_storage::command::PutItemsRow;
-use tokio::sync::mpsc;
-
-pub(crate) use self::pause::watch_pauses;
-pub use self::read::{ParsedItems, parse_items};
-pub use self::rows::parse as parse_row;
 use pygmy_client::api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header};
 use pygmy_http::{
     problem::{self, ApiError, Code},
     request_headers::write_key,
 };
+use pygmy_raft::node::Freshness;
+use pygmy_storage::command::PutItemsRow;
+use tokio::sync::mpsc;
 
+pub use self::read::{ParsedItems, parse_items};
+pub use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
 use crate::{
     authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,

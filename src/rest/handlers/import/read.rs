@@ -7,7 +7,7 @@ use futures_util::StreamExt;
 use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, PreviewRow, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{command::PutItemsRow, metadata::Metadata};
-use pygmy_table::{Reader, Refusal, Sample, Step};
+use pygmy_table::{ItemValues, Reader, Refusal, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
@@ -180,7 +180,7 @@ impl Parser<'_> {
             self.count += 1;
             let line = row.line;
             match rows::parse(row, file) {
-                Ok(row) => self.add(line, row, file.has_foreign_numbers()),
+                Ok(values) => self.add(line, values, file.has_foreign_numbers()),
                 Err(problem) => self.problems.add(|| problem),
             }
             if self.is_group_complete() {
@@ -191,11 +191,12 @@ impl Parser<'_> {
     }
 
     /// Adds a row to the last entry, or to a new one if that is full.
-    fn add(&mut self, line: u64, row: PutItemsRow, has_foreign_number: bool) {
-        self.repeats.note(&row);
+    fn add(&mut self, line: u64, values: ItemValues, has_foreign_number: bool) {
         if self.preview.len() < self.preview_max {
-            self.preview.push(shown(&row));
+            self.preview.push(values.clone().into());
         }
+        let row = rows::entry_row(values);
+        self.repeats.note(&row);
         let bytes = row.title.len()
             + row.topic.len()
             + row.sku.as_ref().map_or(0, String::len)
@@ -227,20 +228,6 @@ impl Parser<'_> {
         let group = std::mem::replace(&mut self.entries, vec![next.unwrap_or_default()]);
         let _ = self.groups.send(group).await;
     }
-}
-
-/// A row as it would be stored.
-fn shown(row: &PutItemsRow) -> PreviewRow {
-    let mut shown = PreviewRow::default();
-    shown.id = (!row.by_sku).then_some(row.id);
-    shown.title = (!row.absent.title).then(|| row.title.clone());
-    shown.topic = (!row.absent.topic).then(|| row.topic.clone());
-    shown.price_cents = (!row.absent.price).then_some(row.price_cents);
-    shown.stock = row.stock;
-    shown.sku.clone_from(&row.sku);
-    shown.metadata = row.metadata.as_ref().map(|metadata| metadata.entries().collect());
-    shown.backorder_limit = row.backorder_limit;
-    shown
 }
 
 /// Opens a file, on a blocking thread if that takes long. The thread continues if the client

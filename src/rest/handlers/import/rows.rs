@@ -1,7 +1,10 @@
 //! Checks the rows of a file, and turns them into those of log entries.
 
 use pygmy_client::api::{FieldError, ItemFileRow, RowProblem};
-use pygmy_storage::command::{AbsentFields, PutItemsRow};
+use pygmy_storage::{
+    catalog::Item,
+    command::{AbsentFields, PutItemsRow},
+};
 use pygmy_table::{Content, Fault, ItemValues, Reader, Row};
 
 use crate::{
@@ -9,57 +12,55 @@ use crate::{
     handlers::items::{check_backorder_limit, validate_item},
 };
 
-/// The row of a log entry, or the problem of this row.
-pub fn parse(row: Row, file: &Reader) -> Result<PutItemsRow, RowProblem> {
+/// The checked values of a row, or its problem.
+pub fn parse(row: Row, file: &Reader) -> Result<ItemValues, RowProblem> {
     let line = row.line;
     let values = row.content.and_then(|content| match content {
         Content::Item(values) => Ok(values),
         Content::Json(json) => json_values(&json, line),
     });
     values
-        .and_then(|values| complete(values, file))
+        .and_then(|values| check(&values, file).map(|()| values))
         .map_err(|Fault { column, detail }| RowProblem { line, pointer: column, detail })
 }
 
 /// The values of a JSON object on this line. The column of a fault is a JSON pointer.
 fn json_values(json: &[u8], line: u64) -> Result<ItemValues, Fault> {
-    let row: ItemFileRow = parse_json_in_file(json, line)
-        .map_err(|FieldError { pointer, detail }| Fault { column: pointer, detail })?;
-    Ok(ItemValues {
-        id: row.id,
-        sku: row.sku,
-        title: Some(row.title),
-        topic: Some(row.topic),
-        price_cents: Some(row.price_cents),
-        stock: row.stock,
-        metadata: row.metadata,
-        backorder_limit: row.backorder_limit,
-    })
+    parse_json_in_file::<ItemFileRow>(json, line)
+        .map(ItemValues::from)
+        .map_err(|FieldError { pointer, detail }| Fault { column: pointer, detail })
 }
 
 /// Checks the values. A number or a SKU is required. Without a column for the title, the topic or
 /// the price, the row changes an existing item, which keeps its own.
-fn complete(values: ItemValues, file: &Reader) -> Result<PutItemsRow, Fault> {
+fn check(values: &ItemValues, file: &Reader) -> Result<(), Fault> {
     let ItemValues { id, sku, title, topic, price_cents, stock, metadata, backorder_limit } =
         values;
     let mut validator =
-        validate_item(title.as_deref(), topic.as_deref(), price_cents, stock, sku.as_deref());
-    if let Some(metadata) = &metadata {
+        validate_item(title.as_deref(), topic.as_deref(), *price_cents, *stock, sku.as_deref());
+    if let Some(metadata) = metadata {
         validator.check_metadata(metadata, "/metadata");
     }
-    check_backorder_limit(backorder_limit, &mut validator);
+    check_backorder_limit(*backorder_limit, &mut validator);
     let has_key = id.is_some() || sku.is_some();
     validator.check(has_key, "/id", "is missing, and the row has no SKU");
     if let Some(first) = validator.first_error() {
         let column = file.column_name(&first.pointer).to_owned();
         return Err(Fault { column, detail: first.detail });
     }
+    Ok(())
+}
+
+/// The row of a log entry.
+pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
+    let ItemValues { id, sku, title, topic, price_cents, stock, metadata, backorder_limit } =
+        values;
     let absent = AbsentFields {
         title: title.is_none(),
         topic: topic.is_none(),
         price: price_cents.is_none(),
     };
-    Ok(PutItemsRow {
+    PutItemsRow {
         id: id.unwrap_or_default(),
         title: title.unwrap_or_default(),
         topic: topic.unwrap_or_default(),
@@ -70,5 +71,16 @@ fn complete(values: ItemValues, file: &Reader) -> Result<PutItemsRow, Fault> {
         metadata: metadata.map(|metadata| metadata.into_iter().collect()),
         backorder_limit,
         absent,
-    })
+    }
+}
+
+/// Whether an item already has the values of a row, apart from its stock.
+pub(super) fn is_same(row: &PutItemsRow, item: &Item) -> bool {
+    let AbsentFields { title, topic, price } = row.absent;
+    (title || *row.title == *item.title)
+        && (topic || *row.topic == *item.topic)
+        && (price || row.price_cents == item.price_cents)
+        && (row.sku.is_none() || row.sku.as_deref() == item.sku.as_deref())
+        && row.metadata.as_ref().is_none_or(|metadata| *metadata == item.metadata)
+        && row.backorder_limit.is_none_or(|limit| limit == item.backorder_limit.unwrap_or(0))
 }

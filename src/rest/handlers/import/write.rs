@@ -15,19 +15,19 @@ use pygmy_raft::{
 };
 use pygmy_storage::{
     command::{
-        AbsentFields, Command, ImportOutcome, ImportStock, KeyClaim, Outcome, PutItems,
-        PutItemsRow, Rejection,
+        Command, ImportOutcome, ImportStock, KeyClaim, Outcome, PutItems, PutItemsRow, Rejection,
     },
     ids::LogIndex,
     query::View,
 };
 use tokio::{sync::mpsc, time::Instant};
 
-use super::{EntryRows, Problems, pause};
+use super::{EntryRows, Problems, rows::is_same};
 use crate::{
     authentication::recheck,
     errors::{rejection, unexpected_outcome, write_error},
     node_api::{Api, KeyTerms},
+    pause,
 };
 
 /// The pause before a group is retried.
@@ -332,19 +332,12 @@ fn prediction(view: &View, row: &PutItemsRow, mode: ImportStock) -> Prediction {
         };
     };
     let stock = row.stock.filter(|stock| mode == ImportStock::Set && *stock != item.stock);
-    let AbsentFields { title, topic, price } = row.absent;
-    let is_same = (title || *row.title == *item.title)
-        && (topic || *row.topic == *item.topic)
-        && (price || row.price_cents == item.price_cents)
-        && (row.sku.is_none() || row.sku.as_deref() == item.sku.as_deref())
-        && row.metadata.as_ref().is_none_or(|metadata| *metadata == item.metadata)
-        && row.backorder_limit.is_none_or(|limit| limit == item.backorder_limit.unwrap_or(0));
     match stock {
         // With back-orders, more units can be reserved than there are.
         Some(stock) if stock < item.reserved.min(item.stock) => {
             Prediction::Refused("stock", format!("{} units are reserved", item.reserved))
         }
-        None if is_same => Prediction::Unchanged,
+        None if is_same(row, item) => Prediction::Unchanged,
         Some(_) | None => Prediction::Replaced,
     }
 }

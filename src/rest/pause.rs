@@ -54,7 +54,7 @@ pub(crate) fn watch_pauses() {
 }
 
 /// The error for an import that began at this time, if its sender may have given it up.
-pub(super) fn check(began: Instant) -> Result<(), ApiError> {
+pub(crate) fn check(began: Instant) -> Result<(), ApiError> {
     if tick().resumed.is_none_or(|resumed| resumed + BACKLOG <= began) {
         return Ok(());
     }
@@ -62,7 +62,7 @@ pub(super) fn check(began: Instant) -> Result<(), ApiError> {
 }
 
 /// Runs a write, but polls it no more after a pause.
-pub(super) async fn unless_paused<T>(
+pub(crate) async fn unless_paused<T>(
     began: Instant,
     write: impl Future<Output = T>,
 ) -> Result<T, ApiError> {

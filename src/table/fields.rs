@@ -1,0 +1,305 @@
+//! The fields of an item in a file: one description of each column, and the conversions between the
+//! values of a row and the types of the API.
+
+use std::borrow::Cow;
+
+use pygmy_client::api::{ItemFileRow, Metadata, PreviewRow, PutItemBody};
+
+use crate::{
+    cells::line_breaks,
+    number::{self, DecimalMark},
+};
+
+/// The values of a row. A column that the table does not have is `None`, as is an empty number.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ItemValues {
+    pub id: Option<u64>,
+    pub sku: Option<String>,
+    pub title: Option<String>,
+    pub topic: Option<String>,
+    pub price_cents: Option<u64>,
+    pub stock: Option<u64>,
+    pub metadata: Option<Metadata>,
+    pub backorder_limit: Option<u64>,
+}
+
+/// A column of an item, in the order of [`COLUMNS`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Field {
+    Id,
+    Title,
+    Topic,
+    /// The price in cents.
+    PriceCents,
+    Stock,
+    Sku,
+    /// The price as an amount.
+    Price,
+    /// The metadata as JSON.
+    Metadata,
+    BackorderLimit,
+}
+
+/// What the cells of a column contain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Form {
+    Text,
+    /// A whole number.
+    Count,
+    /// Money in cents.
+    Cents,
+    /// Money with decimals.
+    Amount,
+}
+
+/// The content of a cell.
+#[derive(Clone, Copy)]
+pub(crate) struct Value<'a> {
+    pub(crate) text: &'a str,
+    /// The mark before decimals, as far as it is known.
+    pub(crate) decimal: Option<DecimalMark>,
+    /// Whether a workbook may show it with zeros before it.
+    pub(crate) is_padded: bool,
+}
+
+type Write = fn(&ItemFileRow) -> Cow<'_, str>;
+
+/// All that is known about a column.
+pub(crate) struct Column {
+    pub(crate) field: Field,
+    /// Its name in the interface.
+    pub(crate) name: &'static str,
+    /// The JSON pointer of the field that it sets.
+    pub(crate) pointer: &'static str,
+    pub(crate) form: Form,
+    /// The error is the rest of a sentence about the cell.
+    pub(crate) read: fn(Value<'_>, &mut ItemValues) -> Result<(), String>,
+    /// `None` if exports do not have it.
+    write: Option<Write>,
+}
+
+/// The columns, in the order of an export.
+pub(crate) static COLUMNS: [Column; 9] = [
+    Column {
+        field: Field::Id,
+        name: "id",
+        pointer: "/id",
+        form: Form::Count,
+        read: |value, item| count(value).map(|id| item.id = id),
+        write: Some(|item| digits(item.id)),
+    },
+    Column {
+        field: Field::Title,
+        name: "title",
+        pointer: "/title",
+        form: Form::Text,
+        read: |value, item| one_line(value).map(|title| item.title = Some(title)),
+        write: Some(|item| Cow::from(&item.title)),
+    },
+    Column {
+        field: Field::Topic,
+        name: "topic",
+        pointer: "/topic",
+        form: Form::Text,
+        read: |value, item| one_line(value).map(|topic| item.topic = Some(topic)),
+        write: Some(|item| Cow::from(&item.topic)),
+    },
+    Column {
+        field: Field::PriceCents,
+        name: "price_cents",
+        pointer: "/price_cents",
+        form: Form::Cents,
+        read: |value, item| price(value, number::whole).map(|cents| item.price_cents = cents),
+        write: Some(|item| digits(Some(item.price_cents))),
+    },
+    Column {
+        field: Field::Stock,
+        name: "stock",
+        pointer: "/stock",
+        form: Form::Count,
+        read: |value, item| count(value).map(|stock| item.stock = stock),
+        write: Some(|item| digits(item.stock)),
+    },
+    Column {
+        field: Field::Sku,
+        name: "sku",
+        pointer: "/sku",
+        form: Form::Text,
+        read: |value, item| sku(value).map(|sku| item.sku = sku),
+        write: Some(|item| item.sku.as_deref().unwrap_or_default().into()),
+    },
+    Column {
+        field: Field::Price,
+        name: "price",
+        pointer: "/price_cents",
+        form: Form::Amount,
+        read: |value, item| price(value, number::amount).map(|cents| item.price_cents = cents),
+        write: None,
+    },
+    Column {
+        field: Field::Metadata,
+        name: "metadata",
+        pointer: "/metadata",
+        form: Form::Text,
+        read: |value, item| metadata(value).map(|metadata| item.metadata = metadata),
+        write: Some(|item| {
+            let json = item.metadata.as_ref().map(serde_json::to_string).transpose();
+            json.expect("a map of strings is JSON").unwrap_or_default().into()
+        }),
+    },
+    Column {
+        field: Field::BackorderLimit,
+        name: "backorder_limit",
+        pointer: "/backorder_limit",
+        form: Form::Count,
+        read: |value, item| count(value).map(|limit| item.backorder_limit = limit),
+        write: Some(|item| digits(item.backorder_limit)),
+    },
+];
+
+impl Field {
+    pub(crate) fn column(self) -> &'static Column {
+        &COLUMNS[self as usize]
+    }
+
+    /// The field with this name in the interface.
+    pub(crate) fn parse(name: &str) -> Option<Self> {
+        COLUMNS.iter().find(|column| column.name == name).map(|column| column.field)
+    }
+}
+
+/// The columns of one export of items.
+#[derive(Debug, Clone, Default)]
+pub struct ItemColumns(Vec<(&'static str, Write)>);
+
+impl ItemColumns {
+    /// All columns but those with these names.
+    pub fn without(unused: &[&str]) -> Self {
+        let used = COLUMNS.iter().filter(|column| !unused.contains(&column.name));
+        Self(used.filter_map(|column| Some((column.name, column.write?))).collect())
+    }
+
+    /// The header.
+    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+        self.0.iter().map(|(name, _)| *name)
+    }
+
+    /// The row of an item.
+    pub fn cells<'a>(&self, item: &'a ItemFileRow) -> impl Iterator<Item = Cow<'a, str>> {
+        self.0.iter().map(move |(_, write)| write(item))
+    }
+}
+
+impl From<ItemFileRow> for ItemValues {
+    fn from(row: ItemFileRow) -> Self {
+        Self {
+            id: row.id,
+            sku: row.sku,
+            title: Some(row.title),
+            topic: Some(row.topic),
+            price_cents: Some(row.price_cents),
+            stock: row.stock,
+            metadata: row.metadata,
+            backorder_limit: row.backorder_limit,
+        }
+    }
+}
+
+impl From<ItemValues> for PreviewRow {
+    fn from(values: ItemValues) -> Self {
+        let ItemValues { id, sku, title, topic, price_cents, stock, metadata, backorder_limit } =
+            values;
+        let mut row = Self::default();
+        (row.id, row.sku, row.title, row.topic) = (id, sku, title, topic);
+        (row.price_cents, row.stock) = (price_cents, stock);
+        (row.metadata, row.backorder_limit) = (metadata, backorder_limit);
+        row
+    }
+}
+
+impl ItemValues {
+    /// The body that creates the item. `None` without a title, a topic or a price.
+    pub fn into_body(self) -> Option<PutItemBody> {
+        let Self { id: _, sku, title, topic, price_cents, stock, metadata, backorder_limit } = self;
+        let mut body = PutItemBody::new(title?, topic?, price_cents?);
+        (body.stock, body.sku) = (stock, sku);
+        (body.metadata, body.backorder_limit) = (metadata, backorder_limit);
+        Some(body)
+    }
+}
+
+fn digits(number: Option<u64>) -> Cow<'static, str> {
+    number.map(|number| number.to_string()).unwrap_or_default().into()
+}
+
+/// A whole number, or an empty cell.
+fn count(Value { text, decimal, .. }: Value<'_>) -> Result<Option<u64>, String> {
+    (!text.is_empty()).then(|| number::whole(text, decimal)).transpose()
+}
+
+fn price(
+    Value { text, decimal, .. }: Value<'_>,
+    cents: fn(&str, Option<DecimalMark>) -> Result<u64, String>,
+) -> Result<Option<u64>, String> {
+    match text.is_empty() {
+        true => Err("is empty".to_owned()),
+        false => cents(text, decimal).map(Some),
+    }
+}
+
+fn sku(value: Value<'_>) -> Result<Option<String>, String> {
+    let text = value.text;
+    if number::is_shortened(text) {
+        return Err(format!(
+            "{text:?} is a long number that a spreadsheet has shortened; format the column as \
+             text, and enter it again"
+        ));
+    }
+    if value.is_padded {
+        return Err(format!(
+            "{text} is a number that the workbook may show with zeros before it; save the sheet \
+             as \"CSV UTF-8\", which has it as it is shown"
+        ));
+    }
+    Ok(Some(one_line(value)?).filter(|sku| !sku.is_empty()))
+}
+
+fn metadata(Value { text, .. }: Value<'_>) -> Result<Option<Metadata>, String> {
+    let parsed = (!text.is_empty()).then(|| serde_json::from_str(text)).transpose();
+    parsed.map_err(|error| {
+        format!("is not a JSON object of strings like {{\"size\":\"M\"}}: {error}")
+    })
+}
+
+/// The text of a field that has one line.
+fn one_line(Value { text, .. }: Value<'_>) -> Result<String, String> {
+    match line_breaks(text) + 1 {
+        1 => Ok(text.to_owned()),
+        lines => Err(format!(
+            "continues over {lines} lines; a quote may be missing, or remove the line breaks"
+        )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn columns_are_in_order_of_fields() {
+        assert!(COLUMNS.iter().enumerate().all(|(place, column)| column.field as usize == place));
+    }
+
+    #[test]
+    fn each_written_cell_reads_back() {
+        let json = r#"{"id":1,"title":"a","topic":"b","price_cents":2,"stock":3,"sku":"c",
+            "metadata":{"d":"e"},"backorder_limit":4}"#;
+        let item: ItemFileRow = serde_json::from_str(json).unwrap();
+        let (columns, mut values) = (ItemColumns::without(&[]), ItemValues::default());
+        for (name, text) in columns.names().zip(columns.cells(&item)) {
+            let value = Value { text: &text, decimal: None, is_padded: false };
+            (Field::parse(name).unwrap().column().read)(value, &mut values).unwrap();
+        }
+        assert_eq!(values, item.into());
+    }
+}
