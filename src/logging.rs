@@ -4,6 +4,7 @@
 //! first event.
 
 mod stderr;
+mod targets;
 
 use std::{io::IsTerminal, sync::OnceLock};
 
@@ -47,6 +48,6 @@ pub(crate) fn set_filter(text: &str) -> Result<(), String> {
 fn parse_filter(text: &str) -> Result<EnvFilter, String> {
     // A lower level must not hide the audit log by accident. Of two directives for a target, the
     // later one counts.
-    EnvFilter::try_new(format!("audit=info,{text}"))
+    EnvFilter::try_new(format!("audit=info,{}", targets::with_moved(text)))
         .map_err(|error| format!("log.filter: {text:?} is not a log filter: {error}"))
 }

@@ -49,13 +49,6 @@ use axum::{
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, Method, Uri, header::ALLOW, request::Parts};
-use tokio::{
-    sync::Semaphore,
-    task::AbortHandle,
-    time::{Instant, timeout},
-};
-
-pub use self::settings::Settings;
 use pygmy_client::api::{WriteOutcome, header};
 use pygmy_http::{
     app::{Answer, App},
@@ -70,7 +63,13 @@ use pygmy_http::{
     tls::Tls,
     ui,
 };
+use tokio::{
+    sync::Semaphore,
+    task::AbortHandle,
+    time::{Instant, timeout},
+};
 
+pub use self::settings::Settings;
 use self::{
     cache::Cache,
     members::Members,

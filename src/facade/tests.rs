@@ -7,11 +7,10 @@ mod writes;
 
 use axum::body::{Body, to_bytes};
 use http::Request;
-
-pub(super) use self::network::Network;
 use pygmy_client::api::Problem;
 use pygmy_http::endpoints::operations;
 
+pub(super) use self::network::Network;
 use crate::{
     route::{Invalidates, LegacyEndpoint, Role, Write},
     *,

@@ -5,10 +5,10 @@
 
 mod lookup;
 
+use pygmy_client::api::Scope;
 use pygmy_raft::member::Role;
 
 pub use self::lookup::{Found, HEALTH, Route, find, operations, route_of, routes};
-use pygmy_client::api::Scope;
 
 /// One method of one path.
 #[derive(Debug, Clone, Copy)]

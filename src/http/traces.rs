@@ -34,7 +34,7 @@ pub struct Exporter(SdkTracerProvider);
 impl Drop for Exporter {
     fn drop(&mut self) {
         if let Err(error) = self.0.shutdown_with_timeout(Duration::from_secs(1)) {
-            tracing::warn!(%error, "the last traces were not exported");
+            tracing::warn!(target: "pygmy::traces", %error, "the last traces were not exported");
         }
     }
 }
@@ -60,7 +60,7 @@ pub async fn init(service: &'static str, instance: &str) -> anyhow::Result<Optio
     let provider = SdkTracerProvider::builder().with_resource(resource.build());
     let provider = provider.with_batch_exporter(exporter).build();
     TRACER.get_or_init(|| provider.tracer("pygmy"));
-    tracing::info!("exporting traces over OTLP");
+    tracing::info!(target: "pygmy::traces", "exporting traces over OTLP");
     Ok(Some(Exporter(provider)))
 }
 

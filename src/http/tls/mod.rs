@@ -10,12 +10,12 @@ use std::{
     sync::{Arc, PoisonError, RwLock},
 };
 
+use pygmy_client::tls::{explain, is_plain_reply};
 use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle, network::http::PeerTls};
 use rustls::{ClientConfig, ServerConfig};
 
 pub use self::files::TlsFiles;
 pub use self::{files::Loaded, validity::Validity};
-use pygmy_client::tls::{explain, is_plain_reply};
 
 /// The current certificates of a listener or a client. Each handshake takes the newest ones.
 pub struct Tls {
@@ -56,7 +56,7 @@ impl Tls {
     /// Logs a failed handshake, throttled by `key`, of which there must be few.
     pub(crate) fn log_failure(&self, key: &str, address: &str, reason: &str) {
         if let Some(suppressed) = self.failures.due(key) {
-            tracing::warn!(address, suppressed, "a TLS handshake failed: {reason}");
+            tracing::warn!(target: "pygmy::tls", address, suppressed, "a TLS handshake failed: {reason}");
         }
     }
 }

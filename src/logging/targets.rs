@@ -1,0 +1,74 @@
+//! Keeps the effect of log filters that name the released paths of modules.
+//!
+//! The target of an event is the path of its module, which begins with the name of its crate.
+
+/// The released target of a module, and its target now. A module precedes those that it contains.
+const MOVED: [(&str, &str); 9] = [
+    ("pygmy::facade", "pygmy_facade"),
+    ("pygmy::http", "pygmy_http"),
+    ("pygmy::http::node", "pygmy_rest"),
+    ("pygmy::http::node", "pygmy_rest::handlers"),
+    ("pygmy::table", "pygmy_table"),
+    ("pygmy::backup_schedule", "pygmy::server::backup_schedule"),
+    ("pygmy::open_files", "pygmy::server::open_files"),
+    ("pygmy::reload", "pygmy::server::reload"),
+    ("pygmy::restart", "pygmy::server::restart"),
+];
+
+/// A filter, after a copy of each of its directives for the modules that have moved.
+pub(super) fn with_moved(filter: &str) -> String {
+    let mut directives: Vec<(&str, &str)> = filter
+        .split(',')
+        .map(|directive| directive.split_at(directive.find(['=', '[']).unwrap_or(directive.len())))
+        .filter(|(target, _)| target.starts_with("pygmy::"))
+        .collect();
+    // A target matches as a prefix, and the longest one decides. Of equal ones, the last does.
+    directives.sort_by_key(|(target, _)| target.len());
+    let copies = directives.into_iter().flat_map(|(target, rest)| {
+        MOVED.into_iter().filter_map(move |(released, now)| {
+            let below = target.strip_prefix(released);
+            let below = below.or_else(|| released.starts_with(target).then_some(""))?;
+            Some(format!("{now}{below}{rest},"))
+        })
+    });
+    copies.chain([filter.to_owned()]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use tracing::{Level, enabled, subscriber::with_default};
+    use tracing_subscriber::prelude::*;
+
+    use crate::logging::parse_filter;
+
+    /// Whether the facade, the listener, a handler, a feed and the reloader log at `debug`.
+    fn enabled_by(filter: &str) -> [bool; 5] {
+        with_default(tracing_subscriber::registry().with(parse_filter(filter).unwrap()), || {
+            [
+                enabled!(target: "pygmy_facade::write", Level::DEBUG),
+                enabled!(target: "pygmy_http::serve", Level::DEBUG),
+                enabled!(target: "pygmy_rest::handlers::orders", Level::DEBUG),
+                enabled!(target: "pygmy_rest::feed", Level::DEBUG),
+                enabled!(target: "pygmy::server::reload", Level::DEBUG),
+            ]
+        })
+    }
+
+    #[test]
+    fn released_filters_keep_their_effect() {
+        for (filter, expected) in [
+            ("info", [0, 0, 0, 0, 0]),
+            ("info,pygmy=debug", [1, 1, 1, 1, 1]),
+            ("info,pygmy::facade=debug", [1, 0, 0, 0, 0]),
+            ("pygmy::facade::write", [1, 0, 0, 0, 0]),
+            ("pygmy::facade::read=debug", [0, 0, 0, 0, 0]),
+            ("debug,pygmy::http=warn", [1, 0, 0, 0, 1]),
+            ("pygmy::http::node=off,pygmy::http=debug", [0, 1, 0, 0, 0]),
+            ("pygmy::http=off,pygmy::http::node::orders=debug", [0, 0, 1, 0, 0]),
+            ("pygmy::http::node::feed=debug,pygmy::reload=debug", [0, 0, 0, 1, 1]),
+            ("pygmy_facade=off,pygmy::facade=debug", [0, 0, 0, 0, 0]),
+        ] {
+            assert_eq!(enabled_by(filter).map(u8::from), expected, "{filter}");
+        }
+    }
+}
