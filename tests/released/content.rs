@@ -2,7 +2,10 @@
 
 use serde_json::Value;
 
-use crate::{harness::cluster::Cluster, release::Release};
+use crate::{
+    harness::{cluster::Cluster, process::pygmy_ok},
+    release::Release,
+};
 
 /// Reads everything in `expected/` again and compares it.
 pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
@@ -14,7 +17,7 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
     ];
     for (name, path, field) in lists {
         let found = read_list(cluster, path, field).await;
-        expect_contains(&found, &release.expected(name), path);
+        expect_contains(&found, &release.expected(name), &format!("{}: {path}", release.name));
     }
     let documents = [
         ("policy", "/v1/policy"),
@@ -23,7 +26,14 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
     ];
     for (name, path) in documents {
         let found = read(cluster, path).await;
-        expect_contains(&found, &release.expected(name), path);
+        expect_contains(&found, &release.expected(name), &format!("{}: {path}", release.name));
+    }
+    if let Some(tokens) = release.expected_if_any("tokens") {
+        // The secret in a node's configuration has the scope `admin`.
+        let (config, url) = (cluster.config("node1"), cluster.facade(""));
+        let list = ["token", "list", "--json", "--config", config.to_str().unwrap(), "--url", &url];
+        let found = serde_json::from_str(&pygmy_ok(&list).await).unwrap();
+        expect_contains(&found, &tokens, &format!("{}: /v1/tokens", release.name));
     }
 }
 
@@ -39,8 +49,22 @@ pub(crate) async fn expect_keys_replay(cluster: &Cluster, release: &Release) {
         assert_eq!(request["status"], reply.status, "{key}: {reply:?}");
         assert_eq!(reply.header("idempotent-replayed"), "true", "{key}: {reply:?}");
         let order = usize::try_from(request["order"].as_u64().unwrap()).unwrap();
-        expect_contains(&reply.json(), &orders[order - 1], key);
+        expect_contains(
+            &reply.json(),
+            &as_placed(&orders[order - 1]),
+            &format!("{}: {key}", release.name),
+        );
     }
+}
+
+/// An order without its later returns.
+fn as_placed(order: &Value) -> Value {
+    let mut order = order.clone();
+    order.as_object_mut().unwrap().retain(|name, _| name != "returns" && name != "refunded_cents");
+    for line in order["lines"].as_array_mut().unwrap() {
+        line.as_object_mut().unwrap().remove("returned");
+    }
+    order
 }
 
 async fn read(cluster: &Cluster, path: &str) -> Value {

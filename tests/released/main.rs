@@ -24,6 +24,7 @@ mod release;
 
 use std::fs;
 
+use futures_util::future::join_all;
 use serde_json::{Value, json};
 
 use content::{expect_content, expect_keys_replay};
@@ -31,7 +32,7 @@ use harness::{
     cluster::{Cluster, Spec},
     process::pygmy_ok,
 };
-use release::{Release, V0_1_0};
+use release::{Archive, RELEASES, Release};
 
 /// Checks that a cluster shows all data of a release and accepts new writes.
 async fn expect_release(cluster: &Cluster, release: &Release) {
@@ -45,8 +46,7 @@ async fn expect_release(cluster: &Cluster, release: &Release) {
 /// Sends new writes for stored orders, items and reservations. The id of the new order also proves
 /// that no replayed request has placed an order.
 async fn expect_new_writes(cluster: &Cluster, release: &Release) {
-    let orders = release.expected("orders");
-    let count = orders.as_array().unwrap().len();
+    let count = release.count("orders");
     let post = async |path: &str, body: Value, status: u16| {
         let reply = cluster.http.post(&cluster.facade(path), &body, None).await;
         assert_eq!(reply.status, status, "POST {path}: {reply:?}");
@@ -65,8 +65,12 @@ async fn expect_new_writes(cluster: &Cluster, release: &Release) {
 
 #[tokio::test]
 async fn released_data_directories_open() {
+    join_all(RELEASES.iter().map(open_data_directories)).await;
+}
+
+async fn open_data_directories(archive: &Archive) {
     let mut cluster = Cluster::prepare(Spec::three());
-    let release = V0_1_0.unpack(cluster.directory());
+    let release = archive.unpack(cluster.directory());
     cluster.redirect_ports(&release.ports);
     cluster.set_clocks(release.time);
     cluster.start_all();
@@ -83,13 +87,18 @@ async fn released_data_directories_open() {
 
 #[tokio::test]
 async fn released_backup_restores() {
+    join_all(RELEASES.iter().map(restore_backup)).await;
+}
+
+async fn restore_backup(archive: &Archive) {
     let mut cluster = Cluster::prepare(Spec::one());
-    let release = V0_1_0.unpack(cluster.directory());
+    let release = archive.unpack(cluster.directory());
     fs::remove_dir_all(cluster.data("node1")).unwrap();
     let backup = release.backup();
     let backup = backup.to_str().unwrap();
     let checked = pygmy_ok(&["backup", "--check", backup]).await;
-    assert!(checked.contains("4101 orders, 61 items"), "{checked}");
+    let counts = format!("{} orders, {} items", release.count("orders"), release.count("items"));
+    assert!(checked.contains(&counts), "{checked}");
     let config = cluster.config("node1");
     pygmy_ok(&["restore", "--config", config.to_str().unwrap(), backup]).await;
     cluster.set_clocks(release.time);

@@ -20,7 +20,7 @@ use crate::{
         process::pygmy,
         until,
     },
-    release::V0_1_0,
+    release::RELEASES,
 };
 
 /// A format version that no build supports yet.
@@ -114,7 +114,7 @@ fn expect_advice(message: &str) {
 /// Starts a member on a data directory in which `rewrite` has replaced a record by a newer one.
 async fn expect_start_refused(rewrite: impl FnOnce(&Path)) {
     let mut cluster = Cluster::prepare(Spec::one());
-    V0_1_0.unpack(cluster.directory());
+    RELEASES[0].unpack(cluster.directory());
     let data = cluster.data("node1");
     rewrite(&data);
     // Threads of sled may hold the lock for some time after the database is closed.
@@ -160,7 +160,7 @@ async fn newer_state_is_refused() {
 #[tokio::test]
 async fn newer_backup_is_refused() {
     let directory = TempDir::new().unwrap();
-    let release = V0_1_0.unpack(directory.path());
+    let release = RELEASES[0].unpack(directory.path());
     let (backup, data) = (release.backup(), directory.path().join("restored"));
     rewrite_snapshot(&backup);
     let (backup, data_text) = (backup.to_str().unwrap(), data.to_str().unwrap());

@@ -17,15 +17,26 @@ pub(crate) struct Archive {
     ports: [(u16, u16); 3],
 }
 
-/// Written by commit e829025, with format version 1.
-pub(crate) const V0_1_0: Archive = Archive {
-    file: "v0.1.0.tar.zst",
-    time: "2026-12-18T03:01:00Z",
-    ports: [(27101, 27111), (27102, 27112), (27103, 27113)],
-};
+/// All releases, oldest first.
+pub(crate) const RELEASES: [Archive; 2] = [
+    // Written by commit e829025, with format version 1.
+    Archive {
+        file: "v0.1.0.tar.zst",
+        time: "2026-12-18T03:01:00Z",
+        ports: [(27101, 27111), (27102, 27112), (27103, 27113)],
+    },
+    // Written by commit 136c74c, at feature level 4.
+    Archive {
+        file: "v0.4.0.tar.zst",
+        time: "2026-12-25T13:18:00Z",
+        ports: [(27101, 27111), (27102, 27112), (27103, 27113)],
+    },
+];
 
 /// An unpacked archive.
 pub(crate) struct Release {
+    /// The name of the archive, for messages.
+    pub(crate) name: &'static str,
     directory: PathBuf,
     pub(crate) time: Timestamp,
     pub(crate) ports: [(u16, u16); 3],
@@ -38,7 +49,7 @@ impl Archive {
         let bytes = zstd::Decoder::new(File::open(path).unwrap()).unwrap();
         tar::Archive::new(bytes).unpack(directory).unwrap();
         let time = self.time.parse().unwrap();
-        Release { directory: directory.to_owned(), time, ports: self.ports }
+        Release { name: self.file, directory: directory.to_owned(), time, ports: self.ports }
     }
 }
 
@@ -47,9 +58,19 @@ impl Release {
         self.directory.join("store.backup")
     }
 
-    /// A document in `expected/`.
+    /// A document in `expected/` that every release has.
     pub(crate) fn expected(&self, name: &str) -> Value {
+        self.expected_if_any(name).unwrap_or_else(|| panic!("{}: {name} is missing", self.name))
+    }
+
+    /// A document in `expected/`, unless the release is older than its feature.
+    pub(crate) fn expected_if_any(&self, name: &str) -> Option<Value> {
         let path = self.directory.join("expected").join(name).with_extension("json");
-        serde_json::from_slice(&fs::read(path).unwrap()).unwrap()
+        path.exists().then(|| serde_json::from_slice(&fs::read(path).unwrap()).unwrap())
+    }
+
+    /// The length of a list in `expected/`.
+    pub(crate) fn count(&self, name: &str) -> usize {
+        self.expected(name).as_array().unwrap().len()
     }
 }
