@@ -11,7 +11,7 @@ use crate::{
     expect_no_breaks,
     harness::{ports::free_port, process::pygmy},
     node::Single,
-    released,
+    released_lines,
 };
 
 /// The recorded file has a line for each command, each of its flags and values, and each example in
@@ -19,11 +19,12 @@ use crate::{
 #[test]
 fn released_command_lines_are_accepted() {
     let mut refused = Vec::new();
-    for line in released("command-lines.txt").lines() {
+    for (commit, line) in released_lines("command-lines.txt") {
         let words = std::iter::once("pygmy").chain(line.split(' '));
         if let Err(error) = Cli::try_parse_from(words) {
             let error = error.to_string();
-            refused.push(format!("pygmy {line}: {}", error.lines().next().unwrap_or_default()));
+            let reason = error.lines().next().unwrap_or_default();
+            refused.push(format!("{commit}: pygmy {line}: {reason}"));
         }
     }
     expect_no_breaks("The command line", &refused);
@@ -42,20 +43,20 @@ fn argument<'a>(program: &'a Command, words: &[&str], flag: &str) -> Option<&'a 
 fn released_flags_keep_their_defaults_and_variables() {
     let program = Cli::command();
     let mut changed = Vec::new();
-    for line in released("defaults.txt").lines() {
+    for (commit, line) in released_lines("defaults.txt") {
         let (command, rest) = line.split_once(" --").unwrap();
         let (flag, default) = rest.split_once(' ').unwrap();
         let words: Vec<&str> = command.split(' ').collect();
         let Some(argument) = argument(&program, &words, flag) else {
-            changed.push(format!("pygmy {command}: --{flag} is missing"));
+            changed.push(format!("{commit}: pygmy {command}: --{flag} is missing"));
             continue;
         };
         if argument.get_default_values() != [default] {
             let today = argument.get_default_values();
-            changed.push(format!("pygmy {command}: --{flag} {default} is now {today:?}"));
+            changed.push(format!("{commit}: pygmy {command}: --{flag} {default} is now {today:?}"));
         }
         if flag == "url" && argument.get_env().is_none_or(|name| name != "PYGMY_URL") {
-            changed.push(format!("pygmy {command}: PYGMY_URL has no effect"));
+            changed.push(format!("{commit}: pygmy {command}: PYGMY_URL has no effect"));
         }
     }
     expect_no_breaks("The command line", &changed);

@@ -26,7 +26,7 @@ const ENTITY_TAGS: &str =
     r#"^(\*|(W/)?"[\x21\x23-\x7e]+"([ \t]*,[ \t]*(W/)?"[\x21\x23-\x7e]+")*)$"#;
 
 /// The keywords that are compared, or that do not affect a program.
-const KEYWORDS: [&str; 22] = [
+const KEYWORDS: [&str; 23] = [
     "$ref",
     "additionalProperties",
     "default",
@@ -39,6 +39,7 @@ const KEYWORDS: [&str; 22] = [
     "items",
     "maxItems",
     "maxLength",
+    "maxProperties",
     "maximum",
     "minItems",
     "minLength",
@@ -348,7 +349,8 @@ impl<'a> Comparison<'a> {
     /// Compares the limits of a value in a request, and its default.
     fn limits(&mut self, place: &str, old: &Value, new: &Value) {
         let lower = ["minimum", "minLength", "minItems"].map(|keyword| (keyword, f64::gt as Is));
-        let upper = ["maximum", "maxLength", "maxItems"].map(|keyword| (keyword, f64::lt as Is));
+        let upper = ["maximum", "maxLength", "maxItems", "maxProperties"]
+            .map(|keyword| (keyword, f64::lt as Is));
         for (keyword, is_narrower) in lower.into_iter().chain(upper) {
             let Some(is) = new[keyword].as_f64() else { continue };
             if old[keyword].as_f64().is_none_or(|was| is_narrower(&is, &was)) {

@@ -4,11 +4,21 @@ use std::{collections::BTreeMap, fs, path::Path};
 
 use pygmy::config::{ConfigError, FacadeConfig, NodeConfig, Sources};
 
-use crate::{expect_no_breaks, harness::process::pygmy, released};
+use crate::{RELEASES, expect_no_breaks, harness::process::pygmy, released, released_lines};
 
-/// Released files by path: those of the repository, and those of a real cluster.
-fn files() -> BTreeMap<String, String> {
-    serde_json::from_str(&released("configuration.json.gz")).unwrap()
+/// Released files with their commit and path: those of the repository, and those of a real cluster.
+fn files() -> Vec<(&'static str, String, String)> {
+    let mut found = Vec::new();
+    for (commit, json) in released("configuration.json.gz") {
+        let files: BTreeMap<String, String> = serde_json::from_str(&json).unwrap();
+        found.extend(files.into_iter().map(|(name, text)| (commit, name, text)));
+    }
+    found
+}
+
+/// The text of a file of one release.
+fn file(commit: &str, name: &str) -> String {
+    files().into_iter().find(|file| (file.0, &*file.1) == (commit, name)).unwrap().2
 }
 
 /// The subcommand that reads a file.
@@ -40,17 +50,18 @@ fn written(directory: &Path, text: &str) -> Sources {
 async fn released_files_pass_the_check() {
     let directory = tempfile::tempdir().unwrap();
     let mut refused = Vec::new();
-    for (name, text) in files() {
+    for (commit, name, text) in files() {
         let path = directory.path().join("released.toml");
         fs::write(&path, &text).unwrap();
         let line = [command_of(&text), "--check", "--config", path.to_str().unwrap()];
         let output = pygmy(&line).await;
         if !output.status.success() {
-            refused.push(format!("{name}: {}", String::from_utf8_lossy(&output.stderr).trim()));
+            let reason = String::from_utf8_lossy(&output.stderr);
+            refused.push(format!("{commit}: {name}: {}", reason.trim()));
         }
         let in_repository = Path::new(env!("CARGO_MANIFEST_DIR")).join(&name);
         if name.starts_with("config/") && !in_repository.exists() {
-            refused.push(format!("{name}: is missing from the repository"));
+            refused.push(format!("{commit}: {name}: is missing from the repository"));
         }
     }
     expect_no_breaks("The configuration", &refused);
@@ -68,7 +79,7 @@ fn released_keys_accept_their_documented_values() {
     let directory = tempfile::tempdir().unwrap();
     let mut refused = Vec::new();
     let mut keys = 0;
-    for (name, text) in files() {
+    for (commit, name, text) in files() {
         let lines: Vec<&str> = text.lines().collect();
         let documented = (0..lines.len()).filter(|place| without_comment(lines[*place]).is_some());
         for place in documented {
@@ -77,13 +88,13 @@ fn released_keys_accept_their_documented_values() {
             lines[place] = without_comment(lines[place]).unwrap();
             let sources = written(directory.path(), &lines.join("\n"));
             if let Err(error) = load(command_of(&text), &sources) {
-                refused.push(format!("{name}: {}: {error}", lines[place]));
+                refused.push(format!("{commit}: {name}: {}: {error}", lines[place]));
             }
         }
         let all = lines.iter().map(|line| without_comment(line).unwrap_or(line));
         let sources = written(directory.path(), &all.collect::<Vec<_>>().join("\n"));
         if let Err(error) = load(command_of(&text), &sources) {
-            refused.push(format!("{name}: all keys together: {error}"));
+            refused.push(format!("{commit}: {name}: all keys together: {error}"));
         }
     }
     assert!(keys > 50, "found only {keys} documented keys");
@@ -92,12 +103,12 @@ fn released_keys_accept_their_documented_values() {
 
 /// The sources of a documented file with a rate limit, without which the keys of its details have
 /// no effect.
-fn limited(directory: &Path, command: &str) -> Sources {
-    let (file, section) = match command {
+fn limited(directory: &Path, commit: &str, command: &str) -> Sources {
+    let (name, section) = match command {
         "facade" => ("config/cluster/facade.toml", "FACADE"),
         _ => ("config/cluster/node1.toml", "API"),
     };
-    let mut sources = written(directory, &files()[file]);
+    let mut sources = written(directory, &file(commit, name));
     sources.env.push((format!("PYGMY_{section}_RATE_LIMIT_PER_SECOND"), "10".to_owned()));
     sources
 }
@@ -106,23 +117,22 @@ fn limited(directory: &Path, command: &str) -> Sources {
 fn released_variables_and_set_flags_take_effect() {
     let directory = tempfile::tempdir().unwrap();
     let mut broken = Vec::new();
-    for line in released("environment.txt").lines() {
+    for (commit, line) in released_lines("environment.txt") {
         let (command, setting) = line.split_once(' ').unwrap();
         let (name, value) = setting.split_once('=').unwrap();
-        let usual = load(command, &limited(directory.path(), command)).unwrap();
+        let usual = load(command, &limited(directory.path(), commit, command)).unwrap();
 
-        let mut by_variable = limited(directory.path(), command);
+        let mut by_variable = limited(directory.path(), commit, command);
         by_variable.env.retain(|(other, _)| other != name);
         by_variable.env.push((name.to_owned(), value.to_owned()));
         let key = name.trim_start_matches("PYGMY_").to_lowercase().replacen('_', ".", 1);
-        let by_flag = limited(directory.path(), command).with_flag("--set", &key, value);
+        let by_flag = limited(directory.path(), commit, command).with_flag("--set", &key, value);
         for (form, sources) in [(name, by_variable), (&*format!("--set {key}"), by_flag)] {
+            let place = format!("{commit}: pygmy {command}: {form}={value}");
             match load(command, &sources) {
-                Ok(config) if config == usual => {
-                    broken.push(format!("pygmy {command}: {form}={value} has no effect"));
-                }
+                Ok(config) if config == usual => broken.push(format!("{place} has no effect")),
                 Ok(_) => {}
-                Err(error) => broken.push(format!("pygmy {command}: {form}={value}: {error}")),
+                Err(error) => broken.push(format!("{place}: {error}")),
             }
         }
     }
@@ -135,7 +145,7 @@ fn released_secret_file_is_read() {
     let secret = directory.path().join("secret");
     fs::write(&secret, "a secret of the operator\n").unwrap();
     let secret = secret.display().to_string();
-    let mut sources = written(directory.path(), &files()["config/cluster/node1.toml"]);
+    let mut sources = written(directory.path(), &file(RELEASES[0], "config/cluster/node1.toml"));
     sources.env.push(("PYGMY_CLUSTER_SECRET_FILE".to_owned(), secret));
     let config = NodeConfig::load(&sources).unwrap();
     assert_eq!(config.cluster.secret.expose(), "a secret of the operator");

@@ -1,9 +1,10 @@
 //! Programs written against a released version keep working: compares its HTTP interface, command
-//! line, configuration and `make` targets with the current ones.
+//! line, configuration, metrics and `make` targets with the current ones.
 //!
 //! Each directory beside this file is named after a released commit and contains the recorded
-//! interfaces of that version. These files are never edited. New routes, fields, flags and keys are
-//! always allowed. The program `tests/released-client` tests the Rust interface.
+//! interfaces of that version. It may leave out files and lines that an earlier release has. These
+//! files are never edited. New routes, fields, flags and keys are always allowed. The program
+//! `tests/released-client` tests the Rust interface.
 
 #![allow(clippy::unwrap_used)]
 
@@ -15,6 +16,7 @@ mod comparison;
 mod configuration;
 mod legacy;
 mod make;
+mod metrics;
 mod node;
 mod openapi;
 mod output;
@@ -23,25 +25,44 @@ use std::{fs, io::Read, path::PathBuf};
 
 use flate2::read::GzDecoder;
 
-/// Reads a recorded file of the released version. Names that end with `.gz` are decompressed.
-fn released(name: &str) -> String {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/interface/e829025").join(name);
-    let bytes = fs::read(&path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
-    let mut text = String::new();
-    match name.ends_with(".gz") {
-        true => GzDecoder::new(&*bytes).read_to_string(&mut text).unwrap(),
-        false => (&*bytes).read_to_string(&mut text).unwrap(),
-    };
-    text
+/// The released commits, oldest first.
+const RELEASES: [&str; 2] = ["e829025", "136c74c"];
+
+/// A recorded file of each release that has it, with the commit. Names that end with `.gz` are
+/// decompressed.
+fn released(name: &str) -> Vec<(&'static str, String)> {
+    let directory = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/interface");
+    let mut found = Vec::new();
+    for commit in RELEASES {
+        assert!(directory.join(commit).is_dir(), "the files of {commit} are missing");
+        let path = directory.join(commit).join(name);
+        if path.exists() {
+            let (bytes, mut text) = (fs::read(&path).unwrap(), String::new());
+            match name.ends_with(".gz") {
+                true => GzDecoder::new(&*bytes).read_to_string(&mut text).unwrap(),
+                false => (&*bytes).read_to_string(&mut text).unwrap(),
+            };
+            found.push((commit, text));
+        }
+    }
+    assert!(!found.is_empty(), "no release has {name}");
+    found
 }
 
-/// Fails if there are differences that break a program written for the released version, and lists
-/// them.
+/// The lines of a recorded file of all releases, each with the commit.
+fn released_lines(name: &str) -> Vec<(&'static str, String)> {
+    let files = released(name);
+    let lines = files.iter().flat_map(|(commit, text)| text.lines().map(|line| (*commit, line)));
+    lines.map(|(commit, line)| (commit, line.to_owned())).collect()
+}
+
+/// Fails if there are differences that break a program written for a released version, and lists
+/// them. Each begins with the commit of that version.
 fn expect_no_breaks(what: &str, breaks: &[String]) {
     assert!(
         breaks.is_empty(),
-        "{what} of released version e829025 no longer works in {} places. Restore each, or keep \
-         the old form beside the new one:\n  {}",
+        "{what} of a released version no longer works in {} places. Restore each, or keep the old \
+         form beside the new one:\n  {}",
         breaks.len(),
         breaks.join("\n  ")
     );

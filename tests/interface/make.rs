@@ -2,34 +2,9 @@
 
 use std::fs;
 
-use crate::expect_no_breaks;
+use crate::{expect_no_breaks, released_lines};
 
-const TARGETS: [&str; 20] = [
-    "help",
-    "build",
-    "test",
-    "verify",
-    "fix",
-    "chaos",
-    "power-cut",
-    "bench",
-    "endurance",
-    "followers",
-    "instructions",
-    "instructions-record",
-    "openapi-check",
-    "examples-check",
-    "cluster-up",
-    "cluster-down",
-    "cluster-reset",
-    "cluster-status",
-    "node-kill",
-    "node-up",
-];
-
-const VARIABLES: [&str; 8] =
-    ["PROFILE", "NODE", "ARGS", "CUTS", "PEERS", "ROUNDS", "SECONDS", "OUT"];
-
+/// The recorded file has a name on each line. Those of variables are in upper case.
 #[test]
 fn released_make_targets_and_variables_exist() {
     let makefile = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/Makefile")).unwrap();
@@ -39,11 +14,15 @@ fn released_make_targets_and_variables_exist() {
         .filter_map(|line| line.split_once(':').filter(|(_, rest)| !rest.starts_with('=')))
         .flat_map(|(targets, _)| targets.split_whitespace())
         .collect();
-    let targets = TARGETS.into_iter().filter(|target| !targets.contains(target));
-    let variables = VARIABLES.into_iter().filter(|name| !makefile.contains(&format!("$({name})")));
-    let missing: Vec<String> = targets
-        .map(|target| format!("target {target} is missing"))
-        .chain(variables.map(|name| format!("variable {name} has no effect")))
-        .collect();
+    let mut missing = Vec::new();
+    for (commit, name) in released_lines("make.txt") {
+        if name.starts_with(char::is_uppercase) {
+            if !makefile.contains(&format!("$({name})")) {
+                missing.push(format!("{commit}: variable {name} has no effect"));
+            }
+        } else if !targets.contains(&name.as_str()) {
+            missing.push(format!("{commit}: target {name} is missing"));
+        }
+    }
     expect_no_breaks("make", &missing);
 }

@@ -1,18 +1,24 @@
-//! Compares the current OpenAPI document with the released one.
+//! Compares the current OpenAPI document with the released ones.
 
 use serde_json::{Value, json};
 
 use crate::{comparison::breaks, expect_no_breaks, harness::http::Http, node::Single, released};
 
+/// The document of the first release, for the tests of the comparison.
 fn released_document() -> Value {
-    serde_json::from_str(&released("openapi.json.gz")).unwrap()
+    serde_json::from_str(&released("openapi.json.gz")[0].1).unwrap()
 }
 
 #[tokio::test]
 async fn openapi_document_is_compatible_with_release() {
     let node = Single::start().await;
     let today = Http::new().get(&format!("http://{}/openapi.json", node.listen)).await.json();
-    expect_no_breaks("The HTTP interface", &breaks(&released_document(), &today));
+    let mut found = Vec::new();
+    for (commit, document) in released("openapi.json.gz") {
+        let breaks = breaks(&serde_json::from_str(&document).unwrap(), &today);
+        found.extend(breaks.iter().map(|line| format!("{commit}: {line}")));
+    }
+    expect_no_breaks("The HTTP interface", &found);
 }
 
 /// The released document with a change at a JSON pointer. Without a value, the place is removed.
@@ -82,6 +88,7 @@ fn comparison_detects_each_kind_of_break() {
         (format!("{SCHEMAS}/NewOrderLine/properties/quantity/maximum"), Some(json!(9)), "maximum"),
         (format!("{SCHEMAS}/NewOrderLine/properties/quantity/minimum"), Some(json!(2)), "minimum"),
         (format!("{SCHEMAS}/NewOrder/properties/lines/maxItems"), Some(json!(9)), "maxItems"),
+        (format!("{SCHEMAS}/NewOrder/maxProperties"), Some(json!(2)), "maxProperties null is now"),
         (format!("{SCHEMAS}/NewOrder/properties/customer/minLength"), Some(json!(2)), "minLength"),
         (format!("{SCHEMAS}/NewOrder/properties/customer/type"), Some(json!("string")), "null"),
         (format!("{SCHEMAS}/NewOrder/properties/customer/pattern"), Some(json!("a")), "pattern"),

@@ -11,6 +11,12 @@ use crate::{expect_no_breaks, harness::process::pygmy, node::Single, released};
 
 #[tokio::test]
 async fn released_output_keeps_its_fields() {
+    for (commit, released) in released("output.txt") {
+        expect_fields(commit, &released).await;
+    }
+}
+
+async fn expect_fields(commit: &str, released: &str) {
     let node = Single::start().await;
     let directory = node.directory.path().display().to_string();
     let file = |name: &str, text: &str| fs::write(node.directory.path().join(name), text).unwrap();
@@ -18,7 +24,6 @@ async fn released_output_keeps_its_fields() {
     file("orders.json", r#"[{"lines": [{"item": 5, "quantity": 1}]}]"#);
     file("catalog.csv", "ItemNumber,Title,Topic,Cost,Stock\n8,Views,Misc,1.00,5\n");
 
-    let released = released("output.txt");
     let (mut today, mut breaks) = (String::new(), Vec::new());
     for part in format!("\n{released}").split("\n> ").skip(1) {
         let (command, expected) = part.split_once('\n').unwrap_or((part, ""));
@@ -26,6 +31,7 @@ async fn released_output_keeps_its_fields() {
         let words: Vec<&str> = line.split(' ').chain(["--url", &node.listen]).collect();
         let output = String::from_utf8(pygmy(&words).await.stdout).unwrap();
         today += &format!("> {command}\n{output}");
+        let command = &format!("{commit}: {command}");
         let (expected, output) = (ends(expected), ends(&output));
         // CSV: the first line names the columns. New columns may be appended.
         if serde_json::from_str::<Value>(expected[0]).is_err() {

@@ -1,0 +1,25 @@
+//! The names and types of the released metrics.
+
+use crate::{
+    expect_no_breaks,
+    harness::cluster::{Cluster, Spec},
+    released_lines,
+};
+
+/// The recorded file has the `# TYPE` lines of a node and of a facade.
+#[tokio::test]
+async fn released_metrics_keep_names_and_types() {
+    let cluster = Cluster::start(Spec::one()).await;
+    // A counter of errors exists only after the first error.
+    assert_eq!(cluster.http.get(&cluster.facade("/v1/orders/1")).await.status, 404);
+    let mut today = String::new();
+    for url in [cluster.node("node1", "/metrics"), cluster.facade("/metrics")] {
+        today += &cluster.http.get(&url).await.body;
+    }
+    let missing: Vec<String> = released_lines("metrics.txt")
+        .into_iter()
+        .filter(|(_, released)| !today.lines().any(|line| line == released))
+        .map(|(commit, line)| format!("{commit}: {line} is missing"))
+        .collect();
+    expect_no_breaks("The monitoring", &missing);
+}
