@@ -295,7 +295,8 @@ fn next_index(state: &State) -> u64 {
 ///
 /// In the form of the first feature level the first byte is 0 or 1, the tag of an `Option`. In
 /// later forms it is the number of the level.
-pub(crate) fn encode_raft(last_applied: Option<LogId>, membership: &StoredMembership) -> Arc<[u8]> {
+#[doc(hidden)]
+pub fn encode_raft(last_applied: Option<LogId>, membership: &StoredMembership) -> Arc<[u8]> {
     let Record { level, mut bytes } = Record::of(&(last_applied, membership));
     if level > Level::FIRST {
         bytes.insert(0, level.number());
@@ -304,7 +305,8 @@ pub(crate) fn encode_raft(last_applied: Option<LogId>, membership: &StoredMember
 }
 
 /// Decodes the form of [`encode_raft`].
-pub(crate) fn decode_raft(bytes: &[u8]) -> Result<(Option<LogId>, StoredMembership), Error> {
+#[doc(hidden)]
+pub fn decode_raft(bytes: &[u8]) -> Result<(Option<LogId>, StoredMembership), Error> {
     let what = "last applied and membership";
     match bytes {
         [] => Ok((None, StoredMembership::default())),
