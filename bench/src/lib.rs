@@ -20,6 +20,7 @@ mod schedule;
 mod store;
 mod tally;
 mod target;
+mod timer;
 
 pub use mix::{Items, Kind, Mix, Operation, Picker};
 pub use outcome::{End, OpenLoop, Outcome, Second};

@@ -14,9 +14,10 @@ use tokio::{sync::Notify, task::JoinSet};
 use crate::{
     mix::{Items, Kind, Mix, Picker},
     outcome::{End, OpenLoop, Outcome, Second},
-    schedule::{Schedule, Timer},
+    schedule::Schedule,
     tally::Tally,
     target::{Fault, Session, Target},
+    timer::Timer,
 };
 
 /// A target that has not replied for this long is gone. Longer than an election.

@@ -9,10 +9,7 @@ use std::{
 
 use tokio::{task::LocalSet, time::sleep};
 
-use super::{
-    schedule::{Schedule, Timer},
-    *,
-};
+use super::{schedule::Schedule, *};
 
 const ITEMS: Items = Items { count: 100 };
 
@@ -56,9 +53,10 @@ fn schedule_counts_due_operations() {
     }
 }
 
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn timer_is_precise_and_never_early() {
-    let timer = Timer::new().unwrap();
+    let timer = crate::timer::Timer::new().unwrap();
     let mut late = Vec::new();
     for _ in 0..21 {
         let at = Instant::now() + Duration::from_micros(300);
