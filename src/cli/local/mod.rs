@@ -2,6 +2,7 @@
 //! The targets of `make` for clusters call these commands.
 
 mod process;
+mod process_table;
 mod profile;
 
 use std::{fs, time::Duration};

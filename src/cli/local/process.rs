@@ -12,6 +12,7 @@ use std::{
 
 use rustix::process::{Pid, Signal, kill_process};
 
+use super::process_table;
 use crate::{
     cli::{CommandError, no},
     partial_file::cannot,
@@ -74,10 +75,10 @@ impl Process {
     pub(super) fn pid(&self) -> Option<Pid> {
         let pid: u32 =
             fs::read_to_string(self.directory().join("pid")).ok()?.trim().parse().ok()?;
-        let command_line = fs::read_to_string(format!("/proc/{pid}/cmdline")).ok()?;
-        let matches = command_line.ends_with(&format!("\0{}\0", self.arguments().join("\0")))
-            && fs::read_link(format!("/proc/{pid}/cwd")).ok()? == self.root.canonicalize().ok()?;
-        Pid::from_raw(pid.try_into().ok()?).filter(|_| matches)
+        let pid = Pid::from_raw(pid.try_into().ok()?)?;
+        let matches = process_table::has_arguments(pid, &self.arguments())
+            && process_table::working_directory(pid)? == self.root.canonicalize().ok()?;
+        matches.then_some(pid)
     }
 
     pub(super) fn is_running(&self) -> bool {
@@ -129,7 +130,7 @@ impl Process {
         // The wait shows a failure.
         let _ = kill_process(pid, signal);
         let began = Instant::now();
-        while has_live_thread(pid) {
+        while process_table::is_alive(pid) {
             if began.elapsed() > STOP_TIMEOUT {
                 return false;
             }
@@ -147,12 +148,4 @@ impl Process {
         let skipped = log.lines().count().saturating_sub(LOG_LINES_SHOWN);
         log.lines().skip(skipped).map(|line| format!("    {line}\n")).collect()
     }
-}
-
-/// Whether a thread of a process is no zombie. The last one closes the listeners and releases the
-/// lock of the data directory, after the command line has disappeared.
-fn has_live_thread(pid: Pid) -> bool {
-    let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
-    let mut states = threads.filter_map(|task| fs::read_to_string(task.path().join("status")).ok());
-    states.any(|status| !status.contains("State:\tZ"))
 }
