@@ -160,7 +160,12 @@ impl HttpTransport {
     }
 
     fn client_builder(resolver: &Resolver) -> reqwest::ClientBuilder {
-        reqwest::Client::builder()
+        let builder = reqwest::Client::builder();
+        // Only Linux has this limit for unacknowledged data. Elsewhere such a connection ends with
+        // the timeout of its call, or with that of the kernel's retransmissions.
+        #[cfg(target_os = "linux")]
+        let builder = builder.tcp_user_timeout(KEEPALIVE * (KEEPALIVE_PROBES + 1));
+        builder
             .no_proxy()
             .dns_resolver(resolver.clone())
             .connect_timeout(CONNECT_TIMEOUT)
@@ -171,7 +176,6 @@ impl HttpTransport {
             .tcp_keepalive(KEEPALIVE)
             .tcp_keepalive_interval(KEEPALIVE)
             .tcp_keepalive_retries(KEEPALIVE_PROBES)
-            .tcp_user_timeout(KEEPALIVE * (KEEPALIVE_PROBES + 1))
             .http1_only()
     }
 
