@@ -28,6 +28,13 @@ const KINDS: [fn(&[u8]) -> bool; 5] = [
     reply,
 ];
 
+/// Each variant of the first three kinds. A line has a name, a level and hexadecimal bytes.
+const GOLDEN: [&str; 3] = [
+    include_str!("../../../raft/tests/golden/requests.txt"),
+    include_str!("../../../raft/tests/golden/responses.txt"),
+    include_str!("../../../raft/tests/golden/refusals.txt"),
+];
+
 /// The header that the facade replaces.
 static REPLACED: HeaderName = HeaderName::from_static("x-replaced");
 /// The most headers of a frame, and the most bytes in them.
@@ -84,7 +91,17 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     seeds.push(seed(2, &Refusal::NoCluster));
     seeds.push(with_case(3, request));
     seeds.push(with_case(4, encode_reply(StatusCode::CREATED, &headers, b"{}")));
+    for (kind, file) in (0..).zip(GOLDEN) {
+        seeds.extend(file.lines().map(|line| golden_seed(kind, line).expect("a golden line")));
+    }
     seeds
+}
+
+fn golden_seed(kind: u8, line: &str) -> Option<Vec<u8>> {
+    let (level, hex) = line.split_once(' ')?.1.split_once(' ')?;
+    let byte = |at| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
+    let body: Vec<u8> = (0..hex.len()).step_by(2).map(byte).collect::<Option<_>>()?;
+    Some(with_case(kind, with_case(level.parse().ok()?, body)))
 }
 
 /// The level and the body of a sealed message. [`is_stable`] adds the checksum again.
