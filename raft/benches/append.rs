@@ -5,8 +5,7 @@
 use std::{cell::RefCell, hint::black_box};
 
 use criterion::{BatchSize, Criterion, Throughput};
-use pygmy_raft::inline::{ENTRIES, Log, runtime};
-use pygmy_storage::codec;
+use pygmy_raft::inline::{ENTRIES, Log, encode, runtime};
 
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();
@@ -16,7 +15,7 @@ fn main() {
     group.throughput(Throughput::Elements(ENTRIES));
     let entries = Log::open().entries();
     group.bench_function("encode a record of 32", |bench| {
-        bench.iter(|| codec::encode(black_box(&entries)));
+        bench.iter(|| encode(black_box(&entries)));
     });
     let log = RefCell::new(Log::open());
     group.bench_function("append 32 in memory", |bench| {

@@ -12,6 +12,7 @@ use openraft::{
     vote::RaftLeaderId,
 };
 use pygmy_storage::{
+    codec,
     command::{Command, KeyClaim, KeyHash, PlaceOrder, PlaceOrderLine, Proposal},
     engine::MemoryEngine,
 };
@@ -20,6 +21,7 @@ use crate::{
     environment::{Environment, Throttle},
     log_store::LogStore,
     proposal::EntryData,
+    records::Entries,
     types::{
         TypeConfig,
         alias::{Entry, LeaderId, LogId, Payload},
@@ -115,6 +117,11 @@ impl Log {
             self.store.purge(log_id(self.next - 1)).await.unwrap();
         }
     }
+}
+
+/// Encodes entries as a record of the log.
+pub fn encode(entries: &[Entry]) -> Vec<u8> {
+    codec::encode(&Entries(entries.into()))
 }
 
 fn log_id(index: u64) -> LogId {

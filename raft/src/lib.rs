@@ -26,6 +26,7 @@ pub mod offline_backup;
 pub mod production;
 pub mod proposal;
 pub mod read_view;
+mod records;
 pub mod restore;
 pub mod sabotage;
 pub mod snapshot_file;

@@ -25,6 +25,7 @@ use pygmy_storage::{
 
 use crate::{
     hash_samples::HashSamples,
+    records::{Decode, Encode},
     types::alias::{LogId, StoredMembership},
     watermark::Watermark,
 };
@@ -297,7 +298,7 @@ fn next_index(state: &State) -> u64 {
 /// later forms it is the number of the level.
 #[doc(hidden)]
 pub fn encode_raft(last_applied: Option<LogId>, membership: &StoredMembership) -> Arc<[u8]> {
-    let Record { level, mut bytes } = Record::of(&(last_applied, membership));
+    let Record { level, mut bytes } = Record::of(&(Encode(&last_applied), Encode(membership)));
     if level > Level::FIRST {
         bytes.insert(0, level.number());
     }
@@ -308,11 +309,12 @@ pub fn encode_raft(last_applied: Option<LogId>, membership: &StoredMembership) -
 #[doc(hidden)]
 pub fn decode_raft(bytes: &[u8]) -> Result<(Option<LogId>, StoredMembership), Error> {
     let what = "last applied and membership";
-    match bytes {
-        [] => Ok((None, StoredMembership::default())),
-        [0 | 1, ..] => codec::decode(bytes, what),
-        [level, body @ ..] => codec::decode_form(Level::LATEST.allow(*level, what)?, body, what),
-    }
+    let (Decode(last_applied), Decode(membership)) = match bytes {
+        [] => return Ok((None, StoredMembership::default())),
+        [0 | 1, ..] => codec::decode(bytes, what)?,
+        [level, body @ ..] => codec::decode_form(Level::LATEST.allow(*level, what)?, body, what)?,
+    };
+    Ok((last_applied, membership))
 }
 
 #[cfg(test)]

@@ -12,10 +12,12 @@ use pygmy_storage::{
     engine::{Batch, Engine, VALUE_BYTES_MAX},
     key::Key,
 };
-use serde::{Deserialize, Serialize};
 
 use super::cache::{Cache, entry_bytes};
-use crate::types::alias::{Entry, LogId, Vote};
+use crate::{
+    records::{Decode, Encode, Entries, HasRecord},
+    types::alias::{Entry, LogId, Vote},
+};
 
 /// The bytes of entries after which a record is closed.
 pub(super) const RECORD_BYTES: usize = VALUE_BYTES_MAX * 3 / 4;
@@ -26,10 +28,6 @@ const INDEX_MAX: u64 = 1 << 53;
 /// Maps the first index of each record in the engine to its last one.
 pub(super) type Records = BTreeMap<u64, u64>;
 
-/// The newest purged entry, as stored.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Purged(pub(super) LogId);
-
 /// Adds a record of consecutive entries to a batch.
 pub(super) fn put_record(batch: &mut Batch, entries: &[Entry]) -> Result<()> {
     let Some(first) = entries.first() else { return Ok(()) };
@@ -39,7 +37,7 @@ pub(super) fn put_record(batch: &mut Batch, entries: &[Entry]) -> Result<()> {
             return Err(Error::corrupt("the log record to be written", detail));
         }
     }
-    blob::put_new(batch, Key::LogEntries(first.log_id.index), &Record::of(entries))
+    blob::put_new(batch, Key::LogEntries(first.log_id.index), &Record::of(&Entries(entries.into())))
 }
 
 /// Reads the record that begins at an index.
@@ -52,7 +50,7 @@ pub(super) fn read_record(engine: &dyn Engine, first: u64) -> Result<Vec<Entry>>
 }
 
 fn decode_record(key: Key, record: &Record) -> Result<Vec<Entry>> {
-    let entries: Vec<Entry> = record.decode(&format!("{key:?}"))?;
+    let entries = record.decode::<Entries<'_>>(&format!("{key:?}"))?.0.into_owned();
     match entries.first() {
         Some(first) if key == Key::LogEntries(first.log_id.index) => Ok(entries),
         Some(_) | None => Err(Error::corrupt(format!("{key:?}"), "it holds other entries")),
@@ -94,7 +92,7 @@ pub(super) fn load(engine: &dyn Engine, cache_bytes: usize) -> Result<(Cache, Re
     cache.vote = get(engine, Key::LogVote)?;
     cache.committed = get(engine, Key::LogCommitted)?;
     cache.committed_written = cache.committed;
-    cache.purged = get::<Purged>(engine, Key::LogPurged)?.map(|purged| purged.0);
+    cache.purged = get(engine, Key::LogPurged)?;
     let mut records = Records::new();
     cache.committed.into_iter().chain(cache.purged).try_for_each(check_index)?;
     let mut previous: Option<LogId> = cache.purged;
@@ -134,26 +132,26 @@ fn check_follows(previous: Option<LogId>, id: LogId) -> Result<()> {
     Ok(())
 }
 
-fn get<T: serde::de::DeserializeOwned>(engine: &dyn Engine, key: Key) -> Result<Option<T>> {
+fn get<T: HasRecord>(engine: &dyn Engine, key: Key) -> Result<Option<T>> {
     match blob::get(engine, key)? {
-        Some(record) => Ok(Some(record.decode(&format!("{key:?}"))?)),
+        Some(record) => Ok(Some(record.decode::<Decode<T>>(&format!("{key:?}"))?.0)),
         None => Ok(None),
     }
 }
 
 /// Adds the writes that store a vote to a batch.
 pub(super) fn put_vote(batch: &mut Batch, vote: &Vote) -> Result<()> {
-    blob::put_new(batch, Key::LogVote, &Record::of(vote))
+    blob::put_new(batch, Key::LogVote, &Record::of(&Encode(vote)))
 }
 
 /// Adds the writes that store the committed log id to a batch.
 pub(super) fn put_committed(batch: &mut Batch, committed: LogId) -> Result<()> {
-    blob::put_new(batch, Key::LogCommitted, &Record::of(&committed))
+    blob::put_new(batch, Key::LogCommitted, &Record::of(&Encode(&committed)))
 }
 
 /// Adds the writes that store the purged log id to a batch.
 pub(super) fn put_purged(batch: &mut Batch, purged: LogId) -> Result<()> {
-    blob::put_new(batch, Key::LogPurged, &Record::of(&Purged(purged)))
+    blob::put_new(batch, Key::LogPurged, &Record::of(&Encode(&purged)))
 }
 
 #[cfg(test)]

@@ -1,7 +1,8 @@
 //! The messages between members.
 //!
 //! Variants and fields are only appended, never reordered, each with the feature level that added
-//! it (see [`pygmy_storage::level`]).
+//! it (see [`pygmy_storage::level`]). A type of openraft is sent as its record in
+//! `raft/src/records`.
 
 use bytes::Bytes;
 use openraft::raft::{
@@ -17,6 +18,7 @@ use crate::{
     member::{ClusterId, Member, NodeId},
     member_change::{ChangeError, Control, MemberChange},
     proposal::{NotLeader, Proposed, Reply, WriteError},
+    records,
     types::{
         TypeConfig,
         alias::{SnapshotMeta, Vote},
@@ -35,21 +37,21 @@ pub enum PeerRequest<E: Environment> {
     /// AppendEntries (Raft paper, figure 2). Heartbeats add the milliseconds since a quorum
     /// acknowledged the leader, and the time in the receiver's last reply to a heartbeat.
     Append(
-        AppendEntriesRequest<TypeConfig<E>>,
+        #[serde(with = "records")] AppendEntriesRequest<TypeConfig<E>>,
         #[serde(with = "Since::<3>")] Option<u64>,
         #[serde(with = "Since::<4>")] Option<ReplyTime>,
     ),
     /// RequestVote (Raft paper, figure 2).
-    Vote(VoteRequest<TypeConfig<E>>),
+    Vote(#[serde(with = "records")] VoteRequest<TypeConfig<E>>),
     /// PreVote (Raft dissertation, 9.6).
-    PreVote(VoteRequest<TypeConfig<E>>),
+    PreVote(#[serde(with = "records")] VoteRequest<TypeConfig<E>>),
     /// TimeoutNow: start an election to take over leadership (Raft dissertation, 3.10).
-    TransferLeader(TransferLeaderRequest<TypeConfig<E>>),
+    TransferLeader(#[serde(with = "records")] TransferLeaderRequest<TypeConfig<E>>),
     /// InstallSnapshot: one chunk.
     Snapshot(SnapshotChunk),
     /// To the leader: the read index for linearizable reads (Raft dissertation, 6.4). Carries the
     /// sender's vote, read after the reads began.
-    ReadIndex(Vote),
+    ReadIndex(#[serde(with = "records")] Vote),
     /// From the leader: the receiver's current vote.
     GetVote,
     /// To the leader: forwarded writes.
@@ -100,8 +102,10 @@ pub struct ReplyTime {
 #[derive(Serialize, Deserialize)]
 pub struct SnapshotChunk {
     /// The sending leader's vote.
+    #[serde(with = "records")]
     pub vote: Vote,
     /// The snapshot's metadata.
+    #[serde(with = "records")]
     pub meta: SnapshotMeta,
     /// The id of the transfer.
     pub transfer: u64,
@@ -118,21 +122,24 @@ pub struct SnapshotChunk {
 #[serde(bound = "")]
 pub enum PeerResponse<E: Environment> {
     /// To `Append`. The reply to a heartbeat has its time.
-    Append(AppendEntriesResponse<TypeConfig<E>>, #[serde(with = "Since::<4>")] Option<ReplyTime>),
+    Append(
+        #[serde(with = "records")] AppendEntriesResponse<TypeConfig<E>>,
+        #[serde(with = "Since::<4>")] Option<ReplyTime>,
+    ),
     /// To `Vote` and `PreVote`.
-    Vote(VoteResponse<TypeConfig<E>>),
+    Vote(#[serde(with = "records")] VoteResponse<TypeConfig<E>>),
     /// To `TransferLeader`.
-    TransferLeader(TransferLeaderResponse<TypeConfig<E>>),
+    TransferLeader(#[serde(with = "records")] TransferLeaderResponse<TypeConfig<E>>),
     /// To `Snapshot`, when the chunk was stored and more are expected.
     SnapshotMore,
     /// To `Snapshot`, after the last chunk: the snapshot was installed, or refused because of a
     /// higher vote.
-    SnapshotDone(SnapshotResponse<TypeConfig<E>>),
+    SnapshotDone(#[serde(with = "records")] SnapshotResponse<TypeConfig<E>>),
     /// To `Snapshot`, when the chunk does not follow the previous one: send the snapshot from the
     /// start.
     SnapshotRestart,
     /// To `GetVote`.
-    GetVote(Option<Vote>),
+    GetVote(#[serde(with = "records")] Option<Vote>),
     /// To `ReadIndex`.
     ReadIndex(Result<u64, NotLeader>),
     /// To `Propose`, one result for each write, in order.

@@ -13,6 +13,7 @@ use pygmy_raft::{
     identity::Identity,
     member::{Member, NodeId},
     node::{Backup, Freshness, StartError},
+    read_view::encode_raft,
     restore::{Phase, RestoreError, Restored, restore, restore_corrected},
     types::alias::{LeaderId, LogId, StoredMembership},
 };
@@ -20,7 +21,6 @@ use pygmy_storage::{
     Error, Result,
     apply::{Effects, apply},
     apply_state::ApplyState,
-    codec,
     command::{Command, KeyClaim, Outcome, Policy, Proposal, PutItem, Reserve},
     engine::Engine,
     history::History,
@@ -197,7 +197,7 @@ fn backup_with_jump(now_ms: LogTimeMs, ahead_ms: u64) -> Vec<u8> {
         apply(&mut state, index, &proposal, &mut Effects::default());
         last = Some(LogId::new(LeaderId { term: 1, node_id: 1 }, index));
     }
-    state.set_raft(codec::encode(&(last, StoredMembership::default())).into());
+    state.set_raft(encode_raft(last, &StoredMembership::default()));
     let history = Arc::new(History::new(MemoryVolume::new().open_engine("state").unwrap()));
     let mut backup = Vec::new();
     snapshot::export(&View { state: state.state().clone(), history }, &mut backup).unwrap();

@@ -10,14 +10,21 @@ use openraft::{
 use pygmy_raft::{
     inline::Inline,
     log_store::LogStore,
+    member::NodeId,
     read_view::{decode_raft, encode_raft},
     types::{TypeConfig, alias::StoredMembership},
 };
-use pygmy_storage::{blob, codec::Record, engine::MemoryEngine, key::Key, level::Level};
+use pygmy_storage::{
+    blob,
+    codec::{self, Record},
+    engine::MemoryEngine,
+    key::Key,
+    level::Level,
+};
 
 use crate::{
     expect_golden, line,
-    samples::{entries, leader_vote, log_id, stored_membership},
+    samples::{entries, leader_vote, log_id, member, stored_membership},
 };
 
 #[tokio::test]
@@ -60,4 +67,17 @@ fn raft_metadata_has_golden_bytes() {
         line(name, &Record { level: Level::FIRST, bytes })
     });
     expect_golden("metadata.txt", &lines);
+}
+
+#[test]
+fn invalid_membership_is_damage() {
+    let decode = |voters: &[&[NodeId]]| {
+        let no_log_id = None::<()>;
+        decode_raft(&codec::encode(&(no_log_id, no_log_id, voters, vec![(1u64, member(1))])))
+    };
+    assert!(decode(&[&[1]]).is_ok());
+    for voters in [&[&[][..]][..], &[&[1], &[]], &[&[1, 2]]] {
+        let error = decode(voters).unwrap_err();
+        assert!(error.is_damage() && error.to_string().contains("invalid membership"), "{error}");
+    }
 }

@@ -113,7 +113,10 @@ impl Oracle {
             let bytes = match &entry.payload {
                 EntryPayload::Normal(data) => data.0.to_vec(),
                 EntryPayload::Blank => Vec::new(),
-                EntryPayload::Membership(membership) => codec::encode(membership),
+                EntryPayload::Membership(membership) => {
+                    let members: Vec<_> = membership.nodes().collect();
+                    codec::encode(&(membership.get_joint_config(), members))
+                }
             };
             let hash = codec::hash128(0, &bytes);
             let leader = entry.log_id.leader_id;

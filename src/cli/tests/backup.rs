@@ -4,6 +4,7 @@ use std::{fs, path::Path, sync::Arc};
 
 use pygmy_raft::{
     environment::{Environment, Tokio},
+    read_view::encode_raft,
     types::alias::{LeaderId, LogId, StoredMembership},
 };
 use pygmy_rest::time;
@@ -11,7 +12,6 @@ use pygmy_storage::{
     Error,
     apply::{Effects, apply},
     apply_state::ApplyState,
-    codec,
     command::{Command, PlaceOrder, PlaceOrderLine, Policy, Precondition, Proposal, PutItem},
     history::History,
     query::View,
@@ -33,7 +33,7 @@ fn some_backup() -> Vec<u8> {
 /// A backup of a cluster with an item and an order from these times.
 fn backup_of_node(times_ms: [u64; 2]) -> Vec<u8> {
     let last = LogId::new(LeaderId { term: 1, node_id: 1 }, 2);
-    backup_at(times_ms, &codec::encode(&(Some(last), StoredMembership::default())))
+    backup_at(times_ms, &encode_raft(Some(last), &StoredMembership::default()))
 }
 
 fn backup_at([item_ms, order_ms]: [u64; 2], raft: &[u8]) -> Vec<u8> {
@@ -177,7 +177,7 @@ async fn backup_shows_term_and_leader() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("store.backup");
     let last = LogId::new(LeaderId { term: 7, node_id: 3 }, 2);
-    let raft = codec::encode(&(Some(last), StoredMembership::default()));
+    let raft = encode_raft(Some(last), &StoredMembership::default());
     fs::write(&file, backup_at([1_700_000_000_000; 2], &raft)).unwrap();
     let ran = pygmy("http://127.0.0.1:1", &["backup", "--check", file.to_str().unwrap()]).await;
     assert!(ran.out.contains("term 7, leader 3"), "{}", ran.out);

@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use pygmy_raft::types::alias::{LeaderId, LogId, StoredMembership};
+use pygmy_raft::{
+    read_view::encode_raft,
+    types::alias::{LeaderId, LogId, StoredMembership},
+};
 use pygmy_storage::{
     apply::{Effects, apply},
     apply_state::ApplyState,
     catalog::StockReason,
     charges::{Charges, LineCharge, OrderCharge},
-    codec,
     command::{
         AmendOrder, Applied, BatchOrder, CancelOrder, ChangeStock, Command, DeleteItem, KeyClaim,
         PlaceOrder, PlaceOrderLine, PlaceOrders, Policy, Precondition, Proposal, PutItem, Reserve,
@@ -90,7 +92,7 @@ impl Sample {
         run(Command::DeleteItem(DeleteItem { id: 40, precondition: Precondition::None }));
         let mut state = run(Command::Tick);
         let last = LogId::new(LeaderId { term: 3, node_id: 1 }, entries.len() as u64 - 1);
-        state.set_raft(codec::encode(&(Some(last), StoredMembership::default())).into());
+        state.set_raft(encode_raft(Some(last), &StoredMembership::default()));
         Self { view: View { state, history }, entries }
     }
 
