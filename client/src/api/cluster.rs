@@ -27,6 +27,8 @@ pub struct Change {
 }
 
 /// `GET /v1/cluster`.
+///
+/// [`ClusterStatus`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Cluster {
@@ -43,7 +45,7 @@ pub struct Cluster {
     pub members: Vec<Member>,
 }
 
-/// `GET /v1/cluster` with all fields: those of [`Cluster`], and those that later versions added.
+/// `GET /v1/cluster`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Cluster))]
 #[non_exhaustive]
@@ -163,7 +165,7 @@ impl FeatureLevel {
     }
 }
 
-/// A member of a [`Cluster`].
+/// A member of a `Cluster`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Member {
@@ -308,6 +310,8 @@ impl StoreCurrency {
 }
 
 /// `GET /v1/verify`: a replica's comparison of its state with one that it derived a second time.
+///
+/// [`VerificationReport`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Verification {
@@ -326,8 +330,7 @@ pub struct Verification {
     pub checks: Vec<Check>,
 }
 
-/// `GET /v1/verify` with all fields: those of [`Verification`], and those that later versions
-/// added.
+/// `GET /v1/verify`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Verification))]
 #[non_exhaustive]
@@ -376,7 +379,7 @@ pub struct HashAt {
     pub hash: String,
 }
 
-/// One check of a [`Verification`].
+/// One check of a `Verification`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Check {

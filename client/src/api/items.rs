@@ -5,6 +5,8 @@ use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use super::{Metadata, MetadataPatch, object};
 
 /// An item.
+///
+/// [`ItemDetails`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Item {
@@ -30,7 +32,7 @@ pub struct Item {
     pub updated_at: String,
 }
 
-/// An item with all fields: those of [`Item`], and those that later versions added.
+/// An item.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Item))]
 #[non_exhaustive]
@@ -138,6 +140,8 @@ pub struct Topic {
 }
 
 /// `PUT /v1/items/{id}`.
+///
+/// [`PutItemBody`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -163,7 +167,7 @@ pub struct PutItem {
     pub stock: Option<u64>,
 }
 
-/// `PUT /v1/items/{id}` with all fields: those of [`PutItem`], and those that later versions added.
+/// `PUT /v1/items/{id}`.
 ///
 /// ```
 /// use pygmy_client::api::PutItemBody;
@@ -234,7 +238,22 @@ pub struct PutItemBody {
 impl PutItemBody {
     /// An item with the required fields.
     pub fn new(title: impl Into<String>, topic: impl Into<String>, price_cents: u64) -> Self {
-        PutItem { title: title.into(), topic: topic.into(), price_cents, stock: None }.into()
+        Self {
+            title: title.into(),
+            topic: topic.into(),
+            price_cents,
+            stock: None,
+            sku: None,
+            metadata: None,
+            backorder_limit: None,
+            id: None,
+            version: None,
+            reserved: Computed,
+            available: Computed,
+            backordered: Computed,
+            created_at: Computed,
+            updated_at: Computed,
+        }
     }
 
     /// Sets the stock.
@@ -264,22 +283,9 @@ impl PutItemBody {
 
 impl From<PutItem> for PutItemBody {
     fn from(PutItem { title, topic, price_cents, stock }: PutItem) -> Self {
-        Self {
-            title,
-            topic,
-            price_cents,
-            stock,
-            sku: None,
-            metadata: None,
-            backorder_limit: None,
-            id: None,
-            version: None,
-            reserved: Computed,
-            available: Computed,
-            backordered: Computed,
-            created_at: Computed,
-            updated_at: Computed,
-        }
+        let mut item = Self::new(title, topic, price_cents);
+        item.stock = stock;
+        item
     }
 }
 
@@ -295,6 +301,8 @@ impl<'de> Deserialize<'de> for Computed {
 }
 
 /// `POST /v1/items`.
+///
+/// [`NewItemBody`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -320,7 +328,7 @@ pub struct NewItem {
     pub stock: u64,
 }
 
-/// `POST /v1/items` with all fields: those of [`NewItem`], and those that later versions added.
+/// `POST /v1/items`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewItem))]
 #[serde(deny_unknown_fields)]
@@ -364,7 +372,9 @@ pub struct NewItemBody {
 impl NewItemBody {
     /// An item with the required fields, and no stock.
     pub fn new(title: impl Into<String>, topic: impl Into<String>, price_cents: u64) -> Self {
-        NewItem { title: title.into(), topic: topic.into(), price_cents, stock: 0 }.into()
+        let (title, topic) = (title.into(), topic.into());
+        let (sku, metadata, backorder_limit) = (None, None, None);
+        Self { title, topic, price_cents, stock: 0, sku, metadata, backorder_limit }
     }
 
     /// Sets the stock.
@@ -394,13 +404,14 @@ impl NewItemBody {
 
 impl From<NewItem> for NewItemBody {
     fn from(NewItem { title, topic, price_cents, stock }: NewItem) -> Self {
-        let (sku, metadata, backorder_limit) = (None, None, None);
-        Self { title, topic, price_cents, stock, sku, metadata, backorder_limit }
+        Self::new(title, topic, price_cents).stock(stock)
     }
 }
 
 /// `PATCH /v1/items/{id}`: a JSON merge patch (RFC 7396). Fields that are left out keep their
 /// values. None can be null, because every item has all of them.
+///
+/// [`PatchItemBody`] also has the fields that later versions added.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -447,8 +458,8 @@ pub struct PatchItem {
     pub price_cents: Option<u64>,
 }
 
-/// `PATCH /v1/items/{id}` with all fields: those of [`PatchItem`], and those that later versions
-/// added. Fields that are left out keep their values; null removes an optional one.
+/// `PATCH /v1/items/{id}`. Fields that are left out keep their values; null removes an optional
+/// one.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = PatchItem))]
 #[serde(deny_unknown_fields)]
@@ -577,11 +588,15 @@ impl PatchItemBody {
 
 impl From<PatchItem> for PatchItemBody {
     fn from(PatchItem { title, topic, price_cents }: PatchItem) -> Self {
-        Self { title, topic, price_cents, ..Self::default() }
+        let mut patch = Self::default();
+        (patch.title, patch.topic, patch.price_cents) = (title, topic, price_cents);
+        patch
     }
 }
 
 /// `GET /v1/items/{id}/prices`.
+///
+/// [`PricesDetails`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Prices {
@@ -592,8 +607,7 @@ pub struct Prices {
     pub lowest_30_days_cents: Option<u64>,
 }
 
-/// `GET /v1/items/{id}/prices` with all fields: those of [`Prices`], and those that later versions
-/// added.
+/// `GET /v1/items/{id}/prices`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Prices))]
 #[non_exhaustive]
@@ -670,6 +684,8 @@ pub struct ChangeStock {
 }
 
 /// `GET /v1/items`.
+///
+/// [`ItemDetailsPage`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ItemPage {
@@ -733,6 +749,8 @@ pub struct LedgerRow {
 }
 
 /// A row of an import or export of items.
+///
+/// [`ItemFileRow`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ItemRow {
@@ -749,8 +767,7 @@ pub struct ItemRow {
     pub stock: Option<u64>,
 }
 
-/// A row of an import or export of items with all fields: those of [`ItemRow`], and those that
-/// later versions added.
+/// A row of an import or export of items.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -786,6 +803,8 @@ impl From<ItemRow> for ItemFileRow {
 }
 
 /// The result of `POST /v1/import`.
+///
+/// [`ImportReport`] also has the fields that later versions added.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Import {
@@ -807,8 +826,7 @@ pub struct Import {
     pub problems_left_out: u64,
 }
 
-/// The result of `POST /v1/import` with all fields: those of [`Import`], and those that later
-/// versions added.
+/// The result of `POST /v1/import`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Import))]
 #[non_exhaustive]

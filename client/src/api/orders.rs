@@ -5,6 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::{Metadata, OrderReturn, Problem, ProblemDetails, object};
 
 /// `POST /v1/orders`.
+///
+/// [`NewOrderBody`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -29,7 +31,7 @@ pub struct NewOrder {
     pub reference: Option<String>,
 }
 
-/// `POST /v1/orders` with all fields: those of [`NewOrder`], and those that later versions added.
+/// `POST /v1/orders`.
 ///
 /// The amounts are those that the shop charges. The total of a line is `quantity` ×
 /// `unit_price_cents` − `discount_cents`. The total of the order is the sum of its lines −
@@ -144,6 +146,8 @@ impl From<NewOrder> for NewOrderBody {
 }
 
 /// One line of a [`NewOrder`].
+///
+/// [`NewOrderLineBody`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -159,8 +163,7 @@ pub struct NewOrderLine {
     pub expected_price_cents: Option<u64>,
 }
 
-/// One line of a [`NewOrderBody`] with all fields: those of [`NewOrderLine`], and those that later
-/// versions added. Either `item` or `sku` names the item.
+/// One line of a [`NewOrderBody`]. Either `item` or `sku` names the item.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewOrderLine))]
 #[serde(deny_unknown_fields)]
@@ -231,6 +234,8 @@ impl From<NewOrderLine> for NewOrderLineBody {
 }
 
 /// `POST /v1/orders/batch`.
+///
+/// [`NewOrderBatchBody`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -273,6 +278,8 @@ impl From<NewOrderBatch> for NewOrderBatchBody {
 }
 
 /// One order of a [`NewOrderBatch`]: a [`NewOrder`] that may have its own idempotency key.
+///
+/// [`NewBatchOrderBody`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -305,8 +312,7 @@ pub struct NewBatchOrder {
     pub idempotency_key: Option<String>,
 }
 
-/// One order of a [`NewOrderBatchBody`] with all fields: those of [`NewBatchOrder`], and those that
-/// later versions added.
+/// One order of a [`NewOrderBatchBody`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewBatchOrder))]
 #[serde(deny_unknown_fields)]
@@ -403,6 +409,8 @@ impl From<NewBatchOrder> for NewBatchOrderBody {
 }
 
 /// The results of a [`NewOrderBatch`].
+///
+/// [`OrderBatchDetails`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct OrderBatch {
@@ -411,6 +419,8 @@ pub struct OrderBatch {
 }
 
 /// The result of one order of a batch.
+///
+/// [`OrderResultDetails`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct OrderResult {
@@ -482,7 +492,7 @@ impl From<OrderResultDetails> for OrderResult {
     }
 }
 
-/// The status of an [`OrderResult`].
+/// The status of an [`OrderResultDetails`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -507,6 +517,8 @@ impl OrderResultStatus {
 }
 
 /// An order.
+///
+/// [`OrderDetails`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Order {
@@ -540,6 +552,8 @@ pub struct Order {
 }
 
 /// One line of an [`Order`].
+///
+/// [`OrderLineDetails`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct OrderLine {
@@ -553,7 +567,7 @@ pub struct OrderLine {
     pub unit_price_cents: u64,
 }
 
-/// An order with all fields: those of [`Order`], and those that later versions added.
+/// An order.
 ///
 /// If the shop gave amounts, `total_cents` is what the customer pays: the sum of the lines' totals
 /// − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
@@ -668,8 +682,7 @@ impl From<OrderDetails> for Order {
     }
 }
 
-/// One line of an order or a reservation with all fields: those of [`OrderLine`], and those that
-/// later versions added.
+/// One line of an order or a reservation.
 ///
 /// If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -736,6 +749,8 @@ pub struct CancelOrder {
 }
 
 /// `GET /v1/orders`.
+///
+/// [`OrderDetailsPage`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct OrderPage {

@@ -19,6 +19,8 @@ pub enum WriteOutcome {
 }
 
 /// An error: RFC 9457 `application/problem+json`.
+///
+/// [`ProblemDetails`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
     /// `about:blank#<code>`: a stable name of the kind of problem.
@@ -66,7 +68,7 @@ pub struct Problem {
     pub errors: Vec<FieldError>,
 }
 
-/// An error with all fields: those of [`Problem`], and those that later versions added.
+/// An error.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Problem))]
 #[non_exhaustive]

@@ -8,6 +8,8 @@ use super::{
 };
 
 /// `POST /v1/reservations`.
+///
+/// [`NewReservationBody`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -36,8 +38,7 @@ pub struct NewReservation {
     pub reference: Option<String>,
 }
 
-/// `POST /v1/reservations` with all fields: those of [`NewReservation`], and those that later
-/// versions added.
+/// `POST /v1/reservations`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewReservation))]
 #[serde(deny_unknown_fields)]
@@ -116,6 +117,8 @@ fn reservation_ttl_default() -> u64 {
 }
 
 /// A reservation: it holds units until it is confirmed, released or expired.
+///
+/// [`ReservationDetails`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Reservation {
@@ -148,6 +151,8 @@ pub struct Reservation {
 }
 
 /// `GET /v1/reservations`.
+///
+/// [`ReservationDetailsPage`] also has the fields that later versions added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ReservationPage {
@@ -157,7 +162,7 @@ pub struct ReservationPage {
     pub next_cursor: Option<String>,
 }
 
-/// A reservation with all fields: those of [`Reservation`], and those that later versions added.
+/// A reservation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Reservation))]
 #[non_exhaustive]
