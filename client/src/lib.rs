@@ -42,6 +42,7 @@ pub mod tls;
 
 mod addresses;
 mod cluster;
+mod compat;
 mod error;
 mod events;
 mod files;

@@ -5,34 +5,6 @@ use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use super::{Metadata, MetadataPatch, object};
 
 /// An item.
-///
-/// [`ItemDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Item {
-    /// The item number.
-    pub id: u64,
-    /// The title.
-    pub title: String,
-    /// The topic it is listed under.
-    pub topic: String,
-    /// Price in cents.
-    pub price_cents: u64,
-    /// Units in stock, including reserved ones.
-    pub stock: u64,
-    /// Units held by reservations.
-    pub reserved: u64,
-    /// `stock - reserved`: units that can be sold now.
-    pub available: u64,
-    /// Log index of the last change; the item's ETag.
-    pub version: u64,
-    /// When the item was created: log time, RFC 3339 UTC.
-    pub created_at: String,
-    /// When the item last changed: log time, RFC 3339 UTC.
-    pub updated_at: String,
-}
-
-/// An item.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Item))]
 #[non_exhaustive]
@@ -72,53 +44,9 @@ pub struct ItemDetails {
     pub backordered: u64,
 }
 
-impl ItemDetails {
-    /// The item with a SKU, and without the other fields that later versions added.
-    #[doc(hidden)]
-    pub fn new(item: Item, sku: Option<String>) -> Self {
-        let Item { id, title, topic, price_cents, stock, reserved, available, .. } = item;
-        let Item { version, created_at, updated_at, .. } = item;
-        Self {
-            id,
-            sku,
-            title,
-            topic,
-            price_cents,
-            stock,
-            reserved,
-            available,
-            version,
-            created_at,
-            updated_at,
-            metadata: Metadata::default(),
-            backorder_limit: 0,
-            backordered: 0,
-        }
-    }
-}
-
 /// For optional counts that a reply leaves out.
 fn is_zero(count: &u64) -> bool {
     *count == 0
-}
-
-impl From<ItemDetails> for Item {
-    fn from(item: ItemDetails) -> Self {
-        let ItemDetails { id, title, topic, price_cents, stock, reserved, available, .. } = item;
-        let ItemDetails { version, created_at, updated_at, .. } = item;
-        Self {
-            id,
-            title,
-            topic,
-            price_cents,
-            stock,
-            reserved,
-            available,
-            version,
-            created_at,
-            updated_at,
-        }
-    }
 }
 
 /// `GET /v1/topics`.
@@ -137,34 +65,6 @@ pub struct Topic {
     pub topic: String,
     /// The number of its items.
     pub items: usize,
-}
-
-/// `PUT /v1/items/{id}`.
-///
-/// [`PutItemBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct PutItem {
-    /// The title.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 1000, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub title: String,
-    /// The topic it is listed under.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub topic: String,
-    /// Price in cents.
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub price_cents: u64,
-    /// Units in stock. Without it, a new item has 0, and an item that is replaced keeps its own.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub stock: Option<u64>,
 }
 
 /// `PUT /v1/items/{id}`.
@@ -281,14 +181,6 @@ impl PutItemBody {
     }
 }
 
-impl From<PutItem> for PutItemBody {
-    fn from(PutItem { title, topic, price_cents, stock }: PutItem) -> Self {
-        let mut item = Self::new(title, topic, price_cents);
-        item.stock = stock;
-        item
-    }
-}
-
 /// A field that the store computes. A request may have it, so that an item can be sent back as it
 /// was read. Its value is ignored.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -298,34 +190,6 @@ impl<'de> Deserialize<'de> for Computed {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         IgnoredAny::deserialize(deserializer).map(|_| Self)
     }
-}
-
-/// `POST /v1/items`.
-///
-/// [`NewItemBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct NewItem {
-    /// The title.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 1000, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub title: String,
-    /// The topic it is listed under.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub topic: String,
-    /// Price in cents.
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub price_cents: u64,
-    /// Units in stock; 0 if left out.
-    #[serde(default)]
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub stock: u64,
 }
 
 /// `POST /v1/items`.
@@ -400,62 +264,6 @@ impl NewItemBody {
     pub fn backorder_limit(self, units: u64) -> Self {
         Self { backorder_limit: Some(units), ..self }
     }
-}
-
-impl From<NewItem> for NewItemBody {
-    fn from(NewItem { title, topic, price_cents, stock }: NewItem) -> Self {
-        Self::new(title, topic, price_cents).stock(stock)
-    }
-}
-
-/// `PATCH /v1/items/{id}`: a JSON merge patch (RFC 7396). Fields that are left out keep their
-/// values. None can be null, because every item has all of them.
-///
-/// [`PatchItemBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct PatchItem {
-    /// The new title.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(
-            nullable = false,
-            min_length = 1,
-            max_length = 1000,
-            pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-        )
-    )]
-    pub title: Option<String>,
-    /// The new topic.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(
-            nullable = false,
-            min_length = 1,
-            max_length = 200,
-            pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-        )
-    )]
-    pub topic: Option<String>,
-    /// The new price in cents.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
-    #[cfg_attr(feature = "openapi", schema(nullable = false, maximum = 1_000_000_000_000u64))]
-    pub price_cents: Option<u64>,
 }
 
 /// `PATCH /v1/items/{id}`. Fields that are left out keep their values; null removes an optional
@@ -586,27 +394,6 @@ impl PatchItemBody {
     }
 }
 
-impl From<PatchItem> for PatchItemBody {
-    fn from(PatchItem { title, topic, price_cents }: PatchItem) -> Self {
-        let mut patch = Self::default();
-        (patch.title, patch.topic, patch.price_cents) = (title, topic, price_cents);
-        patch
-    }
-}
-
-/// `GET /v1/items/{id}/prices`.
-///
-/// [`PricesDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Prices {
-    /// The retained prices, oldest first; the last one is in force.
-    pub prices: Vec<Price>,
-    /// The lowest price of the last 30 days. Null if the retained prices reach back neither 30 days
-    /// nor to the item's creation.
-    pub lowest_30_days_cents: Option<u64>,
-}
-
 /// `GET /v1/items/{id}/prices`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Prices))]
@@ -622,22 +409,6 @@ pub struct PricesDetails {
     /// back far enough.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lowest_before_reduction_cents: Option<u64>,
-}
-
-impl PricesDetails {
-    /// The prices with all fields. Takes one more argument for each that a later version adds.
-    #[doc(hidden)]
-    pub fn new(prices: Prices, lowest_before_reduction_cents: Option<u64>) -> Self {
-        let Prices { prices, lowest_30_days_cents } = prices;
-        Self { prices, lowest_30_days_cents, lowest_before_reduction_cents }
-    }
-}
-
-impl From<PricesDetails> for Prices {
-    fn from(prices: PricesDetails) -> Self {
-        let PricesDetails { prices, lowest_30_days_cents, .. } = prices;
-        Self { prices, lowest_30_days_cents }
-    }
 }
 
 /// A price of an item, with the time in which it was in force.
@@ -681,18 +452,6 @@ pub struct ChangeStock {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub reference: Option<String>,
-}
-
-/// `GET /v1/items`.
-///
-/// [`ItemDetailsPage`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct ItemPage {
-    /// The rows.
-    pub items: Vec<Item>,
-    /// The `cursor` of the next page; null on the last page.
-    pub next_cursor: Option<String>,
 }
 
 /// `GET /v1/items` with all fields of the items.
@@ -749,25 +508,6 @@ pub struct LedgerRow {
 }
 
 /// A row of an import or export of items.
-///
-/// [`ItemFileRow`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct ItemRow {
-    /// The item number.
-    pub id: u64,
-    /// The title.
-    pub title: String,
-    /// The topic it is listed under.
-    pub topic: String,
-    /// Price in cents.
-    pub price_cents: u64,
-    /// Units in stock.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub stock: Option<u64>,
-}
-
-/// A row of an import or export of items.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -794,36 +534,6 @@ pub struct ItemFileRow {
     /// Units that may be sold beyond the stock. Without it, an existing item keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backorder_limit: Option<u64>,
-}
-
-impl From<ItemRow> for ItemFileRow {
-    fn from(ItemRow { id, title, topic, price_cents, stock }: ItemRow) -> Self {
-        Self { id: Some(id), title, topic, price_cents, stock, ..Self::default() }
-    }
-}
-
-/// The result of `POST /v1/import`.
-///
-/// [`ImportReport`] also has the fields that later versions added.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Import {
-    /// Whether this was a dry run, which changes nothing.
-    pub dry_run: bool,
-    /// Rows of the file, without the header line and empty lines.
-    pub rows: u64,
-    /// Created items.
-    pub created: u64,
-    /// Replaced items that differ from before.
-    pub replaced: u64,
-    /// Rows that equal the present item.
-    pub unchanged: u64,
-    /// Refused rows; the others were imported.
-    pub refused: u64,
-    /// The problems of refused rows, by line.
-    pub problems: Vec<RowProblem>,
-    /// Refused rows that `problems` leaves out.
-    pub problems_left_out: u64,
 }
 
 /// The result of `POST /v1/import`.
@@ -897,37 +607,6 @@ pub struct PreviewRow {
     /// Units that may be sold beyond the stock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backorder_limit: Option<u64>,
-}
-
-impl From<Import> for ImportReport {
-    fn from(import: Import) -> Self {
-        Self {
-            dry_run: import.dry_run,
-            rows: import.rows,
-            created: import.created,
-            replaced: import.replaced,
-            unchanged: import.unchanged,
-            refused: import.refused,
-            problems: import.problems,
-            problems_left_out: import.problems_left_out,
-            ..Self::default()
-        }
-    }
-}
-
-impl From<ImportReport> for Import {
-    fn from(report: ImportReport) -> Self {
-        Self {
-            dry_run: report.dry_run,
-            rows: report.rows,
-            created: report.created,
-            replaced: report.replaced,
-            unchanged: report.unchanged,
-            refused: report.refused,
-            problems: report.problems,
-            problems_left_out: report.problems_left_out,
-        }
-    }
 }
 
 /// The problem of a refused row of an import.

@@ -8,7 +8,7 @@ mod cluster;
 mod customers;
 mod items;
 mod metadata;
-mod object;
+pub(crate) mod object;
 mod orders;
 mod problem;
 mod reservations;
@@ -18,15 +18,14 @@ use serde::{Deserialize, Serialize};
 
 pub use amendments::{OrderReturn, OrderReturnLine, PatchOrder, ReturnOrder, ReturnedLine};
 pub use cluster::{
-    Change, ChangePage, Check, Cluster, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member,
-    MemberAction, MemberChange, MemberHealth, Policy, StoreCurrency, Verification,
-    VerificationReport,
+    Change, ChangePage, Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member,
+    MemberAction, MemberChange, MemberHealth, Policy, StoreCurrency, VerificationReport,
 };
 pub use customers::{EraseCustomer, ErasedCustomer};
 pub use items::{
-    ChangeStock, Import, ImportReport, Item, ItemDetails, ItemDetailsPage, ItemFileRow, ItemPage,
-    ItemRow, LedgerPage, LedgerRow, NewItem, NewItemBody, PatchItem, PatchItemBody, PreviewRow,
-    Price, Prices, PricesDetails, PutItem, PutItemBody, RowProblem, Topic, Topics,
+    ChangeStock, ImportReport, ItemDetails, ItemDetailsPage, ItemFileRow, LedgerPage, LedgerRow,
+    NewItemBody, PatchItemBody, PreviewRow, Price, PricesDetails, PutItemBody, RowProblem, Topic,
+    Topics,
 };
 pub use metadata::{
     METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX,
@@ -35,17 +34,27 @@ pub use metadata::{
 #[doc(hidden)]
 pub use object::Object;
 pub use orders::{
-    CancelOrder, NewBatchOrder, NewBatchOrderBody, NewOrder, NewOrderBatch, NewOrderBatchBody,
-    NewOrderBody, NewOrderLine, NewOrderLineBody, Order, OrderBatch, OrderBatchDetails,
-    OrderDetails, OrderDetailsPage, OrderLine, OrderLineDetails, OrderPage, OrderResult,
-    OrderResultDetails, OrderResultStatus,
+    CancelOrder, NewBatchOrderBody, NewOrderBatchBody, NewOrderBody, NewOrderLineBody,
+    OrderBatchDetails, OrderDetails, OrderDetailsPage, OrderLineDetails, OrderResultDetails,
+    OrderResultStatus,
 };
-pub use problem::{FieldError, LineProblem, Problem, ProblemDetails, WriteOutcome};
+pub use problem::{FieldError, LineProblem, ProblemDetails, WriteOutcome};
+pub(crate) use reservations::reservation_ttl_default;
 pub use reservations::{
-    ConfirmReservation, ConfirmedLine, ExtendReservation, NewReservation, NewReservationBody,
-    Reservation, ReservationDetails, ReservationDetailsPage, ReservationPage,
+    ConfirmReservation, ConfirmedLine, ExtendReservation, NewReservationBody, ReservationDetails,
+    ReservationDetailsPage,
 };
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
+
+pub use crate::compat::{
+    batches::{NewBatchOrder, NewOrderBatch, OrderBatch, OrderResult},
+    cluster::{Cluster, Verification},
+    files::{Import, ItemRow},
+    items::{Item, ItemPage, NewItem, PatchItem, Prices, PutItem},
+    orders::{NewOrder, NewOrderLine, Order, OrderLine, OrderPage},
+    problem::Problem,
+    reservations::{NewReservation, Reservation, ReservationPage},
+};
 
 /// Names of the headers that the API adds to those of HTTP, in lower case as `http` requires.
 pub mod header {

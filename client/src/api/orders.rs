@@ -2,34 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Metadata, OrderReturn, Problem, ProblemDetails, object};
-
-/// `POST /v1/orders`.
-///
-/// [`NewOrderBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct NewOrder {
-    /// The ordered items; all lines are sold, or none.
-    #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100))]
-    pub lines: Vec<NewOrderLine>,
-    /// The customer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub customer: Option<String>,
-    /// The caller's own reference.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub reference: Option<String>,
-}
+use super::{Metadata, OrderReturn, ProblemDetails, object};
 
 /// `POST /v1/orders`.
 ///
@@ -138,31 +111,6 @@ impl NewOrderBody {
     }
 }
 
-impl From<NewOrder> for NewOrderBody {
-    fn from(NewOrder { lines, customer, reference }: NewOrder) -> Self {
-        let lines = lines.into_iter().map(NewOrderLineBody::from).collect();
-        Self { lines, customer, reference, ..Self::default() }
-    }
-}
-
-/// One line of a [`NewOrder`].
-///
-/// [`NewOrderLineBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct NewOrderLine {
-    /// The item number.
-    pub item: u64,
-    /// Units, at least 1.
-    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1_000_000u64))]
-    pub quantity: u64,
-    /// Refuse the order if the item's price is not this one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub expected_price_cents: Option<u64>,
-}
-
 /// One line of a [`NewOrderBody`]. Either `item` or `sku` names the item.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewOrderLine))]
@@ -227,27 +175,6 @@ impl NewOrderLineBody {
     }
 }
 
-impl From<NewOrderLine> for NewOrderLineBody {
-    fn from(NewOrderLine { item, quantity, expected_price_cents }: NewOrderLine) -> Self {
-        Self { item: Some(item), quantity, expected_price_cents, ..Self::default() }
-    }
-}
-
-/// `POST /v1/orders/batch`.
-///
-/// [`NewOrderBatchBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct NewOrderBatch {
-    /// Whether all orders are placed or none. Otherwise each is placed or refused by itself.
-    pub atomic: bool,
-    /// The orders.
-    #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 1000))]
-    pub orders: Vec<NewBatchOrder>,
-}
-
 /// `POST /v1/orders/batch` with all fields of the orders.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewOrderBatch))]
@@ -269,47 +196,6 @@ impl NewOrderBatchBody {
     pub fn new(atomic: bool, orders: impl IntoIterator<Item = NewBatchOrderBody>) -> Self {
         Self { atomic, orders: orders.into_iter().collect() }
     }
-}
-
-impl From<NewOrderBatch> for NewOrderBatchBody {
-    fn from(NewOrderBatch { atomic, orders }: NewOrderBatch) -> Self {
-        Self::new(atomic, orders.into_iter().map(NewBatchOrderBody::from))
-    }
-}
-
-/// One order of a [`NewOrderBatch`]: a [`NewOrder`] that may have its own idempotency key.
-///
-/// [`NewBatchOrderBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct NewBatchOrder {
-    /// The ordered items; all lines are sold, or none.
-    #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100))]
-    pub lines: Vec<NewOrderLine>,
-    /// The customer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub customer: Option<String>,
-    /// The caller's own reference.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub reference: Option<String>,
-    /// The idempotency key: under it this order is placed at most once, alone or in any batch.
-    /// Either all orders of a batch have one, or none; then the request may have one in its header.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 255, pattern = r"^[\x21-\x7e]+$")
-    )]
-    pub idempotency_key: Option<String>,
 }
 
 /// One order of a [`NewOrderBatchBody`].
@@ -401,41 +287,6 @@ impl NewBatchOrderBody {
     }
 }
 
-impl From<NewBatchOrder> for NewBatchOrderBody {
-    fn from(order: NewBatchOrder) -> Self {
-        let NewBatchOrder { lines, customer, reference, idempotency_key } = order;
-        Self::new(NewOrder { lines, customer, reference }.into(), idempotency_key)
-    }
-}
-
-/// The results of a [`NewOrderBatch`].
-///
-/// [`OrderBatchDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct OrderBatch {
-    /// One result for each order, in the same order.
-    pub results: Vec<OrderResult>,
-}
-
-/// The result of one order of a batch.
-///
-/// [`OrderResultDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct OrderResult {
-    /// Whether the order was placed.
-    pub status: OrderResultStatus,
-    /// Whether this repeats the result of an earlier request with the same key.
-    pub replayed: bool,
-    /// `placed`: the order.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub order: Option<Order>,
-    /// `refused`: the reason, as in the reply to a single order.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub problem: Option<Problem>,
-}
-
 /// The results of a [`NewOrderBatchBody`], with all fields of the orders.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = OrderBatch))]
@@ -450,12 +301,6 @@ impl OrderBatchDetails {
     #[doc(hidden)]
     pub fn new(results: Vec<OrderResultDetails>) -> Self {
         Self { results }
-    }
-}
-
-impl From<OrderBatchDetails> for OrderBatch {
-    fn from(batch: OrderBatchDetails) -> Self {
-        Self { results: batch.results.into_iter().map(OrderResult::from).collect() }
     }
 }
 
@@ -484,14 +329,6 @@ impl OrderResultDetails {
     }
 }
 
-impl From<OrderResultDetails> for OrderResult {
-    fn from(result: OrderResultDetails) -> Self {
-        let OrderResultDetails { status, replayed, order, problem } = result;
-        let (order, problem) = (order.map(Order::from), problem.map(Problem::from));
-        Self { status, replayed, order, problem }
-    }
-}
-
 /// The status of an [`OrderResultDetails`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -514,57 +351,6 @@ impl OrderResultStatus {
             Self::NotApplied => "not_applied",
         }
     }
-}
-
-/// An order.
-///
-/// [`OrderDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Order {
-    /// The order number: from 1 without gaps, in log order.
-    pub id: u64,
-    /// The sold items.
-    pub lines: Vec<OrderLine>,
-    /// Sum of the lines, in cents.
-    pub total_cents: u64,
-    /// `placed` or `cancelled`.
-    pub status: String,
-    /// The customer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub customer: Option<String>,
-    /// The caller's own reference.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reference: Option<String>,
-    /// Log time of the sale, RFC 3339 UTC.
-    pub placed_at: String,
-    /// Log index of the sale.
-    pub index: u64,
-    /// The reservation that was confirmed with this order.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reservation: Option<u64>,
-    /// `cancelled`: log time of the cancellation, RFC 3339 UTC.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cancelled_at: Option<String>,
-    /// `cancelled`: the reason, if the request had one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cancel_reason: Option<String>,
-}
-
-/// One line of an [`Order`].
-///
-/// [`OrderLineDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct OrderLine {
-    /// The item number.
-    pub item: u64,
-    /// The title at the time of the sale.
-    pub title: String,
-    /// Units.
-    pub quantity: u64,
-    /// Price of one unit at the time of the sale, in cents.
-    pub unit_price_cents: u64,
 }
 
 /// An order.
@@ -636,52 +422,6 @@ pub struct OrderDetails {
     pub returns: Vec<OrderReturn>,
 }
 
-impl From<Order> for OrderDetails {
-    fn from(order: Order) -> Self {
-        Self {
-            id: order.id,
-            lines: order.lines.into_iter().map(OrderLineDetails::from).collect(),
-            total_cents: order.total_cents,
-            catalog_total_cents: None,
-            discount_cents: None,
-            shipping_cents: None,
-            tax_cents: None,
-            tax_included: None,
-            currency: None,
-            status: order.status,
-            customer: order.customer,
-            reference: order.reference,
-            metadata: Metadata::default(),
-            placed_at: order.placed_at,
-            index: order.index,
-            reservation: order.reservation,
-            cancelled_at: order.cancelled_at,
-            cancel_reason: order.cancel_reason,
-            label: None,
-            refunded_cents: None,
-            returns: Vec::new(),
-        }
-    }
-}
-
-impl From<OrderDetails> for Order {
-    fn from(order: OrderDetails) -> Self {
-        Self {
-            id: order.id,
-            lines: order.lines.into_iter().map(OrderLine::from).collect(),
-            total_cents: order.total_cents,
-            status: order.status,
-            customer: order.customer,
-            reference: order.reference,
-            placed_at: order.placed_at,
-            index: order.index,
-            reservation: order.reservation,
-            cancelled_at: order.cancelled_at,
-            cancel_reason: order.cancel_reason,
-        }
-    }
-}
-
 /// One line of an order or a reservation.
 ///
 /// If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`.
@@ -712,28 +452,6 @@ pub struct OrderLineDetails {
     pub returned: Option<u64>,
 }
 
-impl From<OrderLine> for OrderLineDetails {
-    fn from(OrderLine { item, title, quantity, unit_price_cents }: OrderLine) -> Self {
-        Self {
-            item,
-            title,
-            quantity,
-            unit_price_cents,
-            catalog_price_cents: None,
-            discount_cents: None,
-            total_cents: None,
-            returned: None,
-        }
-    }
-}
-
-impl From<OrderLineDetails> for OrderLine {
-    fn from(line: OrderLineDetails) -> Self {
-        let OrderLineDetails { item, title, quantity, unit_price_cents, .. } = line;
-        Self { item, title, quantity, unit_price_cents }
-    }
-}
-
 /// `POST /v1/orders/{id}/cancel`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -746,18 +464,6 @@ pub struct CancelOrder {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub reason: Option<String>,
-}
-
-/// `GET /v1/orders`.
-///
-/// [`OrderDetailsPage`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct OrderPage {
-    /// The rows.
-    pub orders: Vec<Order>,
-    /// The `cursor` of the next page; null on the last page.
-    pub next_cursor: Option<String>,
 }
 
 /// `GET /v1/orders` with all fields of the orders.
