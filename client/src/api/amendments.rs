@@ -1,8 +1,22 @@
-//! Changes of orders after their sale, other than cancellations: labels, metadata and returns.
+//! Changes of orders after their sale: cancellations, labels, metadata and returns.
 
 use serde::{Deserialize, Serialize};
 
 use super::{MetadataPatch, object};
+
+/// `POST /v1/orders/{id}/cancel`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct CancelOrder {
+    /// The reason; stored with the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reason: Option<String>,
+}
 
 /// `PATCH /v1/orders/{id}`: a merge patch (RFC 7396). Fields that are missing keep their values.
 ///

@@ -4,46 +4,54 @@
 //! here depends on how a request is served.
 
 mod amendments;
+mod batches;
 mod cluster;
 mod customers;
+mod files;
+mod item_writes;
 mod items;
 mod metadata;
+mod new_orders;
 pub(crate) mod object;
 mod orders;
+mod prices;
 mod problem;
 mod reservations;
+mod stock;
 mod tokens;
 
 use serde::{Deserialize, Serialize};
 
-pub use amendments::{OrderReturn, OrderReturnLine, PatchOrder, ReturnOrder, ReturnedLine};
+pub use amendments::{
+    CancelOrder, OrderReturn, OrderReturnLine, PatchOrder, ReturnOrder, ReturnedLine,
+};
+pub use batches::{
+    NewBatchOrderBody, NewOrderBatchBody, OrderBatchDetails, OrderResultDetails, OrderResultStatus,
+};
 pub use cluster::{
     Change, ChangePage, Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member,
     MemberAction, MemberChange, MemberHealth, Policy, StoreCurrency, VerificationReport,
 };
 pub use customers::{EraseCustomer, ErasedCustomer};
-pub use items::{
-    ChangeStock, ImportReport, ItemDetails, ItemDetailsPage, ItemFileRow, LedgerPage, LedgerRow,
-    NewItemBody, PatchItemBody, PreviewRow, Price, PricesDetails, PutItemBody, RowProblem, Topic,
-    Topics,
-};
+pub use files::{ImportReport, ItemFileRow, PreviewRow, RowProblem};
+pub use item_writes::{NewItemBody, PatchItemBody, PutItemBody};
+pub use items::{ItemDetails, ItemDetailsPage, Topic, Topics};
 pub use metadata::{
     METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX,
     Metadata, MetadataPatch,
 };
+pub use new_orders::{NewOrderBody, NewOrderLineBody};
 #[doc(hidden)]
 pub use object::Object;
-pub use orders::{
-    CancelOrder, NewBatchOrderBody, NewOrderBatchBody, NewOrderBody, NewOrderLineBody,
-    OrderBatchDetails, OrderDetails, OrderDetailsPage, OrderLineDetails, OrderResultDetails,
-    OrderResultStatus,
-};
+pub use orders::{OrderDetails, OrderDetailsPage, OrderLineDetails};
+pub use prices::{Price, PricesDetails};
 pub use problem::{FieldError, LineProblem, ProblemDetails, WriteOutcome};
 pub(crate) use reservations::reservation_ttl_default;
 pub use reservations::{
     ConfirmReservation, ConfirmedLine, ExtendReservation, NewReservationBody, ReservationDetails,
     ReservationDetailsPage,
 };
+pub use stock::{ChangeStock, LedgerPage, LedgerRow};
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
 
 pub use crate::compat::{
@@ -203,4 +211,9 @@ impl Consistency {
             Self::Stale => "stale",
         }
     }
+}
+
+/// For optional counts that a reply leaves out.
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }

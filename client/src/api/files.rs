@@ -1,0 +1,119 @@
+//! The rows of files that import and export items, and the result of an import.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Metadata, is_zero};
+
+/// A row of an import or export of items.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ItemFileRow {
+    /// The item number. Without it, the row is for the item with its SKU, or for a new item.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<u64>,
+    /// The title.
+    pub title: String,
+    /// The topic it is listed under.
+    pub topic: String,
+    /// Price in cents.
+    pub price_cents: u64,
+    /// Units in stock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stock: Option<u64>,
+    /// The shop's own stock keeping unit. Without it, an existing item keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
+    /// The shop's own strings by key; JSON in a cell of a table. Without it, an existing item keeps
+    /// its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metadata: Option<Metadata>,
+    /// Units that may be sold beyond the stock. Without it, an existing item keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backorder_limit: Option<u64>,
+}
+
+/// The result of `POST /v1/import`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Import))]
+#[non_exhaustive]
+pub struct ImportReport {
+    /// Whether this was a dry run, which changes nothing.
+    pub dry_run: bool,
+    /// Rows of the file, without the header line and empty lines.
+    pub rows: u64,
+    /// Created items.
+    pub created: u64,
+    /// Replaced items that differ from before.
+    pub replaced: u64,
+    /// Rows that equal the present item.
+    pub unchanged: u64,
+    /// Refused rows; the others were imported.
+    pub refused: u64,
+    /// The problems of refused rows, by line.
+    pub problems: Vec<RowProblem>,
+    /// Refused rows that `problems` leaves out.
+    pub problems_left_out: u64,
+    /// Rows whose stock differs from that of the item, which was left as it is. `stock=set` takes
+    /// it from the file.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub stock_kept: u64,
+    /// Rows for an item that an earlier row of the file is for, too. The last one wins.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub repeated: u64,
+    /// The numbers or SKUs of the first `repeated` rows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub repeated_items: Vec<String>,
+    /// How the file was read, as far as that was no matter of course: its encoding, and the
+    /// columns, lines and sheets that were left out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// In a dry run: the first valid rows, as they would be stored.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub preview: Vec<PreviewRow>,
+}
+
+/// A row of an import as it would be stored.
+// Unlike an `ItemFileRow`, it may have fields that a client does not know, because a later version
+// of the store sends them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct PreviewRow {
+    /// The item number. Without it, the row is for the item with its SKU, or for a new item.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<u64>,
+    /// The title. Missing if the file has no titles: then the item keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// The topic it is listed under. Missing if the file has no topics.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topic: Option<String>,
+    /// Price in cents. Missing if the file has no prices.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price_cents: Option<u64>,
+    /// Units in stock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stock: Option<u64>,
+    /// The shop's own stock keeping unit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
+    /// The shop's own strings by key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metadata: Option<Metadata>,
+    /// Units that may be sold beyond the stock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backorder_limit: Option<u64>,
+}
+
+/// The problem of a refused row of an import.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct RowProblem {
+    /// The line of the file on which the row begins, from 1.
+    pub line: u64,
+    /// The column, or the RFC 6901 JSON pointer into the line; empty for the whole row.
+    pub pointer: String,
+    /// What is wrong with it.
+    pub detail: String,
+}

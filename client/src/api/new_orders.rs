@@ -1,0 +1,176 @@
+//! The request that places an order.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Metadata, object};
+
+/// `POST /v1/orders`.
+///
+/// The amounts are those that the shop charges. The total of a line is `quantity` ×
+/// `unit_price_cents` − `discount_cents`. The total of the order is the sum of its lines −
+/// `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
+///
+/// ```
+/// use pygmy_client::api::{NewOrderBody, NewOrderLineBody};
+///
+/// let order = NewOrderBody::new([NewOrderLineBody::of_sku("RR-1", 2)]).customer("ada");
+/// assert_eq!(order.lines[0].quantity, 2);
+/// ```
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewOrder))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct NewOrderBody {
+    /// The ordered items; all lines are sold, or none.
+    #[serde(deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100))]
+    pub lines: Vec<NewOrderLineBody>,
+    /// The customer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub customer: Option<String>,
+    /// The caller's own reference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reference: Option<String>,
+    /// Discount on the whole order, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub discount_cents: Option<u64>,
+    /// Shipping, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub shipping_cents: Option<u64>,
+    /// Tax, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub tax_cents: Option<u64>,
+    /// `true`: the prices include the tax, so it is not added to the total.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_included: Option<bool>,
+    /// Refuse the order if its total is not this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total_cents: Option<u64>,
+    /// The shop's own strings by key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metadata: Option<Metadata>,
+}
+
+impl NewOrderBody {
+    /// An order with these lines.
+    pub fn new(lines: impl IntoIterator<Item = NewOrderLineBody>) -> Self {
+        Self { lines: lines.into_iter().collect(), ..Self::default() }
+    }
+
+    /// Sets the customer.
+    #[must_use]
+    pub fn customer(self, customer: impl Into<String>) -> Self {
+        Self { customer: Some(customer.into()), ..self }
+    }
+
+    /// Sets the caller's own reference.
+    #[must_use]
+    pub fn reference(self, reference: impl Into<String>) -> Self {
+        Self { reference: Some(reference.into()), ..self }
+    }
+
+    /// Sets the discount on the whole order.
+    #[must_use]
+    pub fn discount_cents(self, cents: u64) -> Self {
+        Self { discount_cents: Some(cents), ..self }
+    }
+
+    /// Sets the shipping.
+    #[must_use]
+    pub fn shipping_cents(self, cents: u64) -> Self {
+        Self { shipping_cents: Some(cents), ..self }
+    }
+
+    /// Sets the tax, and whether the prices include it.
+    #[must_use]
+    pub fn tax_cents(self, cents: u64, included: bool) -> Self {
+        Self { tax_cents: Some(cents), tax_included: Some(included), ..self }
+    }
+
+    /// Sets the total that the order must have.
+    #[must_use]
+    pub fn expected_total_cents(self, cents: u64) -> Self {
+        Self { expected_total_cents: Some(cents), ..self }
+    }
+
+    /// Sets the metadata.
+    #[must_use]
+    pub fn metadata(self, metadata: Metadata) -> Self {
+        Self { metadata: Some(metadata), ..self }
+    }
+}
+
+/// One line of a [`NewOrderBody`]. Either `item` or `sku` names the item.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewOrderLine))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct NewOrderLineBody {
+    /// The item number. Required without `sku`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub item: Option<u64>,
+    /// In place of `item`: the SKU that the item has when the order is placed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub sku: Option<String>,
+    /// Units, at least 1.
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1_000_000u64))]
+    pub quantity: u64,
+    /// Refuse the order if the item's price is not this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub expected_price_cents: Option<u64>,
+    /// The price of a unit that the customer pays, in cents. Without it, that of the catalog. Only
+    /// for orders: a reservation gets its amounts when it is confirmed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub unit_price_cents: Option<u64>,
+    /// Discount on all units of the line together, in cents. Only for orders.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub discount_cents: Option<u64>,
+}
+
+impl NewOrderLineBody {
+    /// Units of the item with a number.
+    pub fn of_item(item: u64, quantity: u64) -> Self {
+        Self { item: Some(item), quantity, ..Self::default() }
+    }
+
+    /// Units of the item with a SKU.
+    pub fn of_sku(sku: impl Into<String>, quantity: u64) -> Self {
+        Self { sku: Some(sku.into()), quantity, ..Self::default() }
+    }
+
+    /// Sets the price that the item must have.
+    #[must_use]
+    pub fn expected_price_cents(self, cents: u64) -> Self {
+        Self { expected_price_cents: Some(cents), ..self }
+    }
+
+    /// Sets the price of a unit that the customer pays.
+    #[must_use]
+    pub fn unit_price_cents(self, cents: u64) -> Self {
+        Self { unit_price_cents: Some(cents), ..self }
+    }
+
+    /// Sets the discount on all units of the line together.
+    #[must_use]
+    pub fn discount_cents(self, cents: u64) -> Self {
+        Self { discount_cents: Some(cents), ..self }
+    }
+}
