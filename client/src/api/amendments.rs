@@ -141,7 +141,7 @@ impl ReturnedLine {
 }
 
 /// A return of units of an order.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct OrderReturn {
@@ -159,7 +159,7 @@ pub struct OrderReturn {
 }
 
 impl OrderReturn {
-    /// A return without a reason. Takes one more argument for each field that a later version adds.
+    /// A return without a reason.
     #[doc(hidden)]
     pub fn new(
         lines: Vec<OrderReturnLine>,
@@ -172,7 +172,7 @@ impl OrderReturn {
 }
 
 /// Returned units of an item in an [`OrderReturn`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct OrderReturnLine {
@@ -183,7 +183,7 @@ pub struct OrderReturnLine {
 }
 
 impl OrderReturnLine {
-    /// Returned units of an item. Takes one more argument for each field that a later version adds.
+    /// Returned units of an item.
     #[doc(hidden)]
     pub fn new(item: u64, quantity: u64) -> Self {
         Self { item, quantity }

@@ -117,7 +117,7 @@ impl NewBatchOrderBody {
 }
 
 /// The results of a [`NewOrderBatchBody`], with all fields of the orders.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = OrderBatch))]
 #[non_exhaustive]
 pub struct OrderBatchDetails {
@@ -126,7 +126,7 @@ pub struct OrderBatchDetails {
 }
 
 impl OrderBatchDetails {
-    /// The results of a batch. Takes one more argument for each field that a later version adds.
+    /// The results of a batch.
     #[doc(hidden)]
     pub fn new(results: Vec<OrderResultDetails>) -> Self {
         Self { results }
@@ -155,6 +155,13 @@ impl OrderResultDetails {
     #[doc(hidden)]
     pub fn new(status: OrderResultStatus, replayed: bool) -> Self {
         Self { status, replayed, order: None, problem: None }
+    }
+}
+
+/// An order that was not placed.
+impl Default for OrderResultDetails {
+    fn default() -> Self {
+        Self::new(OrderResultStatus::NotApplied, false)
     }
 }
 

@@ -63,7 +63,7 @@ pub struct ClusterStatus {
 
 /// A member, as the answering member measures it every second. All values are null if it is down
 /// or did not reply to the last call.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct MemberHealth {
@@ -92,6 +92,23 @@ impl MemberHealth {
             disk: None,
             drained: None,
             backup_age_s: None,
+        }
+    }
+}
+
+/// A cluster without members, at the first feature level.
+impl Default for ClusterStatus {
+    fn default() -> Self {
+        Self {
+            cluster_id: String::new(),
+            leader: None,
+            term: 0,
+            maintenance: false,
+            level: first_level(),
+            available_level: first_level(),
+            members: Vec::new(),
+            warnings: Vec::new(),
+            health: Vec::new(),
         }
     }
 }
@@ -265,7 +282,7 @@ impl StoreCurrency {
 }
 
 /// `GET /v1/verify`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Verification))]
 #[non_exhaustive]
 pub struct VerificationReport {

@@ -46,7 +46,7 @@ pub struct ErasedCustomer {
 }
 
 impl ErasedCustomer {
-    /// A reply with all fields. Takes one more argument for each that a later version adds.
+    /// A reply with all fields.
     #[doc(hidden)]
     pub fn new(orders: u64, reservations: u64, next_cursor: Option<String>) -> Self {
         Self { orders, reservations, next_cursor }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{Metadata, is_zero};
 
 /// An item.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Item))]
 #[non_exhaustive]
 pub struct ItemDetails {
@@ -63,7 +63,7 @@ pub struct Topic {
 }
 
 /// `GET /v1/items` with all fields of the items.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ItemPage))]
 #[non_exhaustive]
 pub struct ItemDetailsPage {
@@ -74,7 +74,7 @@ pub struct ItemDetailsPage {
 }
 
 impl ItemDetailsPage {
-    /// A page with all fields. Takes one more argument for each that a later version adds.
+    /// A page with all fields.
     #[doc(hidden)]
     pub fn new(items: Vec<ItemDetails>, next_cursor: Option<String>) -> Self {
         Self { items, next_cursor }

@@ -8,7 +8,7 @@ use super::{Metadata, OrderReturn};
 ///
 /// If the shop gave amounts, `total_cents` is what the customer pays: the sum of the lines' totals
 /// − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Order))]
 #[non_exhaustive]
 pub struct OrderDetails {
@@ -76,7 +76,7 @@ pub struct OrderDetails {
 /// One line of an order or a reservation.
 ///
 /// If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = OrderLine))]
 #[non_exhaustive]
 pub struct OrderLineDetails {
@@ -104,7 +104,7 @@ pub struct OrderLineDetails {
 }
 
 /// `GET /v1/orders` with all fields of the orders.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = OrderPage))]
 #[non_exhaustive]
 pub struct OrderDetailsPage {
@@ -115,7 +115,7 @@ pub struct OrderDetailsPage {
 }
 
 impl OrderDetailsPage {
-    /// A page with all fields. Takes one more argument for each that a later version adds.
+    /// A page with all fields.
     #[doc(hidden)]
     pub fn new(orders: Vec<OrderDetails>, next_cursor: Option<String>) -> Self {
         Self { orders, next_cursor }

@@ -77,7 +77,7 @@ pub(crate) fn reservation_ttl_default() -> u64 {
 }
 
 /// A reservation.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Reservation))]
 #[non_exhaustive]
 pub struct ReservationDetails {
@@ -113,7 +113,7 @@ pub struct ReservationDetails {
 }
 
 /// `GET /v1/reservations` with all fields of the reservations.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ReservationPage))]
 #[non_exhaustive]
 pub struct ReservationDetailsPage {
@@ -124,7 +124,7 @@ pub struct ReservationDetailsPage {
 }
 
 impl ReservationDetailsPage {
-    /// A page with all fields. Takes one more argument for each that a later version adds.
+    /// A page with all fields.
     #[doc(hidden)]
     pub fn new(reservations: Vec<ReservationDetails>, next_cursor: Option<String>) -> Self {
         Self { reservations, next_cursor }

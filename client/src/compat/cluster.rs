@@ -71,7 +71,7 @@ pub struct Verification {
 }
 
 impl VerificationReport {
-    /// The report with the fields that later versions added. Takes one more argument for each.
+    /// The report with the fields that later versions added.
     #[doc(hidden)]
     pub fn new(verification: Verification, cluster_id: String) -> Self {
         let Verification { node, index, ok, state_hash, hash_ring, checks } = verification;

@@ -222,7 +222,7 @@ pub struct Prices {
 }
 
 impl PricesDetails {
-    /// The prices with all fields. Takes one more argument for each that a later version adds.
+    /// The prices with all fields.
     #[doc(hidden)]
     pub fn new(prices: Prices, lowest_before_reduction_cents: Option<u64>) -> Self {
         let Prices { prices, lowest_30_days_cents } = prices;
