@@ -7,8 +7,8 @@ use reqwest::{Method, Url};
 use crate::{
     Client, ClientError, Failure, Precondition,
     api::{
-        Cluster, ClusterStatus, FeatureLevel, Maintenance, MemberChange, Policy, Problem,
-        StoreCurrency, Verification, VerificationReport,
+        ClusterStatus, FeatureLevel, Maintenance, MemberChange, Policy, Problem, StoreCurrency,
+        VerificationReport,
     },
     condition_headers, decode,
     send::{Call, Reply},
@@ -33,11 +33,6 @@ pub struct Readiness {
 }
 
 impl Client {
-    /// The members of the cluster, as the replying node knows them.
-    pub async fn cluster(&self) -> Result<Cluster, ClientError> {
-        self.read_default(self.path(&["v1", "cluster"])).await
-    }
-
     /// [`Client::cluster`] with all fields.
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
         self.read_default(self.path(&["v1", "cluster"])).await
@@ -155,11 +150,6 @@ impl Client {
     /// The members by name in the form of the legacy API: 1 if a member is up, else 0.
     pub async fn heartbeat(&self) -> Result<BTreeMap<String, u8>, ClientError> {
         self.read_default(self.path(&["heartbeat", ""])).await
-    }
-
-    /// Lets the replying node verify its own state.
-    pub async fn verify(&self) -> Result<Verification, ClientError> {
-        self.read_default(self.path(&["v1", "verify"])).await
     }
 
     /// [`Client::verify`] with all fields.

@@ -18,7 +18,7 @@ use reqwest::{
 
 use crate::{
     Client, ClientError, Failure, add_query,
-    api::{Import, ImportReport, Problem, WriteOutcome, header},
+    api::{ImportReport, Problem, WriteOutcome, header},
     attempts::without_assurance,
     decode, is_key,
     send::{Verdict, judge, read_body},
@@ -145,27 +145,6 @@ impl ImportFile {
 }
 
 impl Client {
-    /// Creates or replaces items from a file. It is not retried: after an error a part of the rows
-    /// may have been imported. Another import of the same file with the same key continues, and
-    /// repeats no row.
-    pub async fn import(
-        &self,
-        file: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
-        options: ImportOptions,
-        key: &str,
-    ) -> Result<Import, ClientError> {
-        match self.import_file(file, &ImportFile::from(options), key).await {
-            Ok(report) => Ok(report.into()),
-            // An error within the file: the rows before it were imported.
-            Err(ClientError::Refused(problem))
-                if problem.outcome == Some(WriteOutcome::Unknown) =>
-            {
-                Err(self.unknown(key, Failure::Problem(problem)))
-            }
-            Err(error) => Err(error),
-        }
-    }
-
     /// [`Client::import`] with all options. If the store refuses a part of the file, the error is
     /// [`ClientError::Refused`] with the outcome `unknown`, and its detail names the rows that are
     /// stored.

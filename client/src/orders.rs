@@ -8,9 +8,8 @@ use reqwest::{
 use crate::{
     Client, ClientError, Failure, Precondition, add_query,
     api::{
-        CancelOrder, EraseCustomer, ErasedCustomer, NewOrder, NewOrderBatch, NewOrderBatchBody,
-        NewOrderBody, Order, OrderBatch, OrderBatchDetails, OrderDetails, OrderDetailsPage,
-        OrderPage, PatchOrder, ReturnOrder, header,
+        CancelOrder, EraseCustomer, ErasedCustomer, NewOrderBatchBody, NewOrderBody,
+        OrderBatchDetails, OrderDetails, OrderDetailsPage, PatchOrder, ReturnOrder, header,
     },
     attempts::without_assurance,
 };
@@ -63,21 +62,6 @@ impl From<OrderQuery> for OrderFilter {
 }
 
 impl Client {
-    /// Places an order. All attempts share one generated idempotency key.
-    pub async fn place_order(&self, order: &NewOrder) -> Result<Order, ClientError> {
-        self.place_order_with_key(order, &Self::new_key()).await
-    }
-
-    /// [`Client::place_order`] with the caller's own idempotency key, under which at most one order
-    /// is placed.
-    pub async fn place_order_with_key(
-        &self,
-        order: &NewOrder,
-        key: &str,
-    ) -> Result<Order, ClientError> {
-        self.place_order_details(&order.clone().into(), key).await.map(Order::from)
-    }
-
     /// [`Client::place_order_with_key`] with all fields.
     pub async fn place_order_details(
         &self,
@@ -85,22 +69,6 @@ impl Client {
         key: &str,
     ) -> Result<OrderDetails, ClientError> {
         self.write(Method::POST, self.path(&["v1", "orders"]), order, Precondition::None, key).await
-    }
-
-    /// Places several orders with one request. `Ok` means that each order has a result, not that it
-    /// was placed. The idempotency key is generated, unless the orders have their own.
-    pub async fn place_orders(&self, batch: &NewOrderBatch) -> Result<OrderBatch, ClientError> {
-        self.place_orders_with_key(batch, &Self::new_key()).await
-    }
-
-    /// [`Client::place_orders`] with the caller's own idempotency key for the batch. It is ignored
-    /// if the orders have their own, which make retries safe as well.
-    pub async fn place_orders_with_key(
-        &self,
-        batch: &NewOrderBatch,
-        key: &str,
-    ) -> Result<OrderBatch, ClientError> {
-        self.place_orders_details(&batch.clone().into(), key).await.map(OrderBatch::from)
     }
 
     /// [`Client::place_orders_with_key`] with all fields.
@@ -115,21 +83,6 @@ impl Client {
         }
         let url = self.path(&["v1", "orders", "batch"]);
         self.send_write(Method::POST, url, batch, headers, key).await
-    }
-
-    /// Cancels an order, which returns its units to the stock.
-    pub async fn cancel_order(&self, id: u64, cancel: &CancelOrder) -> Result<Order, ClientError> {
-        self.cancel_order_with_key(id, cancel, &Self::new_key()).await
-    }
-
-    /// [`Client::cancel_order`] with the caller's own idempotency key.
-    pub async fn cancel_order_with_key(
-        &self,
-        id: u64,
-        cancel: &CancelOrder,
-        key: &str,
-    ) -> Result<Order, ClientError> {
-        self.cancel_order_details(id, cancel, key).await.map(Order::from)
     }
 
     /// [`Client::cancel_order_with_key`] with all fields.
@@ -224,20 +177,9 @@ impl Client {
         }
     }
 
-    /// One order.
-    pub async fn order(&self, id: u64) -> Result<Order, ClientError> {
-        self.order_details(id).await.map(Order::from)
-    }
-
     /// [`Client::order`] with all fields.
     pub async fn order_details(&self, id: u64) -> Result<OrderDetails, ClientError> {
         self.read(self.path(&["v1", "orders", &id.to_string()])).await
-    }
-
-    /// A page of orders. It may have fewer rows than its limit, or none, and still have a next one:
-    /// the store reads a bounded part of the history for each page.
-    pub async fn orders(&self, query: &OrderQuery) -> Result<OrderPage, ClientError> {
-        self.read(self.orders_url(query)).await
     }
 
     /// [`Client::orders`] with all filters, and all fields of the orders.
@@ -260,7 +202,7 @@ impl Client {
         self.read(url).await
     }
 
-    fn orders_url(&self, query: &OrderQuery) -> Url {
+    pub(crate) fn orders_url(&self, query: &OrderQuery) -> Url {
         let mut url = self.path(&["v1", "orders"]);
         add_query(&mut url, "item", query.item);
         add_query(&mut url, "customer", query.customer.as_deref());

@@ -4,6 +4,7 @@
 //! the twin. Each file also has the conversions between the two.
 
 pub(crate) mod batches;
+mod calls;
 pub(crate) mod cluster;
 pub(crate) mod files;
 pub(crate) mod items;

@@ -1,0 +1,80 @@
+//! Reservations.
+
+use reqwest::Method;
+
+use crate::{
+    Client, ClientError, ReservationQuery,
+    api::{ExtendReservation, NewReservation, Order, Reservation, ReservationPage},
+};
+
+impl Client {
+    /// Reserves units until the reservation is confirmed, released or expired.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::api::{NewOrderLine, NewReservation};
+    /// let cart = NewReservation {
+    ///     lines: vec![NewOrderLine { item: 5, quantity: 1, expected_price_cents: None }],
+    ///     ttl_seconds: 600,
+    ///     customer: Some("ada".into()),
+    ///     reference: None,
+    /// };
+    /// let held = store.reserve(&cart).await?;
+    /// // After the payment, the units are sold at the price of the reservation.
+    /// let order = store.confirm(held.id).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn reserve(&self, wanted: &NewReservation) -> Result<Reservation, ClientError> {
+        self.reserve_with_key(wanted, &Self::new_key()).await
+    }
+
+    /// [`Client::reserve`] with the caller's own idempotency key.
+    pub async fn reserve_with_key(
+        &self,
+        wanted: &NewReservation,
+        key: &str,
+    ) -> Result<Reservation, ClientError> {
+        self.reserve_details(&wanted.clone().into(), key).await.map(Reservation::from)
+    }
+
+    /// Prolongs a reservation: it expires after this time, but never earlier than before.
+    pub async fn extend(&self, id: u64, ttl_seconds: u64) -> Result<Reservation, ClientError> {
+        let extension = ExtendReservation::new(ttl_seconds);
+        self.extend_details(id, &extension, &Self::new_key()).await.map(Reservation::from)
+    }
+
+    /// Sells the reserved units: the reservation becomes an order.
+    pub async fn confirm(&self, id: u64) -> Result<Order, ClientError> {
+        self.confirm_with_key(id, &Self::new_key()).await
+    }
+
+    /// [`Client::confirm`] with the caller's own idempotency key.
+    pub async fn confirm_with_key(&self, id: u64, key: &str) -> Result<Order, ClientError> {
+        let url = self.path(&["v1", "reservations", &id.to_string(), "confirm"]);
+        self.write_without_body(Method::POST, url, key).await
+    }
+
+    /// Releases a reservation, which makes its units available again.
+    pub async fn release(&self, id: u64) -> Result<Reservation, ClientError> {
+        self.release_with_key(id, &Self::new_key()).await
+    }
+
+    /// [`Client::release`] with the caller's own idempotency key.
+    pub async fn release_with_key(&self, id: u64, key: &str) -> Result<Reservation, ClientError> {
+        self.release_details(id, key).await.map(Reservation::from)
+    }
+
+    /// One reservation.
+    pub async fn reservation(&self, id: u64) -> Result<Reservation, ClientError> {
+        self.reservation_details(id).await.map(Reservation::from)
+    }
+
+    /// A page of reservations, in the order of their numbers.
+    pub async fn reservations(
+        &self,
+        query: &ReservationQuery,
+    ) -> Result<ReservationPage, ClientError> {
+        self.read(self.reservations_url(query)).await
+    }
+}
