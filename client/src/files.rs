@@ -189,7 +189,7 @@ impl Client {
         }
         let livez = self.path_at(address, &["livez"]);
         let verdict = tokio::select! {
-            (verdict, _) = self.exchange(request, Some(attempt)) => verdict,
+            exchange = self.exchange(request, Some(attempt)) => exchange.verdict,
             failure = self.until_silent(&livez, || chunks.load(Ordering::Relaxed)) => {
                 self.addresses.leave(address);
                 Verdict::Retry(failure, None)

@@ -199,7 +199,8 @@ impl Client {
             body: None,
             key: Some(key.into()),
         };
-        self.send(call).await.map(drop)
+        self.send(call).await?;
+        Ok(())
     }
 
     /// [`Client::prices`] with all fields, such as the lowest price before a reduction.

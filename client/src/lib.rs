@@ -2,29 +2,27 @@
 //!
 //! It retries calls until a deadline, a write always with the idempotency key of its first attempt.
 //! It stores the newest log index of all replies, so that session reads include the client's own
-//! writes on any replica. A write that may have been applied returns
-//! [`ClientError::OutcomeUnknown`] with its key: a retry with this key returns the result. The
-//! client remembers such keys, so that a late retry is never a second write.
+//! writes on any replica. The error of a write that may have been applied has its key: a retry with
+//! this key returns the result. The client remembers such keys, so that a late retry is never a
+//! second write.
+//!
+//! [`Client::execute`] sends the types of [`request`]. The other endpoints are functions of
+//! [`Client`], and return a [`ClientError`].
 //!
 //! ```no_run
-//! use pygmy_client::api::{NewOrder, NewOrderLine};
-//! use pygmy_client::{Client, ClientError};
+//! use pygmy_client::Client;
+//! use pygmy_client::api::{NewOrderBody, NewOrderLineBody, WriteOutcome};
+//! use pygmy_client::request::{PlaceOrder, Request};
 //!
-//! # async fn example() -> Result<(), ClientError> {
+//! # async fn example() -> Result<(), pygmy_client::ClientError> {
 //! let store = Client::new("http://127.0.0.1:8080")?;
-//! let order = NewOrder {
-//!     lines: vec![NewOrderLine { item: 5, quantity: 1, expected_price_cents: None }],
-//!     customer: Some("ada".into()),
-//!     reference: None,
-//! };
-//! match store.place_order(&order).await {
+//! let order = NewOrderBody::new([NewOrderLineBody::of_item(5, 1)]).customer("ada");
+//! let request = PlaceOrder::new(&order).with_key("order-4711");
+//! match store.execute(request).await {
 //!     Ok(order) => println!("order {} for {} cents", order.id, order.total_cents),
-//!     Err(ClientError::Refused(problem)) => println!("{} ({})", problem.detail, problem.code),
+//!     Err(error) if error.outcome() == WriteOutcome::NotApplied => println!("no order: {error}"),
 //!     // With the same key, a retry returns the result of the first attempt.
-//!     Err(ClientError::OutcomeUnknown { key, .. }) => {
-//!         store.place_order_with_key(&order, &key).await?;
-//!     }
-//!     Err(error) => return Err(error),
+//!     Err(_) => println!("order {}", store.execute(request).await?.id),
 //! }
 //! # Ok(())
 //! # }
@@ -37,6 +35,7 @@ pub mod event_stream;
 #[cfg(any(test, feature = "mock"))]
 #[doc(hidden)]
 pub mod mock;
+pub mod request;
 #[doc(hidden)]
 pub mod tls;
 
@@ -78,6 +77,8 @@ use serde::{Serialize, de::DeserializeOwned};
 use self::{
     addresses::Addresses,
     api::{Cluster, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, Problem, WriteOutcome, header},
+    attempts::WriteAttempts,
+    request::RequestError,
     send::{Call, Reply},
     unsettled::Unsettled,
 };
@@ -251,55 +252,41 @@ impl Client {
         condition: Precondition,
         key: &str,
     ) -> Result<T, ClientError> {
-        self.send_write(method, url, body, condition_headers(condition), key).await
-    }
-
-    /// A write without a body.
-    async fn write_without_body<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        url: Url,
-        key: &str,
-    ) -> Result<T, ClientError> {
-        let headers = HeaderMap::new();
-        let call = Call { method, url: url.clone(), headers, body: None, key: Some(key.into()) };
-        decode(&url, &self.send(call).await?, Some(key))
-    }
-
-    async fn send_write<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        url: Url,
-        body: &impl Serialize,
-        headers: HeaderMap,
-        key: &str,
-    ) -> Result<T, ClientError> {
+        let headers = condition_headers(condition);
         let body = serde_json::to_vec(body).expect("the types of the API are JSON objects");
         let call =
             Call { method, url: url.clone(), headers, body: Some(body), key: Some(key.into()) };
         decode(&url, &self.send(call).await?, Some(key))
     }
 
-    async fn send(&self, mut call: Call) -> Result<Reply, ClientError> {
-        if call.key.as_deref().is_some_and(|key| !is_key(key)) {
-            return Err(ClientError::Key);
-        }
-        self.check_cluster().await?;
+    async fn send(&self, mut call: Call) -> Result<Reply, RequestError> {
+        let checked = match call.key.as_deref() {
+            Some(key) if !is_key(key) => Err(ClientError::Key),
+            Some(_) | None => self.check_cluster().await,
+        };
+        checked.map_err(|error| self.not_sent(error, call.key.as_deref()))?;
         if call.key.is_some() && self.addresses.begin_refresh() {
             self.find_leader().await;
         }
         call.headers.extend(self.credentials());
         let in_session = call.headers.contains_key(header::MIN_INDEX);
         let sent = self.send_with_retries(call).await;
-        if let Err(ClientError::Refused(problem)) = &sent
+        if let Err(error) = &sent
             && in_session
-            && problem.code == "index_ahead"
+            && error.refusal().is_some_and(|problem| problem.code == "index_ahead")
         {
             // The store was restored from a backup, and its log is shorter now. The caller gets
             // this error, and the next read begins a new session.
             self.session.store(0, Ordering::Relaxed);
         }
         sent
+    }
+
+    /// The error of a call without an attempt. An earlier call with its key may have had one.
+    fn not_sent(&self, error: ClientError, key: Option<&str>) -> RequestError {
+        let since = key.and_then(|key| self.retry_since(key));
+        let attempts = since.map_or(WriteAttempts::first(0), WriteAttempts::retry);
+        RequestError::new(error, &[], key.map(|key| (key, &attempts)))
     }
 
     /// Refuses addresses of different clusters: after a restore the old and the new cluster may run

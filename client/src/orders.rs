@@ -1,17 +1,15 @@
 //! Orders.
 
-use reqwest::{
-    Method, Url,
-    header::{HeaderMap, HeaderValue},
-};
+use reqwest::Method;
 
 use crate::{
-    Client, ClientError, Failure, Precondition, add_query,
+    Client, ClientError, Failure, Precondition,
     api::{
         CancelOrder, EraseCustomer, ErasedCustomer, NewOrderBatchBody, NewOrderBody,
-        OrderBatchDetails, OrderDetails, OrderDetailsPage, PatchOrder, ReturnOrder, header,
+        OrderBatchDetails, OrderDetails, OrderDetailsPage, PatchOrder, ReturnOrder,
     },
     attempts::without_assurance,
+    request::{self, GetOrder, ListOrders, PlaceOrder, PlaceOrders, Request},
 };
 
 /// The orders that [`Client::orders`] lists.
@@ -68,7 +66,7 @@ impl Client {
         order: &NewOrderBody,
         key: &str,
     ) -> Result<OrderDetails, ClientError> {
-        self.write(Method::POST, self.path(&["v1", "orders"]), order, Precondition::None, key).await
+        Ok(self.execute(PlaceOrder::new(order).with_key(key)).await?)
     }
 
     /// [`Client::place_orders_with_key`] with all fields.
@@ -77,12 +75,7 @@ impl Client {
         batch: &NewOrderBatchBody,
         key: &str,
     ) -> Result<OrderBatchDetails, ClientError> {
-        let mut headers = HeaderMap::new();
-        if batch.orders.iter().any(|order| order.idempotency_key.is_some()) {
-            headers.insert(header::KEY_MADE, HeaderValue::from_static("true"));
-        }
-        let url = self.path(&["v1", "orders", "batch"]);
-        self.send_write(Method::POST, url, batch, headers, key).await
+        Ok(self.execute(PlaceOrders::new(batch).with_key(key)).await?)
     }
 
     /// [`Client::cancel_order_with_key`] with all fields.
@@ -92,8 +85,7 @@ impl Client {
         cancel: &CancelOrder,
         key: &str,
     ) -> Result<OrderDetails, ClientError> {
-        let url = self.path(&["v1", "orders", &id.to_string(), "cancel"]);
-        self.write(Method::POST, url, cancel, Precondition::None, key).await
+        Ok(self.execute(request::CancelOrder::new(id, cancel).with_key(key)).await?)
     }
 
     /// Changes the label or the metadata of an order.
@@ -124,8 +116,7 @@ impl Client {
         patch: &PatchOrder,
         key: &str,
     ) -> Result<OrderDetails, ClientError> {
-        let url = self.path(&["v1", "orders", &id.to_string()]);
-        self.write(Method::PATCH, url, patch, Precondition::None, key).await
+        Ok(self.execute(request::PatchOrder::new(id, patch).with_key(key)).await?)
     }
 
     /// Records units that a customer has returned.
@@ -144,8 +135,7 @@ impl Client {
         returned: &ReturnOrder,
         key: &str,
     ) -> Result<OrderDetails, ClientError> {
-        let url = self.path(&["v1", "orders", &id.to_string(), "return"]);
-        self.write(Method::POST, url, returned, Precondition::None, key).await
+        Ok(self.execute(request::ReturnOrder::new(id, returned).with_key(key)).await?)
     }
 
     /// Erases a customer's personal data from all orders and reservations. The cursor of the
@@ -179,7 +169,7 @@ impl Client {
 
     /// [`Client::order`] with all fields.
     pub async fn order_details(&self, id: u64) -> Result<OrderDetails, ClientError> {
-        self.read(self.path(&["v1", "orders", &id.to_string()])).await
+        Ok(self.execute(GetOrder::new(id)).await?)
     }
 
     /// [`Client::orders`] with all filters, and all fields of the orders.
@@ -195,22 +185,6 @@ impl Client {
         &self,
         filter: &OrderFilter,
     ) -> Result<OrderDetailsPage, ClientError> {
-        let mut url = self.orders_url(&filter.query);
-        add_query(&mut url, "reference", filter.reference.as_deref());
-        add_query(&mut url, "label", filter.label.as_deref());
-        add_query(&mut url, "sort", filter.newest_first.then_some("-id"));
-        self.read(url).await
-    }
-
-    pub(crate) fn orders_url(&self, query: &OrderQuery) -> Url {
-        let mut url = self.path(&["v1", "orders"]);
-        add_query(&mut url, "item", query.item);
-        add_query(&mut url, "customer", query.customer.as_deref());
-        add_query(&mut url, "status", query.status.as_deref());
-        add_query(&mut url, "from", query.from.as_deref());
-        add_query(&mut url, "to", query.to.as_deref());
-        add_query(&mut url, "limit", query.limit);
-        add_query(&mut url, "cursor", query.cursor.as_deref());
-        url
+        Ok(self.execute(ListOrders::new(filter)).await?)
     }
 }

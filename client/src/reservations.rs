@@ -1,13 +1,12 @@
 //! Reservations.
 
-use reqwest::{Method, Url};
-
 use crate::{
-    Client, ClientError, Precondition, add_query,
+    Client, ClientError,
     api::{
         ConfirmReservation, ExtendReservation, NewReservationBody, OrderDetails,
         ReservationDetails, ReservationDetailsPage,
     },
+    request::{Confirm, Extend, GetReservation, ListReservations, Release, Request, Reserve},
 };
 
 /// The reservations that [`Client::reservations`] lists.
@@ -45,8 +44,7 @@ impl Client {
         wanted: &NewReservationBody,
         key: &str,
     ) -> Result<ReservationDetails, ClientError> {
-        let url = self.path(&["v1", "reservations"]);
-        self.write(Method::POST, url, wanted, Precondition::None, key).await
+        Ok(self.execute(Reserve::new(wanted).with_key(key)).await?)
     }
 
     /// [`Client::extend`] with the caller's own idempotency key and all fields.
@@ -56,8 +54,7 @@ impl Client {
         extension: &ExtendReservation,
         key: &str,
     ) -> Result<ReservationDetails, ClientError> {
-        let url = self.path(&["v1", "reservations", &id.to_string(), "extend"]);
-        self.write(Method::POST, url, extension, Precondition::None, key).await
+        Ok(self.execute(Extend::new(id, extension).with_key(key)).await?)
     }
 
     /// [`Client::confirm_with_key`] for the amounts that the shop charges, with all fields of the
@@ -68,8 +65,7 @@ impl Client {
         amounts: &ConfirmReservation,
         key: &str,
     ) -> Result<OrderDetails, ClientError> {
-        let url = self.path(&["v1", "reservations", &id.to_string(), "confirm"]);
-        self.write(Method::POST, url, amounts, Precondition::None, key).await
+        Ok(self.execute(Confirm::new(id).amounts(amounts).with_key(key)).await?)
     }
 
     /// [`Client::release_with_key`] with all fields.
@@ -78,13 +74,12 @@ impl Client {
         id: u64,
         key: &str,
     ) -> Result<ReservationDetails, ClientError> {
-        let url = self.path(&["v1", "reservations", &id.to_string()]);
-        self.write_without_body(Method::DELETE, url, key).await
+        Ok(self.execute(Release::new(id).with_key(key)).await?)
     }
 
     /// [`Client::reservation`] with all fields.
     pub async fn reservation_details(&self, id: u64) -> Result<ReservationDetails, ClientError> {
-        self.read(self.path(&["v1", "reservations", &id.to_string()])).await
+        Ok(self.execute(GetReservation::new(id)).await?)
     }
 
     /// [`Client::reservations`] with all filters, and all fields of the reservations.
@@ -92,16 +87,6 @@ impl Client {
         &self,
         filter: &ReservationFilter,
     ) -> Result<ReservationDetailsPage, ClientError> {
-        let mut url = self.reservations_url(&filter.query);
-        add_query(&mut url, "customer", filter.customer.as_deref());
-        self.read(url).await
-    }
-
-    pub(crate) fn reservations_url(&self, query: &ReservationQuery) -> Url {
-        let mut url = self.path(&["v1", "reservations"]);
-        add_query(&mut url, "status", query.status.as_deref());
-        add_query(&mut url, "limit", query.limit);
-        add_query(&mut url, "cursor", query.cursor.as_deref());
-        url
+        Ok(self.execute(ListReservations::new(filter)).await?)
     }
 }

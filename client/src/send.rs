@@ -16,6 +16,7 @@ use crate::{
     api::{Problem, WriteOutcome, header},
     attempts::{Answered, Attempt, without_assurance},
     error::{ClientError, Failure},
+    request::RequestError,
     unsettled::PendingWrite,
 };
 
@@ -85,6 +86,20 @@ pub(super) struct Reply {
     pub(super) body: Vec<u8>,
 }
 
+/// One request and its reply.
+pub(super) struct Exchange {
+    pub(super) verdict: Verdict,
+    answered: Answered,
+    /// The body of a reply without a status of success. It has more fields than a [`Problem`].
+    error_body: Vec<u8>,
+}
+
+impl Exchange {
+    fn without_reply(verdict: Verdict) -> Self {
+        Self { verdict, answered: Answered::Write, error_body: Vec::new() }
+    }
+}
+
 /// The result of one attempt.
 pub(super) enum Verdict {
     Done(Reply),
@@ -143,7 +158,7 @@ impl Verdict {
 
 impl Client {
     /// Sends a call until it has a final reply or its time is over.
-    pub(super) async fn send_with_retries(&self, mut call: Call) -> Result<Reply, ClientError> {
+    pub(super) async fn send_with_retries(&self, mut call: Call) -> Result<Reply, RequestError> {
         let Self { timeouts, addresses, .. } = self;
         let key = call.key.take();
         let mut write = match &key {
@@ -161,7 +176,7 @@ impl Client {
             let left = timeouts.total.saturating_sub(begun.elapsed());
             let attempt = write.as_mut().map(|write| write.attempts.begin(&mut call.headers));
             let request = self.request(&call, key.as_deref()).timeout(timeouts.attempt.min(left));
-            let (verdict, answered) = self.exchange(request, attempt).await;
+            let Exchange { verdict, answered, error_body } = self.exchange(request, attempt).await;
             if let (Answered::Outdated, Some(write)) = (answered, &write) {
                 self.unsettled.reset_index(write.attempts.since());
                 continue;
@@ -185,7 +200,9 @@ impl Client {
                 }
                 last => {
                     let effort = (attempts, begun.elapsed().as_millis());
-                    return last.into_result(&call.url, write.as_ref(), effort);
+                    let result = last.into_result(&call.url, write.as_ref(), effort);
+                    let write = write.as_ref().map(|write| (write.key, &write.attempts));
+                    return result.map_err(|error| RequestError::new(error, &error_body, write));
                 }
             }
         }
@@ -213,7 +230,7 @@ impl Client {
         &self,
         request: RequestBuilder,
         attempt: Option<Attempt<'_>>,
-    ) -> (Verdict, Answered) {
+    ) -> Exchange {
         let mut response = match request.send().await {
             Ok(response) => response,
             Err(error) => {
@@ -225,23 +242,25 @@ impl Client {
                     true => Verdict::Failed(Failure::Transport(error)),
                     false => Verdict::Retry(Failure::Transport(error), None),
                 };
-                return (verdict, Answered::Write);
+                return Exchange::without_reply(verdict);
             }
         };
         let (status, headers) = (response.status(), std::mem::take(response.headers_mut()));
         self.update_session(&headers);
         let body = match read_body(response).await {
             Ok(body) => body,
-            Err(failure) => return (Verdict::Retry(failure, None), Answered::Write),
+            Err(failure) => return Exchange::without_reply(Verdict::Retry(failure, None)),
         };
         let answered =
             attempt.map_or(Answered::Write, |attempt| attempt.answered(status, &headers, &body));
         if status.is_success() {
             let etag = headers.get(ETAG).and_then(version_from);
-            return (Verdict::Done(Reply { status, etag, body }), answered);
+            let verdict = Verdict::Done(Reply { status, etag, body });
+            return Exchange { verdict, answered, error_body: Vec::new() };
         }
         let after = headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
-        (judge(status, after.map(Duration::from_secs), &body), answered)
+        let verdict = judge(status, after.map(Duration::from_secs), &body);
+        Exchange { verdict, answered, error_body: body }
     }
 }
 

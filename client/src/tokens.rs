@@ -91,6 +91,7 @@ impl Client {
     pub async fn revoke_token(&self, name: &str) -> Result<(), ClientError> {
         let (url, key) = (self.path(&["v1", "tokens", name]), Some(Self::new_key()));
         let call = Call { method: Method::DELETE, url, headers: HeaderMap::new(), body: None, key };
-        self.send(call).await.map(drop)
+        self.send(call).await?;
+        Ok(())
     }
 }

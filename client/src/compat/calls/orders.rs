@@ -60,6 +60,8 @@ impl Client {
     /// A page of orders. It may have fewer rows than its limit, or none, and still have a next one:
     /// the store reads a bounded part of the history for each page.
     pub async fn orders(&self, query: &OrderQuery) -> Result<OrderPage, ClientError> {
-        self.read(self.orders_url(query)).await
+        let page = self.orders_details(&query.clone().into()).await?;
+        let orders = page.orders.into_iter().map(Order::from).collect();
+        Ok(OrderPage { orders, next_cursor: page.next_cursor })
     }
 }

@@ -1,10 +1,9 @@
 //! Reservations.
 
-use reqwest::Method;
-
 use crate::{
     Client, ClientError, ReservationQuery,
     api::{ExtendReservation, NewReservation, Order, Reservation, ReservationPage},
+    request::{Confirm, Request},
 };
 
 impl Client {
@@ -51,8 +50,7 @@ impl Client {
 
     /// [`Client::confirm`] with the caller's own idempotency key.
     pub async fn confirm_with_key(&self, id: u64, key: &str) -> Result<Order, ClientError> {
-        let url = self.path(&["v1", "reservations", &id.to_string(), "confirm"]);
-        self.write_without_body(Method::POST, url, key).await
+        Ok(self.execute(Confirm::new(id).with_key(key)).await?.into())
     }
 
     /// Releases a reservation, which makes its units available again.
@@ -75,6 +73,8 @@ impl Client {
         &self,
         query: &ReservationQuery,
     ) -> Result<ReservationPage, ClientError> {
-        self.read(self.reservations_url(query)).await
+        let page = self.reservations_details(&query.clone().into()).await?;
+        let reservations = page.reservations.into_iter().map(Reservation::from).collect();
+        Ok(ReservationPage { reservations, next_cursor: page.next_cursor })
     }
 }

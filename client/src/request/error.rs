@@ -1,0 +1,104 @@
+//! The error of a request, with the whole problem document and the outcome.
+
+use std::{error::Error, fmt};
+
+use crate::{
+    ClientError,
+    api::{Problem, ProblemDetails, WriteOutcome},
+    attempts::WriteAttempts,
+};
+
+/// The error of [`Client::execute`](crate::Client::execute).
+///
+/// It converts into a [`ClientError`], which has the same message, and tells an unreachable store
+/// from an invalid key. That type lacks the fields of the problem that later versions added.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct RequestError(Box<Inner>);
+
+#[derive(Debug)]
+struct Inner {
+    error: ClientError,
+    problem: Option<ProblemDetails>,
+    key: Option<String>,
+    outcome: WriteOutcome,
+}
+
+impl RequestError {
+    /// The end of a call. `body` is that of its last reply, and `write` has the key and the
+    /// attempts of a write.
+    pub(crate) fn new(
+        error: ClientError,
+        body: &[u8],
+        write: Option<(&str, &WriteAttempts)>,
+    ) -> Self {
+        let problem = error.problem().map(|problem| with_all_fields(problem, body));
+        let key = write.map(|(key, _)| key.to_owned());
+        let outcome = write.map_or(WriteOutcome::NotApplied, |(_, attempts)| attempts.outcome());
+        Self(Box::new(Inner { error, problem, key, outcome }))
+    }
+
+    /// A status of success with a body that is not the expected one. It may come from another
+    /// server than a store, so it proves nothing about a write.
+    pub(super) fn undecodable(error: ClientError, key: Option<String>) -> Self {
+        let outcome = if key.is_some() { WriteOutcome::Unknown } else { WriteOutcome::NotApplied };
+        Self(Box::new(Inner { error, problem: None, key, outcome }))
+    }
+
+    /// Whether the write took effect, over all its attempts. These include the attempts of earlier
+    /// calls with its key that the client [remembers](crate::Client::retry_since). For a read it is
+    /// `NotApplied`.
+    pub fn outcome(&self) -> WriteOutcome {
+        self.0.outcome
+    }
+
+    /// The idempotency key of the write. After an unknown outcome, a retry with it returns the
+    /// result.
+    pub fn key(&self) -> Option<&str> {
+        self.0.key.as_deref()
+    }
+
+    /// The problem document of the last attempt. It says nothing about earlier attempts: use
+    /// [`RequestError::refusal`] to decide that a write has failed.
+    pub fn problem(&self) -> Option<&ProblemDetails> {
+        self.0.problem.as_ref()
+    }
+
+    /// The problem document, if the refusal is final: the store would refuse the request again, and
+    /// no attempt took effect or will.
+    pub fn refusal(&self) -> Option<&ProblemDetails> {
+        let is_final = matches!(self.0.error, ClientError::Refused(_))
+            && self.0.outcome == WriteOutcome::NotApplied;
+        self.problem().filter(|_| is_final)
+    }
+}
+
+/// Adds the other fields of `body` to a problem, whose detail and outcome the client may have
+/// corrected.
+fn with_all_fields(problem: &Problem, body: &[u8]) -> ProblemDetails {
+    match serde_json::from_slice(body) {
+        Ok(all) => {
+            ProblemDetails { detail: problem.detail.clone(), outcome: problem.outcome, ..all }
+        }
+        // The client's own refusals have no body.
+        Err(_) => ProblemDetails::new(problem.clone(), None, Vec::new()),
+    }
+}
+
+impl fmt::Display for RequestError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.error.fmt(f)
+    }
+}
+
+impl Error for RequestError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        self.0.error.source()
+    }
+}
+
+impl From<RequestError> for ClientError {
+    fn from(error: RequestError) -> Self {
+        error.0.error
+    }
+}
