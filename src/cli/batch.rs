@@ -9,7 +9,10 @@ use pygmy_table::{Content, Options, amount::cents};
 use super::{
     CommandError, CommandOutput, Exit, args::OrderBatch, files, pending_write::PendingWrite, show,
 };
-use crate::api::{NewBatchOrderBody, NewOrderBatchBody, OrderResultDetails, OrderResultStatus};
+use crate::{
+    api::{NewBatchOrderBody, NewOrderBatchBody, OrderResultDetails, OrderResultStatus},
+    client::request::PlaceOrders,
+};
 
 /// Maximum size of a file, far above the limit of a store.
 const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -20,7 +23,7 @@ pub(super) async fn order_batch(args: OrderBatch) -> Result<CommandOutput, Comma
     let orders = parse(&file).map_err(|what| CommandError::usage(format!("{shown}: {what}")))?;
     let write = PendingWrite::new(&args.writing)?;
     let batch = NewOrderBatchBody::new(args.atomic, orders);
-    let reply = write.finish(write.client.place_orders_details(&batch, &write.key).await)?;
+    let reply = write.execute(PlaceOrders::new(&batch)).await?;
     let total = reply.results.len();
     let placed = reply.results.iter().filter(|one| one.status == OrderResultStatus::Placed).count();
     let exit = if placed == total { Exit::Ok } else { Exit::No };

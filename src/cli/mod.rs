@@ -53,7 +53,7 @@ use crate::{
         printable::printable,
         shop::{Pipe, Shop, Terminal},
     },
-    client::ClientError,
+    client::{ClientError, request::RequestError},
     config::ConfigError,
     partial_file::{FileError, cannot},
 };
@@ -132,6 +132,12 @@ impl From<FileError> for CommandError {
 impl From<ConfigError> for CommandError {
     fn from(error: ConfigError) -> Self {
         Self::usage(error.to_string())
+    }
+}
+
+impl From<RequestError> for CommandError {
+    fn from(error: RequestError) -> Self {
+        ClientError::from(error).into()
     }
 }
 

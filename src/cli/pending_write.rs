@@ -1,7 +1,11 @@
 //! The key of a subcommand that writes, and the advice for its retry.
 
 use super::{CommandError, Exit, args::Writing};
-use crate::client::{Client, ClientError, attempts::KEY_FORGOTTEN};
+use crate::client::{
+    Client, ClientError,
+    attempts::KEY_FORGOTTEN,
+    request::{Request, RequestError},
+};
 
 /// A client and the key of its write.
 pub(super) struct PendingWrite {
@@ -19,9 +23,23 @@ impl PendingWrite {
         Ok(Self { client, key })
     }
 
+    /// Sends the write with its key.
+    pub(super) async fn send<R: Request>(&self, request: R) -> Result<R::Reply, RequestError> {
+        self.client.execute(request.with_key(&self.key)).await
+    }
+
+    /// Sends the write with its key, and [finishes](Self::finish) it.
+    pub(super) async fn execute<R: Request>(&self, request: R) -> Result<R::Reply, CommandError> {
+        self.finish(self.send(request).await)
+    }
+
     /// The result of the call. An unknown outcome comes with the flags of a safe retry.
-    pub(super) fn finish<T>(&self, result: Result<T, ClientError>) -> Result<T, CommandError> {
+    pub(super) fn finish<T>(
+        &self,
+        result: Result<T, impl Into<ClientError>>,
+    ) -> Result<T, CommandError> {
         result.map_err(|error| {
+            let error = error.into();
             let since = self.client.retry_since(&self.key);
             let is_forgotten = error.problem().is_some_and(|problem| problem.code == KEY_FORGOTTEN);
             let run = match error.problem().is_none_or(|problem| problem.retryable) {

@@ -12,6 +12,7 @@ use crate::{
     client::{
         ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery, ReservationFilter,
         ReservationQuery, SearchReply,
+        request::{GetOrder, GetReservation, ListOrders, ListReservations},
     },
 };
 
@@ -105,7 +106,7 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
     let mut filter = OrderFilter::from(query);
     (filter.reference, filter.label) = (args.reference, args.label);
     filter.newest_first = args.newest;
-    let page = args.reading.remote.client()?.orders_details(&filter).await?;
+    let page = args.reading.remote.client()?.execute(ListOrders::new(&filter)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
@@ -147,7 +148,7 @@ fn more(cursor: Option<&str>) -> Option<String> {
 }
 
 pub(super) async fn order(args: ReadNumber) -> Result<CommandOutput, CommandError> {
-    let order = args.reading.remote.client()?.order_details(args.number).await?;
+    let order = args.reading.remote.client()?.execute(GetOrder::new(args.number)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&order, Exit::Ok));
     }
@@ -155,7 +156,8 @@ pub(super) async fn order(args: ReadNumber) -> Result<CommandOutput, CommandErro
 }
 
 pub(super) async fn reservation(args: ReadNumber) -> Result<CommandOutput, CommandError> {
-    let reservation = args.reading.remote.client()?.reservation_details(args.number).await?;
+    let reservation =
+        args.reading.remote.client()?.execute(GetReservation::new(args.number)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&reservation, Exit::Ok));
     }
@@ -167,7 +169,7 @@ pub(super) async fn reservations(args: Reservations) -> Result<CommandOutput, Co
     let query = ReservationQuery { status: args.status, limit: Some(limit.into()), cursor };
     let mut filter = ReservationFilter::from(query);
     filter.customer = args.customer;
-    let page = args.reading.remote.client()?.reservations_details(&filter).await?;
+    let page = args.reading.remote.client()?.execute(ListReservations::new(&filter)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }

@@ -14,8 +14,11 @@ use tokio::runtime::Handle;
 
 use super::printable::printable;
 use crate::{
-    api::{Consistency, NewOrder, NewOrderLine},
-    client::{Client, ClientError, ItemFilter, ItemQuery},
+    api::{Consistency, NewOrderBody, NewOrderLineBody},
+    client::{
+        Client, ClientError, ItemFilter, ItemQuery,
+        request::{PlaceOrder, Request},
+    },
 };
 
 /// Maximum length of an input line in bytes; the rest of a longer line is dropped.
@@ -250,14 +253,11 @@ impl<I: Input, W: Write> Shop<I, W> {
 
     fn buy(&mut self, input: &str) -> io::Result<Next> {
         let Some(number) = self.item_number(input)? else { return Ok(Next::Menu) };
-        let order = NewOrder {
-            lines: vec![NewOrderLine { item: number, quantity: 1, expected_price_cents: None }],
-            customer: None,
-            reference: None,
-        };
+        let order = NewOrderBody::new([NewOrderLineBody::of_item(number, 1)]);
         let key = Client::new_key();
         loop {
-            match self.runtime.block_on(self.client.place_order_with_key(&order, &key)) {
+            let placed = self.client.execute(PlaceOrder::new(&order).with_key(&key));
+            match self.runtime.block_on(placed).map_err(ClientError::from) {
                 Ok(order) => {
                     let title = order.lines.first().map_or("it", |line| line.title.as_str());
                     let price = cents(order.total_cents);

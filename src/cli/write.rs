@@ -11,7 +11,10 @@ use super::{
 };
 use crate::{
     api,
-    client::{ClientError, Precondition},
+    client::{
+        Precondition,
+        request::{self, RequestError},
+    },
 };
 
 pub(super) async fn buy(args: Buy) -> Result<CommandOutput, CommandError> {
@@ -26,7 +29,7 @@ pub(super) async fn buy(args: Buy) -> Result<CommandOutput, CommandError> {
     (order.discount_cents, order.shipping_cents) = (discount, shipping);
     (order.tax_cents, order.tax_included) = (tax.or(included_tax), included_tax.map(|_| true));
     order.expected_total_cents = total;
-    let placed = write.client.place_order_details(&order, &write.key).await;
+    let placed = write.send(request::PlaceOrder::new(&order)).await;
     let placed = finish_single(&write, placed)?;
     Ok(show_new_order(placed, args.writing.reading.json))
 }
@@ -34,8 +37,7 @@ pub(super) async fn buy(args: Buy) -> Result<CommandOutput, CommandError> {
 pub(super) async fn cancel(args: Cancel) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
     let cancel = api::CancelOrder { reason: args.reason };
-    let order =
-        write.finish(write.client.cancel_order_details(args.number, &cancel, &write.key).await)?;
+    let order = write.execute(request::CancelOrder::new(args.number, &cancel)).await?;
     Ok(show_order(order, args.writing.reading.json))
 }
 
@@ -44,8 +46,7 @@ pub(super) async fn return_units(args: Return) -> Result<CommandOutput, CommandE
     let lines = args.lines.iter().map(|line| api::ReturnedLine::new(line.item, line.quantity));
     let mut returned = api::ReturnOrder::new(lines, !args.damaged);
     (returned.refund_cents, returned.reason) = (args.refund, args.reason);
-    let order = write
-        .finish(write.client.return_order_with_key(args.number, &returned, &write.key).await)?;
+    let order = write.execute(request::ReturnOrder::new(args.number, &returned)).await?;
     Ok(show_order(order, args.writing.reading.json))
 }
 
@@ -54,8 +55,7 @@ pub(super) async fn patch_order(args: PatchOrder) -> Result<CommandOutput, Comma
     let mut patch = api::PatchOrder::default();
     patch.label = args.label.map(|label| Some(label).filter(|label| !label.is_empty()));
     patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
-    let order =
-        write.finish(write.client.patch_order_with_key(args.number, &patch, &write.key).await)?;
+    let order = write.execute(request::PatchOrder::new(args.number, &patch)).await?;
     Ok(show_order(order, args.writing.reading.json))
 }
 
@@ -81,7 +81,7 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
     let mut wanted = api::NewReservationBody::new(lines).ttl_seconds(args.ttl);
     (wanted.customer, wanted.reference) = (args.customer, args.reference);
     wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
-    let held = write.client.reserve_details(&wanted, &write.key).await;
+    let held = write.send(request::Reserve::new(&wanted)).await;
     // The store's message names all refused lines.
     let held = if is_single { finish_single(&write, held)? } else { write.finish(held)? };
     let id = held.id;
@@ -93,8 +93,7 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
 pub(super) async fn extend(args: Extend) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
     let extension = api::ExtendReservation::new(args.ttl);
-    let held =
-        write.finish(write.client.extend_details(args.number, &extension, &write.key).await)?;
+    let held = write.execute(request::Extend::new(args.number, &extension)).await?;
     Ok(show_reservation(&held, args.writing.reading.json))
 }
 
@@ -105,14 +104,13 @@ pub(super) async fn confirm(args: Confirm) -> Result<CommandOutput, CommandError
     (confirm.discount_cents, confirm.shipping_cents) = (discount, shipping);
     (confirm.tax_cents, confirm.tax_included) = (tax.or(included_tax), included_tax.map(|_| true));
     confirm.expected_total_cents = total;
-    let order =
-        write.finish(write.client.confirm_details(args.number, &confirm, &write.key).await)?;
+    let order = write.execute(request::Confirm::new(args.number).amounts(&confirm)).await?;
     Ok(show_new_order(order, args.writing.reading.json))
 }
 
 pub(super) async fn release(args: WriteNumber) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
-    let released = write.finish(write.client.release_details(args.number, &write.key).await)?;
+    let released = write.execute(request::Release::new(args.number)).await?;
     Ok(show_reservation(&released, args.writing.reading.json))
 }
 
@@ -141,10 +139,10 @@ fn show_reservation(reservation: &api::ReservationDetails, json: bool) -> Comman
 /// Replaces the message of the most frequent refusal of a single line by a shorter one.
 fn finish_single<T>(
     write: &PendingWrite,
-    result: Result<T, ClientError>,
+    result: Result<T, RequestError>,
 ) -> Result<T, CommandError> {
-    let message = match &result {
-        Err(ClientError::Refused(problem)) if problem.code == "out_of_stock" => {
+    let message = match result.as_ref().err().and_then(RequestError::refusal) {
+        Some(problem) if problem.code == "out_of_stock" => {
             let counts = problem.item.zip(problem.requested).zip(problem.available);
             counts.map(|((item, requested), available)| {
                 format!("item {item} is out of stock: {requested} requested, {available} available")
