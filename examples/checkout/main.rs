@@ -3,8 +3,8 @@
 //! `cargo run --example checkout http://127.0.0.1:8080 ada 5:2:999 7:9:1200`
 //!
 //! The arguments are the store, the customer, and the lines of the cart as `ITEM:QUANTITY:PRICE`.
-//! The price, in cents, is the one that the customer has seen. A program that can depend on this
-//! repository has the retries in `pygmy::client::Client`.
+//! The price, in cents, is the one that the customer has seen. The programs beside this one show
+//! the same retries over plain HTTP.
 
 use std::{
     collections::BTreeMap,
@@ -12,124 +12,61 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use reqwest::{
+use pygmy_client::{
     Client,
-    header::{HeaderMap, RETRY_AFTER},
+    api::{NewOrderLineBody, NewReservationBody, OrderDetails, ProblemDetails},
+    request::{Confirm, Request, Reserve},
 };
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
 use tokio::time::sleep;
 
 const RESERVATION_S: u64 = 900;
-/// One attempt to send a write. A facade replies within 10 s.
-const ATTEMPT: Duration = Duration::from_secs(15);
 /// All attempts to send a write. An election takes a few seconds at most.
 const WRITE: Duration = Duration::from_secs(60);
+/// Between two calls of the client, each of which has its own retries.
+const PAUSE: Duration = Duration::from_secs(1);
 
-#[derive(Serialize)]
-struct Line {
-    item: u64,
-    quantity: u64,
-    expected_price_cents: u64,
-}
-
-#[derive(Deserialize)]
-struct Reservation {
-    id: u64,
-    total_cents: u64,
-}
-
-#[derive(Deserialize)]
-struct Order {
-    id: u64,
-}
-
-/// An error of the store.
-#[derive(Deserialize)]
-struct Problem {
-    detail: String,
-    outcome: String,
-    retryable: bool,
-    #[serde(flatten)]
-    refusal: Refusal,
-    /// All refused lines, if there are several.
-    #[serde(default)]
-    lines: Vec<Refusal>,
-}
-
-#[derive(Deserialize)]
-struct Refusal {
-    code: String,
-    item: Option<u64>,
-    available: Option<u64>,
-    price_cents: Option<u64>,
-}
-
-/// Sends a write once. An error of the store comes with its headers.
-async fn send<T: DeserializeOwned>(
-    http: &Client,
-    url: &str,
-    key: &str,
-    body: &Value,
-) -> reqwest::Result<Result<T, (Problem, HeaderMap)>> {
-    let request = http.post(url).header("Idempotency-Key", key).json(body).timeout(ATTEMPT);
-    let reply = request.send().await?;
-    if reply.status().is_success() {
-        return Ok(Ok(reply.json().await?));
-    }
-    let headers = reply.headers().clone();
-    Ok(Err((reply.json().await?, headers)))
-}
+/// The lines by item.
+type Cart = BTreeMap<u64, NewOrderLineBody>;
 
 /// Sends a write until its result is known: always with the same key, so it is applied once.
-async fn write<T: DeserializeOwned>(
-    http: &Client,
-    url: &str,
+async fn write<R: Request + Copy>(
+    store: &Client,
+    request: R,
     key: &str,
-    body: &Value,
-) -> anyhow::Result<Result<T, Problem>> {
+) -> anyhow::Result<Result<R::Reply, ProblemDetails>> {
     let begun = Instant::now();
-    let mut pause = Duration::from_millis(100);
-    let mut is_unknown = false;
     loop {
-        let (reason, retry_after) = match send(http, url, key, body).await {
-            Ok(Ok(result)) => return Ok(Ok(result)),
-            Ok(Err((problem, headers))) => {
-                // Once an attempt may have been applied, only a recorded refusal holds for all.
-                is_unknown &= !headers.contains_key("Pygmy-Recorded");
-                is_unknown |= problem.outcome != "not_applied";
-                if !is_unknown && !problem.retryable {
-                    return Ok(Err(problem));
-                }
-                let seconds = headers.get(RETRY_AFTER).and_then(|s| s.to_str().ok()?.parse().ok());
-                (problem.detail, Duration::from_secs(seconds.unwrap_or(0)))
-            }
-            // The connection broke, or the reply is not from the store.
-            Err(error) => {
-                is_unknown = true;
-                (error.to_string(), Duration::ZERO)
-            }
+        let error = match store.execute(request.with_key(key)).await {
+            Ok(reply) => return Ok(Ok(reply)),
+            Err(error) => error,
         };
-        if begun.elapsed() > WRITE {
-            bail!("No result. Continue with the key {key}: {reason}");
+        // Once an attempt may have been applied, only a recorded refusal holds for all. The client
+        // remembers such attempts across its calls.
+        if let Some(problem) = error.refusal() {
+            return Ok(Err(problem.clone()));
         }
-        eprintln!("Trying again: {reason}");
-        sleep(retry_after.max(pause)).await;
-        pause = (2 * pause).min(Duration::from_secs(2));
+        if begun.elapsed() > WRITE {
+            bail!("No result. Continue with the key {key}: {error}");
+        }
+        eprintln!("Trying again: {error}");
+        sleep(PAUSE).await;
     }
 }
 
 /// Changes every line of the cart that the store refused.
-fn correct(cart: &mut BTreeMap<u64, Line>, problem: Problem) {
-    let refused = if problem.lines.is_empty() { vec![problem.refusal] } else { problem.lines };
-    for Refusal { item, available, price_cents, .. } in refused {
-        let Some(line) = item.and_then(|item| cart.get_mut(&item)) else { continue };
+fn correct(cart: &mut Cart, problem: &ProblemDetails) {
+    // The problem has the fields of the first refused line, and `lines` only if there are several.
+    let first = problem.item.map(|item| (item, problem.available, problem.price_cents));
+    let others = problem.lines.iter().skip(1);
+    let others = others.map(|line| (line.item, line.available, line.price_cents));
+    for (item, available, price_cents) in first.into_iter().chain(others) {
+        let Some(line) = cart.get_mut(&item) else { continue };
         if let Some(price_cents) = price_cents {
-            line.expected_price_cents = price_cents;
-            println!("Item {} costs {price_cents} cents now.", line.item);
+            line.expected_price_cents = Some(price_cents);
+            println!("Item {item} costs {price_cents} cents now.");
         } else {
             line.quantity = available.unwrap_or(0);
-            println!("Of item {}, only {} units are left.", line.item, line.quantity);
+            println!("Of item {item}, only {} units are left.", line.quantity);
         }
     }
     cart.retain(|_, line| line.quantity > 0);
@@ -148,36 +85,34 @@ fn refund(cents: u64) {
 
 /// Returns the order, or `None` if nothing in the cart can be sold.
 async fn checkout(
-    http: &Client,
-    store: &str,
+    store: &Client,
     customer: &str,
-    mut cart: BTreeMap<u64, Line>,
-) -> anyhow::Result<Option<Order>> {
+    mut cart: Cart,
+) -> anyhow::Result<Option<OrderDetails>> {
     while !cart.is_empty() {
         // A click on "Buy" is a new attempt, with new keys. Store the attempt with the cart, so
         // that a restarted program can continue it.
-        let attempt = format!("{:032x}", rand::random::<u128>());
-        let lines: Vec<&Line> = cart.values().collect();
-        let body = json!({ "lines": lines, "customer": customer, "ttl_seconds": RESERVATION_S });
-        let url = format!("{store}/v1/reservations");
+        let attempt = Client::new_key();
+        let wanted = NewReservationBody::new(cart.values().cloned())
+            .customer(customer)
+            .ttl_seconds(RESERVATION_S);
         let key = format!("{attempt}-reserve");
-        let reservation: Reservation = match write(http, &url, &key, &body).await? {
+        let reservation = match write(store, Reserve::new(&wanted), &key).await? {
             Ok(reservation) => reservation,
-            Err(problem) if problem.refusal.item.is_some() => {
+            Err(problem) if problem.item.is_some() => {
                 // Here, the customer accepts the corrected cart and clicks again.
-                correct(&mut cart, problem);
+                correct(&mut cart, &problem);
                 continue;
             }
             Err(problem) => bail!(problem.detail),
         };
         pay(reservation.total_cents).await;
-        let url = format!("{url}/{}/confirm", reservation.id);
         let key = format!("{attempt}-confirm");
-        match write(http, &url, &key, &json!({})).await? {
+        match write(store, Confirm::new(reservation.id), &key).await? {
             Ok(order) => return Ok(Some(order)),
             Err(problem) => {
                 refund(reservation.total_cents);
-                ensure!(problem.refusal.code == "wrong_state", problem.detail);
+                ensure!(problem.code == "wrong_state", problem.detail);
                 println!("The reservation has expired.");
             }
         }
@@ -190,20 +125,18 @@ async fn main() -> anyhow::Result<()> {
     let mut args = std::env::args().skip(1);
     let store = args.next().context("the first argument is the address of the store")?;
     let customer = args.next().context("the second argument is the customer")?;
-    let mut cart = BTreeMap::new();
+    let mut cart = Cart::new();
     for line in args {
         let numbers: Vec<u64> = line.split(':').map(str::parse).collect::<Result<_, _>>()?;
-        let [item, quantity, expected_price_cents] = numbers[..] else {
+        let [item, quantity, price_cents] = numbers[..] else {
             bail!("{line} is not ITEM:QUANTITY:PRICE");
         };
-        cart.insert(item, Line { item, quantity, expected_price_cents });
+        cart.insert(
+            item,
+            NewOrderLineBody::of_item(item, quantity).expected_price_cents(price_cents),
+        );
     }
-    let mut http = Client::builder();
-    if store.starts_with("http://") {
-        // Plain HTTP needs no certificate authorities, and a small container has none.
-        http = http.tls_certs_only([]);
-    }
-    match checkout(&http.build()?, &store, &customer, cart).await? {
+    match checkout(&Client::new(&store)?, &customer, cart).await? {
         Some(order) => println!("Order {} is placed.", order.id),
         None => println!("Nothing in the cart can be sold."),
     }
