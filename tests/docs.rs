@@ -1,15 +1,14 @@
 //! Compares the documents with the repository: links, paths, `make` targets, subcommands, flags and
 //! pictures.
 
-#[path = "harness/skipped.rs"]
-mod skipped;
-
 use std::{
     collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::Command,
 };
+
+use pygmy_harness::skipped;
 
 /// Directories below the root whose files are generated.
 const GENERATED: [&str; 2] = ["run", "target"];

@@ -8,7 +8,7 @@ use std::{
 };
 
 /// The crates of the workspace, by directory.
-const CRATES: [&str; 14] = [
+const CRATES: [&str; 15] = [
     "",
     "bench",
     "client",
@@ -20,6 +20,7 @@ const CRATES: [&str; 14] = [
     "storage",
     "tests/chaos",
     "tests/fuzz",
+    "tests/harness",
     "tests/instructions",
     "tests/baselines",
     "tests/released-client",
@@ -207,11 +208,15 @@ fn dependencies_point_one_way() {
         forbidden_uses(&["pygmy_rest"], |file| !file.starts_with("src/facade/") || is_test(file));
     expect_none(&found, "the facade does not use the handlers of a node");
     let servers = ["pygmy-bench", "pygmy-facade", "pygmy-http", "pygmy-rest", "pygmy-table"];
-    assert_eq!(own(""), above(&servers));
-    assert_eq!(own("tests/chaos"), set(&["pygmy-client"]));
+    assert_eq!(own(""), above(&[&servers[..], &["pygmy-harness"]].concat()));
+    assert_eq!(own("tests/harness"), set(&["pygmy-client"]));
+    assert_eq!(own("tests/chaos"), set(&["pygmy-bench", "pygmy-client", "pygmy-harness"]));
     assert_eq!(own("tests/fuzz"), set(&["pygmy", "pygmy-raft", "pygmy-storage"]));
     assert_eq!(own("tests/instructions"), set(&["pygmy-raft", "pygmy-storage"]));
-    assert_eq!(own("tests/baselines"), set(&["pygmy-bench", "pygmy-chaos", "pygmy-client"]));
+    assert_eq!(
+        own("tests/baselines"),
+        set(&["pygmy-bench", "pygmy-chaos", "pygmy-client", "pygmy-harness"])
+    );
     let released = ["pygmy", "pygmy-bench", "pygmy-client", "pygmy-raft", "pygmy-storage"];
     assert_eq!(own("tests/released-client"), set(&released));
     assert_eq!(members(), set(&CRATES[1..]));

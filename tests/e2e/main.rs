@@ -2,9 +2,6 @@
 
 #![allow(clippy::unwrap_used)]
 
-#[path = "../harness/mod.rs"]
-mod harness;
-
 mod backups;
 mod batches;
 mod bench;
@@ -42,3 +39,5 @@ mod slow_dns;
 mod tls;
 mod tokens;
 mod traces;
+
+use pygmy_harness as harness;

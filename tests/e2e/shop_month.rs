@@ -79,7 +79,7 @@ impl Shop {
     async fn open(&self, directory: &Path, clock: &Clock, time: &str) -> Process {
         clock.set(time.parse().unwrap());
         let mut preload = Preload::default();
-        preload.set_clock(clock);
+        preload.set_clock(clock.path());
         let (data, listen) = (directory.join("data"), self.url.trim_start_matches("http://"));
         let args = ["serve", "--single", "--data", data.to_str().unwrap(), "--listen", listen];
         let process = Process::start_with(args, &directory.join("log"), &preload);

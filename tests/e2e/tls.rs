@@ -209,7 +209,7 @@ async fn clients_explain_failed_handshakes() {
 
     let (clock, mut later) = (Clock::new(&cluster.directory().join("clock")), Preload::default());
     clock.set(in_days(400));
-    later.set_clock(&clock);
+    later.set_clock(clock.path());
     let output = pygmy_with(&["topics", "--url", &url, "--ca-file", &own], &later).await;
     assert!(String::from_utf8_lossy(&output.stderr).contains("has expired"), "{output:?}");
 

@@ -7,9 +7,6 @@
 
 #![allow(clippy::unwrap_used)]
 
-#[path = "../harness/mod.rs"]
-mod harness;
-
 use std::{
     cell::Cell,
     fs::{self, File},
@@ -19,15 +16,14 @@ use std::{
     rc::Rc,
 };
 
-use serde_json::json;
-use tokio::task::LocalSet;
-
-use harness::{
+use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     http::Http,
     load::Buyers,
     skipped, until,
 };
+use serde_json::json;
+use tokio::task::LocalSet;
 
 /// Set in the process inside the private mount namespace, to the mount point.
 const INSIDE: &str = "PYGMY_FULL_DISK_INSIDE";

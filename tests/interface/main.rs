@@ -8,9 +8,6 @@
 
 #![allow(clippy::unwrap_used)]
 
-#[path = "../harness/mod.rs"]
-mod harness;
-
 mod command_line;
 mod comparison;
 mod configuration;
@@ -20,6 +17,8 @@ mod metrics;
 mod node;
 mod openapi;
 mod output;
+
+use pygmy_harness as harness;
 
 use std::{fs, io::Read, path::PathBuf};
 

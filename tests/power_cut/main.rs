@@ -10,9 +10,6 @@
 
 #![allow(clippy::unwrap_used)]
 
-#[path = "../harness/mod.rs"]
-mod harness;
-
 use std::{
     collections::BTreeMap,
     fs::{self, File},
@@ -20,16 +17,15 @@ use std::{
     process::Command,
 };
 
-use rand::{Rng, SeedableRng, rngs::StdRng};
-use serde_json::json;
-use tempfile::TempDir;
-use tokio::task::LocalSet;
-
-use harness::{
+use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
     skipped,
 };
+use rand::{Rng, SeedableRng, rngs::StdRng};
+use serde_json::json;
+use tempfile::TempDir;
+use tokio::task::LocalSet;
 
 /// Set in the process inside the private mount namespace.
 const INSIDE: &str = "PYGMY_POWER_CUT_INSIDE";

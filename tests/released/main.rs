@@ -14,13 +14,12 @@
 
 #![allow(clippy::unwrap_used)]
 
-#[path = "../harness/mod.rs"]
-mod harness;
-
 mod clocks;
 mod content;
 mod newer_format;
 mod release;
+
+use pygmy_harness as harness;
 
 use std::fs;
 

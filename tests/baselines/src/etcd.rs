@@ -15,7 +15,7 @@ use std::{
 use anyhow::{Context, Result, bail};
 use http::uri::PathAndQuery;
 use pygmy_bench::{Fault, Kind, Operation, STOCK, Session, Target};
-use pygmy_chaos::cluster::free_ports;
+use pygmy_harness::ports::free_ports;
 use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 use tonic::{Code, Request, Status, client::Grpc, transport::Channel, transport::Endpoint};

@@ -14,7 +14,7 @@ use std::{
 
 use anyhow::{Context, Result, bail};
 use pygmy_bench::{Fault, Kind, Operation, STOCK, Session, Target};
-use pygmy_chaos::cluster::free_ports;
+use pygmy_harness::ports::free_ports;
 use rustix::process::Signal;
 use tokio::task::AbortHandle;
 use tokio_postgres::{Client, Config, NoTls, Statement};

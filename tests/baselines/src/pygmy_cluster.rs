@@ -8,8 +8,9 @@ use std::{
 
 use anyhow::{Context, Result};
 use pygmy_bench::Store;
-use pygmy_chaos::cluster::{Cluster, ClusterSpec, Storage, free_ports};
+use pygmy_chaos::cluster::{Cluster, ClusterSpec, Storage};
 use pygmy_client::Client;
+use pygmy_harness::ports::free_ports;
 use rustix::process::Signal;
 
 use crate::process::Process;

@@ -1,22 +1,16 @@
 //! Ports and configuration files of a cluster on loopback.
 
 use std::{
-    collections::BTreeSet,
-    fmt::Write,
     fs,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
 };
 
-use anyhow::{Context, Result, bail};
-use rand::Rng;
-
-/// Ports below this belong to other programs.
-const PORT_MIN: u16 = 10_000;
-
-/// The ports that this process has assigned. A stopped node keeps its ports.
-static ASSIGNED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+use anyhow::{Context, Result};
+use pygmy_harness::{
+    config::{self, Further, Member},
+    ports::free_ports,
+};
 
 /// The storage limits in the nodes' configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,29 +53,9 @@ pub(super) fn addresses(nodes: usize) -> Result<Vec<Address>> {
         .collect())
 }
 
-/// Free ports that the kernel assigns to no outgoing connection while their node is stopped.
-///
-/// A port that the kernel chooses (port 0) is in its range for outgoing connections. While a node
-/// is stopped, any connection on this machine could get its port. So these are below that range.
-pub fn free_ports(count: usize) -> Result<Vec<u16>> {
-    let first_outgoing = fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range")
-        .ok()
-        .and_then(|range| range.split_whitespace().next()?.parse::<u16>().ok())
-        .unwrap_or(32_768);
-    let port_max = if first_outgoing > PORT_MIN + 1_000 { first_outgoing } else { u16::MAX };
-    let mut assigned = ASSIGNED.lock().unwrap_or_else(PoisonError::into_inner);
-    let mut ports = Vec::with_capacity(count);
-    for _ in 0..count * 200 {
-        let port = rand::rng().random_range(PORT_MIN..port_max);
-        if !assigned.contains(&port) && TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
-            assigned.insert(port);
-            ports.push(port);
-            if ports.len() == count {
-                return Ok(ports);
-            }
-        }
-    }
-    bail!("found only {} of {count} free ports on 127.0.0.1", ports.len())
+fn member(Address { name, id, api, peer }: &Address) -> Member {
+    let (api, peer) = (api.to_string(), peer.to_string());
+    Member { name: name.clone(), id: *id, api, peer, roles: &["catalog", "order"] }
 }
 
 /// Writes a node's configuration to a directory and returns its path.
@@ -106,37 +80,23 @@ pub(super) fn write_facade(
     members: &[Address],
 ) -> Result<PathBuf> {
     let path = directory.join("facade.toml");
-    let seeds: Vec<String> = members.iter().map(|member| member.api.to_string()).collect();
-    let text = format!(
-        "[facade]\nname = {name:?}\nlisten = \"{listen}\"\nseeds = {seeds:?}\n\
-         batch_scheduling = false\nattempt_timeout_ms = 8000\ndeadline_ms = 11000\n"
+    let further = format!(
+        "name = {name:?}\nbatch_scheduling = false\nattempt_timeout_ms = 8000\ndeadline_ms = 11000"
     );
+    let members: Vec<_> = members.iter().map(member).collect();
+    let text = config::facade(&listen.to_string(), &members, &further);
     fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
     Ok(path)
 }
 
-fn text(data: &Path, member: &Address, members: &[Address], storage: Storage) -> String {
+fn text(data: &Path, own: &Address, members: &[Address], storage: Storage) -> String {
     // Beside compilers, SCHED_BATCH delays the nodes' threads. Requests that time out are retried,
     // which adds to the load of a busy machine.
-    let (scheduling, timeout) = match storage {
+    let (node, api) = match storage {
         Storage::Light => ("batch_scheduling = false\n", "request_timeout_ms = 7000\n"),
         Storage::Default | Storage::Small => ("", ""),
     };
-    let mut text = format!(
-        "[node]\nname = \"{}\"\ndata_dir = {:?}\n{scheduling}\n\
-         [api]\nlisten = \"{}\"\n{timeout}\n[peer]\nlisten = \"{}\"\n\n\
-         [cluster]\nname = \"chaos\"\nsecret = \"only-for-a-test-on-loopback\"\n",
-        member.name, data, member.api, member.peer,
-    );
-    for Address { name, id, api, peer } in members {
-        write!(
-            text,
-            "\n[[cluster.members]]\nname = \"{name}\"\nid = {id}\napi = \"{api}\"\n\
-             peer = \"{peer}\"\nroles = [\"catalog\", \"order\"]\n",
-        )
-        .expect("writing to a string cannot fail");
-    }
-    text += match storage {
+    let limits = match storage {
         Storage::Default => "",
         Storage::Small => {
             "\n[storage]\ncheckpoint_interval_ms = 500\ncheckpoint_entries = 2000\n\
@@ -149,12 +109,18 @@ fn text(data: &Path, member: &Address, members: &[Address], storage: Storage) ->
         }
     };
     // The checks read the whole history at the end of the run.
-    text + "\n[policy]\nrestock = false\n\
-            change_history = 100000000\nreservation_history = 10000000\n"
+    let sections = &format!(
+        "{limits}\n[policy]\nrestock = false\n\
+         change_history = 100000000\nreservation_history = 10000000\n"
+    );
+    let members: Vec<_> = members.iter().map(member).collect();
+    config::node("chaos", &members, &member(own), data, Further { node, api, sections })
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
 
     #[test]
@@ -163,7 +129,7 @@ mod tests {
         let ports: BTreeSet<u16> =
             members.iter().flat_map(|member| [member.api.port(), member.peer.port()]).collect();
         assert_eq!(ports.len(), 20);
-        assert!(ports.iter().all(|port| *port >= PORT_MIN));
+        assert!(ports.iter().all(|port| *port >= 10_000));
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use pygmy_harness::ports::free_ports;
 use tokio::time::Instant;
 
 use super::{
@@ -33,7 +34,7 @@ impl Facade {
     ) -> Result<Self> {
         let home = cluster.directory().join(name);
         std::fs::create_dir_all(&home).context("cannot create the facade's directory")?;
-        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, config::free_ports(1)?[0]));
+        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, free_ports(1)?[0]));
         let process = NodeProcess::new(Launch {
             program,
             command: "facade",

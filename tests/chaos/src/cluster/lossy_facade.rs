@@ -11,6 +11,7 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use pygmy_harness::ports::free_ports;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
@@ -18,7 +19,7 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::{Cluster, Controls, Facade, free_ports};
+use super::{Cluster, Controls, Facade};
 
 /// The most bytes that a relay forwards at once.
 const BUFFER_BYTES: usize = 64 << 10;

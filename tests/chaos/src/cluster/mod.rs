@@ -3,10 +3,10 @@
 //! It observes the nodes as an operator does: by their processes and their REST API.
 
 mod config;
+mod controls;
 mod disk;
 mod facade;
 mod lossy_facade;
-mod preload;
 mod process;
 mod proxy;
 
@@ -22,18 +22,18 @@ use std::{
 
 use anyhow::{Context, Result, bail, ensure};
 use pygmy_client::api;
+use pygmy_harness::preload;
 use serde_json::Value;
 use tempfile::TempDir;
 use tokio::time::Instant;
 
-pub(crate) use self::preload::can_compile;
 pub use self::{
-    config::{Address, Storage, free_ports},
+    config::{Address, Storage},
+    controls::Controls,
     disk::Disk,
     facade::Facade,
     lossy_facade::{LossyFacade, Relaying},
-    preload::Controls,
-    process::{Condition, NodeProcess, remove_settings},
+    process::{Condition, NodeProcess},
     proxy::Proxies,
 };
 use crate::client::Client;

@@ -3,23 +3,19 @@
 use std::{
     cell::{Cell, RefCell},
     ffi::OsString,
-    fs::{self, File, OpenOptions},
-    io::{Read, Seek, SeekFrom},
+    fs,
     path::{Path, PathBuf},
-    process::{ExitStatus, Stdio},
+    process::ExitStatus,
     time::Duration,
 };
 
 use anyhow::{Context, Result};
+use pygmy_harness::launch::{log_tail, server};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
-/// Bytes of a log that are shown after a failure.
-const LOG_TAIL_BYTES: u64 = 3_000;
 /// The timeout for the exit of a process, after a signal or by itself.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(15);
-/// A program that has the kernel kill a process when its parent ends.
-const SETPRIV: &str = "/usr/bin/setpriv";
 
 /// The intended state of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -101,26 +97,10 @@ impl NodeProcess {
             return Ok(());
         }
         let launch = self.launch.borrow();
-        let log = OpenOptions::new()
-            .create(true)
-            .append(true)
-            .open(&launch.log)
-            .with_context(|| format!("cannot open {}", launch.log.display()))?;
-        let mut words: Vec<OsString> = Vec::new();
-        if Path::new(SETPRIV).exists() {
-            words.extend([SETPRIV, "--pdeathsig", "KILL", "--"].map(OsString::from));
-        }
-        if let Some(open_files_max) = launch.open_files_max {
-            let script = format!("ulimit -n {open_files_max} && exec \"$0\" \"$@\"");
-            words.extend(["/bin/sh", "-c", script.as_str()].map(OsString::from));
-        }
-        words.push(launch.program.clone().into_os_string());
-        let mut command = Command::new(&words[0]);
-        command.args(&words[1..]);
+        let limits = launch.open_files_max.map(|count| format!("-n {count}"));
+        let mut command = Command::from(server(&launch.program, limits.as_deref(), &launch.log)?);
         command.arg(launch.command).arg("--config").arg(&launch.config).args(more);
-        remove_settings(&mut command);
         command.envs(launch.environment.iter().map(|(name, value)| (name, value)));
-        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         command.process_group(0).kill_on_drop(true);
         let child = command
             .spawn()
@@ -194,15 +174,7 @@ impl NodeProcess {
 
     /// The end of the log.
     pub fn log_tail(&self) -> String {
-        let tail = || -> std::io::Result<String> {
-            let mut log = File::open(&self.launch.borrow().log)?;
-            let length = log.metadata()?.len();
-            log.seek(SeekFrom::Start(length.saturating_sub(LOG_TAIL_BYTES)))?;
-            let mut tail = Vec::new();
-            log.read_to_end(&mut tail)?;
-            Ok(String::from_utf8_lossy(&tail).into_owned())
-        };
-        tail().unwrap_or_else(|error| format!("(no log: {error})"))
+        log_tail(&self.launch.borrow().log)
     }
 
     /// The resident memory of the process in bytes.
@@ -224,15 +196,6 @@ impl NodeProcess {
             // The id is still that of the child, which is not reaped yet. An error means that the
             // child has exited.
             let _ = kill_process(pid, signal);
-        }
-    }
-}
-
-/// Removes the settings of this process from a program's environment.
-pub fn remove_settings(command: &mut Command) {
-    for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("PYGMY_") {
-            command.env_remove(name);
         }
     }
 }

@@ -18,6 +18,7 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use pygmy_harness::ports::free_ports;
 use rand::Rng;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
@@ -27,7 +28,7 @@ use tokio::{
     time::sleep,
 };
 
-use super::config::{Address, free_ports};
+use super::config::Address;
 
 /// The most bytes that a proxy forwards at once.
 const BUFFER_BYTES: usize = 64 << 10;

@@ -13,13 +13,11 @@ pub mod plan;
 use std::{collections::BTreeMap, fmt};
 
 use clap::ValueEnum;
+use pygmy_harness::preload::can_compile;
 use rand_chacha::ChaCha8Rng;
 
 use self::{clock::ClockChange, partition::Partition, plan::Slow};
-use crate::{
-    cluster::{FaultSupport, can_compile},
-    mount_namespace,
-};
+use crate::{cluster::FaultSupport, mount_namespace};
 
 /// A kind of fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum)]

@@ -9,6 +9,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, bail, ensure};
+use pygmy_harness::launch;
 use serde_json::Value;
 use tokio::{
     process::Command,
@@ -18,7 +19,7 @@ use tokio::{
 use super::Build;
 use crate::{
     client::Client,
-    cluster::{Cluster, Facade, NodeProcess, remove_settings},
+    cluster::{Cluster, Facade, NodeProcess},
     history::{Clock, LogIndex},
 };
 
@@ -346,9 +347,8 @@ impl<'a> Fleet<'a> {
 
     /// Runs a subcommand of the new build with `--url`.
     pub(super) async fn cli(&self, url: &str, args: &[&str]) -> Result<Output> {
-        let mut command = Command::new(&self.new.program);
-        remove_settings(&mut command);
-        command.args(args).args(["--url", url]).stdin(Stdio::null()).kill_on_drop(true);
+        let mut command = Command::from(launch::command(&self.new.program));
+        command.args(args).args(["--url", url]).kill_on_drop(true);
         let output = timeout(COMMAND_TIMEOUT, command.output()).await;
         output.with_context(|| format!("pygmy {args:?} does not end"))?.context("cannot run pygmy")
     }

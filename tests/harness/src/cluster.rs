@@ -10,12 +10,13 @@ use std::{
 };
 
 use jiff::Timestamp;
-use pygmy::api::Cluster as ClusterDocument;
+use pygmy_client::api::Cluster as ClusterDocument;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{
+use crate::{
     clock::Clock,
+    config::{self, Further, Member},
     http::{Http, Reply},
     ports::free_port,
     preload::Preload,
@@ -24,53 +25,43 @@ use super::{
 };
 
 /// The catalog of the repository, which every profile loads.
-pub(crate) const CATALOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/config/catalog.csv");
+pub const CATALOG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../config/catalog.csv");
 
 /// Small limits, so that a few hundred writes cause snapshots and purges.
-pub(crate) const SMALL_STORAGE: &str = "[storage]\ncheckpoint_interval_ms = 100\n\
+pub const SMALL_STORAGE: &str = "[storage]\ncheckpoint_interval_ms = 100\n\
     checkpoint_entries = 50\nsnapshot_entries = 200\nkeep_log_entries = 20\n";
 
 /// Long election timeouts, so that a busy machine causes no elections.
-pub(crate) const SLOW_ELECTIONS: &str =
+pub const SLOW_ELECTIONS: &str =
     "[raft]\nheartbeat_ms = 500\nelection_min_ms = 5000\nelection_max_ms = 6000\n";
-
-/// A member, as the configuration describes it.
-#[derive(Debug, Clone)]
-pub(crate) struct Member {
-    pub(crate) name: String,
-    pub(crate) id: u64,
-    pub(crate) api: String,
-    pub(crate) peer: String,
-    pub(crate) roles: &'static [&'static str],
-}
 
 /// Describes a cluster.
 #[derive(Debug, Clone)]
-pub(crate) struct Spec {
+pub struct Spec {
     /// The name and the roles of each member.
-    pub(crate) members: Vec<(&'static str, &'static [&'static str])>,
+    pub members: Vec<(&'static str, &'static [&'static str])>,
     /// Further sections of each node's configuration.
-    pub(crate) node_sections: String,
+    pub node_sections: String,
     /// Further keys of the facade's section.
-    pub(crate) facade_settings: String,
+    pub facade_settings: String,
     /// Data directories outside the cluster's directory, by node.
-    pub(crate) data_dirs: BTreeMap<&'static str, PathBuf>,
+    pub data_dirs: BTreeMap<&'static str, PathBuf>,
 }
 
 impl Spec {
     /// One member with both roles.
-    pub(crate) fn one() -> Self {
+    pub fn one() -> Self {
         Self::of(vec![("node1", &["catalog", "order"])])
     }
 
     /// Three members with both roles.
-    pub(crate) fn three() -> Self {
+    pub fn three() -> Self {
         let both: &[&str] = &["catalog", "order"];
         Self::of(vec![("node1", both), ("node2", both), ("node3", both)])
     }
 
     /// Five members with one role each, as the legacy system had them.
-    pub(crate) fn separate_roles() -> Self {
+    pub fn separate_roles() -> Self {
         let (catalog, order): (&[&str], &[&str]) = (&["catalog"], &["order"]);
         Self::of(vec![
             ("catalog1", catalog),
@@ -86,21 +77,21 @@ impl Spec {
         Self { members, node_sections, facade_settings, data_dirs: BTreeMap::new() }
     }
 
-    pub(crate) fn with_node_sections(mut self, sections: &str) -> Self {
+    pub fn with_node_sections(mut self, sections: &str) -> Self {
         self.node_sections = sections.to_owned();
         self
     }
 
-    pub(crate) fn with_facade_settings(mut self, settings: &str) -> Self {
+    pub fn with_facade_settings(mut self, settings: &str) -> Self {
         self.facade_settings = settings.to_owned();
         self
     }
 }
 
 /// A cluster on free ports. Dropping it kills its processes and deletes its directory.
-pub(crate) struct Cluster {
-    pub(crate) members: Vec<Member>,
-    pub(crate) http: Http,
+pub struct Cluster {
+    pub members: Vec<Member>,
+    pub http: Http,
     facade_address: String,
     /// Declared before the directory, so that the processes end before it is deleted.
     running: BTreeMap<String, Process>,
@@ -115,7 +106,7 @@ const FACADE: &str = "facade";
 
 impl Cluster {
     /// Writes the configurations and starts no process.
-    pub(crate) fn prepare(spec: Spec) -> Self {
+    pub fn prepare(spec: Spec) -> Self {
         let members: Vec<Member> = (1..)
             .zip(&spec.members)
             .map(|(id, (name, roles))| Member {
@@ -143,19 +134,19 @@ impl Cluster {
     }
 
     fn write_configs(&self) {
+        let further = Further { sections: &self.spec.node_sections, ..Further::default() };
         for member in &self.members {
-            fs::write(self.config(&member.name), self.node_config(member)).unwrap();
+            let text =
+                config::node("e2e", &self.members, member, &self.data(&member.name), further);
+            fs::write(self.config(&member.name), text).unwrap();
         }
-        let seeds: Vec<_> = self.members.iter().map(|member| &member.api).collect();
-        let facade = format!(
-            "[facade]\nlisten = \"{}\"\nseeds = {seeds:?}\n{}\n",
-            self.facade_address, self.spec.facade_settings
-        );
+        let facade =
+            config::facade(&self.facade_address, &self.members, &self.spec.facade_settings);
         fs::write(self.config(FACADE), facade).unwrap();
     }
 
     /// Gives a member new addresses in all configurations, and adds it if it is new.
-    pub(crate) fn configure(&mut self, name: &str) {
+    pub fn configure(&mut self, name: &str) {
         let [api, peer] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port()));
         let id = self.members.iter().map(|member| member.id).max().unwrap_or(0) + 1;
         let roles = &["catalog", "order"];
@@ -167,7 +158,7 @@ impl Cluster {
     }
 
     /// Starts a cluster with a facade, waits until both serve, and loads the catalog.
-    pub(crate) async fn start(spec: Spec) -> Self {
+    pub async fn start(spec: Spec) -> Self {
         let mut cluster = Self::prepare(spec);
         cluster.start_all();
         cluster.await_serving().await;
@@ -175,45 +166,24 @@ impl Cluster {
         cluster
     }
 
-    fn node_config(&self, member: &Member) -> String {
-        let mut text = format!(
-            "[node]\nname = \"{}\"\ndata_dir = {:?}\n\n[api]\nlisten = \"{}\"\n\n\
-             [peer]\nlisten = \"{}\"\n\n[cluster]\nname = \"e2e\"\n\
-             secret = \"only for tests on loopback\"\n",
-            member.name,
-            self.data(&member.name),
-            member.api,
-            member.peer
-        );
-        for Member { name, id, api, peer, roles } in &self.members {
-            write!(
-                text,
-                "\n[[cluster.members]]\nname = \"{name}\"\nid = {id}\napi = \"{api}\"\n\
-                 peer = \"{peer}\"\nroles = {roles:?}\n"
-            )
-            .unwrap();
-        }
-        text + "\n" + &self.spec.node_sections
-    }
-
     /// The configuration file of a process.
-    pub(crate) fn config(&self, name: &str) -> PathBuf {
+    pub fn config(&self, name: &str) -> PathBuf {
         self.directory.path().join(format!("{name}.toml"))
     }
 
     /// The data directory of a node.
-    pub(crate) fn data(&self, name: &str) -> PathBuf {
+    pub fn data(&self, name: &str) -> PathBuf {
         let other = self.spec.data_dirs.get(name).cloned();
         other.unwrap_or_else(|| self.directory.path().join(name).join("data"))
     }
 
     /// The cluster's directory, for further files of the test.
-    pub(crate) fn directory(&self) -> &Path {
+    pub fn directory(&self) -> &Path {
         self.directory.path()
     }
 
     /// Everything that a process has logged since the test began, across restarts.
-    pub(crate) fn log(&self, name: &str) -> String {
+    pub fn log(&self, name: &str) -> String {
         fs::read_to_string(self.log_path(name)).unwrap_or_default()
     }
 
@@ -222,49 +192,49 @@ impl Cluster {
     }
 
     /// Waits until the log of a process contains a text at or after the offset `from`.
-    pub(crate) async fn await_log(&self, name: &str, from: usize, text: &str) {
+    pub async fn await_log(&self, name: &str, from: usize, text: &str) {
         let condition = format!("the log of {name} contains {text:?}");
         until(&condition, async || self.log(name)[from..].contains(text).then_some(())).await;
     }
 
-    pub(crate) fn member(&self, name: &str) -> &Member {
+    pub fn member(&self, name: &str) -> &Member {
         self.members.iter().find(|member| member.name == name).unwrap()
     }
 
-    pub(crate) fn names(&self) -> Vec<String> {
+    pub fn names(&self) -> Vec<String> {
         self.members.iter().map(|member| member.name.clone()).collect()
     }
 
     /// The URL of a path on a node.
-    pub(crate) fn node(&self, name: &str, path: &str) -> String {
+    pub fn node(&self, name: &str, path: &str) -> String {
         format!("http://{}{path}", self.member(name).api)
     }
 
     /// The URL of a path on the facade.
-    pub(crate) fn facade(&self, path: &str) -> String {
+    pub fn facade(&self, path: &str) -> String {
         format!("http://{}{path}", self.facade_address)
     }
 
     // Clocks and ports. They take effect when a process starts.
 
     /// Gives each process its own wall clock, which starts at `time`.
-    pub(crate) fn set_clocks(&mut self, time: Timestamp) {
+    pub fn set_clocks(&mut self, time: Timestamp) {
         for name in self.process_names() {
             let clock = Clock::new(&self.directory.path().join(format!("{name}.clock")));
             clock.set(time);
-            self.preloads.entry(name.clone()).or_default().set_clock(&clock);
+            self.preloads.entry(name.clone()).or_default().set_clock(clock.path());
             self.clocks.insert(name, clock);
         }
     }
 
     /// The wall clock of a process. It can be set while the process is running.
-    pub(crate) fn clock(&self, name: &str) -> &Clock {
+    pub fn clock(&self, name: &str) -> &Clock {
         &self.clocks[name]
     }
 
     /// Redirects connections between the processes from the ports that stored data names, an API
     /// and a peer port for each node, to those of this cluster.
-    pub(crate) fn redirect_ports(&mut self, stored: &[(u16, u16)]) {
+    pub fn redirect_ports(&mut self, stored: &[(u16, u16)]) {
         let port = |address: &str| address.rsplit_once(':').unwrap().1.parse().unwrap();
         let pairs: Vec<(u16, u16)> = stored
             .iter()
@@ -280,7 +250,7 @@ impl Cluster {
 
     /// Makes the processes address each member by a host name, whose lookup takes this time. The
     /// listeners and the test keep their IP addresses.
-    pub(crate) fn use_host_names(&mut self, lookup: Duration) {
+    pub fn use_host_names(&mut self, lookup: Duration) {
         for process in self.process_names() {
             let mut text = String::new();
             for line in fs::read_to_string(self.config(&process)).unwrap().lines() {
@@ -301,7 +271,7 @@ impl Cluster {
     }
 
     /// Sets a variable for all processes that start from now on.
-    pub(crate) fn set_variable(&mut self, variable: &'static str, value: &str) {
+    pub fn set_variable(&mut self, variable: &'static str, value: &str) {
         for name in self.process_names() {
             self.preloads.entry(name).or_default().set_variable(variable, value);
         }
@@ -319,19 +289,19 @@ impl Cluster {
     // Processes.
 
     /// Starts every process that is not running.
-    pub(crate) fn start_all(&mut self) {
+    pub fn start_all(&mut self) {
         for name in self.names() {
             self.start_node(&name);
         }
         self.start_facade();
     }
 
-    pub(crate) fn start_node(&mut self, name: &str) {
+    pub fn start_node(&mut self, name: &str) {
         self.start_node_with(name, &[]);
     }
 
     /// Starts a node with further arguments.
-    pub(crate) fn start_node_with(&mut self, name: &str, further: &[&str]) {
+    pub fn start_node_with(&mut self, name: &str, further: &[&str]) {
         let config = self.config(name);
         let mut args = vec!["serve", "--config", config.to_str().unwrap()];
         args.extend(further);
@@ -339,14 +309,14 @@ impl Cluster {
     }
 
     /// Starts a node with limits for the shell's `ulimit`.
-    pub(crate) fn start_node_limited(&mut self, name: &str, limits: &str) {
+    pub fn start_node_limited(&mut self, name: &str, limits: &str) {
         let config = self.config(name);
         let args = ["serve", "--config", config.to_str().unwrap()];
         let process = Process::start_limited(limits, args, &self.log_path(name));
         self.running.insert(name.to_owned(), process);
     }
 
-    pub(crate) fn start_facade(&mut self) {
+    pub fn start_facade(&mut self) {
         let config = self.config(FACADE);
         self.start_process(FACADE, &["facade", "--config", config.to_str().unwrap()]);
     }
@@ -359,28 +329,28 @@ impl Cluster {
     }
 
     /// A running process.
-    pub(crate) fn process(&mut self, name: &str) -> &mut Process {
+    pub fn process(&mut self, name: &str) -> &mut Process {
         self.running.get_mut(name).unwrap()
     }
 
     /// Sends SIGKILL to a process and waits for its end.
-    pub(crate) fn kill(&mut self, name: &str) {
+    pub fn kill(&mut self, name: &str) {
         self.running.remove(name).unwrap().kill();
     }
 
     /// Sends SIGKILL to all processes, one directly after the other.
-    pub(crate) fn kill_all(&mut self) {
+    pub fn kill_all(&mut self) {
         let running = std::mem::take(&mut self.running);
         drop(running);
     }
 
     /// Sends SIGTERM to a process and waits for its end.
-    pub(crate) async fn stop(&mut self, name: &str) -> ExitStatus {
+    pub async fn stop(&mut self, name: &str) -> ExitStatus {
         self.running.remove(name).unwrap().stop().await
     }
 
     /// Sends SIGTERM to all processes at once. All must exit with status 0.
-    pub(crate) async fn stop_all(&mut self) {
+    pub async fn stop_all(&mut self) {
         let mut running = std::mem::take(&mut self.running);
         for process in running.values() {
             process.terminate();
@@ -392,7 +362,7 @@ impl Cluster {
     }
 
     /// Waits until a process has ended by itself.
-    pub(crate) async fn await_end(&mut self, name: &str) -> ExitStatus {
+    pub async fn await_end(&mut self, name: &str) -> ExitStatus {
         let mut process = self.running.remove(name).unwrap();
         process.wait().await
     }
@@ -400,7 +370,7 @@ impl Cluster {
     // State.
 
     /// Waits until every running process serves, including the facade.
-    pub(crate) async fn await_serving(&mut self) {
+    pub async fn await_serving(&mut self) {
         for name in self.names() {
             if self.running.contains_key(&name) {
                 self.await_node(&name).await;
@@ -412,7 +382,7 @@ impl Cluster {
     }
 
     /// Waits until a node is ready and serves linearizable reads.
-    pub(crate) async fn await_node(&mut self, name: &str) {
+    pub async fn await_node(&mut self, name: &str) {
         for path in ["/readyz", "/clusterz"] {
             let url = self.node(name, path);
             self.await_ok(name, &url).await;
@@ -433,13 +403,13 @@ impl Cluster {
     }
 
     /// The cluster's status and members, from the facade.
-    pub(crate) async fn status(&self) -> ClusterDocument {
+    pub async fn status(&self) -> ClusterDocument {
         let reply = self.http.get(&self.facade("/v1/cluster")).await;
         serde_json::from_str(&reply.body).unwrap_or_else(|e| panic!("{e}: {reply:?}"))
     }
 
     /// Waits until a running member leads, and returns its name.
-    pub(crate) async fn leader(&self) -> String {
+    pub async fn leader(&self) -> String {
         until("a running member leads", async || {
             for name in self.names().iter().filter(|name| self.running.contains_key(*name)) {
                 let reply = self.http.try_get(&self.node(name, "/v1/cluster")).await;
@@ -454,12 +424,12 @@ impl Cluster {
     }
 
     /// The reply of a node to `/readyz?verbose`.
-    pub(crate) async fn readiness(&self, name: &str) -> Value {
+    pub async fn readiness(&self, name: &str) -> Value {
         self.http.get(&self.node(name, "/readyz?verbose")).await.json()
     }
 
     /// Waits until a URL returns these flags of a legacy heartbeat.
-    pub(crate) async fn await_flags(&self, url: &str, expected: &BTreeMap<String, u8>) {
+    pub async fn await_flags(&self, url: &str, expected: &BTreeMap<String, u8>) {
         let condition = format!("the flags of {url} are {expected:?}");
         until(&condition, async || {
             let reply = self.http.try_get(url).await.filter(|reply| reply.status == 200)?;
@@ -470,7 +440,7 @@ impl Cluster {
     }
 
     /// Waits until a node has applied the log up to an index.
-    pub(crate) async fn await_applied(&self, name: &str, index: u64) {
+    pub async fn await_applied(&self, name: &str, index: u64) {
         let path = format!("/v1/items?limit=1&consistency=session&min_index={index}");
         let url = self.node(name, &path);
         let condition = format!("{name} has applied {index}");
@@ -481,7 +451,7 @@ impl Cluster {
     }
 
     /// Runs `pygmy verify`: every member is reachable, and all replicas are valid and equal.
-    pub(crate) async fn verify(&self) {
+    pub async fn verify(&self) {
         let url = self.facade("");
         let args = ["verify", "--json", "--url", &url];
         // The command connects to the recorded addresses of the members, as the facade does.

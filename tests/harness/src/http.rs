@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use pygmy::api::header;
+use pygmy_client::api::header;
 use reqwest::{Client, Method};
 use serde_json::Value;
 
@@ -11,34 +11,34 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A complete reply.
 #[derive(Debug, Clone)]
-pub(crate) struct Reply {
-    pub(crate) status: u16,
-    pub(crate) headers: BTreeMap<String, String>,
-    pub(crate) body: String,
+pub struct Reply {
+    pub status: u16,
+    pub headers: BTreeMap<String, String>,
+    pub body: String,
 }
 
 impl Reply {
-    pub(crate) fn json(&self) -> Value {
+    pub fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap_or_else(|e| panic!("{e}: {self:?}"))
     }
 
     /// The value of a header. Empty if it is missing.
-    pub(crate) fn header(&self, name: impl AsRef<str>) -> &str {
+    pub fn header(&self, name: impl AsRef<str>) -> &str {
         self.headers.get(name.as_ref()).map_or("", String::as_str)
     }
 
     /// The node that answered.
-    pub(crate) fn node(&self) -> &str {
+    pub fn node(&self) -> &str {
         self.header(header::NODE)
     }
 }
 
 /// A client. Its clones share connections.
 #[derive(Debug, Clone)]
-pub(crate) struct Http(Client, Option<String>);
+pub struct Http(Client, Option<String>);
 
 impl Http {
-    pub(crate) fn new() -> Self {
+    pub fn new() -> Self {
         let client = Client::builder()
             // Loads no authorities of the system.
             .tls_certs_only([])
@@ -50,12 +50,12 @@ impl Http {
     }
 
     /// The same client with an access token.
-    pub(crate) fn with_token(&self, token: &str) -> Self {
+    pub fn with_token(&self, token: &str) -> Self {
         Self(self.0.clone(), Some(token.trim().to_owned()))
     }
 
     /// A request for tests that need other headers, or the reply as a stream.
-    pub(crate) fn request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
+    pub fn request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
         let request = self.0.request(method, url);
         match &self.1 {
             Some(token) => request.bearer_auth(token),
@@ -64,7 +64,7 @@ impl Http {
     }
 
     /// Sends a request and returns the reply, or the error if there was none.
-    pub(crate) async fn send(
+    pub async fn send(
         &self,
         method: Method,
         url: &str,
@@ -88,17 +88,17 @@ impl Http {
     }
 
     /// Sends a GET request that must get a reply.
-    pub(crate) async fn get(&self, url: &str) -> Reply {
+    pub async fn get(&self, url: &str) -> Reply {
         let reply = self.try_get(url).await;
         reply.unwrap_or_else(|| panic!("no reply to GET {url}"))
     }
 
-    pub(crate) async fn try_get(&self, url: &str) -> Option<Reply> {
+    pub async fn try_get(&self, url: &str) -> Option<Reply> {
         self.send(Method::GET, url, None, None).await.ok()
     }
 
     /// Sends a POST request that must get a reply.
-    pub(crate) async fn post(&self, url: &str, body: &Value, key: Option<&str>) -> Reply {
+    pub async fn post(&self, url: &str, body: &Value, key: Option<&str>) -> Reply {
         let reply = self.send(Method::POST, url, Some(body), key).await;
         reply.unwrap_or_else(|error| panic!("no reply to POST {url}: {error:?}"))
     }

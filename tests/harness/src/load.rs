@@ -8,11 +8,11 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use pygmy::api::OrderPage;
+use pygmy_client::api::OrderPage;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{
+use crate::{
     http::{Http, Reply},
     until,
 };
@@ -22,18 +22,18 @@ const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// The outcome of each order, by the order's reference.
 #[derive(Debug, Default)]
-pub(crate) struct Outcomes {
+pub struct Outcomes {
     /// Confirmed orders, as the reply showed them.
-    pub(crate) confirmed: RefCell<BTreeMap<String, Value>>,
+    pub confirmed: RefCell<BTreeMap<String, Value>>,
     /// Errors with the outcome `not_applied`.
-    pub(crate) not_applied: RefCell<BTreeMap<String, String>>,
+    pub not_applied: RefCell<BTreeMap<String, String>>,
     /// Errors with the outcome `unknown`, and requests without a reply.
-    pub(crate) unknown: RefCell<BTreeMap<String, String>>,
+    pub unknown: RefCell<BTreeMap<String, String>>,
 }
 
 /// Running buyers. They end with `stop`, or with their `LocalSet`.
-pub(crate) struct Buyers {
-    pub(crate) outcomes: Rc<Outcomes>,
+pub struct Buyers {
+    pub outcomes: Rc<Outcomes>,
     stop: Rc<Cell<bool>>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
 }
@@ -41,7 +41,7 @@ pub(crate) struct Buyers {
 impl Buyers {
     /// Starts `count` buyers inside a `LocalSet`. Each orders one unit at a time and alternates
     /// between the items and between the stores, which are base URLs.
-    pub(crate) fn start(count: usize, stores: &[String], items: &[u64]) -> Self {
+    pub fn start(count: usize, stores: &[String], items: &[u64]) -> Self {
         let (outcomes, stop) = (Rc::new(Outcomes::default()), Rc::new(Cell::new(false)));
         let tasks = (0..count)
             .map(|buyer| {
@@ -68,7 +68,7 @@ impl Buyers {
 
     /// Waits until `more` further orders are confirmed. The deadline is for each next order, so
     /// that a slow machine does not reach it.
-    pub(crate) async fn await_confirmed(&self, more: usize) {
+    pub async fn await_confirmed(&self, more: usize) {
         let confirmed = || self.outcomes.confirmed.borrow().len();
         let wanted = confirmed() + more;
         while confirmed() < wanted {
@@ -84,7 +84,7 @@ impl Buyers {
     }
 
     /// Waits for the pending orders and returns all outcomes.
-    pub(crate) async fn stop(self) -> Rc<Outcomes> {
+    pub async fn stop(self) -> Rc<Outcomes> {
         self.stop.set(true);
         for ended in join_all(self.tasks).await {
             ended.expect("a buyer does not panic");
@@ -121,7 +121,7 @@ impl Outcomes {
 
     /// Compares a store with the outcomes: every confirmed order exists as the reply showed it, no
     /// order with the outcome `not_applied` exists, and none exists twice.
-    pub(crate) async fn check(&self, http: &Http, store: &str) {
+    pub async fn check(&self, http: &Http, store: &str) {
         let mut found: BTreeMap<String, Value> = BTreeMap::new();
         let mut cursor = String::new();
         loop {

@@ -1,0 +1,74 @@
+//! Free ports on loopback, each handed out once, also among programs that run side by side.
+
+use std::{
+    fs,
+    net::{Ipv4Addr, TcpListener, UdpSocket},
+    ops::Range,
+    sync::{Mutex, PoisonError},
+};
+
+use anyhow::{Context, Result};
+
+/// Ports below this belong to other programs.
+const PORT_MIN: u16 = 10_000;
+/// A process reserves this many ports at a time.
+const BLOCK_PORTS: u16 = 32;
+const ATTEMPTS_MAX: usize = 1_000;
+
+/// The reserved blocks of this process, and the ports that are left in the last one. A stopped node
+/// keeps its port, so a listener is no reservation: a UDP socket on a block's first port is.
+static RESERVED: Mutex<(Vec<UdpSocket>, Range<u16>)> = Mutex::new((Vec::new(), 0..0));
+
+/// Ports without a listener. They are below the kernel's range for outgoing connections, because
+/// any connection could take such a port while its node is stopped.
+pub fn free_ports(count: usize) -> Result<Vec<u16>> {
+    let mut reserved = RESERVED.lock().unwrap_or_else(PoisonError::into_inner);
+    let (blocks, left) = &mut *reserved;
+    let mut ports = Vec::with_capacity(count);
+    while ports.len() < count {
+        match left.find(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok()) {
+            Some(port) => ports.push(port),
+            None => {
+                let (socket, first) = reserve_block().context("no port is free on 127.0.0.1")?;
+                blocks.push(socket);
+                *left = first..first + BLOCK_PORTS;
+            }
+        }
+    }
+    Ok(ports)
+}
+
+/// One of [`free_ports`].
+pub fn free_port() -> u16 {
+    free_ports(1).unwrap()[0]
+}
+
+fn reserve_block() -> Option<(UdpSocket, u16)> {
+    let first_outgoing = fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range")
+        .ok()
+        .and_then(|range| range.split_whitespace().next()?.parse::<u16>().ok())
+        .unwrap_or(32_768);
+    let port_max = if first_outgoing > PORT_MIN + 4_000 { first_outgoing } else { u16::MAX };
+    (0..ATTEMPTS_MAX).find_map(|_| {
+        let block = rand::random_range(0..(port_max - PORT_MIN) / BLOCK_PORTS);
+        let first = PORT_MIN + block * BLOCK_PORTS;
+        Some((UdpSocket::bind((Ipv4Addr::LOCALHOST, first)).ok()?, first))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn ports_are_distinct_and_reserved() {
+        let ports = [free_ports(100).unwrap(), free_ports(100).unwrap()].concat();
+        assert_eq!(ports.iter().collect::<BTreeSet<_>>().len(), 200);
+        for port in ports {
+            let first = port - (port - PORT_MIN) % BLOCK_PORTS;
+            assert!(UdpSocket::bind((Ipv4Addr::LOCALHOST, first)).is_err(), "{port}");
+        }
+    }
+}
