@@ -5,6 +5,7 @@ mod join;
 mod local;
 mod operate;
 mod orders;
+mod overview;
 mod tls;
 mod tokens;
 
@@ -55,6 +56,7 @@ fn seconds() -> RangedU64ValueParser {
 /// Pygmy, the world's smallest book store: a replicated catalog and order store.
 #[derive(Debug, Parser)]
 #[command(name = "pygmy", version, after_help = EXIT_CODES, max_term_width = 100)]
+#[command(help_template = overview::template())]
 pub struct Cli {
     #[command(subcommand)]
     pub(super) command: Command,
