@@ -1,8 +1,6 @@
 //! openraft's conformance suite for log stores and state machines, on every engine, and further
 //! tests of the log store.
 
-#![allow(clippy::unwrap_used)]
-
 use std::{io::ErrorKind, sync::Arc, time::Duration};
 
 use bytes::Bytes;

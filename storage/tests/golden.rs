@@ -1,7 +1,5 @@
 //! The bytes of every stored type. A change of them makes existing databases unreadable.
 
-#![allow(clippy::unwrap_used)]
-
 use std::sync::Arc;
 
 use pygmy_storage::{

@@ -1,8 +1,6 @@
 //! Listings of orders and stock movements: they equal a scan of every row, whether the rows are in
 //! memory, packed, loaded after a restart or imported from a snapshot.
 
-#![allow(clippy::unwrap_used)]
-
 use std::sync::Arc;
 
 use pygmy_storage::{

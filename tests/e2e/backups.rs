@@ -2,16 +2,15 @@
 
 use std::fs;
 
-use serde_json::{Value, json};
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{CATALOG, Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
     ports::free_port,
     process::{Process, pygmy, pygmy_ok},
     until,
 };
+use serde_json::{Value, json};
+use tokio::task::LocalSet;
 
 /// Writes before the backup: an order with its idempotency key and reply, and a held reservation.
 struct Marks {

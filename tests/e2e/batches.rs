@@ -3,13 +3,12 @@
 
 use std::fs;
 
-use serde_json::{Value, json};
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     http::Reply,
     process::pygmy,
 };
+use serde_json::{Value, json};
 
 fn order(item: u64, quantity: u64) -> Value {
     json!({ "lines": [{ "item": item, "quantity": quantity }] })

@@ -1,13 +1,12 @@
 //! `pygmy bench` with a cluster.
 
-use serde_json::Value;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, SLOW_ELECTIONS, Spec},
     ports::free_port,
     process::{pygmy, pygmy_ok},
     until,
 };
+use serde_json::Value;
 
 const SHORT: [&str; 8] =
     ["--json", "--seconds", "1", "--warmup", "0", "--items", "50", "--clients"];

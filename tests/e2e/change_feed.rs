@@ -7,14 +7,13 @@ use pygmy::{
     api::Change,
     client::{ChangeQuery, Client},
 };
-use serde_json::json;
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     load::Buyers,
     until,
 };
+use serde_json::json;
+use tokio::task::LocalSet;
 
 #[tokio::test]
 async fn feed_delivers_each_order_once_in_order() {

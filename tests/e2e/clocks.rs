@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use serde_json::{Value, json};
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     until,
 };
+use serde_json::{Value, json};
 
 /// Longer than the retention of idempotency keys and the hold time of the reservation.
 const JUMP: Duration = Duration::from_secs(25 * 3600);

@@ -6,15 +6,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use rand::{Rng, SeedableRng, rngs::StdRng};
-use serde_json::json;
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
     until,
 };
+use rand::{Rng, SeedableRng, rngs::StdRng};
+use serde_json::json;
+use tokio::task::LocalSet;
 
 /// Overwrites a file with random bytes.
 fn damage(path: &Path) {

@@ -2,14 +2,13 @@
 
 use std::fs;
 
-use serde_json::json;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, SLOW_ELECTIONS, Spec},
     ports::free_port,
     process::{pygmy, pygmy_ok},
     until,
 };
+use serde_json::json;
 
 #[tokio::test]
 async fn second_process_on_same_data_is_refused() {

@@ -1,14 +1,13 @@
 //! A shutdown and a crash of the whole cluster, and `pygmy verify` with a missing member.
 
-use serde_json::{Value, json};
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
     process::pygmy,
     until,
 };
+use serde_json::{Value, json};
+use tokio::task::LocalSet;
 
 /// Adds enough stock for the load.
 async fn add_stock(cluster: &Cluster, items: &[u64]) {

@@ -1,13 +1,12 @@
 //! Graceful shutdown of nodes and of the facade: no request fails.
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use serde_json::json;
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     load::Buyers,
 };
+use serde_json::json;
+use tokio::task::LocalSet;
 
 #[tokio::test]
 async fn rolling_restart_fails_no_request() {

@@ -9,12 +9,11 @@ use pygmy::{
     api::{Import, ItemRow, LedgerPage},
     client::{Client, ClientError, Exported, FileFormat, ImportOptions},
 };
-use tokio::sync::mpsc;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     until,
 };
+use tokio::sync::mpsc;
 
 /// Far more than one batch of entries holds.
 const ROWS: u64 = 6_000;

@@ -3,16 +3,14 @@
 use std::fs;
 
 use pygmy::api::{Cluster as Status, Member};
-
-use crate::{
-    harness::{
-        cluster::{Cluster, Spec},
-        ports::free_port,
-        process::{Process, pygmy, pygmy_ok},
-        until,
-    },
-    tls::{self, Authority, edit, fails, mode},
+use pygmy_harness::{
+    cluster::{Cluster, Spec},
+    ports::free_port,
+    process::{Process, pygmy, pygmy_ok},
+    until,
 };
+
+use super::tls::{self, Authority, edit, fails, mode};
 
 fn config(cluster: &Cluster, name: &str) -> String {
     format!("--config={}", cluster.config(name).display())

@@ -1,13 +1,12 @@
 //! A follower that was offline for longer than the leader keeps its log.
 
-use serde_json::json;
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
     until,
 };
+use serde_json::json;
+use tokio::task::LocalSet;
 
 #[tokio::test]
 async fn lagging_follower_installs_snapshot_after_purge() {

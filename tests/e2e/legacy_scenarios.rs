@@ -3,15 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pygmy_harness::{
+    cluster::{Cluster, Spec},
+    until,
+};
 use serde_json::{Value, json};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
-};
-
-use crate::harness::{
-    cluster::{Cluster, Spec},
-    until,
 };
 
 /// Without a cache, every reply names the replica that served it.

@@ -4,13 +4,12 @@
 use std::cell::Cell;
 
 use pygmy::api::header;
-use reqwest::Method;
-use serde_json::json;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     until,
 };
+use reqwest::Method;
+use serde_json::json;
 
 const WRITES: u64 = 120;
 

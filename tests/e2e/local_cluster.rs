@@ -6,7 +6,7 @@ use std::{
     process::{Command, Output},
 };
 
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::{Process, pygmy_ok, successful},
     until,

@@ -1,9 +1,8 @@
 //! Orders with many lines: long pages, and long replies to batches.
 
+use pygmy_harness::cluster::{Cluster, SLOW_ELECTIONS, Spec};
 use reqwest::Method;
 use serde_json::{Value, json};
-
-use crate::harness::cluster::{Cluster, SLOW_ELECTIONS, Spec};
 
 const ITEMS: u64 = 100;
 const ORDERS: usize = 100;

@@ -2,13 +2,12 @@
 
 use std::{fs, process::Output};
 
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, SLOW_ELECTIONS, SMALL_STORAGE, Spec},
     load::Buyers,
     process::{pygmy, pygmy_ok},
 };
+use tokio::task::LocalSet;
 
 fn expect(output: &Output, code: i32, message: &str) {
     let error = String::from_utf8_lossy(&output.stderr);

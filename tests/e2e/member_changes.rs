@@ -1,14 +1,13 @@
 //! `pygmy cluster remove`, `promote`, `demote` and `transfer`.
 
 use pygmy::api::Member;
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     load::Buyers,
     process::{pygmy, pygmy_ok},
     until,
 };
+use tokio::task::LocalSet;
 
 /// Runs a subcommand of `pygmy cluster`. Returns its exit code and its standard error.
 async fn run(url: &str, line: &str) -> (i32, String) {

@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path, process::Command};
 
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     ports::free_port,
     process::pygmy,

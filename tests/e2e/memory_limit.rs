@@ -6,6 +6,11 @@ use std::{
     io::{Cursor, Write},
 };
 
+use pygmy_harness::{
+    cluster::{Cluster, Spec},
+    process::Process,
+    until,
+};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::{
@@ -13,12 +18,6 @@ use tokio::{
     net::{TcpSocket, TcpStream},
 };
 use zip::{ZipWriter, write::SimpleFileOptions};
-
-use crate::harness::{
-    cluster::{Cluster, Spec},
-    process::Process,
-    until,
-};
 
 /// 600 MiB of data, for `ulimit`.
 const LIMIT: &str = "-d 614400";

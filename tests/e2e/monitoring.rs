@@ -3,8 +3,7 @@
 use std::{collections::BTreeSet, fs, process::Command};
 
 use jiff::{SignedDuration, Timestamp};
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     skipped, until,
 };

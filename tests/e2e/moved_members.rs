@@ -2,14 +2,13 @@
 
 use std::fs;
 
-use crate::{
-    harness::{
-        cluster::{Cluster, Spec},
-        process::{Process, pygmy_ok},
-        until,
-    },
-    membership::{copy_config, copy_directory},
+use pygmy_harness::{
+    cluster::{Cluster, Spec},
+    process::{Process, pygmy_ok},
+    until,
 };
+
+use super::membership::{copy_config, copy_directory};
 
 /// Waits until all members are up at their configured addresses, and sells an item.
 async fn expect_recorded(cluster: &mut Cluster) {

@@ -2,16 +2,17 @@
 
 use std::time::Duration;
 
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
-
-use crate::harness::{
+use pygmy_harness::{
     DEADLINE,
     cluster::{CATALOG, Cluster, SLOW_ELECTIONS, Spec},
     http::Http,
     ports::free_port,
     process::{Process, pygmy_ok},
     until,
+};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::TcpStream,
 };
 
 /// Sends a request on a new connection. Returns the connection, which stays open, and the status.

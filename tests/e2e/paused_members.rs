@@ -5,14 +5,13 @@ use std::time::{Duration, Instant};
 use futures_util::{StreamExt, stream};
 use http::Method;
 use pygmy::client::{Client, ClientError, ImportFile, Timeouts};
-use serde_json::{Value, json};
-use tokio::{sync::mpsc, time::timeout};
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::pygmy_ok,
     until,
 };
+use serde_json::{Value, json};
+use tokio::{sync::mpsc, time::timeout};
 
 /// Far above the few seconds that each of these takes, and below a feed's own timeout.
 const SOON: Duration = Duration::from_secs(30);

@@ -3,14 +3,13 @@
 
 use std::fs;
 
-use reqwest::Method;
-use serde_json::{Value, json};
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::{pygmy, pygmy_ok},
     until,
 };
+use reqwest::Method;
+use serde_json::{Value, json};
 
 /// The further sections of each configuration: different policies, and different storage settings.
 const SECTIONS: [&str; 2] = [

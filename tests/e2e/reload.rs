@@ -2,20 +2,18 @@
 
 use std::fs;
 
+use pygmy_harness::{
+    cluster::{Cluster, Spec},
+    load::Buyers,
+    process::pygmy_ok,
+};
 use pygmy_raft::{
     credentials::SecretProof,
     network::{http::HttpTransport, inquiry::Inquiry},
 };
 use tokio::task::LocalSet;
 
-use crate::{
-    harness::{
-        cluster::{Cluster, Spec},
-        load::Buyers,
-        process::pygmy_ok,
-    },
-    tls::{self, Authority, add, edit},
-};
+use super::tls::{self, Authority, add, edit};
 
 const OLD: &str = "only for tests on loopback";
 const NEW: &str = "the next secret of the tests";
@@ -125,6 +123,6 @@ async fn authority_is_replaced_by_reloads() {
     edit(&cluster, "node3", &old.file("ca.pem"), &new.file("ca.pem"));
     cluster.start_node("node3");
     new.run(&cluster.node("node3", ""), &["wait"]).await;
-    new.run(&cluster.facade(""), &["import", crate::harness::cluster::CATALOG]).await;
+    new.run(&cluster.facade(""), &["import", pygmy_harness::cluster::CATALOG]).await;
     new.run(&cluster.facade(""), &["verify"]).await;
 }

@@ -2,16 +2,15 @@
 //! a snapshot.
 
 use pygmy::api::header;
-use reqwest::Method;
-use serde_json::{Value, json};
-use tokio::task::LocalSet;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, SMALL_STORAGE, Spec},
     http::Reply,
     load::Buyers,
     until,
 };
+use reqwest::Method;
+use serde_json::{Value, json};
+use tokio::task::LocalSet;
 
 /// The hold time of reservations that must not expire during a test.
 const LONG_S: u64 = 3_600;

@@ -2,17 +2,15 @@
 
 use std::fs;
 
+use pygmy_harness::{
+    cluster::{Cluster, SLOW_ELECTIONS, Spec},
+    load::Buyers,
+    process::pygmy_ok,
+    until,
+};
 use tokio::task::LocalSet;
 
-use crate::{
-    harness::{
-        cluster::{Cluster, SLOW_ELECTIONS, Spec},
-        load::Buyers,
-        process::pygmy_ok,
-        until,
-    },
-    member_changes::{change, expect_refusal},
-};
+use super::member_changes::{change, expect_refusal};
 
 const ROUNDS: usize = 20;
 

@@ -2,14 +2,13 @@
 
 use std::{fs, path::Path};
 
-use tokio::process::Command;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{CATALOG, Cluster, Spec},
     ports::free_port,
     process::pygmy_ok,
     skipped, until,
 };
+use tokio::process::Command;
 
 #[tokio::test]
 async fn newest_backups_are_kept_and_missing_directory_is_reported() {

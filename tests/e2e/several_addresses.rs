@@ -6,8 +6,7 @@ use pygmy::{
     api::{NewOrder, NewOrderLine},
     client::{Client, Timeouts},
 };
-
-use crate::harness::cluster::{Cluster, Spec};
+use pygmy_harness::cluster::{Cluster, Spec};
 
 #[tokio::test]
 async fn client_with_all_addresses_survives_crashes() {

@@ -6,15 +6,14 @@
 
 use std::{collections::BTreeMap, fs, path::Path};
 
-use serde_json::{Value, json};
-
-use crate::harness::{
+use pygmy_harness::{
     clock::Clock,
     http::Http,
     ports::free_port,
     preload::Preload,
     process::{Process, pygmy_ok},
 };
+use serde_json::{Value, json};
 
 const FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/e2e/shop_month");
 /// The goods in the files: SKU, title, price in cents and units.

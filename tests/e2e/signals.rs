@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     http::Http,
     ports::free_port,
@@ -19,7 +19,7 @@ fn single(directory: &std::path::Path, further: &[&str]) -> (Process, String) {
     (Process::start(args, &directory.join("log")), format!("http://{listen}"))
 }
 
-async fn await_status(http: &Http, url: &str, status: u16) -> crate::harness::http::Reply {
+async fn await_status(http: &Http, url: &str, status: u16) -> pygmy_harness::http::Reply {
     until(&format!("{url} answers {status}"), async || {
         http.try_get(url).await.filter(|reply| reply.status == status)
     })

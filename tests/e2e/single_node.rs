@@ -2,13 +2,12 @@
 
 use std::path::Path;
 
-use serde_json::Value;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::CATALOG,
     ports::free_port,
     process::{Process, pygmy, pygmy_ok},
 };
+use serde_json::Value;
 
 #[tokio::test]
 async fn single_node_serves_all_client_commands() {

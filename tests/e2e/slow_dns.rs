@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use serde_json::json;
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     until,
 };
+use serde_json::json;
 
 const LOOKUP: Duration = Duration::from_secs(5);
 

@@ -9,6 +9,14 @@ use std::{
 
 use jiff::{SignedDuration, Timestamp};
 use pygmy::client::{Trust, tls};
+use pygmy_harness::{
+    DEADLINE,
+    clock::Clock,
+    cluster::{CATALOG, Cluster, Spec},
+    preload::Preload,
+    process::{pygmy, pygmy_ok, pygmy_with},
+    until,
+};
 use reqwest::{Certificate, Client, Identity, Version};
 use serde_json::json;
 use tokio::{
@@ -19,17 +27,7 @@ use tokio::{
 };
 use tokio_rustls::TlsConnector;
 
-use crate::{
-    harness::{
-        DEADLINE,
-        clock::Clock,
-        cluster::{CATALOG, Cluster, Spec},
-        preload::Preload,
-        process::{pygmy, pygmy_ok, pygmy_with},
-        until,
-    },
-    reload::{expect_no_failures, start_buyers},
-};
+use super::reload::{expect_no_failures, start_buyers};
 
 /// The directory of `pygmy certs`.
 pub(crate) struct Authority(PathBuf);

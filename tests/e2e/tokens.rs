@@ -3,20 +3,19 @@
 use std::{collections::BTreeSet, fs, io};
 
 use futures_util::stream;
+use pygmy_harness::{
+    DEADLINE,
+    cluster::{CATALOG, Cluster, SLOW_ELECTIONS, Spec},
+    http::Http,
+    process::{pygmy, pygmy_ok},
+    until,
+};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::{
     io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
     net::TcpStream,
     sync::mpsc,
-};
-
-use crate::harness::{
-    DEADLINE,
-    cluster::{CATALOG, Cluster, SLOW_ELECTIONS, Spec},
-    http::Http,
-    process::{pygmy, pygmy_ok},
-    until,
 };
 
 const SCOPES: [&str; 4] = ["read", "order", "stock", "admin"];

@@ -3,14 +3,13 @@
 use axum::{Router, body::Bytes, routing::post};
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use prost::Message;
-use reqwest::Method;
-use tokio::{net::TcpListener, sync::mpsc};
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{CATALOG, Cluster, Spec},
     process::pygmy_ok,
     until,
 };
+use reqwest::Method;
+use tokio::{net::TcpListener, sync::mpsc};
 
 #[tokio::test]
 async fn purchase_is_traced_from_facade_to_sync() {

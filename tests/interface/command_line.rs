@@ -4,15 +4,11 @@ use axum::Router;
 use clap::{Arg, Command, CommandFactory, Parser};
 use http::{StatusCode, header::CONTENT_TYPE};
 use pygmy::cli::Cli;
+use pygmy_harness::{ports::free_port, process::pygmy};
 use serde_json::json;
 use tokio::net::TcpListener;
 
-use crate::{
-    expect_no_breaks,
-    harness::{ports::free_port, process::pygmy},
-    node::Single,
-    released_lines,
-};
+use super::{expect_no_breaks, node::Single, released_lines};
 
 /// The recorded file has a line for each command, each of its flags and values, and each example in
 /// the help.

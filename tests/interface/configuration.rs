@@ -3,8 +3,9 @@
 use std::{collections::BTreeMap, fs, path::Path};
 
 use pygmy::config::{ConfigError, FacadeConfig, NodeConfig, Sources};
+use pygmy_harness::process::pygmy;
 
-use crate::{RELEASES, expect_no_breaks, harness::process::pygmy, released, released_lines};
+use super::{RELEASES, expect_no_breaks, released, released_lines};
 
 /// Released files with their commit and path: those of the repository, and those of a real cluster.
 fn files() -> Vec<(&'static str, String, String)> {

@@ -5,17 +5,14 @@
 
 use std::{fs, path::Path};
 
+use pygmy_harness::{
+    http::{Http, Reply},
+    ports::free_port,
+    process::{Process, pygmy_ok},
+};
 use serde_json::Value;
 
-use crate::{
-    harness::{
-        http::{Http, Reply},
-        ports::free_port,
-        process::{Process, pygmy_ok},
-    },
-    node::Single,
-    released,
-};
+use super::{node::Single, released};
 
 /// The headers that clients of these endpoints depend on.
 const HEADERS: [&str; 6] =

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::{expect_no_breaks, released_lines};
+use super::{expect_no_breaks, released_lines};
 
 /// The recorded file has a name on each line. Those of variables are in upper case.
 #[test]

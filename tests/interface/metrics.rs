@@ -1,10 +1,8 @@
 //! The names and types of the released metrics.
 
-use crate::{
-    expect_no_breaks,
-    harness::cluster::{Cluster, Spec},
-    released_lines,
-};
+use pygmy_harness::cluster::{Cluster, Spec};
+
+use super::{expect_no_breaks, released_lines};
 
 /// The recorded file has the `# TYPE` lines of a node and of a facade.
 #[tokio::test]

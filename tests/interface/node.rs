@@ -1,11 +1,10 @@
 //! A single node in its own process.
 
-use tempfile::TempDir;
-
-use crate::harness::{
+use pygmy_harness::{
     ports::free_port,
     process::{Process, pygmy_ok},
 };
+use tempfile::TempDir;
 
 /// A running node. Dropping this value kills it.
 pub(crate) struct Single {

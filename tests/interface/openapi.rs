@@ -1,8 +1,9 @@
 //! Compares the current OpenAPI document with the released ones.
 
+use pygmy_harness::http::Http;
 use serde_json::{Value, json};
 
-use crate::{comparison::breaks, expect_no_breaks, harness::http::Http, node::Single, released};
+use super::{comparison::breaks, expect_no_breaks, node::Single, released};
 
 /// The document of the first release, for the tests of the comparison.
 fn released_document() -> Value {

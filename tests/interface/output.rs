@@ -5,9 +5,10 @@
 
 use std::{fs, path::Path};
 
+use pygmy_harness::process::pygmy;
 use serde_json::Value;
 
-use crate::{expect_no_breaks, harness::process::pygmy, node::Single, released};
+use super::{expect_no_breaks, node::Single, released};
 
 #[tokio::test]
 async fn released_output_keeps_its_fields() {

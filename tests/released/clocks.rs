@@ -4,12 +4,11 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use serde_json::{Value, json};
-
-use crate::harness::{
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::pygmy_ok,
 };
+use serde_json::{Value, json};
 
 #[tokio::test]
 async fn started_node_follows_clock() {
@@ -18,7 +17,7 @@ async fn started_node_follows_clock() {
     cluster.set_clocks(start);
     cluster.start_all();
     cluster.await_serving().await;
-    let catalog = crate::harness::cluster::CATALOG;
+    let catalog = pygmy_harness::cluster::CATALOG;
     pygmy_ok(&["load", catalog, "--url", &cluster.facade("")]).await;
     let order = json!({ "lines": [{ "item": 5, "quantity": 1 }] });
     let (http, orders) = (cluster.http.clone(), cluster.facade("/v1/orders"));

@@ -1,11 +1,9 @@
 //! Compares the content of a store with the replies of a release.
 
+use pygmy_harness::{cluster::Cluster, process::pygmy_ok};
 use serde_json::Value;
 
-use crate::{
-    harness::{cluster::Cluster, process::pygmy_ok},
-    release::Release,
-};
+use super::release::Release;
 
 /// Reads everything in `expected/` again and compares it.
 pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {

@@ -6,6 +6,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use pygmy_harness::{
+    cluster::{Cluster, Spec},
+    process::pygmy,
+    until,
+};
 use pygmy_storage::{
     engine::{Batch, Engine},
     key::Key,
@@ -14,14 +19,7 @@ use pygmy_storage::{
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::{
-    harness::{
-        cluster::{Cluster, Spec},
-        process::pygmy,
-        until,
-    },
-    release::RELEASES,
-};
+use super::release::RELEASES;
 
 /// A format version that no build supports yet.
 const NEWER: u8 = 250;

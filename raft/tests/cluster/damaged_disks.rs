@@ -13,7 +13,7 @@ use pygmy_storage::{
     volume::{MemoryVolume, Volume, read_file},
 };
 
-use crate::harness::{Cluster, DEADLINE, Disk, eventually, purchase, refused};
+use super::harness::{Cluster, DEADLINE, Disk, eventually, purchase, refused};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn empty_disk_is_refused_without_join() {

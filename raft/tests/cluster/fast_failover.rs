@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use pygmy_raft::node::Timing;
 
-use crate::harness::Cluster;
+use super::harness::Cluster;
 
 /// A cluster whose election timeout is longer than any test.
 async fn started_with_long_timeout(count: u64) -> Cluster {

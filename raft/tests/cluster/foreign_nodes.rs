@@ -9,7 +9,7 @@ use pygmy_raft::{
 };
 use pygmy_storage::level::Level;
 
-use crate::harness::{Cluster, DEADLINE, refused};
+use super::harness::{Cluster, DEADLINE, refused};
 
 async fn cluster_id(cluster: &Cluster) -> ClusterId {
     let id = cluster.ids()[0];

@@ -8,7 +8,7 @@ use pygmy_storage::{
     volume::Space,
 };
 
-use crate::harness::{Cluster, DEADLINE, eventually};
+use super::harness::{Cluster, DEADLINE, eventually};
 
 const MB: u64 = 1 << 20;
 

@@ -8,7 +8,7 @@ use pygmy_storage::{
     engine::MemoryEngine,
 };
 
-use crate::harness::{Cluster, DEADLINE, ITEM, SHORT, eventually};
+use super::harness::{Cluster, DEADLINE, ITEM, SHORT, eventually};
 
 const MB: usize = 1 << 20;
 

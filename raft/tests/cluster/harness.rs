@@ -38,7 +38,7 @@ use pygmy_storage::{
 };
 use tokio::{net::TcpListener, runtime::Runtime, sync::oneshot, task::JoinHandle};
 
-use crate::latency::Latency;
+use super::latency::Latency;
 
 /// A node in these tests.
 pub(crate) type TestNode = Node<Tokio, CuttableTransport>;

@@ -19,7 +19,7 @@ use tokio::{
     sync::mpsc,
 };
 
-use crate::harness::{Cluster, DEADLINE, own_address};
+use super::harness::{Cluster, DEADLINE, own_address};
 
 /// Proxies that add latency, and the number of connections through them.
 #[derive(Debug, Clone)]

@@ -16,7 +16,7 @@ use pygmy_storage::{
     level::Level,
 };
 
-use crate::harness::{Cluster, DEADLINE, ITEM, Load, eventually, purchase, refused};
+use super::harness::{Cluster, DEADLINE, ITEM, Load, eventually, purchase, refused};
 
 /// Waits until every running node has applied the command that raised the level.
 pub(crate) async fn await_level(cluster: &Cluster, level: Level) {

@@ -16,7 +16,7 @@ use pygmy_raft::{
 };
 use pygmy_storage::{codec, level::Level, volume::MemoryVolume};
 
-use crate::{
+use super::{
     harness::{Cluster, DEADLINE, Disk, SHORT, TestNode, eventually, refused},
     levels::await_level,
 };

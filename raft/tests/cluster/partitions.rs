@@ -16,7 +16,7 @@ use pygmy_raft::{
 use pygmy_storage::command::Outcome;
 use tokio::net::TcpListener;
 
-use crate::harness::{Cluster, DEADLINE, Load, SHORT, eventually, orders_by_reference, refused};
+use super::harness::{Cluster, DEADLINE, Load, SHORT, eventually, orders_by_reference, refused};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn deposed_leader_refuses_while_majority_continues() {

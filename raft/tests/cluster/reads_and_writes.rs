@@ -8,7 +8,7 @@ use pygmy_storage::{
     reservations::ReservationStatus,
 };
 
-use crate::harness::{
+use super::harness::{
     Cluster, DEADLINE, ITEM, Load, SHORT, eventually, orders_by_reference, purchase,
 };
 

@@ -7,7 +7,7 @@ use pygmy_storage::{
     command::Outcome,
 };
 
-use crate::harness::{Cluster, DEADLINE, Disk, Load, eventually};
+use super::harness::{Cluster, DEADLINE, Disk, Load, eventually};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn lagging_follower_installs_snapshot_after_purge() {

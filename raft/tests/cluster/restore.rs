@@ -32,7 +32,7 @@ use pygmy_storage::{
     volume::{MemoryVolume, NewFile, Scratch, Volume},
 };
 
-use crate::harness::{Cluster, DEADLINE, Disk, ITEM, Load, eventually, purchase, refused};
+use super::harness::{Cluster, DEADLINE, Disk, ITEM, Load, eventually, purchase, refused};
 
 /// The bytes of a node's backup.
 async fn backup_of(cluster: &Cluster, id: NodeId) -> Vec<u8> {

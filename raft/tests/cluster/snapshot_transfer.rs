@@ -10,7 +10,7 @@ use pygmy_raft::{
 };
 use pygmy_storage::{codec, level::Level};
 
-use crate::harness::{Cluster, Disk, eventually};
+use super::harness::{Cluster, Disk, eventually};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn restarted_transfer_is_no_disk_fault() {

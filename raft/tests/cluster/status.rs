@@ -6,7 +6,7 @@ use futures_util::FutureExt;
 use pygmy_raft::node::{Freshness, ReadError};
 use pygmy_storage::level::Level;
 
-use crate::{
+use super::{
     harness::{Cluster, DEADLINE, SHORT, eventually},
     levels::await_level,
 };

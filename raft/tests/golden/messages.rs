@@ -29,7 +29,7 @@ use pygmy_storage::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 
-use crate::{
+use super::{
     expect_golden, line,
     samples::{candidate_vote, entries, leader_vote, log_id, member, stored_membership},
 };

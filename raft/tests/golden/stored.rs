@@ -22,7 +22,7 @@ use pygmy_storage::{
     level::Level,
 };
 
-use crate::{
+use super::{
     expect_golden, line,
     samples::{entries, leader_vote, log_id, member, stored_membership},
 };

@@ -1,8 +1,6 @@
 //! The bytes of each message between members, and of each record of the log. Released versions
 //! write and read them, so a line of the `.txt` files never changes.
 
-#![allow(clippy::unwrap_used)]
-
 mod messages;
 mod samples;
 mod stored;

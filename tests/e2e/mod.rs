@@ -1,7 +1,5 @@
 //! Tests with real processes and files: clusters behind a facade, and single nodes.
 
-#![allow(clippy::unwrap_used)]
-
 mod backups;
 mod batches;
 mod bench;
@@ -39,5 +37,3 @@ mod slow_dns;
 mod tls;
 mod tokens;
 mod traces;
-
-use pygmy_harness as harness;

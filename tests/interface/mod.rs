@@ -6,8 +6,6 @@
 //! files are never edited. New routes, fields, flags and keys are always allowed. The program
 //! `tests/released-client` tests the Rust interface.
 
-#![allow(clippy::unwrap_used)]
-
 mod command_line;
 mod comparison;
 mod configuration;
@@ -17,8 +15,6 @@ mod metrics;
 mod node;
 mod openapi;
 mod output;
-
-use pygmy_harness as harness;
 
 use std::{fs, io::Read, path::PathBuf};
 

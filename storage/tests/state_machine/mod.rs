@@ -1,8 +1,6 @@
 //! Tests of the state machine with its store: every command, random histories, restarts and
 //! snapshots.
 
-#![allow(clippy::unwrap_used)]
-
 mod backorders;
 mod batches;
 mod changes;

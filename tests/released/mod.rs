@@ -12,26 +12,21 @@
 //! The wall clock of the processes is set to the time at which the data was written, because
 //! idempotency keys and reservations expire.
 
-#![allow(clippy::unwrap_used)]
-
 mod clocks;
 mod content;
 mod newer_format;
 mod release;
 
-use pygmy_harness as harness;
-
 use std::fs;
 
-use futures_util::future::join_all;
-use serde_json::{Value, json};
-
 use content::{expect_content, expect_keys_replay};
-use harness::{
+use futures_util::future::join_all;
+use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::pygmy_ok,
 };
 use release::{Archive, RELEASES, Release};
+use serde_json::{Value, json};
 
 /// Checks that a cluster shows all data of a release and accepts new writes.
 async fn expect_release(cluster: &Cluster, release: &Release) {

@@ -1,7 +1,5 @@
 //! Whole clusters in one process: real HTTP between the peers, cut links, crashes, lost disks.
 
-#![allow(clippy::unwrap_used, reason = "a test may panic")]
-
 mod damaged_disks;
 mod fast_failover;
 mod foreign_nodes;
