@@ -127,7 +127,7 @@ mod tests {
 
     #[test]
     fn every_file_of_the_directory_is_served() {
-        let directory = concat!(env!("CARGO_MANIFEST_DIR"), "/src/http/ui");
+        let directory = concat!(env!("CARGO_MANIFEST_DIR"), "/ui");
         for entry in std::fs::read_dir(directory).unwrap() {
             let name = entry.unwrap().file_name().into_string().unwrap();
             let status = answer(&format!("/ui/{name}"), &HeaderMap::new()).status();
