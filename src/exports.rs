@@ -82,7 +82,8 @@ pub mod http {
     }
 
     pub mod request_id {
-        //! The id of a request: from the client or random, and the same in the reply and in each log line.
+        //! The id of a request: from the client or random, and the same in the reply and in each
+        //! log line.
 
         pub use pygmy_http::request_id::{RequestId, around, current, text};
     }

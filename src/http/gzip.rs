@@ -154,7 +154,7 @@ pub fn is_packed(headers: &HeaderMap) -> Result<bool, ApiError> {
 }
 
 /// The body of a request without its compression. Limits apply to the unpacked bytes. Not for
-/// imports: [`pygmy_table`] unpacks files itself, also those without a `Content-Encoding`.
+/// imports: `pygmy-table` unpacks files itself, also those without a `Content-Encoding`.
 ///
 /// Errors: another encoding than gzip.
 pub fn unpack(headers: &HeaderMap, body: Body) -> Result<Body, ApiError> {

@@ -95,7 +95,7 @@ pub fn is_tracking(name: &str) -> bool {
 
 /// The middleware of nodes and facades: the key and the outcome of a write, the request id, unread
 /// request bodies, the check of the origin, compression, `Cache-Control`, metrics and traces.
-/// `maker` and `index` are those of [`WriteRequest::begin`].
+/// `maker` and `index` are those of `WriteRequest::begin`.
 pub async fn around<F: Future<Output = Response>>(
     origins: &Origins,
     metrics: &RequestMetrics,

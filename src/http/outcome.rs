@@ -1,6 +1,6 @@
 //! The key and the outcome of each write, on nodes and facades.
 //!
-//! Handlers state what their own attempt did. [`WriteRequest`] surrounds them: it gives each write
+//! Handlers state what their own attempt did. `WriteRequest` surrounds them: it gives each write
 //! a key, applies the rule of [`WriteAttempts`] to the reply, and completes each `unknown` with
 //! what a retry needs.
 

@@ -148,7 +148,11 @@ mod linux {
                 State::Off => Ok(()),
             };
             if let Err(error) = chosen {
-                tracing::debug!(target: "pygmy::scheduling", %error, "cannot choose the scheduling policy of a thread");
+                tracing::debug!(
+                    target: "pygmy::scheduling",
+                    %error,
+                    "cannot choose the scheduling policy of a thread"
+                );
                 *state = State::Off;
                 reset();
             }

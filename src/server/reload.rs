@@ -190,7 +190,8 @@ fn load_if_changed(tls: &Tls) -> Result<()> {
     let current = tls.current();
     if tls::files::digest(&current.files)? != current.digest {
         tls.replace(tls::files::load(&current.files)?);
-        tracing::info!(keys = %tls::files::settings(&current.files).join(", "), "loaded changed certificates");
+        let keys = tls::files::settings(&current.files).join(", ");
+        tracing::info!(%keys, "loaded changed certificates");
     }
     Ok(())
 }

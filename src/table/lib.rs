@@ -146,7 +146,7 @@ pub struct Row {
 /// The result of one step of a [`Reader`].
 pub enum Step {
     Row(Row),
-    /// The reader has worked through [`WORK_BYTES_MAX`], so a server should let other tasks run. A
+    /// The reader has worked through `WORK_BYTES_MAX`, so a server should let other tasks run. A
     /// small packed chunk can hold any number of lines that are no rows.
     Pause,
     /// The chunks so far have no further row.
@@ -491,6 +491,7 @@ impl Reader {
     /// The next row of the chunks so far.
     ///
     /// Errors: the file cannot be read any further.
+    #[allow(clippy::should_implement_trait, reason = "callers use the reader between rows")]
     pub fn next(&mut self) -> Result<Option<Row>, Refusal> {
         loop {
             match self.step()? {

@@ -174,9 +174,10 @@ impl RowReader {
 
     /// The first number that has two values without the other numbers of the file.
     fn ambiguous<'a>(&self, cells: &'a [Cell<'_>]) -> Option<&'a str> {
+        let has_marks = |field: Field| matches!(field.column().form, Form::Count | Form::Amount);
         let mut cells = cells.iter().zip(&self.columns.all);
         let found = cells.find(|(cell, (_, usage))| {
-            matches!(usage, Use::Field(field) if matches!(field.column().form, Form::Count | Form::Amount))
+            matches!(usage, Use::Field(field) if has_marks(*field))
                 && cell.kind == Kind::Text
                 && number::is_ambiguous(&cell.text)
         });

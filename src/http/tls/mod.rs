@@ -56,7 +56,12 @@ impl Tls {
     /// Logs a failed handshake, throttled by `key`, of which there must be few.
     pub(crate) fn log_failure(&self, key: &str, address: &str, reason: &str) {
         if let Some(suppressed) = self.failures.due(key) {
-            tracing::warn!(target: "pygmy::tls", address, suppressed, "a TLS handshake failed: {reason}");
+            tracing::warn!(
+                target: "pygmy::tls",
+                address,
+                suppressed,
+                "a TLS handshake failed: {reason}"
+            );
         }
     }
 }

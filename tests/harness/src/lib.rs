@@ -1,7 +1,7 @@
 //! Real processes of Pygmy on free loopback ports, for the tests that run the program.
 //!
-//! [`ports`], [`config`], [`launch`] and [`preload`] also serve the chaos test, and take the path of
-//! any build. [`cluster`] and [`process`] run the program that cargo has built, and panic on an
+//! [`ports`], [`config`], [`launch`] and [`preload`] also serve the chaos test, and take the path
+//! of any build. [`cluster`] and [`process`] run the program that cargo has built, and panic on an
 //! error. All processes of a test end with it.
 
 #![allow(missing_docs, clippy::unwrap_used)]
