@@ -61,9 +61,11 @@ class LossyProxy(BaseHTTPRequestHandler):
 
     def do_POST(self):
         """Forwards a write. A lost reply is a closed connection."""
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        headers = {name: self.headers[name] for name in ("Content-Type", "Idempotency-Key")}
-        request = urllib.request.Request(self.server.store + self.path, body, headers)
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
+        names = {"Content-Type", "Idempotency-Key"}
+        headers = {name: self.headers[name] for name in names if name in self.headers}
+        url = self.server.store + self.path
+        request = urllib.request.Request(url, body, headers, method="POST")
         try:
             reply = urllib.request.urlopen(request, timeout=TIMEOUT_S)
         except urllib.error.HTTPError as error:
