@@ -4,7 +4,7 @@ use std::{
     cell::{Cell, RefCell},
     fs,
     path::PathBuf,
-    process::{ExitStatus, Output, Stdio},
+    process::{ExitStatus, Output},
     time::Duration,
 };
 
