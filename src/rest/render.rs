@@ -140,19 +140,18 @@ pub fn time(ms: LogTimeMs) -> String {
 
 /// An item.
 pub(super) fn item(item: &Item) -> api::ItemDetails {
-    let fields = api::Item {
-        id: item.id,
-        title: item.title.to_string(),
-        topic: item.topic.to_string(),
-        price_cents: item.price_cents,
-        stock: item.stock,
-        reserved: item.reserved,
-        available: item.available(),
-        version: item.version,
-        created_at: time(item.created_ms),
-        updated_at: time(item.updated_ms),
-    };
-    let mut details = api::ItemDetails::new(fields, item.sku.as_deref().map(str::to_owned));
+    let mut details = api::ItemDetails::default();
+    details.id = item.id;
+    details.title = item.title.to_string();
+    details.topic = item.topic.to_string();
+    details.price_cents = item.price_cents;
+    details.stock = item.stock;
+    details.reserved = item.reserved;
+    details.available = item.available();
+    details.version = item.version;
+    details.created_at = time(item.created_ms);
+    details.updated_at = time(item.updated_ms);
+    details.sku = item.sku.as_deref().map(str::to_owned);
     details.metadata = item.metadata.entries().collect();
     details.backorder_limit = item.backorder_limit.unwrap_or(0);
     details.backordered = item.backordered();
@@ -180,21 +179,18 @@ pub(super) fn order(
         Some(_) => OrderStatus::Cancelled,
         None => OrderStatus::Placed,
     };
-    let fields = api::Order {
-        id: order.id,
-        lines: Vec::new(),
-        total_cents: order.total_cents,
-        status: status.as_str().to_owned(),
-        customer: order.customer.as_deref().map(str::to_owned),
-        reference: order.reference.as_deref().map(str::to_owned),
-        placed_at: time(order.placed_ms),
-        index: order.index,
-        reservation: order.reservation,
-        cancelled_at: cancellation.map(|cancellation| time(cancellation.at_ms)),
-        cancel_reason: cancellation.and_then(|c| c.reason.as_deref()).map(str::to_owned),
-    };
-    let mut details = api::OrderDetails::from(fields);
-    details.lines = order.lines.iter().map(|sold| line(sold).into()).collect();
+    let mut details = api::OrderDetails::default();
+    details.id = order.id;
+    details.total_cents = order.total_cents;
+    details.status = status.as_str().to_owned();
+    details.customer = order.customer.as_deref().map(str::to_owned);
+    details.reference = order.reference.as_deref().map(str::to_owned);
+    details.placed_at = time(order.placed_ms);
+    details.index = order.index;
+    details.reservation = order.reservation;
+    details.cancelled_at = cancellation.map(|cancellation| time(cancellation.at_ms));
+    details.cancel_reason = cancellation.and_then(|c| c.reason.as_deref()).map(str::to_owned);
+    details.lines = order.lines.iter().map(line).collect();
     details.currency = order.currency.map(|currency| currency.as_str().to_owned());
     details.metadata = order.metadata.entries().collect();
     if let Some(charged) = &order.charged {
@@ -245,31 +241,29 @@ fn add_charged(order: &mut api::OrderDetails, charged: &Charged) {
     }
 }
 
-fn line(line: &OrderLine) -> api::OrderLine {
-    api::OrderLine {
-        item: line.item,
-        title: line.title.to_string(),
-        quantity: line.quantity,
-        unit_price_cents: line.unit_price_cents,
-    }
+fn line(line: &OrderLine) -> api::OrderLineDetails {
+    let mut details = api::OrderLineDetails::default();
+    details.item = line.item;
+    details.title = line.title.to_string();
+    details.quantity = line.quantity;
+    details.unit_price_cents = line.unit_price_cents;
+    details
 }
 
 /// A reservation.
 pub(super) fn reservation(reservation: &Reservation) -> api::ReservationDetails {
-    let fields = api::Reservation {
-        id: reservation.id,
-        lines: reservation.lines.iter().map(line).collect(),
-        total_cents: reservation.total_cents,
-        status: reservation.status.as_str().to_owned(),
-        order: reservation.status.order(),
-        customer: reservation.customer.as_deref().map(str::to_owned),
-        reference: reservation.reference.as_deref().map(str::to_owned),
-        created_at: time(reservation.created_ms),
-        expires_at: time(reservation.expires_ms),
-        ended_at: reservation.ended.map(|(_, at_ms)| time(at_ms)),
-        index: reservation.index,
-    };
-    let mut details = api::ReservationDetails::from(fields);
+    let mut details = api::ReservationDetails::default();
+    details.id = reservation.id;
+    details.lines = reservation.lines.iter().map(line).collect();
+    details.total_cents = reservation.total_cents;
+    details.status = reservation.status.as_str().to_owned();
+    details.order = reservation.status.order();
+    details.customer = reservation.customer.as_deref().map(str::to_owned);
+    details.reference = reservation.reference.as_deref().map(str::to_owned);
+    details.created_at = time(reservation.created_ms);
+    details.expires_at = time(reservation.expires_ms);
+    details.ended_at = reservation.ended.map(|(_, at_ms)| time(at_ms));
+    details.index = reservation.index;
     details.metadata = reservation.metadata.entries().collect();
     details
 }
@@ -304,9 +298,11 @@ pub(super) fn prices(prices: &Prices) -> api::PricesDetails {
         from: time(price.from_ms),
         to: price.to_ms.map(time),
     });
-    let lowest_30_days_cents = prices.lowest_30_days_cents;
-    let released = api::Prices { prices: each.collect(), lowest_30_days_cents };
-    api::PricesDetails::new(released, prices.lowest_before_reduction_cents)
+    let mut details = api::PricesDetails::default();
+    details.prices = each.collect();
+    details.lowest_30_days_cents = prices.lowest_30_days_cents;
+    details.lowest_before_reduction_cents = prices.lowest_before_reduction_cents;
+    details
 }
 
 #[cfg(test)]
