@@ -22,7 +22,7 @@ IMAGE ?= localhost/pygmy
 .PHONY: help build package test verify fix chaos sim fuzz power-cut bench endurance followers \
 	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
-	image image-check guide-check msrv-check api-check
+	image image-check guide-check msrv-check api-check lint-check doc-check
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -37,6 +37,7 @@ help:
 	@echo "make image-check                        check the image, compose file and manifests; as root"
 	@echo "make test                               run all tests"
 	@echo "make verify                             check format, lints, documents and tests; edits nothing"
+	@echo "make lint-check, make doc-check         only the lints, only the documentation of the code"
 	@echo "make fix                                format, and apply the suggestions of the lints"
 	@echo "make msrv-check                         compile with the oldest supported Rust"
 	@echo "make api-check                          compile a program that names every released Rust item"
@@ -72,15 +73,25 @@ image:
 image-check:
 	scripts/image-check.sh
 
+# Many tests wait for timers and processes, so twice as many run as there are CPUs.
+test: export RUST_TEST_THREADS ?= $(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
 test:
 	cargo test --workspace
 
 verify:
 	cargo fmt --all --check
-	cargo clippy --workspace --all-targets --features pygmy-baselines/baselines -- -D warnings
-	cargo clippy --package pygmy --all-targets --features sabotage -- -D warnings
-	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps
-	cargo test --workspace
+	$(MAKE) lint-check doc-check test
+
+# With the benchmark's clients of other stores, which nothing else builds. The same features and an
+# example or a test in each command keep cargo from checking the libraries again.
+CHECKED = --workspace --features pygmy-baselines/baselines
+
+lint-check:
+	cargo clippy $(CHECKED) --all-targets -- -D warnings
+	cargo clippy $(CHECKED) --test simulation --features pygmy-raft/sabotage -- -D warnings
+
+doc-check:
+	RUSTDOCFLAGS="-D warnings" cargo doc $(CHECKED) --no-deps --lib --examples
 
 fix:
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged

@@ -47,4 +47,4 @@ if [[ ! -x $directory/pygmy ]]; then
     printf 'building the program of %s\n' "$from"
     build "$commit" "$directory"
 fi
-CHAOS_PROFILE=dev exec tests/chaos.sh upgrade --old "$directory/pygmy" --old-name "$from" "$@"
+exec tests/chaos.sh upgrade --old "$directory/pygmy" --old-name "$from" "$@"

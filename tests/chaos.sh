@@ -12,8 +12,11 @@ set -eu
 cd "$(dirname "$0")/.."
 profile="${CHAOS_PROFILE:-release}"
 # With two commands, cargo would compile shared dependencies twice, each time with other features.
-cargo build --profile "$profile" --package pygmy --package pygmy-chaos --bins \
-    ${CHAOS_FEATURES:+--features "pygmy/$CHAOS_FEATURES"}
+targets="--package pygmy --package pygmy-chaos --bins"
+# With an example, the libraries have the features of `make test`, and are not built again.
+[ "$profile" = dev ] && targets="--workspace --bin pygmy --bin pygmy-chaos --example fake_node"
+# shellcheck disable=SC2086
+cargo build --profile "$profile" $targets ${CHAOS_FEATURES:+--features "pygmy/$CHAOS_FEATURES"}
 target="${CARGO_TARGET_DIR:-target}/$profile"
 # The directory of the dev profile is named debug.
 [ "$profile" = dev ] && target="${target%dev}debug"
