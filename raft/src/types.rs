@@ -4,9 +4,11 @@ use std::{cmp::Ordering, fmt, marker::PhantomData};
 
 use openraft::{RaftTypeConfig, impls};
 
-use crate::{
-    environment::Environment,
-    member::{Member, NodeId},
+// Programs of 0.1.0 import these from here.
+#[doc(hidden)]
+pub use crate::{
+    environment::{Environment, Tokio},
+    member::{ClusterId, Member, NodeId, Role},
     proposal::{EntryData, Reply},
 };
 
