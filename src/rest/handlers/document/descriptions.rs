@@ -1,9 +1,5 @@
 //! Turns the comments of Rust types into descriptions for readers of the interface.
 
-/// The comment on a type that has all fields says so, because there is a released type with fewer.
-/// In the interface both are one type.
-const ALL_FIELDS: [&str; 2] = [" with all fields: those of ", " later versions added"];
-
 /// The suffixes of types that have the schema of another one.
 const SUFFIXES: [&str; 2] = ["Body", "Details"];
 
@@ -13,11 +9,6 @@ pub(super) fn from_comment(comment: &str) -> String {
     let text = comment.split("```").next().unwrap_or_default().trim_end();
     let paragraphs = text.split("\n\n").map(|paragraph| paragraph.replace('\n', " "));
     let mut text = paragraphs.collect::<Vec<_>>().join("\n\n");
-    if let Some((subject, rest)) = text.split_once(ALL_FIELDS[0])
-        && let Some((_, rest)) = rest.split_once(ALL_FIELDS[1])
-    {
-        text = format!("{subject}{rest}");
-    }
     for suffix in SUFFIXES {
         text = text.replace(&format!("{suffix}`]"), "`]");
     }
@@ -32,10 +23,6 @@ mod tests {
     fn comment_becomes_description() {
         for (comment, description) in [
             ("Units in stock.", "Units in stock."),
-            (
-                "An item with all fields: those of [`Item`], and those that\nlater versions added.",
-                "An item.",
-            ),
             (
                 "`PUT /x`, with\na break.\n\nMore.\n\n```\nlet x = 1;\n```",
                 "`PUT /x`, with a break.\n\nMore.",
