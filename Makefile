@@ -76,7 +76,7 @@ image-check:
 # Many tests wait for timers and processes, so twice as many run as there are CPUs.
 test: export RUST_TEST_THREADS ?= $(shell expr 2 \* $$(getconf _NPROCESSORS_ONLN))
 test:
-	cargo test --workspace
+	cargo test --workspace --no-fail-fast
 
 verify:
 	cargo fmt --all --check
