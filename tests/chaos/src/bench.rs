@@ -4,7 +4,7 @@ use std::{fmt, future::pending, time::Duration};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::ValueEnum;
-use pygmy_bench::{Items, Mix, Plan, Store, Tally, prepare, run};
+use pygmy_bench::{Items, Mix, Plan, Store, Tally, Target, prepare, run};
 use serde_json::{Value, json};
 use tokio::task::LocalSet;
 
@@ -98,10 +98,20 @@ pub async fn bench(cluster: &ClusterSpec, spec: BenchSpec) -> Result<Figures> {
     figures.with_context(|| format!("logs: {}", cluster.directory().display()))
 }
 
+/// Spreads the clients over the nodes.
+struct Nodes(Vec<Store>);
+
+impl Target for Nodes {
+    type Session = <Store as Target>::Session;
+
+    fn session(&self, client: u32) -> Self::Session {
+        self.0[client as usize % self.0.len()].session(client)
+    }
+}
+
 async fn bench_on(cluster: &Cluster, spec: BenchSpec) -> Result<Figures> {
     let idle = memory_bytes(cluster);
-    let url = format!("http://{}", cluster.api(0));
-    let store = Store::direct(&url, TIMEOUT).await?.spread_writes();
+    let store = Nodes(cluster.apis().iter().map(|api| Store::unchecked(*api, TIMEOUT)).collect());
     let items = Items { count: spec.items };
     let prepared = prepare(&store, items, |_| ()).await;
     prepared.map_err(|fault| anyhow!("cannot create the items: {}", fault.detail))?;
