@@ -312,7 +312,7 @@ impl Feed {
         let body = tokio::time::timeout(client.timeouts.attempt, read_body(response)).await;
         match body {
             Ok(Ok(body)) if status.is_success() => {
-                Err(Verdict::Done(Reply { status, etag: None, body }))
+                Err(Verdict::Done(Reply { status, etag: None, body, write: None }))
             }
             Ok(Ok(body)) => Err(judge(status, None, &body)),
             Ok(Err(failure)) => Err(Verdict::Retry(failure, None)),

@@ -394,6 +394,9 @@ fn decode<T: DeserializeOwned>(
             "status {} with a reply that cannot be decoded: {error}",
             reply.status.as_u16()
         ));
+        if let Some((write, key)) = reply.write.as_ref().zip(key) {
+            write.doubt(key);
+        }
         match key {
             None => ClientError::Unexpected { url: url.to_string(), last },
             Some(key) => ClientError::OutcomeUnknown {

@@ -17,7 +17,7 @@ use crate::{
     attempts::{Answered, Attempt, without_assurance},
     error::{ClientError, Failure},
     request::RequestError,
-    unsettled::PendingWrite,
+    unsettled::{PendingWrite, Succeeded},
 };
 
 /// The longest body of a reply.
@@ -84,6 +84,8 @@ pub(super) struct Reply {
     /// The version in the reply's `ETag`.
     pub(super) etag: Option<u64>,
     pub(super) body: Vec<u8>,
+    /// For the last reply of a write.
+    pub(super) write: Option<Succeeded>,
 }
 
 /// One request and its reply.
@@ -139,7 +141,9 @@ impl Verdict {
             ClientError::OutcomeUnknown { url, key, attempts, waited_ms, last }
         };
         Err(match (self, outcome) {
-            (Self::Done(reply), _) => return Ok(reply),
+            (Self::Done(reply), _) => {
+                return Ok(Reply { write: write.map(PendingWrite::succeeded), ..reply });
+            }
             (Self::Refused(problem), Some((key, WriteOutcome::Unknown))) => {
                 unknown(key, Failure::Problem(problem))
             }
@@ -255,7 +259,7 @@ impl Client {
             attempt.map_or(Answered::Write, |attempt| attempt.answered(status, &headers, &body));
         if status.is_success() {
             let etag = headers.get(ETAG).and_then(version_from);
-            let verdict = Verdict::Done(Reply { status, etag, body });
+            let verdict = Verdict::Done(Reply { status, etag, body, write: None });
             return Exchange { verdict, answered, error_body: Vec::new() };
         }
         let after = headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());

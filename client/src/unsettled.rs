@@ -3,7 +3,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
@@ -66,7 +66,26 @@ pub(super) struct PendingWrite<'a> {
     pub(super) attempts: WriteAttempts,
     pub(super) key: &'a str,
     is_retry: bool,
-    unsettled: &'a Unsettled,
+    unsettled: &'a Arc<Unsettled>,
+}
+
+impl PendingWrite<'_> {
+    pub(super) fn succeeded(&self) -> Succeeded {
+        Succeeded { since: self.attempts.since(), unsettled: Arc::clone(self.unsettled) }
+    }
+}
+
+/// A write that got a status of success. Its reply may still prove to be from no store.
+pub(super) struct Succeeded {
+    since: u64,
+    unsettled: Arc<Unsettled>,
+}
+
+impl Succeeded {
+    /// Makes the outcome unknown again, so that the next call with the key is a retry.
+    pub(super) fn doubt(&self, key: &str) {
+        self.unsettled.insert(key, self.since);
+    }
 }
 
 impl Drop for PendingWrite<'_> {
@@ -96,7 +115,7 @@ impl Client {
 
     /// Begins a call that writes. Requests a log index first, unless a recent reply had one.
     pub(super) async fn begin_write<'a>(&'a self, key: &'a str) -> PendingWrite<'a> {
-        let unsettled = &*self.unsettled;
+        let unsettled = &self.unsettled;
         if let Some(since) = self.retry_since(key) {
             let attempts = WriteAttempts::retry(since);
             return PendingWrite { attempts, key, is_retry: true, unsettled };

@@ -165,6 +165,17 @@ async fn undecodable_success_leaves_write_unknown() {
     assert_eq!((error.outcome(), error.key()), (WriteOutcome::NotApplied, None));
 }
 
+#[tokio::test]
+async fn refusal_after_undecodable_success_settles_nothing() {
+    let unauthenticated = MockReply::problem(401, "unauthenticated", Some("not_applied"), false);
+    let (store, mock) = store(vec![MockReply::text(200, "<html>"), unauthenticated]).await;
+    let request = Confirm::new(1).with_key("mine");
+    store.execute(request).await.unwrap_err();
+    let error = store.execute(request).await.unwrap_err();
+    assert_eq!((error.outcome(), error.refusal()), (WriteOutcome::Unknown, None));
+    assert!(mock.seen().last().unwrap().headers.contains_key("pygmy-retry-since"));
+}
+
 /// The client refuses addresses of two clusters before it sends a request.
 #[tokio::test]
 async fn unsent_retry_stays_unknown() {
