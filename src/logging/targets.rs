@@ -3,16 +3,12 @@
 //! The target of an event is the path of its module, which begins with the name of its crate.
 
 /// The released target of a module, and its target now. A module precedes those that it contains.
-const MOVED: [(&str, &str); 9] = [
+const MOVED: [(&str, &str); 5] = [
     ("pygmy::facade", "pygmy_facade"),
     ("pygmy::http", "pygmy_http"),
     ("pygmy::http::node", "pygmy_rest"),
     ("pygmy::http::node", "pygmy_rest::handlers"),
     ("pygmy::table", "pygmy_table"),
-    ("pygmy::backup_schedule", "pygmy::server::backup_schedule"),
-    ("pygmy::open_files", "pygmy::server::open_files"),
-    ("pygmy::reload", "pygmy::server::reload"),
-    ("pygmy::restart", "pygmy::server::restart"),
 ];
 
 /// A filter, after a copy of each of its directives for the modules that have moved.
@@ -41,15 +37,14 @@ mod tests {
 
     use crate::logging::parse_filter;
 
-    /// Whether the facade, the listener, a handler, a feed and the reloader log at `debug`.
-    fn enabled_by(filter: &str) -> [bool; 5] {
+    /// Whether the facade, the listener, a handler and a feed log at `debug`.
+    fn enabled_by(filter: &str) -> [bool; 4] {
         with_default(tracing_subscriber::registry().with(parse_filter(filter).unwrap()), || {
             [
                 enabled!(target: "pygmy_facade::write", Level::DEBUG),
                 enabled!(target: "pygmy_http::serve", Level::DEBUG),
                 enabled!(target: "pygmy_rest::handlers::orders", Level::DEBUG),
                 enabled!(target: "pygmy_rest::feed", Level::DEBUG),
-                enabled!(target: "pygmy::server::reload", Level::DEBUG),
             ]
         })
     }
@@ -57,16 +52,16 @@ mod tests {
     #[test]
     fn released_filters_keep_their_effect() {
         for (filter, expected) in [
-            ("info", [0, 0, 0, 0, 0]),
-            ("info,pygmy=debug", [1, 1, 1, 1, 1]),
-            ("info,pygmy::facade=debug", [1, 0, 0, 0, 0]),
-            ("pygmy::facade::write", [1, 0, 0, 0, 0]),
-            ("pygmy::facade::read=debug", [0, 0, 0, 0, 0]),
-            ("debug,pygmy::http=warn", [1, 0, 0, 0, 1]),
-            ("pygmy::http::node=off,pygmy::http=debug", [0, 1, 0, 0, 0]),
-            ("pygmy::http=off,pygmy::http::node::orders=debug", [0, 0, 1, 0, 0]),
-            ("pygmy::http::node::feed=debug,pygmy::reload=debug", [0, 0, 0, 1, 1]),
-            ("pygmy_facade=off,pygmy::facade=debug", [0, 0, 0, 0, 0]),
+            ("info", [0, 0, 0, 0]),
+            ("info,pygmy=debug", [1, 1, 1, 1]),
+            ("info,pygmy::facade=debug", [1, 0, 0, 0]),
+            ("pygmy::facade::write", [1, 0, 0, 0]),
+            ("pygmy::facade::read=debug", [0, 0, 0, 0]),
+            ("debug,pygmy::http=warn", [1, 0, 0, 0]),
+            ("pygmy::http::node=off,pygmy::http=debug", [0, 1, 0, 0]),
+            ("pygmy::http=off,pygmy::http::node::orders=debug", [0, 0, 1, 0]),
+            ("pygmy::http::node::feed=debug", [0, 0, 0, 1]),
+            ("pygmy_facade=off,pygmy::facade=debug", [0, 0, 0, 0]),
         ] {
             assert_eq!(enabled_by(filter).map(u8::from), expected, "{filter}");
         }

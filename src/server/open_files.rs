@@ -8,6 +8,9 @@
 use pygmy_raft::sabotage;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+/// The released target of log lines.
+const LOG: &str = "pygmy::open_files";
+
 /// Maximum number of descriptors reserved for each of four purposes: refused clients, other
 /// members, and two halves of the storage. If the limit is low, each gets an eighth of it.
 const SHARE_MAX: usize = 64;
@@ -37,7 +40,7 @@ pub(crate) fn raise_limit() -> Option<usize> {
         Ok(()) => limit.maximum,
         // macOS refuses "unlimited".
         Err(error) => {
-            tracing::debug!(%error, "cannot raise the limit on open files");
+            tracing::debug!(target: LOG, %error, "cannot raise the limit on open files");
             limit.current
         }
     };
@@ -86,6 +89,7 @@ fn report(limit: usize, connections: &Connections, (section, configured): (&str,
     let Connections { clients, feeds, .. } = *connections;
     if clients < configured || limit < LIMIT_MIN {
         tracing::warn!(
+            target: LOG,
             limit,
             connections = clients,
             feeds,
@@ -93,7 +97,7 @@ fn report(limit: usize, connections: &Connections, (section, configured): (&str,
              ({configured}): raise it with `ulimit -Hn` or LimitNOFILE="
         );
     } else {
-        tracing::info!(limit, connections = clients, feeds, "open files");
+        tracing::info!(target: LOG, limit, connections = clients, feeds, "open files");
     }
 }
 

@@ -22,6 +22,9 @@ use crate::{
     logging,
 };
 
+/// The released target of log lines.
+const LOG: &str = "pygmy::reload";
+
 /// The interval at which certificate files are compared with the loaded ones.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -99,12 +102,13 @@ impl Reloader {
 
     fn on_signal(&mut self) {
         let Some(sources) = &self.sources else {
-            tracing::info!("ignoring SIGHUP: the configuration cannot be read again");
+            tracing::info!(target: LOG, "ignoring SIGHUP: the configuration cannot be read again");
             return;
         };
         if let Err(error) = self.reload(sources) {
             let error = error.to_string().replace('\n', "; ");
             tracing::error!(
+                target: LOG,
                 %error,
                 "the reload failed and changed nothing; correct the mistake and send SIGHUP again"
             );
@@ -147,10 +151,12 @@ impl Reloader {
             keys.into_iter().filter(|key| values.get(*key) != self.started_with.get(*key));
         let pending: Vec<&str> = changed.filter(|key| !applied.contains(key)).collect();
         if !pending.is_empty() {
-            tracing::warn!(keys = %pending.join(", "), "these changed keys need a restart");
+            let keys = pending.join(", ");
+            tracing::warn!(target: LOG, %keys, "these changed keys need a restart");
         }
         let accepted_secrets = cluster.map(|cluster| cluster.accepted_secrets.len());
         tracing::info!(
+            target: LOG,
             filter = log.filter,
             accepted_secrets,
             "reloaded the configuration on SIGHUP"
@@ -168,7 +174,11 @@ impl Reloader {
             *polls = if error == *reason { polls.saturating_add(1) } else { 1 };
             // Not at the first poll, which may fall between the writes of certificate and key.
             if *polls == 2 {
-                tracing::error!(%error, "changed certificates are refused; the old ones stay");
+                tracing::error!(
+                    target: LOG,
+                    %error,
+                    "changed certificates are refused; the old ones stay"
+                );
             }
             *reason = error;
         }
@@ -179,7 +189,9 @@ impl Reloader {
         for warning in all.flat_map(|tls| tls.current().expiry_warnings(Timestamp::now())) {
             match &self.node {
                 Some(node) => node.warn(format!("{}: {warning}", node.name())),
-                None if self.warnings.due(&warning).is_some() => tracing::warn!("{warning}"),
+                None if self.warnings.due(&warning).is_some() => {
+                    tracing::warn!(target: LOG, "{warning}")
+                }
                 None => {}
             }
         }
@@ -191,7 +203,7 @@ fn load_if_changed(tls: &Tls) -> Result<()> {
     if tls::files::digest(&current.files)? != current.digest {
         tls.replace(tls::files::load(&current.files)?);
         let keys = tls::files::settings(&current.files).join(", ");
-        tracing::info!(%keys, "loaded changed certificates");
+        tracing::info!(target: LOG, %keys, "loaded changed certificates");
     }
     Ok(())
 }

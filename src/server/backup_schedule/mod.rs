@@ -18,6 +18,9 @@ use tokio::sync::mpsc;
 
 use crate::config::backup_schedule::{Schedule, Target};
 
+/// The released target of log lines.
+const LOG: &str = "pygmy::backup_schedule";
+
 /// Shorter than the time for which the status shows a warning.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// After a failed export. It has read the whole state, and may have filled the target.
@@ -106,7 +109,7 @@ impl Schedule {
         };
         let (exported, stored) = tokio::join!(export, store);
         exported.and(stored)?;
-        tracing::info!(name, "wrote a backup");
+        tracing::info!(target: LOG, name, "wrote a backup");
         Ok(())
     }
 }
