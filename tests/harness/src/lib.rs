@@ -4,7 +4,7 @@
 //! of any build. [`cluster`] and [`process`] run the program that cargo has built, and panic on an
 //! error. All processes of a test end with it.
 
-#![allow(missing_docs, clippy::unwrap_used)]
+#![allow(missing_docs, clippy::new_without_default, clippy::unwrap_used)]
 
 pub mod clock;
 pub mod cluster;

@@ -82,7 +82,8 @@ impl Store {
         request: String,
         write: impl FnOnce(&mut Self) -> (StatusCode, String),
     ) -> Response {
-        let key = headers["idempotency-key"].to_str().unwrap();
+        let generated = format!("generated-{}", self.index);
+        let key = headers.get("idempotency-key").map_or(&*generated, |key| key.to_str().unwrap());
         let Some((reply, replayed)) = self.apply_once(node.bug, key, request, write) else {
             let problem = problem(422, "idempotency_key_reused");
             return respond(node, StatusCode::UNPROCESSABLE_ENTITY, self.index, &problem);
