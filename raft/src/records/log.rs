@@ -80,8 +80,6 @@ enum PayloadRecord<'a> {
 impl HasRecord for Entry {
     type Record<'a> = EntryRecord<'a>;
 
-    // Otherwise each appended entry pays for a call, and for the drop of its record.
-    #[inline]
     fn to_record(&self) -> EntryRecord<'_> {
         let payload = match &self.payload {
             Payload::Blank => PayloadRecord::Blank,
