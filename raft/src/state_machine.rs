@@ -12,7 +12,7 @@ use std::{
 
 use futures_util::{Stream, StreamExt, stream};
 use openraft::{
-    EntryPayload, OptionalSend, RaftSnapshotBuilder,
+    EntryPayload, OptionalSend, RaftLogReader, RaftSnapshotBuilder,
     storage::{ApplyResponder, EntryResponder, RaftStateMachine},
     type_config::TypeConfigExt,
 };
@@ -47,6 +47,9 @@ use crate::{
 /// The most entries that one apply publishes together. Then readers see them, and their clients get
 /// replies.
 const APPLY_BATCH_MAX: usize = 256;
+
+/// The entries that a replay at the start reads at a time.
+const REPLAY_ENTRIES: usize = 64;
 
 /// Background work pauses for a multiple of the time that it works, so that it hardly delays
 /// requests. The pauses are long enough for several members on one machine, which write their
@@ -96,8 +99,8 @@ pub struct StateMachine<E: Environment> {
     log: Option<LogStore<E>>,
     /// The highest feature level of entries that can be applied. An entry above it stops the node.
     level: Level,
-    /// Whether the state was marked as damaged at the start, and no rebuild was tried yet.
-    is_rebuild_due: bool,
+    /// Whether openraft has not asked for the state yet.
+    is_starting: bool,
     /// Whether openraft may rely on a snapshot: it got one, or has asked for one to be built.
     has_snapshot: bool,
     /// The number of snapshot builds that have ended, with or without success.
@@ -130,7 +133,7 @@ impl<E: Environment> StateMachine<E> {
         let (store, view, origin) = StateStore::open(volume.clone())?;
         let head = Head::new(view)?;
         let machine = Self {
-            is_rebuild_due: head.history.damage().is_some(),
+            is_starting: true,
             has_snapshot: false,
             builds_ended: Arc::default(),
             volume,
@@ -202,6 +205,33 @@ impl<E: Environment> StateMachine<E> {
                 tracing::error!(%error, "cannot rebuild the damaged state: the disk is full");
             }
             Err(error) => return Err(error.into()),
+        }
+        Ok(())
+    }
+
+    /// Applies the log up to a snapshot that is newer than the checkpoint, if the log leads to it.
+    /// Otherwise openraft installs the snapshot, which copies the whole history and waits for disk
+    /// space.
+    async fn replay_to_snapshot(&mut self) -> io::Result<()> {
+        let Some(mut log) = self.log.clone() else { return Ok(()) };
+        let volume = self.volume.clone();
+        // An unreadable snapshot is reported when openraft asks for it.
+        let newest = E::offload(move || store::newest_snapshot(&*volume)).await.ok().flatten();
+        let meta = newest.and_then(|(_, header, _)| snapshot_meta(&header.raft).ok());
+        let Some(last) = meta.and_then(|meta| meta.last_log_id) else { return Ok(()) };
+        let next = self.read_views.next();
+        if last.index < next || log.purged_index().is_some_and(|purged| purged >= next) {
+            return Ok(());
+        }
+        // A snapshot has committed entries only. A log with its last entry has all of them.
+        let found = log.try_get_log_entries(last.index..=last.index).await?;
+        if found.first().is_none_or(|entry| entry.log_id != last) {
+            return Ok(());
+        }
+        for from in (next..=last.index).step_by(REPLAY_ENTRIES) {
+            let end = (from + REPLAY_ENTRIES as u64).min(last.index + 1);
+            let entries = log.try_get_log_entries(from..end).await?;
+            Box::pin(self.apply(entries_stream::<E>(entries))).await?;
         }
         Ok(())
     }
@@ -460,8 +490,11 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         // The first call of openraft at a start. The log is known from here on.
-        if std::mem::take(&mut self.is_rebuild_due) {
-            self.rebuild_state().await?;
+        if std::mem::take(&mut self.is_starting) {
+            if self.read_views.view().history.damage().is_some() {
+                self.rebuild_state().await?;
+            }
+            self.replay_to_snapshot().await?;
         }
         let head = self.read_views.head()?;
         Ok((head.last_applied, head.membership.clone()))
@@ -653,7 +686,7 @@ impl<E: Environment> RaftSnapshotBuilder<TypeConfig<E>> for SnapshotBuilder<E> {
     }
 }
 
-/// A stream of entries, for tests that apply without a Raft core.
+/// A stream of entries, to apply them without a Raft core.
 pub fn entries_stream<E: Environment>(
     entries: Vec<Entry>,
 ) -> impl Stream<Item = io::Result<EntryResponder<TypeConfig<E>>>> + Unpin + Send {

@@ -5,6 +5,7 @@ use std::{io::ErrorKind, time::Duration};
 use pygmy_raft::{disk_state::DiskState, member::NodeId, node::Freshness, proposal::WriteError};
 use pygmy_storage::{
     command::{Command, Precondition, PutItem},
+    store::build_snapshot,
     volume::Space,
 };
 
@@ -125,9 +126,9 @@ async fn checkpoint_without_space_is_postponed() {
     cluster.assert_bought(&bought).await;
 }
 
-/// Without space for checkpoints, a snapshot can be newer than the last one. The start installs it.
+/// Without space for checkpoints, a snapshot can be newer than the last one. The log leads to it.
 #[tokio::test(flavor = "multi_thread")]
-async fn start_waits_for_space_to_install_snapshot() {
+async fn start_needs_no_space_for_own_snapshot() {
     let cluster = Cluster::started(1, 1000).await;
     let volume = cluster.memory(1);
     let checkpointed = || cluster.node(1).read_views().checkpointed();
@@ -141,11 +142,30 @@ async fn start_waits_for_space_to_install_snapshot() {
     cluster.crash(1).await;
 
     volume.fail_new_data(Some(ErrorKind::StorageFull));
+    tokio::time::timeout(DEADLINE, cluster.start(1)).await.expect("it starts without space");
+    cluster.all_serve().await;
+    volume.fail_new_data(None);
+    volume.engine("state-0000000001").unwrap().set_free_bytes(None);
+    cluster.assert_bought(&bought).await;
+}
+
+/// The member has received a snapshot, and was killed before it installed it.
+#[tokio::test(flavor = "multi_thread")]
+async fn start_waits_for_space_to_install_snapshot() {
+    let cluster = Cluster::started(3, 1000).await;
+    let (lagging, bought) = cluster.isolate_until_purge().await;
+    cluster.crash(lagging).await;
+    cluster.heal();
+    let volume = cluster.memory(lagging);
+    let view = cluster.node(cluster.leader().await).view();
+    build_snapshot(&volume, &view, &mut || ()).unwrap();
+
+    volume.fail_new_data(Some(ErrorKind::StorageFull));
     let free_space = async {
         eventually("the install is tried again", || async { volume.new_data_errors() >= 2 }).await;
         volume.fail_new_data(None);
     };
-    tokio::join!(cluster.start(1), free_space);
+    tokio::join!(cluster.start(lagging), free_space);
     cluster.all_serve().await;
     cluster.assert_bought(&bought).await;
 }
