@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Counts the instructions of frequent operations: apply of an order and of a batch, an append to the
+# Counts the instructions of frequent operations: an order, a checkout, a batch, an append to the
 # log, a lookup. It detects small regressions that add up over many changes.
 #
 #   scripts/instructions.sh check    fails if a count is more than 10 % above the recorded one, or
@@ -19,7 +19,7 @@ readonly ALLOWED_PERCENT=10
 # small one. Trees become deeper; a scan over the records costs far more.
 readonly SCALING_FACTOR_MAX=3
 # Name of the case, rounds of the shorter run, rounds of the longer run.
-readonly CASES=(buy:1024:3072 batch:64:192 append:64:320 lookup:1024:4096)
+readonly CASES=(buy:1024:3072 checkout:1024:3072 batch:64:192 append:64:320 lookup:1024:4096)
 
 # Run the same code on every machine: the C library must not choose instructions by CPU, and the
 # allocator must not return pages after a delay.

@@ -16,9 +16,13 @@ use pygmy_raft::inline::{Log, purchase, runtime};
 use pygmy_storage::{
     apply::{Effects, apply},
     apply_state::ApplyState,
-    command::{BatchOrder, Command, PlaceOrders, Policy, Precondition, Proposal, PutItem},
+    command::{
+        BatchOrder, Command, KeyClaim, PatchItem, PlaceOrderLine, PlaceOrders, Policy,
+        Precondition, Proposal, PutItem, Reserve,
+    },
     engine::MemoryEngine,
     history::History,
+    level::Level,
     query::View,
 };
 
@@ -39,11 +43,12 @@ fn main() -> ExitCode {
     match (args.first().map(String::as_str), rounds) {
         (Some("buy"), Some(rounds)) => buy(rounds),
         (Some("batch"), Some(rounds)) => batch(rounds),
+        (Some("checkout"), Some(rounds)) => checkout(Store::new(), rounds),
         (Some("append"), Some(rounds)) => append(rounds),
         (Some("lookup"), Some(rounds)) => lookup(rounds),
         (Some("scaling"), None) => scaling::run(),
         _ => {
-            eprintln!("usage: instructions buy|batch|append|lookup ROUNDS (at most {ROUNDS_MAX})");
+            eprintln!("usage: instructions CASE ROUNDS (at most {ROUNDS_MAX})");
             eprintln!("       instructions scaling");
             return ExitCode::from(2);
         }
@@ -88,6 +93,7 @@ impl Store {
         black_box(apply(&mut self.apply_state, index, &proposal, &mut self.effects));
         self.effects.items.clear();
         self.effects.reservations.clear();
+        self.effects.amendments.clear();
     }
 
     fn apply_all(&mut self, entries: &[Vec<u8>], rounds: u64) {
@@ -124,6 +130,39 @@ fn batch(rounds: u64) {
         })
         .collect();
     store.apply_all(&entries, rounds);
+    std::mem::forget(store);
+}
+
+/// Reserves three items with SKUs and confirms the reservation, both with keys, at the newest level.
+fn checkout(mut store: Store, rounds: u64) {
+    store.apply(&encode(Command::RaiseLevel(Level::LATEST)));
+    for id in 1..=ITEMS {
+        let sku = Some(Some(format!("SKU-{id:06}")));
+        store.apply(&encode(Command::PatchItem(PatchItem { id, sku, ..PatchItem::default() })));
+    }
+    let with_key = |key: String, command| {
+        let key = Some(KeyClaim::new(&key, &command));
+        Proposal { stamp_ms: 1_700_000_000_000, key, command }.encode()
+    };
+    let entries = (1..=KEYS + ROUNDS_MAX).flat_map(|id| {
+        let line = |n: u64| PlaceOrderLine {
+            item: (3 * id + n).wrapping_mul(7_919) % ITEMS + 1,
+            quantity: 1,
+            ..PlaceOrderLine::default()
+        };
+        let reserve = Reserve {
+            lines: (0..3).map(line).collect(),
+            ttl_ms: 900_000,
+            customer: Some(format!("customer {id}")),
+            ..Reserve::default()
+        };
+        [
+            with_key(format!("hold-{id}"), Command::Reserve(reserve)),
+            with_key(format!("confirm-{id}"), Command::ConfirmReservation { id }),
+        ]
+    });
+    store.apply_all(&entries.collect::<Vec<_>>(), 2 * (KEYS + rounds));
+    assert_eq!(store.apply_state.state().order_count(), 3 * KEYS + rounds);
     std::mem::forget(store);
 }
 
