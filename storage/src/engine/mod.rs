@@ -92,6 +92,17 @@ pub trait Engine: Debug + Send + Sync {
     /// Makes everything written so far durable.
     fn sync(&self) -> Result<()>;
 
+    /// Removes the bytes of deleted and replaced values from the files of a log. Reads and writes
+    /// continue in the meantime. `throttle` is called between the steps. For one caller at a time.
+    ///
+    /// The default does nothing. sled cannot do it, so a state database is
+    /// [copied](crate::store::StateStore::copy) instead.
+    ///
+    /// Errors: after one that [is full](Error::is_full), this can be called again.
+    fn compact(&self, _throttle: &mut dyn FnMut()) -> Result<()> {
+        Ok(())
+    }
+
     /// Approximate size on disk, in bytes.
     fn disk_bytes(&self) -> u64;
 }

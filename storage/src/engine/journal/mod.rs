@@ -9,6 +9,7 @@
 //! This suits a log, which is appended at its end and purged at its start, and little else: a value
 //! that is never deleted keeps all segments after it. So the state database uses sled.
 
+mod compaction;
 mod segment;
 
 use std::{
@@ -64,6 +65,8 @@ struct Inner {
     /// Frames below this number are durable.
     durable: u64,
     spares: Vec<Spare>,
+    /// Whether a compaction is running. It reuses no file, because that keeps its old content.
+    is_compacting: bool,
     /// Reused for every frame.
     buffer: Vec<u8>,
 }
@@ -191,7 +194,9 @@ impl JournalEngine {
                 inner.durable = inner.next;
             }
             let Some(segment) = inner.segments.remove(&oldest) else { return Ok(()) };
-            let reusable = segment.bytes() == self.segment_bytes && inner.spares.len() < SPARES_MAX;
+            let reusable = segment.bytes() == self.segment_bytes
+                && inner.spares.len() < SPARES_MAX
+                && !inner.is_compacting;
             inner.spares.extend(segment.retire(&self.dir, reusable)?);
         }
     }
@@ -294,6 +299,7 @@ fn replay(dir: &Path, segment_bytes: u64) -> Result<Inner> {
         next: 0,
         durable: 0,
         spares: spares.collect::<Result<_>>()?,
+        is_compacting: false,
         buffer: Vec::new(),
     };
     let last = numbers.last().copied();
@@ -419,6 +425,13 @@ impl Engine for JournalEngine {
         let mut inner = self.lock();
         inner.durable = inner.durable.max(next);
         Ok(())
+    }
+
+    fn compact(&self, throttle: &mut dyn FnMut()) -> Result<()> {
+        self.failed.check()?;
+        let replaced = self.replace_segments(throttle);
+        self.lock().is_compacting = false;
+        replaced
     }
 
     fn disk_bytes(&self) -> u64 {

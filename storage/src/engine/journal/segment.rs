@@ -124,6 +124,12 @@ impl Spare {
     pub(super) fn bytes(&self) -> u64 {
         self.bytes
     }
+
+    /// Deletes the file. The caller syncs the directory.
+    pub(super) fn remove(self) -> Result<()> {
+        fs::remove_file(&self.path)
+            .map_err(|e| Error::io(format!("removing {}", self.path.display()), e))
+    }
 }
 
 /// Creates a spare file with an unused name.
