@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use openraft::EntryPayload;
 use pygmy_storage::{
     Error, Result, blob,
     codec::Record,
@@ -38,6 +39,23 @@ pub(super) fn put_record(batch: &mut Batch, entries: &[Entry]) -> Result<()> {
         }
     }
     blob::put_new(batch, Key::LogEntries(first.log_id.index), &Record::of(&Entries(entries.into())))
+}
+
+/// Adds a write to a batch that removes the commands up to an index from the record that begins at
+/// `first`. They may have erased data. The record keeps its key, which a reader may have found.
+pub(super) fn blank_purged(
+    engine: &dyn Engine,
+    batch: &mut Batch,
+    first: u64,
+    upto: u64,
+) -> Result<()> {
+    let mut entries = read_record(engine, first)?;
+    for entry in entries.iter_mut().take_while(|entry| entry.log_id.index <= upto) {
+        if matches!(entry.payload, EntryPayload::Normal(_)) {
+            entry.payload = EntryPayload::Blank;
+        }
+    }
+    blob::put(engine, batch, Key::LogEntries(first), &Record::of(&Entries(entries.into())))
 }
 
 /// Reads the record that begins at an index.
@@ -156,11 +174,26 @@ pub(super) fn put_purged(batch: &mut Batch, purged: LogId) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use openraft::EntryPayload;
     use pygmy_storage::engine::MemoryEngine;
 
     use super::*;
-    use crate::types::alias::LeaderId;
+    use crate::{proposal::EntryData, types::alias::LeaderId};
+
+    #[test]
+    fn partly_purged_record_loses_purged_commands() {
+        let entry = |index, command: &'static [u8]| Entry {
+            log_id: LogId::new(LeaderId { term: 1, node_id: 1 }, index),
+            payload: EntryPayload::Normal(EntryData(command.into())),
+        };
+        let (engine, mut batch) = (MemoryEngine::new(), Batch::default());
+        put_record(&mut batch, &[entry(4, b"purged"), entry(5, b"kept")]).unwrap();
+        engine.write(std::mem::take(&mut batch)).unwrap();
+        blank_purged(&engine, &mut batch, 4, 4).unwrap();
+        engine.write(batch).unwrap();
+        let entries = read(&engine, 4, 6, usize::MAX).unwrap();
+        assert!(matches!(entries[0].payload, EntryPayload::Blank));
+        assert!(matches!(&entries[1].payload, EntryPayload::Normal(data) if data.0 == "kept"));
+    }
 
     #[test]
     fn impossible_index_is_damage() {

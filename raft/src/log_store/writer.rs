@@ -314,8 +314,8 @@ impl<'a, E: Environment> GroupCommit<'a, E> {
         Ok(())
     }
 
-    /// Removes whole records up to an index. A record that also holds later entries stays, and
-    /// reads skip its purged part.
+    /// Removes whole records up to an index. A record that also holds later entries stays without
+    /// the commands of its purged part, which reads skip.
     fn purge(&mut self, upto: LogId) -> Result<()> {
         self.close_record()?;
         self.flush_batch()?;
@@ -325,6 +325,9 @@ impl<'a, E: Environment> GroupCommit<'a, E> {
             }
             blob::delete(self.engine, &mut self.batch, Key::LogEntries(*record.key()))?;
             record.remove();
+        }
+        if let Some((&first, _)) = self.records.range(..=upto.index).next() {
+            format::blank_purged(self.engine, &mut self.batch, first, upto.index)?;
         }
         format::put_purged(&mut self.batch, upto)
     }
