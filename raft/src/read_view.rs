@@ -63,6 +63,11 @@ impl Head {
         })
     }
 
+    /// Continues with a copy of the packed history, and returns the old one.
+    pub(crate) fn replace_history(&mut self, history: Arc<History>) -> Arc<History> {
+        std::mem::replace(&mut self.history, history)
+    }
+
     /// The index of the next entry.
     pub(crate) fn next(&self) -> u64 {
         next_index(self.apply_state.state())

@@ -1,6 +1,8 @@
 //! openraft's state machine, as a thin adapter of `storage`: decodes and applies entries, updates
 //! the read views, and writes checkpoints and snapshots in the background.
 
+mod rewrite;
+
 use std::{
     io,
     sync::{
@@ -90,6 +92,8 @@ pub struct StateMachine<E: Environment> {
     title_bytes: usize,
     /// The checkpoint that is being written.
     running: Option<RunningCheckpoint>,
+    /// The request that the next checkpoint rewrites the state database.
+    rewrite: Option<rewrite::Request>,
     /// The last checkpoint found no disk space. The next one waits its full interval.
     postponed: bool,
     /// The index after the last checkpoint, and when it began.
@@ -122,6 +126,10 @@ enum CheckpointResult {
     /// Nothing was written, because the disk is full. The next checkpoint covers these changes;
     /// after a restart the log replays them.
     NoSpace(DirtyPages),
+    /// The state database was replaced by a copy, which has this history.
+    Rewritten(Arc<History>, Packed),
+    /// The copy failed, and nothing has changed. The next checkpoint covers these changes.
+    NotRewritten(DirtyPages),
 }
 
 impl<E: Environment> StateMachine<E> {
@@ -143,6 +151,7 @@ impl<E: Environment> StateMachine<E> {
             dirty: DirtyPages::default(),
             title_bytes: 0,
             running: None,
+            rewrite: None,
             postponed: false,
             policy,
             log: None,
@@ -267,6 +276,10 @@ impl<E: Environment> StateMachine<E> {
                 }
             }
         }
+        if let Some(request) = self.rewrite.take() {
+            self.start_rewrite(request);
+            return Ok(());
+        }
         let next = self.read_views.next();
         let entries = next.saturating_sub(self.last_checkpoint.0);
         let is_time = TypeConfig::<E>::now() - self.last_checkpoint.1 >= self.policy.interval;
@@ -287,7 +300,10 @@ impl<E: Environment> StateMachine<E> {
         self.postponed = matches!(written, CheckpointResult::NoSpace(_));
         match written {
             CheckpointResult::Done(packed) => self.read_views.evict_packed(packed, covers),
-            CheckpointResult::NoSpace(dirty) => {
+            CheckpointResult::Rewritten(history, packed) => {
+                self.end_rewrite(history, packed, covers)
+            }
+            CheckpointResult::NoSpace(dirty) | CheckpointResult::NotRewritten(dirty) => {
                 self.dirty.merge(dirty);
                 self.last_checkpoint.0 = from;
                 Ok(())
@@ -477,6 +493,7 @@ impl Head {
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
             | Outcome::Ticked
+            | Outcome::PurgeStarted(())
             | Outcome::Level(_)
             | Outcome::Amended(_)
             | Outcome::Erased { .. } => Vec::new(),

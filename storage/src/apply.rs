@@ -182,6 +182,10 @@ fn execute(
         Command::ChangeToken(change) => Arc::make_mut(&mut state.tokens)
             .apply(change, state.log_time_ms)
             .map(Outcome::TokenChanged),
+        Command::Purge(()) => {
+            state.purge_index = Some(index);
+            Ok(Outcome::PurgeStarted(()))
+        }
         Command::Tick => Ok(Outcome::Ticked),
         Command::RaiseLevel(level) => {
             if state.level < DATED_CLAIMS && *level >= DATED_CLAIMS {

@@ -72,6 +72,8 @@ pub(crate) struct Meta {
     pub(crate) tokens: Arc<Tokens>,
     #[serde(with = "Since::<7>")]
     pub(crate) key_counters: KeyCounters,
+    #[serde(with = "Since::<8>")]
+    pub(crate) purge_index: Option<LogIndex>,
 }
 
 /// The highest count or log index that is accepted. No store reaches it, and sums with it do not
@@ -129,6 +131,7 @@ impl Meta {
             order_fields: state.order_fields,
             tokens: state.tokens.clone(),
             key_counters: state.keys.counters(),
+            purge_index: state.purge_index,
         }
     }
 }
@@ -279,7 +282,7 @@ pub fn write(
     Ok(all_packed(state))
 }
 
-fn all_packed(state: &State) -> Packed {
+pub(crate) fn all_packed(state: &State) -> Packed {
     Packed {
         orders: state.orders.next(),
         ledger: state.ledger.next(),
@@ -381,6 +384,7 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
         maintenance: meta.maintenance,
         reservation_count: meta.reservation_count,
         level: meta.level,
+        purge_index: meta.purge_index,
         changes: ChangeLog::starting_at(meta.changes_first_chunk, meta.changes_complete_after),
         orders: load_tail(engine, meta.orders_next, RECENT_ORDERS, Key::Orders)?,
         order_fields: meta.order_fields,

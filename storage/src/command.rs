@@ -147,6 +147,8 @@ pub enum Command {
     Erase(#[serde(with = "Added::<4>")] Erase),
     /// Creates or revokes an access token.
     ChangeToken(#[serde(with = "Added::<4>")] TokenChange),
+    /// Makes each member remove from its files all data that was erased before this entry.
+    Purge(#[serde(with = "Added::<8>")] ()),
 }
 
 impl Command {
@@ -160,6 +162,7 @@ impl Command {
             | Self::RaiseLevel(_)
             | Self::SetCurrency(_)
             | Self::ChangeToken(_)
+            | Self::Purge(())
             | Self::Tick => true,
             Self::PlaceOrder(_)
             | Self::PutItem(_)

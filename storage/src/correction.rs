@@ -332,6 +332,7 @@ impl Dated for KeyRecord {
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
             | Outcome::Ticked
+            | Outcome::PurgeStarted(())
             | Outcome::Level(_)
             | Outcome::Amended(_)
             | Outcome::Erased { .. } => {}

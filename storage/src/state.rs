@@ -67,6 +67,8 @@ pub struct State {
     pub(crate) tokens: Arc<Tokens>,
     /// The feature level in force. Raised by a command, never lowered.
     pub(crate) level: Level,
+    /// The log index of the newest purge of erased data.
+    pub(crate) purge_index: Option<LogIndex>,
     pub(crate) items: imbl::OrdMap<ItemId, Arc<Item>>,
     /// Derived: the runs of consecutive item numbers.
     pub(crate) id_runs: IdRuns,
@@ -122,6 +124,8 @@ struct AddedFields {
     tokens: Arc<Tokens>,
     #[serde(with = "Since::<7>")]
     keys: KeyCounters,
+    #[serde(with = "Since::<8>")]
+    purge_index: Option<LogIndex>,
 }
 
 impl State {
@@ -173,6 +177,11 @@ impl State {
     /// The feature level of the cluster.
     pub fn level(&self) -> Level {
         self.level
+    }
+
+    /// The log index of the newest purge of erased data.
+    pub fn purge_index(&self) -> Option<LogIndex> {
+        self.purge_index
     }
 
     /// Whether an item is sold out, so that a restock has an effect.
@@ -255,6 +264,7 @@ impl State {
                 order_fields: self.order_fields,
                 tokens: self.tokens.clone(),
                 keys: self.keys.counters(),
+                purge_index: self.purge_index,
             },
         );
         record_hash(RecordKind::Fields, &rest)

@@ -5,12 +5,15 @@
 //! snapshot. One in which a later read found damage is [rebuilt](StateStore::rebuild) only if no
 //! entry is lost by that.
 
+mod purge;
+
 use std::{
     cmp::Ordering,
     io::{ErrorKind, Read, Write},
     sync::Arc,
 };
 
+pub use self::purge::{StateCopy, remove_snapshots_before};
 use crate::{
     checkpoint::{self, DirtyPages},
     correction::Correction,

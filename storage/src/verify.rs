@@ -377,6 +377,7 @@ fn check_keys(view: &View, hash: &mut StateHash) -> Check {
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
             | Outcome::Ticked
+            | Outcome::PurgeStarted(())
             | Outcome::Level(_)
             | Outcome::Erased { .. } => {}
         }

@@ -302,6 +302,7 @@ fn idempotency_records_have_golden_bytes() {
     check(&record(Outcome::Level(Level::FIRST)), &around("0d01"));
     check_sealed(&Outcome::Amended(9), "040e09");
     check_sealed(&Outcome::Erased { orders: 2, reservations: 1 }, "040f0201");
+    check_sealed(&Outcome::PurgeStarted(()), "0811");
 }
 
 #[test]

@@ -231,6 +231,11 @@ impl<E: Environment> LogStore<E> {
         self.shared.engine.allocate(bytes)
     }
 
+    /// Removes the bytes of purged and truncated entries from the files. Blocks on the disk.
+    pub(crate) fn compact(&self, throttle: &mut dyn FnMut()) -> Result<()> {
+        self.shared.engine.compact(throttle)
+    }
+
     /// Makes writes fail when the disk is full, instead of waiting for space: the node is shutting
     /// down.
     pub fn fail_when_full(&self) {

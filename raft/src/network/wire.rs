@@ -256,6 +256,12 @@ pub struct HelloReply {
     /// Why it takes no part in the cluster any more.
     #[serde(with = "Since::<5>")]
     pub exclusion: Option<String>,
+    /// The log index of the newest purge of erased data that it has finished.
+    #[serde(with = "Since::<8>")]
+    pub finished_purge: Option<u64>,
+    /// The step of its running purge, for people.
+    #[serde(with = "Since::<8>")]
+    pub purge_step: Option<String>,
 }
 
 /// The status of the cluster, as the leader sees it.

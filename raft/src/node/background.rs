@@ -22,7 +22,7 @@ use crate::{
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// The most entries of one purge. It blocks the log writer for a few milliseconds; a purge of a
 /// million entries would block it for 250 ms.
-const PURGE_ENTRIES_MAX: u64 = 20_000;
+pub(super) const PURGE_ENTRIES_MAX: u64 = 20_000;
 /// The time after which an unfinished snapshot is requested again: there may have been no disk
 /// space for it.
 const SNAPSHOT_RETRY: Duration = Duration::from_secs(60);
@@ -44,6 +44,7 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
         }
         node.drive_checkpoint().await;
         node.drive_snapshot().await;
+        node.drive_purge();
         if node.is_leader() {
             node.set_initial_policy().await;
             node.leave_joint_consensus().await;

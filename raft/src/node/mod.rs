@@ -22,6 +22,8 @@ mod leadership_transfer;
 mod level;
 mod membership;
 mod metrics;
+mod purge;
+mod purge_status;
 mod read;
 mod reconfiguration;
 mod recovery;
@@ -74,6 +76,7 @@ pub use self::{
     control::PrepareRestart,
     level::{MemberVersion, RaiseError},
     metrics::{MemberMetrics, NodeMetrics},
+    purge_status::MemberPurge,
     read::{Freshness, ReadError},
     start::StartError,
     status::{ClusterStatus, NodeStatus},
@@ -205,6 +208,7 @@ pub struct Node<E: Environment, T: Transport> {
     last_backup: Mutex<Option<SystemTime>>,
     disk: disk::Disk,
     scrub: scrub::Scrub<E>,
+    purge: purge::Purge,
     /// Held during a fast fail-over.
     failover_running: tokio::sync::Mutex<()>,
     versions: Mutex<level::MemberVersions<E>>,

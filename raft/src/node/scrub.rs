@@ -62,7 +62,9 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
 }
 
 /// The node, unless it is dropped or stops.
-fn running<E: Environment, T: Transport>(node: &Weak<Node<E, T>>) -> Option<Arc<Node<E, T>>> {
+pub(super) fn running<E: Environment, T: Transport>(
+    node: &Weak<Node<E, T>>,
+) -> Option<Arc<Node<E, T>>> {
     let node = node.upgrade()?;
     let is_stopped = node.raft.metrics().borrow_watched().running_state.is_err();
     (!is_stopped && !node.draining.load(Ordering::Acquire)).then_some(node)
@@ -133,7 +135,9 @@ async fn check_snapshot<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -
 }
 
 /// Builds a snapshot from the state. Returns whether an intact one exists afterwards.
-async fn rebuild_snapshot<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -> Option<bool> {
+pub(super) async fn rebuild_snapshot<E: Environment, T: Transport>(
+    weak: &Weak<Node<E, T>>,
+) -> Option<bool> {
     let node = running(weak)?;
     if node.history_damage().is_some() {
         return Some(false);

@@ -122,6 +122,23 @@ impl<E: Environment, T: Transport> Node<E, T> {
         Ok(Received::Whole(Snapshot { meta, snapshot: file }))
     }
 
+    /// Discards an unfinished transfer, and a received snapshot from before a log index that this
+    /// node has applied. A newer one stays, because its install may be pending.
+    pub(super) async fn discard_incoming(&self, applied: u64) -> pygmy_storage::Result<()> {
+        let mut slot = self.incoming.lock().await;
+        let (unfinished, volume) = (slot.take(), self.volume.clone());
+        let discard = move || {
+            drop(unfinished);
+            let opened = volume.open_file(INCOMING);
+            match opened.and_then(|(mut file, _)| pygmy_storage::snapshot::read_header(&mut file)) {
+                Ok(header) if header.applied >= Some(applied) => Ok(()),
+                Err(error) if !error.is_damage() && !error.is_missing() => Err(error),
+                Ok(_) | Err(_) => remove_incoming(&*volume),
+            }
+        };
+        E::offload(discard).await
+    }
+
     /// The refusal after an error of [`receive_chunk`](Self::receive_chunk). Stops this node if its
     /// disk fails. The sender retries while the disk is full.
     async fn refuse_snapshot(&self, error: &Error) -> Refusal {

@@ -180,6 +180,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let refusals = Arc::<LogThrottle<E>>::default();
         let transport = AddressBook::new(transport);
         let awaits_promotion = membership::awaits_promotion(&*volume)?;
+        let purge = super::purge::Purge::load(&*volume)?;
         let network = PeerNetworkFactory::new(
             transport.clone(),
             credentials.clone(),
@@ -229,6 +230,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             last_backup: Mutex::default(),
             disk: disk::Disk::default(),
             scrub,
+            purge,
             failover_running: tokio::sync::Mutex::new(()),
             versions: Mutex::default(),
             clock: clock::LogClock::new(),

@@ -354,6 +354,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             exclusion: self.excluded.get().map(|exclusion| exclusion.reason.clone()),
             is_damaged: self.history_damage().is_some(),
             is_joining: self.is_joining.load(Ordering::Relaxed),
+            finished_purge: self.purge.finished(),
+            purge_step: self.purge.step(),
         }
     }
 }

@@ -10,6 +10,7 @@ mod latency;
 mod levels;
 mod membership;
 mod partitions;
+mod purge;
 mod reads_and_writes;
 mod restarts;
 mod restore;

@@ -253,5 +253,7 @@ fn hello(disk: DiskState, [is_joining, is_damaged]: [bool; 2]) -> HelloReply {
         is_joining,
         is_damaged,
         exclusion: Some("why".into()),
+        finished_purge: Some(10),
+        purge_step: Some("step".into()),
     }
 }

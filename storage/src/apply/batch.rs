@@ -150,6 +150,7 @@ fn decide_by_key(
         | Outcome::MaintenanceSet(_)
         | Outcome::TokenChanged(())
         | Outcome::Ticked
+        | Outcome::PurgeStarted(())
         | Outcome::Level(_)
         | Outcome::Amended(_)
         | Outcome::Erased { .. } => reused,

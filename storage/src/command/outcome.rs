@@ -74,6 +74,8 @@ pub enum Outcome {
     },
     /// A token was created or revoked.
     TokenChanged(#[serde(with = "Added::<4>")] ()),
+    /// A purge of erased data was started.
+    PurgeStarted(#[serde(with = "Added::<8>")] ()),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of

@@ -134,6 +134,7 @@ fn log_format_has_golden_bytes() {
         (proposal(None, Command::ReleaseReservation { id: 4 }), "01fbe803000f04"),
         (proposal(None, Command::SetMaintenance(true)), "01fbe803001001"),
         (proposal(None, Command::Tick), "01fbe8030011"),
+        (proposal(None, Command::Purge(())), "08fbe803001b"),
         // A record that contains a level has the form of that level.
         (proposal(None, Command::RaiseLevel(Level::new(2))), "02fbe803001302"),
         (proposal(None, policy_if), "01fbe80300120401020301040506070809"),

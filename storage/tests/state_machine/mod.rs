@@ -13,6 +13,7 @@ mod items;
 mod maintenance;
 mod orders;
 mod policy;
+mod purge;
 mod random_commands;
 mod recovery;
 mod reservations;

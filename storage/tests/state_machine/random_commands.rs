@@ -178,6 +178,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         }),
         20 => Command::ReserveNodeId { at_least: other },
         21 if units == 1 => Command::RaiseLevel(Level::LATEST),
+        21 if units == 2 => Command::Purge(()),
         22 => Command::PlaceOrder(PlaceOrder {
             charges: Some(charges(other, units)),
             customer: Some(some_customer(other)),

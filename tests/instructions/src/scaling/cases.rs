@@ -150,6 +150,7 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("missing", revoke()),
         ],
         RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
+        Purge => [accepted("started", C::Purge(()))],
         ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],
     }
 }
