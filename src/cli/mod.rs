@@ -19,6 +19,7 @@ mod members;
 mod pending_write;
 mod policy;
 mod printable;
+mod purge;
 mod read;
 mod restore;
 mod rolling_restart;
@@ -305,6 +306,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
             ClusterCommand::Join(command) => Box::pin(join::run(*command)).await,
             ClusterCommand::RaiseLevel(args) => policy::raise_level(args).await,
         },
+        Command::Purge(args) => purge::purge(args).await,
         Command::Certs(command) => certs::run(command),
         Command::Verify(args) => verify::verify(args).await,
         Command::Token(args) => tokens::run(args.command).await,

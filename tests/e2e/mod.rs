@@ -25,6 +25,7 @@ mod moved_members;
 mod open_files;
 mod paused_members;
 mod policies;
+mod purge;
 mod reload;
 mod reservations;
 mod rolling_restart;

@@ -16,6 +16,7 @@ pub(crate) mod object;
 mod orders;
 mod prices;
 mod problem;
+mod purge;
 mod reservations;
 mod stock;
 mod tokens;
@@ -46,6 +47,7 @@ pub use object::Object;
 pub use orders::{OrderDetails, OrderDetailsPage, OrderLineDetails};
 pub use prices::{Price, PricesDetails};
 pub use problem::{FieldError, LineProblem, ProblemDetails, WriteOutcome};
+pub use purge::{MemberPurge, Purge, PurgeStatus};
 pub(crate) use reservations::reservation_ttl_default;
 pub use reservations::{
     ConfirmReservation, ConfirmedLine, ExtendReservation, NewReservationBody, ReservationDetails,

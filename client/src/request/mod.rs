@@ -4,6 +4,7 @@
 
 mod error;
 mod orders;
+mod purge;
 mod reservations;
 #[cfg(test)]
 mod tests;
@@ -15,6 +16,7 @@ use self::sealed::Parts;
 pub use self::{
     error::RequestError,
     orders::{CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder},
+    purge::{GetPurge, StartPurge},
     reservations::{Confirm, Extend, GetReservation, ListReservations, Release, Reserve},
 };
 use crate::{Client, decode, send::Call};

@@ -25,8 +25,8 @@ pub(super) use self::{
     local::{Down, Local, LocalProcess, PROFILES, Up},
     operate::{
         Backup, Bench, ChangeMember, Cluster, ClusterCommand, Completions, Facade, Maintenance,
-        MaintenanceCommand, Manual, Own, Policy, PolicyCommand, RaiseLevel, Restart, Restore,
-        Serve, SetPolicy, Verify, Wait,
+        MaintenanceCommand, Manual, Own, Policy, PolicyCommand, Purge, RaiseLevel, Restart,
+        Restore, Serve, SetPolicy, Verify, Wait,
     },
     orders::{
         Amounts, Buy, Cancel, Confirm, EraseCustomer, Extend, OrderBatch, Orders, PatchOrder,
@@ -256,6 +256,14 @@ Exits with 1 if the item does not exist, or if units of it are reserved.")]
     Maintenance(Maintenance),
     /// Show or change the members, or finish an upgrade
     Cluster(Cluster),
+    /// Remove erased data from the files of all members
+    #[command(after_help = "Examples:
+  pygmy erase-customer ada --reference --metadata && pygmy purge
+  pygmy purge --status
+Waits until every running member has finished; orders are accepted meanwhile. A member that is down
+purges its files when it is back. Backups do not change.
+Exits with 1 if a member is down or has not finished.")]
+    Purge(Purge),
     /// Create certificates for TLS
     #[command(subcommand)]
     Certs(CertsCommand),

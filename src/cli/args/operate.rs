@@ -289,6 +289,19 @@ pub(in crate::cli) struct Restore {
 }
 
 #[derive(Debug, Args)]
+pub(in crate::cli) struct Purge {
+    /// Show the progress of the newest purge, and start none
+    #[arg(long)]
+    pub(in crate::cli) status: bool,
+    /// Time limit for the members to finish, in seconds; the purge continues after it
+    #[arg(long, value_name = "SECONDS", default_value_t = 3600, value_parser = seconds())]
+    #[arg(conflicts_with = "status")]
+    pub(in crate::cli) member_timeout: u64,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
 pub(in crate::cli) struct Wait {
     /// URL of the store: a facade or a node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]

@@ -14,7 +14,7 @@ const GROUPS: [(&str, &str); 9] = [
     ("Orders", "buy order-batch orders order patch-order cancel return erase-customer"),
     ("Reservations", "reserve confirm extend release reservations reservation"),
     ("Files and changes", "import load export changes"),
-    ("Run a cluster", "serve facade cluster policy maintenance certs token"),
+    ("Run a cluster", "serve facade cluster policy maintenance purge certs token"),
     ("Check and back up", "wait verify backup restore bench"),
     ("Documentation", "completions manual help"),
 ];

@@ -14,7 +14,7 @@ pub(super) type Write = fn(&Network, u64) -> UpstreamRequest;
 pub(super) const REPEATABLE: [&str; 3] =
     ["/v1/customers/erase", "/v1/cluster/level", "/v1/cluster/members"];
 
-pub(super) const ALL: [Write; 27] = [
+pub(super) const ALL: [Write; 28] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -71,6 +71,7 @@ pub(super) const ALL: [Write; 27] = [
         request("POST", "/v1/cluster/maintenance", &json!({ "on": true }))
     },
     |_, _| request("POST", "/v1/cluster/level", &Value::Null),
+    |_, _| request("POST", "/v1/cluster/purge", &Value::Null),
     |_, _| {
         request("POST", "/v1/cluster/members", &json!({ "action": "resume", "member": "alone" }))
     },

@@ -28,6 +28,7 @@ mod metrics;
 mod metrics_history;
 pub(crate) mod orders;
 mod policy;
+mod purge;
 mod reservations;
 mod tokens;
 mod ui;
@@ -107,6 +108,8 @@ handlers! {
     PUT "/v1/policy/currency" => policy::put_currency,
     POST "/v1/cluster/maintenance" => policy::set_maintenance,
     POST "/v1/cluster/level" => cluster::raise_level,
+    GET "/v1/cluster/purge" => purge::get,
+    POST "/v1/cluster/purge" => purge::start,
     GET "/livez" => health::livez,
     GET "/readyz" => health::readyz,
     GET "/clusterz" => health::clusterz,
