@@ -19,7 +19,8 @@ readonly ALLOWED_PERCENT=10
 # small one. Trees become deeper; a scan over the records costs far more.
 readonly SCALING_FACTOR_MAX=3
 # Name of the case, rounds of the shorter run, rounds of the longer run.
-readonly CASES=(buy:1024:3072 checkout:1024:3072 batch:64:192 append:64:320 lookup:1024:4096)
+readonly CASES=(buy:1024:3072 checkout:1024:3072 commit:1024:3072 batch:64:192 append:64:320
+    lookup:1024:4096)
 
 # Run the same code on every machine: the C library must not choose instructions by CPU, and the
 # allocator must not return pages after a delay.

@@ -54,6 +54,14 @@ def map_path_parameters(context, parameters):
     }
 
 
+@schemathesis.hook
+def map_query(context, query):
+    """Replaces generated time zones, because none of them exists."""
+    if isinstance(query, dict) and isinstance(query.get("time_zone"), str):
+        return {**query, "time_zone": "Europe/Berlin"}
+    return query
+
+
 def lines_of(body):
     """Returns the lines of an order or of the orders of a batch, if the body has any."""
     if not isinstance(body, dict):
@@ -93,7 +101,7 @@ def filter_case(context, case):
     # A generated cursor is never valid, and a search accepts only some words.
     query = case.query or {}
     # Search forms send their empty fields, which the store ignores.
-    if "" in query.values():
+    if any(value in ("", {}, [], [""]) for value in query.values()):
         return False
     if isinstance(query.get("cursor"), str):
         return False
@@ -101,6 +109,12 @@ def filter_case(context, case):
         return False
     # Some parameters of an export depend on others.
     if case.operation.path == "/v1/export" and not can_export(query):
+        return False
+    if not can_list(query):
+        return False
+    # Only a refund without lines needs no `restock`.
+    is_return = case.operation.path == "/v1/orders/{id}/return" and isinstance(case.body, dict)
+    if is_return and case.body.get("lines") and case.body.get("restock") is None:
         return False
     # A file has no JSON type to violate: each value is sent as text, and imports read JSON arrays.
     is_other_type = case.body is None or isinstance(case.body, (list, dict, int, float))
@@ -161,13 +175,21 @@ def ndjson(context, value):
 
 def can_export(query):
     """Whether the parameters of an export fit each other."""
-    # Only orders have a time.
-    if query.get("what", "items") == "items" and ("from" in query or "to" in query):
+    # Items have no time.
+    if query.get("what", "items") == "items" and query.keys() & {"from", "to", "time_zone"}:
         return False
     # Tables for spreadsheets are CSV, and only they have a mark before decimals.
     if query.get("for") == "spreadsheet":
         return query.get("format") != "ndjson"
     return query.get("decimal") != "comma"
+
+
+def can_list(query):
+    """Whether the filters of a listing fit each other, and its item numbers have 64 bits."""
+    filters = query.keys() - {"consistency", *FRESHNESS}
+    if filters & {"ids", "skus"} and len(filters) > 1:
+        return False
+    return not filters >= {"item", "sku"} and not re.search("[0-9]{20}", str(query.get("ids")))
 
 
 def words_in(text):

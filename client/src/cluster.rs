@@ -108,7 +108,8 @@ impl Client {
         Ok(found.currency)
     }
 
-    /// Sets or removes the currency of the store. Existing orders keep theirs.
+    /// Sets or removes the currency of the store. Existing orders keep theirs. It gets two
+    /// decimals; [`SetCurrency`](crate::request::SetCurrency) sets others.
     ///
     /// ```no_run
     /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {

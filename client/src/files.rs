@@ -144,6 +144,43 @@ impl ImportFile {
     }
 }
 
+/// The options of [`Client::export_file`].
+///
+/// ```
+/// let mut december = pygmy_client::ExportFile::journal();
+/// (december.from, december.to) = (Some("2026-12-01".into()), Some("2027-01-01".into()));
+/// december.time_zone = Some("Europe/Berlin".into());
+/// ```
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ExportFile {
+    what: &'static str,
+    /// The format of the file. One for spreadsheets is always CSV.
+    pub format: FileFormat,
+    /// Orders or rows of the journal from this time or date on, like `2026-12-18`.
+    pub from: Option<String>,
+    /// Those before this time or date.
+    pub to: Option<String>,
+    /// The time zone of dates, like `Europe/Berlin`. By default UTC.
+    pub time_zone: Option<String>,
+    /// For a table for spreadsheets: the mark before decimals, `point` or `comma`.
+    pub spreadsheet_decimal: Option<String>,
+}
+
+impl ExportFile {
+    /// The whole journal as exact CSV.
+    pub fn journal() -> Self {
+        Self { what: "journal", ..Exported::Orders.into() }
+    }
+}
+
+impl From<Exported> for ExportFile {
+    fn from(what: Exported) -> Self {
+        let (what, format) = (what.as_str(), FileFormat::Csv);
+        Self { what, format, from: None, to: None, time_zone: None, spreadsheet_decimal: None }
+    }
+}
+
 impl Client {
     /// [`Client::import`] with all options. If the store refuses a part of the file, the error is
     /// [`ClientError::Refused`] with the outcome `unknown`, and its detail names the rows that are
@@ -229,13 +266,8 @@ impl Client {
         from: Option<&str>,
         to: Option<&str>,
     ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
-        let mut url = self.path(&["v1", "export"]);
-        add_query(&mut url, "what", Some(what.as_str()));
-        add_query(&mut url, "format", Some(format.as_str()));
-        add_query(&mut url, "from", from);
-        add_query(&mut url, "to", to);
-        let response = self.download(url, format.media_type()).await?;
-        Ok(self.chunks(response))
+        let (from, to) = (from.map(str::to_owned), to.map(str::to_owned));
+        self.export_file(&ExportFile { format, from, to, ..what.into() }).await
     }
 
     /// [`Client::export`] as a table for spreadsheets: CSV with a byte order mark, amounts in place
@@ -249,13 +281,30 @@ impl Client {
         from: Option<&str>,
         to: Option<&str>,
     ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
+        let (from, to) = (from.map(str::to_owned), to.map(str::to_owned));
+        let spreadsheet_decimal = Some(decimal.to_owned());
+        self.export_file(&ExportFile { from, to, spreadsheet_decimal, ..what.into() }).await
+    }
+
+    /// [`Client::export`] with all options, also of the journal.
+    pub async fn export_file(
+        &self,
+        options: &ExportFile,
+    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
         let mut url = self.path(&["v1", "export"]);
-        add_query(&mut url, "what", Some(what.as_str()));
-        add_query(&mut url, "for", Some("spreadsheet"));
-        add_query(&mut url, "decimal", Some(decimal));
-        add_query(&mut url, "from", from);
-        add_query(&mut url, "to", to);
-        let response = self.download(url, FileFormat::Csv.media_type()).await?;
+        add_query(&mut url, "what", Some(options.what));
+        let format = if let Some(decimal) = &options.spreadsheet_decimal {
+            add_query(&mut url, "for", Some("spreadsheet"));
+            add_query(&mut url, "decimal", Some(decimal));
+            FileFormat::Csv
+        } else {
+            add_query(&mut url, "format", Some(options.format.as_str()));
+            options.format
+        };
+        add_query(&mut url, "from", options.from.as_ref());
+        add_query(&mut url, "to", options.to.as_ref());
+        add_query(&mut url, "time_zone", options.time_zone.as_ref());
+        let response = self.download(url, format.media_type()).await?;
         Ok(self.chunks(response))
     }
 

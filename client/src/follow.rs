@@ -19,7 +19,7 @@ use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, H
 
 use crate::{
     Client, add_query,
-    api::{Change, ChangePage, Problem, header},
+    api::{Change, ChangeDetails, ChangeDetailsPage, ChangePage, Problem, header},
     error::{ClientError, Failure},
     event_stream::{CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
     events::{Event, Events},
@@ -51,16 +51,44 @@ pub struct ChangeQuery {
 /// An error ends the stream. Then [`Follow::position`] is the position to continue from. After
 /// `history_gone`, which also reports a restored store, read the current state again instead.
 pub struct Follow {
-    events: BoxStream<'static, Result<(u64, Vec<Change>), ClientError>>,
+    details: FollowDetails,
+}
+
+impl Follow {
+    /// The log index from which a later subscription continues, as its `after`. The stream has
+    /// returned every change up to it: it moves after the last change of an index.
+    pub fn position(&self) -> Option<u64> {
+        self.details.position
+    }
+}
+
+impl Stream for Follow {
+    type Item = Result<Change, ClientError>;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        self.details.poll_next_unpin(cx).map_ok(Change::from)
+    }
+}
+
+impl std::fmt::Debug for Follow {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Follow").field("position", &self.position()).finish_non_exhaustive()
+    }
+}
+
+/// [`Follow`] with all fields of the changes, from [`Client::follow_details`].
+#[non_exhaustive]
+pub struct FollowDetails {
+    events: BoxStream<'static, Result<(u64, Vec<ChangeDetails>), ClientError>>,
     /// Received changes that the stream has not returned yet.
-    ready: VecDeque<Change>,
+    ready: VecDeque<ChangeDetails>,
     /// The position once `ready` is empty.
     ready_index: Option<u64>,
     position: Option<u64>,
 }
 
-impl Follow {
-    pub(super) fn new(client: Client, after: Option<u64>, kinds: &[&str]) -> Self {
+impl FollowDetails {
+    fn new(client: Client, after: Option<u64>, kinds: &[&str]) -> Self {
         let kinds = (!kinds.is_empty()).then(|| kinds.join(","));
         let feed = Feed {
             client,
@@ -88,8 +116,8 @@ impl Follow {
     }
 }
 
-impl Stream for Follow {
-    type Item = Result<Change, ClientError>;
+impl Stream for FollowDetails {
+    type Item = Result<ChangeDetails, ClientError>;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         loop {
@@ -114,9 +142,9 @@ impl Stream for Follow {
     }
 }
 
-impl std::fmt::Debug for Follow {
+impl std::fmt::Debug for FollowDetails {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Follow").field("position", &self.position).finish_non_exhaustive()
+        f.debug_struct("FollowDetails").field("position", &self.position).finish_non_exhaustive()
     }
 }
 
@@ -147,7 +175,7 @@ struct Connection {
 
 impl Feed {
     /// The next log index, with its changes.
-    async fn next(&mut self) -> Option<Result<(u64, Vec<Change>), ClientError>> {
+    async fn next(&mut self) -> Option<Result<(u64, Vec<ChangeDetails>), ClientError>> {
         while !self.is_over {
             let event = match &mut self.connection {
                 Some(connection) => connection.next(&self.client).await,
@@ -182,7 +210,7 @@ impl Feed {
     }
 
     /// Decodes an event and moves the position to it. An incomplete event never gets here.
-    fn read(&mut self, event: Event) -> Result<Option<(u64, Vec<Change>)>, ClientError> {
+    fn read(&mut self, event: Event) -> Result<Option<(u64, Vec<ChangeDetails>)>, ClientError> {
         self.failing = None;
         self.was_connected = true;
         self.pause = PAUSE_MIN;
@@ -194,7 +222,7 @@ impl Feed {
         }
         let Some(id) = event.id else { return Ok(None) };
         let index: u64 = id.parse().map_err(|_| self.undecodable(&id))?;
-        let changes: Vec<Change> = match data.as_str() {
+        let changes: Vec<ChangeDetails> = match data.as_str() {
             "" => Vec::new(),
             data => serde_json::from_str(data).map_err(|_| self.undecodable(data))?,
         };
@@ -367,11 +395,23 @@ impl Client {
 
     /// A page of changes.
     pub async fn changes(&self, query: &ChangeQuery) -> Result<ChangePage, ClientError> {
+        self.read_default(self.changes_url(query)).await
+    }
+
+    /// [`Client::changes`] with all fields.
+    pub async fn changes_details(
+        &self,
+        query: &ChangeQuery,
+    ) -> Result<ChangeDetailsPage, ClientError> {
+        self.read_default(self.changes_url(query)).await
+    }
+
+    fn changes_url(&self, query: &ChangeQuery) -> Url {
         let mut url = self.path(&["v1", "changes"]);
         add_query(&mut url, "after", query.after);
         add_query(&mut url, "kinds", (!query.kinds.is_empty()).then(|| query.kinds.join(",")));
         add_query(&mut url, "limit", query.limit);
-        self.read_default(url).await
+        url
     }
 
     /// Subscribes to the changes after a log index, or to those from now on. Without `kinds` it
@@ -393,6 +433,11 @@ impl Client {
     /// # }
     /// ```
     pub fn follow(&self, after: Option<u64>, kinds: &[&str]) -> Follow {
-        Follow::new(self.clone(), after, kinds)
+        Follow { details: self.follow_details(after, kinds) }
+    }
+
+    /// [`Client::follow`] with all fields.
+    pub fn follow_details(&self, after: Option<u64>, kinds: &[&str]) -> FollowDetails {
+        FollowDetails::new(self.clone(), after, kinds)
     }
 }

@@ -39,6 +39,8 @@ pub struct ItemFilter {
     pub sku: Option<String>,
     /// Only items with fewer available units.
     pub available_below: Option<u64>,
+    /// Only items that are for sale, or only the others.
+    pub active: Option<bool>,
 }
 
 impl ItemFilter {
@@ -77,6 +79,7 @@ impl Client {
         let mut url = self.items_url(&filter.query);
         add_query(&mut url, "sku", filter.sku.as_deref());
         add_query(&mut url, "available_below", filter.available_below);
+        add_query(&mut url, "active", filter.active);
         self.read(url).await
     }
 

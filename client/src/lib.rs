@@ -85,8 +85,8 @@ use self::{
 pub use self::{
     cluster::{PolicyInForce, Readiness},
     error::{ClientError, Failure},
-    files::{Exported, FileFormat, ImportFile, ImportOptions},
-    follow::{ChangeQuery, Follow},
+    files::{ExportFile, Exported, FileFormat, ImportFile, ImportOptions},
+    follow::{ChangeQuery, Follow, FollowDetails},
     items::{ItemFilter, ItemQuery, LedgerQuery},
     legacy::{Lookup, Purchase, SearchReply},
     orders::{OrderFilter, OrderQuery},

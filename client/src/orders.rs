@@ -44,6 +44,10 @@ pub struct OrderFilter {
     pub label: Option<String>,
     /// The newest orders first.
     pub newest_first: bool,
+    /// Only orders with a line of the item that has this SKU.
+    pub sku: Option<String>,
+    /// Only open orders in this state: `ready` or `waiting`.
+    pub fulfillment: Option<String>,
 }
 
 impl OrderFilter {

@@ -91,7 +91,8 @@ pub fn export(volume: &Arc<dyn Volume>, out: &mut dyn io::Write) -> io::Result<E
 
 /// Checks the packed history before the export, because the output may be a pipe.
 fn find_damage(view: &View) -> io::Result<Option<String>> {
-    match packed_chunks(&view.state).try_for_each(|key| view.history.check_chunk(key)) {
+    let mut keys = packed_chunks(&view.state).chain(view.history.archive_pages());
+    match keys.try_for_each(|key| view.history.check_chunk(key)) {
         Err(error) if !error.is_damage() => Err(error.into()),
         Ok(()) | Err(_) => Ok(view.history.damage().map(str::to_owned)),
     }

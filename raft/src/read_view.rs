@@ -65,6 +65,7 @@ impl Head {
 
     /// Continues with a copy of the packed history, and returns the old one.
     pub(crate) fn replace_history(&mut self, history: Arc<History>) -> Arc<History> {
+        self.apply_state.set_history(&history);
         std::mem::replace(&mut self.history, history)
     }
 

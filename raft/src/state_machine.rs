@@ -437,7 +437,8 @@ impl AppliedEntry {
 }
 
 impl Head {
-    /// Errors: the entry cannot be read, for instance because its feature level is above `known`.
+    /// Errors: the entry cannot be read, for instance because its feature level is above `known`;
+    /// or the old order that it changes cannot.
     pub(crate) fn apply(
         &mut self,
         entry: &Entry,
@@ -452,7 +453,7 @@ impl Head {
                 if sabotage::active(sabotage::IGNORE_KEYS) {
                     proposal.key = None;
                 }
-                let applied = apply::apply(&mut self.apply_state, index, &proposal, effects);
+                let applied = apply::try_apply(&mut self.apply_state, index, &proposal, effects)?;
                 Some(AppliedEntry { orders: self.orders_of(&applied.outcome), applied })
             }
             EntryPayload::Blank => {
@@ -496,6 +497,7 @@ impl Head {
             | Outcome::PurgeStarted(())
             | Outcome::Level(_)
             | Outcome::Amended(_)
+            | Outcome::OrderChanged(_)
             | Outcome::Erased { .. } => Vec::new(),
         }
     }

@@ -304,9 +304,9 @@ async fn apply_waits_for_checkpoints_of_long_titles() {
         Entry { log_id: id(1, index), payload: Payload::Normal(EntryData(data.into())) }
     });
     machine.apply(entries_stream(entries.collect())).await.unwrap();
-    // 175 orders have 16 MiB of titles. The checkpoint of the next 175 may still be running.
+    // 180 orders have 16 MiB of titles. The checkpoint of the next 180 may still be running.
     let checkpointed = machine.read_views().checkpointed();
-    assert!([275, 450].contains(&checkpointed), "{checkpointed}");
+    assert!([280, 460].contains(&checkpointed), "{checkpointed}");
 }
 
 #[tokio::test]

@@ -133,6 +133,8 @@ def backs_up_and_drills():
     assert orders[-1] in run("pygmy orders --json --url 127.0.0.1:8099")
     stop("drill")
     os.remove("store.backup")
+    run("pygmy purge")
+    until("pygmy purge --status")
 
 
 def restore(command):

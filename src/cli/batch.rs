@@ -4,7 +4,7 @@
 //! order is invalid.
 
 use pygmy_rest::parse_json_in_file;
-use pygmy_table::{Content, Options, amount::cents};
+use pygmy_table::{Content, Options};
 
 use super::{
     CommandError, CommandOutput, Exit, args::OrderBatch, files, pending_write::PendingWrite, show,
@@ -75,7 +75,9 @@ fn table(results: &[OrderResultDetails]) -> String {
             number.to_string(),
             status,
             order.map(|order| order.id.to_string()).unwrap_or_default(),
-            order.map(|order| cents(order.total_cents)).unwrap_or_default(),
+            order
+                .map(|order| show::money(order.total_cents, order.currency_decimals))
+                .unwrap_or_default(),
             result.problem.as_ref().map(|problem| problem.detail.clone()).unwrap_or_default(),
         ]
     });

@@ -6,7 +6,7 @@ use futures_util::StreamExt;
 
 use super::{CommandError, CommandOutput, Exit, args::Changes, print, show};
 use crate::{
-    api::{Change, ChangePage, PAGE_LIMIT_MAX},
+    api::{ChangeDetails, ChangeDetailsPage, PAGE_LIMIT_MAX},
     client::{ChangeQuery, Client, ClientError},
 };
 
@@ -16,26 +16,31 @@ pub(super) async fn changes(args: Changes) -> Result<CommandOutput, CommandError
     if !args.follow {
         let Changes { after, kinds, limit, .. } = args;
         let query = ChangeQuery { after, kinds, limit: Some(limit.into()) };
-        let mut page = client.changes(&query).await?;
+        let mut page = client.changes_details(&query).await?;
         if json {
             return Ok(CommandOutput::json(&page, Exit::Ok));
         }
         if after.is_none() {
             page = last_changes(&client, query, page.next_after).await?;
         }
-        let row = |change: &Change| {
+        let row = |change: &ChangeDetails| {
             let (kind, what) = (change.kind.clone(), change.what.clone());
-            vec![change.index.to_string(), kind, change.id.to_string(), what]
+            let event = change.event.clone().unwrap_or_default();
+            vec![change.index.to_string(), kind, change.id.to_string(), what, event]
         };
         let text = match page.changes.is_empty() {
             true => String::new(),
-            false => show::table(&["#index", "kind", "#id", "what"], page.changes.iter().map(row)),
+            false => show::sparse_table(
+                &["#index", "kind", "#id", "what"],
+                &["event"],
+                page.changes.iter().map(row),
+            ),
         };
         let note = Some(format!("Continue with --after {}", page.next_after));
         return Ok(CommandOutput { text, note, exit: Exit::Ok });
     }
     let kinds: Vec<&str> = args.kinds.iter().map(String::as_str).collect();
-    let mut changes = client.follow(args.after, &kinds);
+    let mut changes = client.follow_details(args.after, &kinds);
     while let Some(change) = changes.next().await {
         let change = change.map_err(|error| {
             let mut error = CommandError::from(error);
@@ -46,7 +51,11 @@ pub(super) async fn changes(args: Changes) -> Result<CommandOutput, CommandError
         })?;
         let line = match json {
             true => CommandOutput::json(&change, Exit::Ok).text,
-            false => format!("{} {} {} {}", change.index, change.kind, change.id, change.what),
+            false => {
+                let ChangeDetails { index, kind, id, what, event, .. } = change;
+                let event = event.map(|event| format!(" {event}")).unwrap_or_default();
+                format!("{index} {kind} {id} {what}{event}")
+            }
         };
         match print(&line) {
             Ok(()) => {}
@@ -66,7 +75,7 @@ async fn last_changes(
     client: &Client,
     query: ChangeQuery,
     end: u64,
-) -> Result<ChangePage, ClientError> {
+) -> Result<ChangeDetailsPage, ClientError> {
     let rows = query.limit.unwrap_or(PAGE_LIMIT_MAX);
     // Nearly every log index has a change.
     let mut after = end.saturating_sub(rows as u64);
@@ -74,7 +83,7 @@ async fn last_changes(
     while after < end {
         let limit = Some(PAGE_LIMIT_MAX);
         let next = ChangeQuery { after: Some(after), limit, kinds: query.kinds.clone() };
-        match client.changes(&next).await {
+        match client.changes_details(&next).await {
             Ok(page) if page.next_after > after => {
                 changes.extend(page.changes);
                 after = page.next_after;
@@ -88,5 +97,7 @@ async fn last_changes(
         }
     }
     changes.drain(..changes.len().saturating_sub(rows));
-    Ok(ChangePage { changes, next_after: after })
+    let mut page = ChangeDetailsPage::default();
+    (page.changes, page.next_after) = (changes, after);
+    Ok(page)
 }

@@ -15,13 +15,13 @@ use tokio::sync::{Semaphore, mpsc};
 
 use super::{
     CommandError, CommandOutput, Exit,
-    args::{Export, FileForm, Import},
+    args::{Export, FileForm, Import, parse_time},
     pending_write::PendingWrite,
     show,
 };
 use crate::{
     api,
-    client::{ClientError, Exported, Failure, FileFormat, ImportFile, ImportOptions},
+    client::{ClientError, ExportFile, Exported, Failure, FileFormat, ImportFile, ImportOptions},
     partial_file::{Partial, cannot},
 };
 
@@ -99,7 +99,7 @@ fn summary(result: &api::ImportReport) -> String {
          {refused} {would}refused"
     );
     if !result.preview.is_empty() {
-        text += &format!("\n{}", show::preview(&result.preview));
+        text += &format!("\n{}", show::preview(&result.preview, result.currency_decimals));
     }
     text
 }
@@ -210,9 +210,10 @@ fn chunks(mut source: Box<dyn Read + Send>) -> impl Stream<Item = io::Result<Byt
 }
 
 pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> {
-    let what = match args.what.as_str() {
-        "orders" => Exported::Orders,
-        _ => Exported::Items,
+    let mut options = match args.what.as_str() {
+        "journal" => ExportFile::journal(),
+        "orders" => Exported::Orders.into(),
+        _ => Exported::Items.into(),
     };
     let format = match (&args.format, &args.output) {
         (Some(name), _) => format(name),
@@ -225,8 +226,12 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
         })?,
         (None, None) => FileFormat::Csv,
     };
-    if what == Exported::Items && (args.from.is_some() || args.to.is_some()) {
-        return Err(CommandError::usage("--from and --to select orders; add --what orders"));
+    if args.what == "items"
+        && [&args.from, &args.to, &args.time_zone].into_iter().any(Option::is_some)
+    {
+        return Err(CommandError::usage(
+            "--from, --to and --time-zone select orders or the journal; add --what orders",
+        ));
     }
     let is_for_spreadsheet = args.purpose == "spreadsheet";
     if is_for_spreadsheet && format == FileFormat::Ndjson {
@@ -239,14 +244,12 @@ pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> 
     }
     let client = args.remote.client()?;
     let Output { stream, file } = Output::open(args.output.as_deref())?;
-    let (from, to) = (args.from.as_deref(), args.to.as_deref());
-    let result = match is_for_spreadsheet {
-        true => {
-            let chunks = client.export_for_spreadsheet(what, &args.decimal, from, to).await?;
-            write(chunks, stream).await
-        }
-        false => write(client.export_between(what, format, from, to).await?, stream).await,
-    };
+    let has_zone = args.time_zone.is_some();
+    let time = |text: String| if has_zone { text } else { parse_time(&text).unwrap_or(text) };
+    (options.from, options.to) = (args.from.map(time), args.to.map(time));
+    (options.format, options.time_zone) = (format, args.time_zone);
+    options.spreadsheet_decimal = is_for_spreadsheet.then_some(args.decimal);
+    let result = write(client.export_file(&options).await?, stream).await;
     let name = args.output.as_deref().map_or("standard output".into(), Path::to_string_lossy);
     match result {
         Ok(()) => {

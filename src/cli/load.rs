@@ -1,6 +1,6 @@
 //! `pygmy load`: creates the items of a catalog.
 //!
-//! The whole file is checked before the first request, so that an invalid row does not leave a part
+//! The whole file is checked before the first write, so that an invalid row does not leave a part
 //! of the catalog. Existing items stay unchanged, so a load can be repeated.
 //!
 //! The rows of a small packed file can fill any memory, so none are kept: the file is read once for
@@ -17,10 +17,13 @@ use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use indicatif::ProgressBar;
 use pygmy_rest::parse_row;
-use pygmy_table::{ColumnMap, DecimalMark, ItemValues, Options, Reader, Refusal};
+use pygmy_table::{
+    ColumnMap, DecimalMark, ItemValues, Options, Reader, Refusal,
+    amount::{DECIMALS, DECIMALS_DEFAULT},
+};
 
 use super::{
-    CommandError, CommandOutput, Exit,
+    CommandError, CommandOutput, Exit, amounts,
     args::{FileForm, Load},
     files,
 };
@@ -45,8 +48,25 @@ struct Counts {
     already_there: usize,
 }
 
+/// A catalog that is not checked yet, because its prices depend on the decimals of the store.
+pub(super) struct CatalogFile {
+    name: String,
+    file: Bytes,
+    options: Options,
+}
+
+impl CatalogFile {
+    /// Refuses a file that no store accepts, whatever its decimals.
+    pub(super) fn check_without_store(&self) -> Result<(), CommandError> {
+        match DECIMALS.iter().any(|decimals| check(self, *decimals).is_ok()) {
+            true => Ok(()),
+            false => check(self, DECIMALS_DEFAULT).map(drop),
+        }
+    }
+}
+
 /// A checked catalog.
-pub(super) struct Catalog {
+struct Catalog {
     file: Bytes,
     options: Options,
     /// The number of items.
@@ -73,12 +93,13 @@ pub(super) async fn load(args: Load) -> Result<CommandOutput, CommandError> {
     store(catalog, &args.reading.remote.client()?, args.reading.json).await
 }
 
-/// Creates the items that do not exist.
+/// Checks the file, and creates the items that do not exist.
 pub(super) async fn store(
-    catalog: Catalog,
+    file: CatalogFile,
     client: &Client,
     json: bool,
 ) -> Result<CommandOutput, CommandError> {
+    let catalog = check(&file, amounts::decimals(client).await?)?;
     let Catalog { total, notes, .. } = &catalog;
     let progress = ProgressBar::new(*total as u64);
     let mut counts = Counts::default();
@@ -137,9 +158,8 @@ async fn create(
     }
 }
 
-/// Reads and checks a catalog as an import does.
-pub(super) fn read(path: &Path, form: &FileForm) -> Result<Catalog, CommandError> {
-    let shown = path.display();
+/// Reads the file of a catalog into memory.
+pub(super) fn read(path: &Path, form: &FileForm) -> Result<CatalogFile, CommandError> {
     let file = files::read(path, FILE_BYTES_MAX, "pygmy import accepts any length")?;
     let mut options = Options::new(false, FILE_BYTES_MAX, IMPORT_ROW_BYTES_MAX);
     options.decimal = form.decimal.as_deref().and_then(DecimalMark::parse);
@@ -148,7 +168,13 @@ pub(super) fn read(path: &Path, form: &FileForm) -> Result<Catalog, CommandError
         let unknown = || CommandError::usage(format!("{name:?} is not an encoding"));
         options.encoding = Some(pygmy_table::encoding(name).ok_or_else(unknown)?);
     }
-    let file = Bytes::from(file);
+    Ok(CatalogFile { name: path.display().to_string(), file: file.into(), options })
+}
+
+/// Checks a catalog as an import does.
+fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, CommandError> {
+    let (shown, file) = (&catalog.name, catalog.file.clone());
+    let options = Options { currency_decimals, ..catalog.options.clone() };
     let mut check = Check::default();
     let notes =
         pygmy_table::open_shared(file.clone(), options.clone()).and_then(|rows| check.run(rows));
@@ -229,7 +255,8 @@ mod tests {
     #[test]
     fn shipped_catalog_has_seven_titles() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("config/catalog.csv");
-        let Ok(catalog) = read(&path, &FileForm::default()) else { panic!("it is invalid") };
+        let checked = read(&path, &FileForm::default()).and_then(|file| check(&file, 2));
+        let Ok(catalog) = checked else { panic!("it is invalid") };
         assert!(catalog.notes.is_empty(), "{:?}", catalog.notes);
         let items: BTreeMap<_, _> = catalog.items().collect();
         assert_eq!(items.keys().copied().collect::<Vec<_>>(), [1, 2, 3, 4, 5, 6, 7]);

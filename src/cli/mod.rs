@@ -4,14 +4,19 @@
 //! writes to the standard streams itself only to show progress, a menu or a stream. No function
 //! here exits the process, and no error leads to [`Exit::Ok`].
 
+mod amend;
+mod amounts;
 mod args;
 mod backup;
 mod batch;
 mod bench;
 mod certs;
 mod changes;
+mod charges;
+mod erase;
 mod files;
 mod join;
+mod journal;
 mod layout;
 mod load;
 mod local;
@@ -267,10 +272,14 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Topics(args) => read::topics(args).await,
         Command::Orders(args) => read::orders(args).await,
         Command::Order(args) => read::order(args).await,
-        Command::Cancel(args) => write::cancel(args).await,
-        Command::Return(args) => write::return_units(args).await,
-        Command::PatchOrder(args) => write::patch_order(args).await,
-        Command::EraseCustomer(args) => write::erase_customer(args).await,
+        Command::Cancel(args) => amend::cancel(args).await,
+        Command::Ship(args) => amend::ship(args).await,
+        Command::Refund(args) => amend::refund(args).await,
+        Command::Journal(args) => journal::journal(args).await,
+        Command::Return(args) => amend::return_units(args).await,
+        Command::PatchOrder(args) => amend::patch_order(args).await,
+        Command::EraseCustomer(args) => erase::customer(args).await,
+        Command::EraseOrder(args) => erase::order(args).await,
         Command::Reserve(args) => write::reserve(args).await,
         Command::Extend(args) => write::extend(args).await,
         Command::Confirm(args) => write::confirm(args).await,

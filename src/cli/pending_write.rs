@@ -33,6 +33,18 @@ impl PendingWrite {
         self.finish(self.send(request).await)
     }
 
+    /// Like [`execute`](Self::execute), if the changed object has this version.
+    pub(super) async fn execute_if<R: Request>(
+        &self,
+        version: Option<u64>,
+        request: R,
+    ) -> Result<R::Reply, CommandError> {
+        match version {
+            Some(version) => self.execute(request.if_version(version)).await,
+            None => self.execute(request).await,
+        }
+    }
+
     /// The result of the call. An unknown outcome comes with the flags of a safe retry.
     pub(super) fn finish<T>(
         &self,

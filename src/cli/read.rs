@@ -1,18 +1,20 @@
 //! Subcommands that read.
 
-use pygmy_table::amount::cents;
+use std::collections::BTreeSet;
+
+use pygmy_table::amount;
 
 use super::{
-    CommandError, CommandOutput, Exit,
-    args::{Items, Ledger, Orders, Page, ReadNumber, Reading, Reservations, Search},
+    CommandError, CommandOutput, Exit, amounts,
+    args::{Item, Items, Ledger, Orders, Page, ReadNumber, Reading, Reservations, Search},
     show,
 };
 use crate::{
-    api::Consistency,
+    api::{Consistency, ItemDetailsPage},
     client::{
         ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery, ReservationFilter,
         ReservationQuery, SearchReply,
-        request::{GetOrder, GetReservation, ListOrders, ListReservations},
+        request::{GetItems, GetOrder, GetReservation, ListOrders, ListReservations},
     },
 };
 
@@ -67,20 +69,43 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
     };
     let mut filter = ItemFilter::from(query);
     (filter.sku, filter.available_below) = (args.sku, args.available_below);
-    let page = args.reading.remote.client()?.items_details(&filter).await?;
+    filter.active = args.active;
+    let client = args.reading.remote.client()?;
+    let page = client.items_details(&filter).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
     let note = more(page.next_cursor.as_deref());
-    Ok(CommandOutput { text: show::items(&page.items), note, exit: Exit::Ok })
+    let text = show::items(&page.items, amounts::decimals(&client).await?);
+    Ok(CommandOutput { text, note, exit: Exit::Ok })
 }
 
-pub(super) async fn item(args: ReadNumber) -> Result<CommandOutput, CommandError> {
-    let item = args.reading.remote.client()?.item_details(args.number).await?;
-    if args.reading.json {
-        return Ok(CommandOutput::json(&item, Exit::Ok));
+pub(super) async fn item(args: Item) -> Result<CommandOutput, CommandError> {
+    let Item { numbers, sku: skus, reading } = args;
+    let client = reading.remote.client()?;
+    let page = match numbers[..] {
+        [number] => ItemDetailsPage::new(vec![client.item_details(number).await?], None),
+        [] => client.execute(GetItems::with_skus(&skus)).await?,
+        _ => client.execute(GetItems::with_ids(numbers.iter().copied())).await?,
+    };
+    let ids: BTreeSet<_> = page.items.iter().map(|item| &item.id).collect();
+    let known: BTreeSet<_> = page.items.iter().filter_map(|item| item.sku.as_ref()).collect();
+    let missing = numbers.iter().filter(|number| !ids.contains(number)).map(u64::to_string);
+    let missing: Vec<_> =
+        missing.chain(skus.iter().filter(|sku| !known.contains(sku)).cloned()).collect();
+    let mut output = match (reading.json, numbers.len() + skus.len(), page.items.first()) {
+        (true, 2.., _) => CommandOutput::json(&page, Exit::Ok),
+        (_, _, None) => CommandOutput::ok(""),
+        (true, _, Some(item)) => CommandOutput::json(item, Exit::Ok),
+        (false, ..) => {
+            CommandOutput::ok(show::whole_items(&page.items, amounts::decimals(&client).await?))
+        }
+    };
+    if !missing.is_empty() {
+        let note = format!("There is no item {}; `pygmy items` lists all.", missing.join(", "));
+        (output.note, output.exit) = (Some(note), Exit::No);
     }
-    Ok(CommandOutput::ok(show::item(&item)))
+    Ok(output)
 }
 
 pub(super) async fn topics(args: Reading) -> Result<CommandOutput, CommandError> {
@@ -105,7 +130,9 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
     };
     let mut filter = OrderFilter::from(query);
     (filter.reference, filter.label) = (args.reference, args.label);
-    filter.newest_first = args.newest;
+    (filter.newest_first, filter.sku) = (args.newest, args.sku);
+    let fulfillment = args.ready.then_some("ready").or(args.waiting.then_some("waiting"));
+    filter.fulfillment = fulfillment.map(str::to_owned);
     let page = args.reading.remote.client()?.execute(ListOrders::new(&filter)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
@@ -126,10 +153,13 @@ pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> 
 }
 
 pub(super) async fn prices(args: ReadNumber) -> Result<CommandOutput, CommandError> {
-    let prices = args.reading.remote.client()?.prices_details(args.number).await?;
+    let client = args.reading.remote.client()?;
+    let prices = client.prices_details(args.number).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&prices, Exit::Ok));
     }
+    let decimals = amounts::decimals(&client).await?;
+    let cents = |cents| amount::format(cents, decimals);
     let lowest = prices.lowest_30_days_cents.map_or("not known".into(), cents);
     let rows = prices.prices.into_iter().map(|price| {
         let to = price.to.as_deref().map(show::time).unwrap_or_default();
@@ -143,7 +173,7 @@ pub(super) async fn prices(args: ReadNumber) -> Result<CommandOutput, CommandErr
     Ok(CommandOutput::ok(format!("{text}lowest price of the last 30 days: {lowest}")))
 }
 
-fn more(cursor: Option<&str>) -> Option<String> {
+pub(super) fn more(cursor: Option<&str>) -> Option<String> {
     cursor.map(|cursor| format!("There are more rows: continue with --cursor {cursor}"))
 }
 
@@ -152,7 +182,7 @@ pub(super) async fn order(args: ReadNumber) -> Result<CommandOutput, CommandErro
     if args.reading.json {
         return Ok(CommandOutput::json(&order, Exit::Ok));
     }
-    Ok(CommandOutput::ok(show::orders(&[order])))
+    Ok(CommandOutput::ok(show::order(&order)))
 }
 
 pub(super) async fn reservation(args: ReadNumber) -> Result<CommandOutput, CommandError> {

@@ -9,10 +9,9 @@ use std::{
     io::{self, BufRead, Read, Write},
 };
 
-use pygmy_table::amount::cents;
 use tokio::runtime::Handle;
 
-use super::printable::printable;
+use super::{printable::printable, show::money};
 use crate::{
     api::{Consistency, NewOrderBody, NewOrderLineBody},
     client::{
@@ -260,7 +259,7 @@ impl<I: Input, W: Write> Shop<I, W> {
             match self.runtime.block_on(placed).map_err(ClientError::from) {
                 Ok(order) => {
                     let title = order.lines.first().map_or("it", |line| line.title.as_str());
-                    let price = cents(order.total_cents);
+                    let price = money(order.total_cents, order.currency_decimals);
                     self.say(format_args!(
                         "Bought {title} for {price}. Your order number is {}.",
                         order.id

@@ -1,9 +1,16 @@
 //! Formats replies as tables.
 
+use std::collections::BTreeSet;
+
 pub(super) use super::layout::table;
-use pygmy_table::amount::cents;
+use pygmy_table::amount::{self, DECIMALS_DEFAULT};
 
 use crate::api::{ItemDetails, LedgerRow, Metadata, OrderDetails, PreviewRow, ReservationDetails};
+
+/// An amount of a reply that has the field `currency_decimals`.
+pub(super) fn money(cents: u64, currency_decimals: Option<u8>) -> String {
+    amount::format(cents, currency_decimals.unwrap_or(DECIMALS_DEFAULT))
+}
 
 /// A time to the second. The space lets it wrap in a narrow column.
 pub(super) fn time(rfc3339: &str) -> String {
@@ -15,47 +22,86 @@ pub(super) fn time(rfc3339: &str) -> String {
     }
 }
 
-/// A table of items. The SKUs are left out if there are none.
-pub(super) fn items(items: &[ItemDetails]) -> String {
-    let has_skus = items.iter().any(|item| item.sku.is_some());
+/// A table whose rows have cells for `headings` and then for `optional`. An optional column is left
+/// out if no row has a value.
+pub(super) fn sparse_table(
+    headings: &[&str],
+    optional: &[&str],
+    rows: impl Iterator<Item = Vec<String>>,
+) -> String {
+    let rows: Vec<_> = rows.collect();
+    let all = [headings, optional].concat();
+    let is_used = |column: &usize| {
+        *column < headings.len() || rows.iter().any(|row| !row[*column].is_empty())
+    };
+    let used: Vec<usize> = (0..all.len()).filter(is_used).collect();
+    let headings: Vec<_> = used.iter().map(|column| all[*column]).collect();
+    let cells = |row: &Vec<String>| used.iter().map(|at| row[*at].clone()).collect::<Vec<_>>();
+    table(&headings, rows.iter().map(cells))
+}
+
+/// A number; an empty cell for none or 0.
+fn units(units: impl Into<Option<u64>>) -> String {
+    units.into().filter(|units| *units > 0).map(|units| units.to_string()).unwrap_or_default()
+}
+
+fn switch(is_on: Option<bool>) -> String {
+    is_on.map_or("", |is_on| if is_on { "yes" } else { "no" }).to_owned()
+}
+
+/// A table of items.
+pub(super) fn items(items: &[ItemDetails], decimals: u8) -> String {
+    let has_committed = items.iter().any(|item| item.committed > Some(0));
     let row = |item: &ItemDetails| {
-        let mut row = vec![
+        vec![
             item.id.to_string(),
             item.title.clone(),
             item.topic.clone(),
-            cents(item.price_cents),
+            amount::format(item.price_cents, decimals),
             item.available.to_string(),
             item.version.to_string(),
-        ];
-        row.extend(has_skus.then(|| item.sku.clone().unwrap_or_default()));
-        row
+            item.sku.clone().unwrap_or_default(),
+            if has_committed { item.stock.to_string() } else { String::new() },
+            units(item.committed),
+            switch(item.active),
+            switch(item.track_stock),
+        ]
     };
-    let mut headings = vec!["#item", "title", "topic", "#price", "#available", "#version"];
-    headings.extend(has_skus.then_some("sku"));
-    table(&headings, items.iter().map(row))
+    let headings = ["#item", "title", "topic", "#price", "#available", "#version"];
+    let optional = ["sku", "#on hand", "#committed", "active", "track stock"];
+    sparse_table(&headings, &optional, items.iter().map(row))
 }
 
-/// A table of one item with all its fields.
-pub(super) fn item(item: &ItemDetails) -> String {
-    let mut row = vec![
-        item.id.to_string(),
-        item.title.clone(),
-        item.topic.clone(),
-        cents(item.price_cents),
-        item.stock.to_string(),
-        item.reserved.to_string(),
-        item.available.to_string(),
-        item.version.to_string(),
-        time(&item.created_at),
-        time(&item.updated_at),
-        item.sku.clone().unwrap_or_default(),
-    ];
-    let mut headings = vec![
+/// A table of items with all their fields.
+pub(super) fn whole_items(items: &[ItemDetails], decimals: u8) -> String {
+    let has_committed = items.iter().any(|item| item.committed > Some(0));
+    let row = |item: &ItemDetails| {
+        vec![
+            item.id.to_string(),
+            item.title.clone(),
+            item.topic.clone(),
+            amount::format(item.price_cents, decimals),
+            item.stock.to_string(),
+            item.reserved.to_string(),
+            item.available.to_string(),
+            item.version.to_string(),
+            time(&item.created_at),
+            time(&item.updated_at),
+            item.sku.clone().unwrap_or_default(),
+            units(item.committed),
+            units(item.backorder_limit),
+            units(item.backordered),
+            switch(item.active),
+            switch(item.track_stock),
+            entries(&item.metadata),
+        ]
+    };
+    let headings = [
         "#item",
         "title",
         "topic",
         "#price",
-        "#stock",
+        if has_committed { "#on hand" } else { "#stock" },
         "#reserved",
         "#available",
         "#version",
@@ -63,19 +109,9 @@ pub(super) fn item(item: &ItemDetails) -> String {
         "updated at",
         "sku",
     ];
-    let units = |units: u64| if units == 0 { String::new() } else { units.to_string() };
-    // Most items have none of these.
-    for (heading, text) in [
-        ("#backorder limit", units(item.backorder_limit)),
-        ("#backordered", units(item.backordered)),
-        ("metadata", entries(&item.metadata)),
-    ] {
-        if !text.is_empty() {
-            headings.push(heading);
-            row.push(text);
-        }
-    }
-    table(&headings, [row])
+    let optional =
+        ["#committed", "#backorder limit", "#backordered", "active", "track stock", "metadata"];
+    sparse_table(&headings, &optional, items.iter().map(row))
 }
 
 /// Metadata as `colour=red`, with an entry on each line.
@@ -85,34 +121,28 @@ fn entries(metadata: &Metadata) -> String {
 }
 
 /// A table of rows of an import, as they would be stored.
-pub(super) fn preview(rows: &[PreviewRow]) -> String {
-    let mut headings = vec!["#item", "title", "topic", "#price", "#stock", "sku"];
-    // Only JSON can have these.
-    let has_more = rows.iter().any(|row| row.backorder_limit.is_some() || row.metadata.is_some());
-    if has_more {
-        headings.extend(["#backorder limit", "metadata"]);
-    }
+pub(super) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>) -> String {
     let number = |number: Option<u64>| number.map(|number| number.to_string()).unwrap_or_default();
     let rows = rows.iter().map(|row| {
-        let mut cells = vec![
+        vec![
             number(row.id),
             row.title.clone().unwrap_or_default(),
             row.topic.clone().unwrap_or_default(),
-            row.price_cents.map(cents).unwrap_or_default(),
+            row.price_cents.map(|cents| money(cents, currency_decimals)).unwrap_or_default(),
             number(row.stock),
             row.sku.clone().unwrap_or_default(),
-        ];
-        if has_more {
-            cells.push(number(row.backorder_limit));
-            cells.push(row.metadata.as_ref().map(entries).unwrap_or_default());
-        }
-        cells
+            number(row.backorder_limit),
+            row.metadata.as_ref().map(entries).unwrap_or_default(),
+            switch(row.active),
+            switch(row.track_stock),
+        ]
     });
-    table(&headings, rows)
+    let headings = ["#item", "title", "topic", "#price", "#stock", "sku"];
+    sparse_table(&headings, &["#backorder limit", "metadata", "active", "track stock"], rows)
 }
 
 /// Columns of [`orders`] that are left out if no order has a value.
-const OPTIONAL_COLUMNS: [&str; 10] = [
+const OPTIONAL_COLUMNS: [&str; 17] = [
     "customer",
     "reference",
     "#line total",
@@ -123,30 +153,53 @@ const OPTIONAL_COLUMNS: [&str; 10] = [
     "label",
     "#returned",
     "#refunded",
+    "#cancel refund",
+    "#line",
+    "sku",
+    "#line tax",
+    "fulfillment",
+    "#waiting",
+    "#shipped",
 ];
 
 /// A table of orders, with a row for each line of an order.
 pub(super) fn orders(orders: &[OrderDetails]) -> String {
-    let rows: Vec<_> = orders.iter().flat_map(order_rows).collect();
-    let is_used = |column: &usize| rows.iter().any(|(_, optional)| !optional[*column].is_empty());
-    let used: Vec<usize> = (0..OPTIONAL_COLUMNS.len()).filter(is_used).collect();
-    let mut headings =
-        vec!["#order", "#item", "title", "#quantity", "#price", "#total", "status", "placed at"];
-    headings.extend(used.iter().map(|column| OPTIONAL_COLUMNS[*column]));
-    let rows = rows.iter().map(|(row, optional)| {
-        let optional = used.iter().map(|column| optional[*column].clone());
-        row.iter().cloned().chain(optional).collect::<Vec<String>>()
-    });
-    table(&headings, rows)
+    let headings =
+        ["#order", "#item", "title", "#quantity", "#price", "#total", "status", "placed at"];
+    sparse_table(&headings, &OPTIONAL_COLUMNS, orders.iter().flat_map(order_rows))
 }
 
-/// The rows of an order, each with its values for the [`OPTIONAL_COLUMNS`].
-fn order_rows(order: &OrderDetails) -> impl Iterator<Item = (Vec<String>, [String; 10])> {
+/// A table of one order, and one of its shipments.
+pub(super) fn order(order: &OrderDetails) -> String {
+    let lines = orders(std::slice::from_ref(order));
+    if order.shipments.is_empty() {
+        return lines;
+    }
+    let rows = order.shipments.iter().flat_map(|shipment| {
+        shipment.lines.iter().map(move |line| {
+            vec![
+                time(&shipment.shipped_at),
+                line.item.to_string(),
+                line.quantity.to_string(),
+                shipment.reference.clone().unwrap_or_default(),
+            ]
+        })
+    });
+    let shipments = sparse_table(&["shipped at", "#item", "#quantity"], &["reference"], rows);
+    format!("{lines}\n{shipments}")
+}
+
+/// The rows of an order, with values for the [`OPTIONAL_COLUMNS`], too.
+fn order_rows(order: &OrderDetails) -> impl Iterator<Item = Vec<String>> {
+    // Only a position can name a line whose item is in another one, too.
+    let items: BTreeSet<_> = order.lines.iter().map(|line| line.item).collect();
+    let needs_positions = items.len() < order.lines.len();
     order.lines.iter().enumerate().map(move |(place, line)| {
         // Fields of the order appear only in its first row.
         let first = |text: String| if place == 0 { text } else { String::new() };
+        let cents = |cents| money(cents, order.currency_decimals);
         let amount = |amount: Option<u64>| amount.map(cents).unwrap_or_default();
-        let row = vec![
+        vec![
             first(order.id.to_string()),
             line.item.to_string(),
             line.title.clone(),
@@ -155,8 +208,6 @@ fn order_rows(order: &OrderDetails) -> impl Iterator<Item = (Vec<String>, [Strin
             first(cents(order.total_cents)),
             first(order.status.clone()),
             first(time(&order.placed_at)),
-        ];
-        let optional = [
             first(order.customer.clone().unwrap_or_default()),
             first(order.reference.clone().unwrap_or_default()),
             amount(line.total_cents),
@@ -165,10 +216,16 @@ fn order_rows(order: &OrderDetails) -> impl Iterator<Item = (Vec<String>, [Strin
             first(amount(order.tax_cents)),
             first(order.currency.clone().unwrap_or_default()),
             first(order.label.clone().unwrap_or_default()),
-            line.returned.map(|units| units.to_string()).unwrap_or_default(),
+            units(line.returned),
             first(amount(order.refunded_cents)),
-        ];
-        (row, optional)
+            first(amount(order.cancel_refund_cents)),
+            if needs_positions { place.to_string() } else { String::new() },
+            line.sku.clone().unwrap_or_default(),
+            amount(line.tax_cents),
+            first(order.fulfillment.clone().unwrap_or_default()),
+            units(line.backordered),
+            units(line.shipped),
+        ]
     })
 }
 
@@ -177,6 +234,7 @@ pub(super) fn reservations(reservations: &[ReservationDetails]) -> String {
     let rows = reservations.iter().flat_map(|reservation| {
         reservation.lines.iter().enumerate().map(|(place, line)| {
             let first = |text: String| if place == 0 { text } else { String::new() };
+            let cents = |cents| money(cents, reservation.currency_decimals);
             vec![
                 first(reservation.id.to_string()),
                 line.item.to_string(),

@@ -1,11 +1,12 @@
-//! Subcommands that write.
+//! Subcommands that write: new orders, reservations and items.
 
 use super::{
-    CommandError, CommandOutput, Exit,
+    CommandError, CommandOutput, Exit, amounts,
     args::{
-        Amounts, Buy, Cancel, Confirm, CreateItem, DeleteItem, EraseCustomer, Extend,
-        OptionalFields, PatchItem, PatchOrder, PutItem, Reserve, Return, Stock, WriteNumber,
+        Buy, Conditional, Confirm, CreateItem, DeleteItem, Extend, OptionalFields, PatchItem,
+        PutItem, Release, Reserve, Stock,
     },
+    charges,
     pending_write::PendingWrite,
     show,
 };
@@ -17,60 +18,30 @@ use crate::{
     },
 };
 
-pub(super) async fn buy(args: Buy) -> Result<CommandOutput, CommandError> {
+pub(super) async fn buy(mut args: Buy) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
-    let mut line = api::NewOrderLineBody::default();
-    (line.item, line.sku, line.quantity) = (args.number, args.sku, args.quantity);
-    line.unit_price_cents = args.price;
-    let mut order = api::NewOrderBody::new([line]);
+    let by_sku = args.sku.map(|sku| api::NewOrderLineBody::of_sku(sku, 1));
+    let lines = args.lines.into_iter().map(api::NewOrderLineBody::from).chain(by_sku);
+    let mut order = api::NewOrderBody::new(lines);
+    let is_single = order.lines.len() == 1;
+    match &mut order.lines[..] {
+        [line] if line.quantity == 1 => line.quantity = args.quantity,
+        _ if args.quantity == 1 => {}
+        _ => return Err(CommandError::usage("--quantity is for one item number; write 5:2 7:3")),
+    }
+    if let Some(price) = args.price {
+        if !is_single {
+            return Err(CommandError::usage("--price is for one item; use --line-price"));
+        }
+        args.amounts.line_price.push((0, price));
+    }
+    charges::charge(&mut order, &charges::convert(&args.amounts, &write.client).await?)?;
     (order.customer, order.reference) = (args.customer, args.reference);
     order.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
-    let Amounts { discount, shipping, tax, included_tax, total } = args.amounts;
-    (order.discount_cents, order.shipping_cents) = (discount, shipping);
-    (order.tax_cents, order.tax_included) = (tax.or(included_tax), included_tax.map(|_| true));
-    order.expected_total_cents = total;
+    order.separate_lines = args.separate_lines;
     let placed = write.send(request::PlaceOrder::new(&order)).await;
-    let placed = finish_single(&write, placed)?;
-    Ok(show_new_order(placed, args.writing.reading.json))
-}
-
-pub(super) async fn cancel(args: Cancel) -> Result<CommandOutput, CommandError> {
-    let write = PendingWrite::new(&args.writing)?;
-    let cancel = api::CancelOrder { reason: args.reason };
-    let order = write.execute(request::CancelOrder::new(args.number, &cancel)).await?;
-    Ok(show_order(order, args.writing.reading.json))
-}
-
-pub(super) async fn return_units(args: Return) -> Result<CommandOutput, CommandError> {
-    let write = PendingWrite::new(&args.writing)?;
-    let lines = args.lines.iter().map(|line| api::ReturnedLine::new(line.item, line.quantity));
-    let mut returned = api::ReturnOrder::new(lines, !args.damaged);
-    (returned.refund_cents, returned.reason) = (args.refund, args.reason);
-    let order = write.execute(request::ReturnOrder::new(args.number, &returned)).await?;
-    Ok(show_order(order, args.writing.reading.json))
-}
-
-pub(super) async fn patch_order(args: PatchOrder) -> Result<CommandOutput, CommandError> {
-    let write = PendingWrite::new(&args.writing)?;
-    let mut patch = api::PatchOrder::default();
-    patch.label = args.label.map(|label| Some(label).filter(|label| !label.is_empty()));
-    patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
-    let order = write.execute(request::PatchOrder::new(args.number, &patch)).await?;
-    Ok(show_order(order, args.writing.reading.json))
-}
-
-pub(super) async fn erase_customer(args: EraseCustomer) -> Result<CommandOutput, CommandError> {
-    let client = args.reading.remote.client()?;
-    let mut erase = api::EraseCustomer::new(args.customer);
-    (erase.reference, erase.metadata) = (args.reference, args.metadata);
-    let erased = client.erase_customer(&erase).await?;
-    if args.reading.json {
-        return Ok(CommandOutput::json(&erased, Exit::Ok));
-    }
-    let api::ErasedCustomer { orders, reservations, .. } = erased;
-    let kept = if args.name_only { " Their references and metadata were kept." } else { "" };
-    let text = format!("Erased from {orders} orders and {reservations} reservations.{kept}");
-    Ok(CommandOutput::ok(text))
+    let placed = if is_single { finish_single(&write, placed)? } else { write.finish(placed)? };
+    Ok(show_new_order(&placed, args.writing.reading.json))
 }
 
 pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError> {
@@ -81,6 +52,7 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
     let mut wanted = api::NewReservationBody::new(lines).ttl_seconds(args.ttl);
     (wanted.customer, wanted.reference) = (args.customer, args.reference);
     wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
+    wanted.separate_lines = args.separate_lines;
     let held = write.send(request::Reserve::new(&wanted)).await;
     // The store's message names all refused lines.
     let held = if is_single { finish_single(&write, held)? } else { write.finish(held)? };
@@ -91,41 +63,38 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
 }
 
 pub(super) async fn extend(args: Extend) -> Result<CommandOutput, CommandError> {
-    let write = PendingWrite::new(&args.writing)?;
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
     let extension = api::ExtendReservation::new(args.ttl);
-    let held = write.execute(request::Extend::new(args.number, &extension)).await?;
-    Ok(show_reservation(&held, args.writing.reading.json))
+    let held = write.execute_if(if_version, request::Extend::new(args.number, &extension)).await?;
+    Ok(show_reservation(&held, writing.reading.json))
 }
 
 pub(super) async fn confirm(args: Confirm) -> Result<CommandOutput, CommandError> {
-    let write = PendingWrite::new(&args.writing)?;
-    let mut confirm = api::ConfirmReservation::default();
-    let Amounts { discount, shipping, tax, included_tax, total } = args.amounts;
-    (confirm.discount_cents, confirm.shipping_cents) = (discount, shipping);
-    (confirm.tax_cents, confirm.tax_included) = (tax.or(included_tax), included_tax.map(|_| true));
-    confirm.expected_total_cents = total;
-    let order = write.execute(request::Confirm::new(args.number).amounts(&confirm)).await?;
-    Ok(show_new_order(order, args.writing.reading.json))
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    // The decimals cannot change while a reservation holds an item.
+    let mut body = charges::convert(&args.amounts, &write.client).await?;
+    (body.customer, body.reference) = (args.customer, args.reference);
+    let confirm = request::Confirm::new(args.number).body(&body);
+    Ok(show_new_order(&write.execute_if(if_version, confirm).await?, writing.reading.json))
 }
 
-pub(super) async fn release(args: WriteNumber) -> Result<CommandOutput, CommandError> {
-    let write = PendingWrite::new(&args.writing)?;
-    let released = write.execute(request::Release::new(args.number)).await?;
-    Ok(show_reservation(&released, args.writing.reading.json))
+pub(super) async fn release(args: Release) -> Result<CommandOutput, CommandError> {
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    let released = write.execute_if(if_version, request::Release::new(args.number)).await?;
+    Ok(show_reservation(&released, writing.reading.json))
 }
 
-fn show_new_order(order: api::OrderDetails, json: bool) -> CommandOutput {
+fn show_new_order(order: &api::OrderDetails, json: bool) -> CommandOutput {
     let id = order.id;
     let next = format!("`pygmy order {id}` shows this order, `pygmy cancel {id}` cancels it.");
     CommandOutput { note: (!json).then_some(next), ..show_order(order, json) }
 }
 
-fn show_order(order: api::OrderDetails, json: bool) -> CommandOutput {
-    if json {
-        CommandOutput::json(&order, Exit::Ok)
-    } else {
-        CommandOutput::ok(show::orders(&[order]))
-    }
+pub(super) fn show_order(order: &api::OrderDetails, json: bool) -> CommandOutput {
+    if json { CommandOutput::json(order, Exit::Ok) } else { CommandOutput::ok(show::order(order)) }
 }
 
 fn show_reservation(reservation: &api::ReservationDetails, json: bool) -> CommandOutput {
@@ -162,12 +131,14 @@ pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandErro
         None if args.create => Precondition::Absent,
         None => Precondition::None,
     };
-    let mut item = api::PutItemBody::new(args.title, args.topic, args.price);
+    let decimals = amounts::decimals(&write.client).await?;
+    let mut item = api::PutItemBody::new(args.title, args.topic, args.price.cents(decimals)?);
     (item.stock, item.sku) = (args.stock, args.sku);
     (item.metadata, item.backorder_limit) = optional_fields(args.optional);
+    (item.active, item.track_stock) = (args.switches.active, args.switches.track_stock);
     let item = write
         .finish(write.client.put_item_details(args.number, &item, condition, &write.key).await)?;
-    Ok(show_item(&item, args.writing.reading.json))
+    Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
 fn optional_fields(args: OptionalFields) -> (Option<api::Metadata>, Option<u64>) {
@@ -178,39 +149,51 @@ fn optional_fields(args: OptionalFields) -> (Option<api::Metadata>, Option<u64>)
 pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
+    let decimals = amounts::decimals_if(!args.writing.reading.json, &write.client).await?;
     let change = api::ChangeStock {
         delta: args.delta,
         set: args.set,
         reason: args.reason,
         reference: args.reference,
     };
-    let item = write.finish(
-        write.client.change_stock_details(args.number, &change, condition, &write.key).await,
-    )?;
-    Ok(show_item(&item, args.writing.reading.json))
+    let item = if let Some(number) = args.number {
+        let changed = write.client.change_stock_details(number, &change, condition, &write.key);
+        write.finish(changed.await)?
+    } else {
+        let sku = args.sku.unwrap_or_default();
+        write.execute_if(args.if_version, request::ChangeStockOfSku::new(&sku, &change)).await?
+    };
+    Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
 pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
-    let mut item = api::NewItemBody::new(args.title, args.topic, args.price).stock(args.stock);
+    let decimals = amounts::decimals(&write.client).await?;
+    let price = args.price.cents(decimals)?;
+    let mut item = api::NewItemBody::new(args.title, args.topic, price).stock(args.stock);
     item.sku = args.sku;
     (item.metadata, item.backorder_limit) = optional_fields(args.optional);
+    (item.active, item.track_stock) = (args.switches.active, args.switches.track_stock);
     let item = write.finish(write.client.create_item_details(&item, &write.key).await)?;
-    Ok(show_item(&item, args.writing.reading.json))
+    Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
 pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
-    let patch = api::PatchItem { title: args.title, topic: args.topic, price_cents: args.price };
+    let has_amount = args.price.is_some() || !args.writing.reading.json;
+    let decimals = amounts::decimals_if(has_amount, &write.client).await?;
+    let price_cents = amounts::cents(args.price.as_ref(), decimals)?;
+    let patch = api::PatchItem { title: args.title, topic: args.topic, price_cents };
     let mut patch = api::PatchItemBody::from(patch);
     patch.sku = args.sku.map(|sku| Some(sku).filter(|sku| !sku.is_empty()));
     patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
     patch.backorder_limit = args.backorder_limit.map(Some);
+    (patch.active, patch.track_stock) = (args.switches.active, args.switches.track_stock);
     let item = write.finish(
         write.client.patch_item_details(args.number, &patch, condition, &write.key).await,
     )?;
-    Ok(show_item(&item, args.writing.reading.json))
+    Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
 pub(super) async fn delete_item(args: DeleteItem) -> Result<CommandOutput, CommandError> {
@@ -223,10 +206,10 @@ pub(super) async fn delete_item(args: DeleteItem) -> Result<CommandOutput, Comma
     Ok(CommandOutput::ok(format!("Item {} is deleted.", args.number)))
 }
 
-fn show_item(item: &api::ItemDetails, json: bool) -> CommandOutput {
+fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput {
     if json {
         CommandOutput::json(item, Exit::Ok)
     } else {
-        CommandOutput::ok(show::items(std::slice::from_ref(item)))
+        CommandOutput::ok(show::items(std::slice::from_ref(item), decimals))
     }
 }

@@ -1,5 +1,6 @@
 //! Decisions of the facade that need no members, and the outcomes of writes.
 
+mod every_write;
 mod mocked;
 mod network;
 mod outcomes;

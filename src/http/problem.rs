@@ -255,7 +255,11 @@ impl AddedCode {
         like: Code::IdempotencyKeyReused,
     };
 
-    pub const ALL: [Self; 1] = [Self::KEY_FORGOTTEN];
+    /// The item is inactive.
+    pub const NOT_FOR_SALE: Self =
+        Self { name: "not_for_sale", title: "Item not for sale", like: Code::PriceChanged };
+
+    pub const ALL: [Self; 2] = [Self::KEY_FORGOTTEN, Self::NOT_FOR_SALE];
 }
 
 /// An error for a client. Boxed, so that a `Result` with it stays small.

@@ -3,15 +3,15 @@
 //! The store checks that they add up, because prices that are left out are those of the catalog.
 
 use pygmy_client::api::{
-    AMOUNT_MAX, ConfirmReservation, ConfirmedLine, NewOrderBody, NewOrderLineBody, ORDER_LINES_MAX,
+    AMOUNT_MAX, ConfirmBody, ConfirmLine, LINES_MAX, NewOrderBody, NewOrderLineBody,
 };
 use pygmy_storage::{
     charges::{Charges, LineCharge, OrderCharge},
-    command::{Command, ConfirmCharged},
+    command::{ConfirmCharged, LineName},
     ids::ReservationId,
 };
 
-use crate::validation::Validator;
+use crate::{line_names, validation::Validator};
 
 /// The amounts of a whole order in a request.
 #[derive(Clone, Copy)]
@@ -32,7 +32,7 @@ impl Amounts {
         }
     }
 
-    fn of_confirmation(confirm: &ConfirmReservation) -> Self {
+    fn of_confirmation(confirm: &ConfirmBody) -> Self {
         Self {
             discount_cents: confirm.discount_cents,
             shipping_cents: confirm.shipping_cents,
@@ -41,7 +41,22 @@ impl Amounts {
         }
     }
 
-    fn check(self, place: &str, validator: &mut Validator) {
+    fn check(self, lines: &[LineCharge], place: &str, validator: &mut Validator) {
+        for (n, line) in lines.iter().enumerate() {
+            for (cents, name) in [
+                (line.unit_price_cents, "unit_price_cents"),
+                (Some(line.discount_cents), "discount_cents"),
+                (line.tax_cents, "tax_cents"),
+            ] {
+                check_amount(cents, format_args!("{place}/lines/{n}/{name}"), validator);
+            }
+        }
+        let of_lines = tax_of(lines).unwrap_or(0);
+        validator.check(
+            self.tax_cents.is_none_or(|cents| cents >= of_lines),
+            format_args!("{place}/tax_cents"),
+            format_args!("must be at least {of_lines}, the sum of the taxes of the lines"),
+        );
         for (cents, name) in [
             (self.discount_cents, "discount_cents"),
             (self.shipping_cents, "shipping_cents"),
@@ -52,69 +67,72 @@ impl Amounts {
     }
 
     /// The amounts with those of the lines. `None` if the request has none at all.
-    fn with_lines(self, lines: Vec<LineCharge>, any_line: bool) -> Option<Charges> {
+    fn with_lines(self, lines: Vec<LineCharge>) -> Option<Charges> {
         let Self { discount_cents, shipping_cents, tax_cents, tax_included } = self;
-        let any = any_line
+        let any = !lines.is_empty()
             || discount_cents.or(shipping_cents).or(tax_cents).is_some()
             || tax_included.is_some();
         let order = OrderCharge {
             discount_cents: discount_cents.unwrap_or(0),
             shipping_cents: shipping_cents.unwrap_or(0),
-            tax_cents: tax_cents.unwrap_or(0),
+            tax_cents: tax_cents.or_else(|| tax_of(&lines)).unwrap_or(0),
             tax_included: tax_included.unwrap_or(false),
         };
         any.then_some(Charges { lines, order })
     }
 }
 
-fn check_amount(cents: Option<u64>, pointer: std::fmt::Arguments<'_>, validator: &mut Validator) {
+/// The sum of the taxes of lines; `None` if none has one.
+fn tax_of(lines: &[LineCharge]) -> Option<u64> {
+    lines.iter().filter_map(|line| line.tax_cents).reduce(u64::saturating_add)
+}
+
+pub(super) fn check_amount(
+    cents: Option<u64>,
+    pointer: std::fmt::Arguments<'_>,
+    validator: &mut Validator,
+) {
     let detail = format_args!("must be at most {AMOUNT_MAX}");
     validator.check(cents.unwrap_or(0) <= AMOUNT_MAX, pointer, detail);
 }
 
-fn check_line(
-    (unit_price_cents, discount_cents): (Option<u64>, Option<u64>),
-    place: &str,
-    line: usize,
-    validator: &mut Validator,
-) {
-    let at = format_args!("{place}/lines/{line}/unit_price_cents");
-    check_amount(unit_price_cents, at, validator);
-    let at = format_args!("{place}/lines/{line}/discount_cents");
-    check_amount(discount_cents, at, validator);
-}
-
 /// Checks the amounts of an order. `place` is its JSON pointer in the body.
 pub(super) fn check_order(order: &NewOrderBody, place: &str, validator: &mut Validator) {
-    for (n, line) in order.lines.iter().enumerate().take(ORDER_LINES_MAX) {
-        check_line((line.unit_price_cents, line.discount_cents), place, n, validator);
-    }
-    Amounts::of_order(order).check(place, validator);
+    Amounts::of_order(order).check(&of_lines(&order.lines), place, validator);
 }
 
 /// The amounts of an order.
 pub(super) fn of_order(order: &NewOrderBody) -> Option<Charges> {
-    let has_amounts =
-        |line: &NewOrderLineBody| line.unit_price_cents.or(line.discount_cents).is_some();
-    let of_line = |line: &NewOrderLineBody| charge(line.unit_price_cents, line.discount_cents);
-    let any_line = order.lines.iter().any(has_amounts);
-    let lines = match any_line {
-        true => order.lines.iter().map(of_line).collect(),
-        false => Vec::new(),
-    };
-    Amounts::of_order(order).with_lines(lines, any_line)
+    Amounts::of_order(order).with_lines(of_lines(&order.lines))
 }
 
-fn charge(unit_price_cents: Option<u64>, discount_cents: Option<u64>) -> LineCharge {
-    LineCharge { unit_price_cents, discount_cents: discount_cents.unwrap_or(0) }
+/// The amounts of each line. Empty if no line has any.
+fn of_lines(lines: &[NewOrderLineBody]) -> Vec<LineCharge> {
+    let amounts =
+        |line: &NewOrderLineBody| [line.unit_price_cents, line.discount_cents, line.tax_cents];
+    match lines.iter().any(|line| amounts(line) != [None; 3]) {
+        true => lines.iter().take(LINES_MAX).map(amounts).map(charge).collect(),
+        false => Vec::new(),
+    }
+}
+
+fn of_confirmed(lines: &[ConfirmLine]) -> Vec<LineCharge> {
+    let amounts = |line: &ConfirmLine| [line.unit_price_cents, line.discount_cents, line.tax_cents];
+    lines.iter().take(LINES_MAX).map(amounts).map(charge).collect()
+}
+
+fn charge([unit_price_cents, discount_cents, tax_cents]: [Option<u64>; 3]) -> LineCharge {
+    LineCharge { unit_price_cents, discount_cents: discount_cents.unwrap_or(0), tax_cents }
 }
 
 /// Refuses amounts in the lines of a reservation.
 pub(super) fn refuse_for_reservation(lines: &[NewOrderLineBody], validator: &mut Validator) {
-    for (n, line) in lines.iter().enumerate().take(ORDER_LINES_MAX) {
-        for (cents, name) in
-            [(line.unit_price_cents, "unit_price_cents"), (line.discount_cents, "discount_cents")]
-        {
+    for (n, line) in lines.iter().enumerate().take(LINES_MAX) {
+        for (cents, name) in [
+            (line.unit_price_cents, "unit_price_cents"),
+            (line.discount_cents, "discount_cents"),
+            (line.tax_cents, "tax_cents"),
+        ] {
             validator.check(
                 cents.is_none(),
                 format_args!("/lines/{n}/{name}"),
@@ -124,36 +142,36 @@ pub(super) fn refuse_for_reservation(lines: &[NewOrderLineBody], validator: &mut
     }
 }
 
-/// Checks the amounts of a confirmation.
-pub(super) fn check_confirmation(confirm: &ConfirmReservation, validator: &mut Validator) {
-    let count = confirm.lines.len();
-    let detail = format_args!("must have at most {ORDER_LINES_MAX} lines, not {count}");
-    validator.check(count <= ORDER_LINES_MAX, "/lines", detail);
-    for (n, line) in confirm.lines.iter().enumerate().take(ORDER_LINES_MAX) {
-        let is_first = confirm.lines.iter().take(n).all(|before| before.item != line.item);
+/// Checks a confirmation, and returns its command.
+pub(super) fn confirmation(
+    id: ReservationId,
+    confirm: ConfirmBody,
+    validator: &mut Validator,
+) -> ConfirmCharged {
+    let given = confirm.lines.iter().map(|line| (line.item, line.sku.as_deref(), line.line));
+    let mut names = line_names::check(given, validator);
+    for (n, name) in names.iter().enumerate() {
         validator.check(
-            is_first,
-            format_args!("/lines/{n}/item"),
+            !names[..n].contains(name),
+            format_args!("/lines/{n}/{}", line_names::field_of(name)),
             "is in an earlier line, too; give one line for all units of an item",
         );
-        check_line((line.unit_price_cents, line.discount_cents), "", n, validator);
     }
-    Amounts::of_confirmation(confirm).check("", validator);
-}
-
-/// The command that confirms a reservation. Without amounts it is that of the first release, so
-/// that a retry after an upgrade is recognized by its key.
-pub(super) fn confirmation(id: ReservationId, confirm: &ConfirmReservation) -> Command {
-    if *confirm == ConfirmReservation::default() {
-        return Command::ConfirmReservation { id };
+    let (amounts, lines) = (Amounts::of_confirmation(&confirm), of_confirmed(&confirm.lines));
+    amounts.check(&lines, "", validator);
+    // Earlier versions know only these, and a retry after an upgrade is recognized by its key.
+    let item = |name: &LineName| if let LineName::Item(item) = name { Some(*item) } else { None };
+    let items: Option<Vec<u64>> = names.iter().map(item).collect();
+    if items.is_some() {
+        names.clear();
     }
-    let of_line = |line: &ConfirmedLine| charge(line.unit_price_cents, line.discount_cents);
-    let lines: Vec<_> = confirm.lines.iter().map(of_line).collect();
-    let any_line = !lines.is_empty();
-    Command::ConfirmCharged(ConfirmCharged {
+    ConfirmCharged {
         id,
-        items: confirm.lines.iter().map(|line| line.item).collect(),
-        charges: Amounts::of_confirmation(confirm).with_lines(lines, any_line),
+        items: items.unwrap_or_default(),
+        charges: amounts.with_lines(lines),
         expected_total_cents: confirm.expected_total_cents,
-    })
+        names,
+        customer: confirm.customer,
+        reference: confirm.reference,
+    }
 }

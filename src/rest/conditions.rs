@@ -8,15 +8,27 @@
 
 use std::time::Instant;
 
-use http::{
-    HeaderMap, HeaderValue,
-    header::{IF_MATCH, IF_NONE_MATCH},
+use axum::{
+    extract::Request,
+    response::{IntoResponse, Response},
 };
-use pygmy_http::problem::{ApiError, Code};
+use http::{
+    HeaderMap, HeaderValue, StatusCode,
+    header::{ETAG, IF_MATCH, IF_NONE_MATCH},
+};
+use pygmy_http::{
+    endpoints::{self, Mark},
+    problem::{ApiError, Code},
+};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{command::Precondition, query::View};
 
-use crate::node_api::Api;
+use serde::Serialize;
+
+use crate::{
+    node_api::{Api, ReadReply},
+    render::etag,
+};
 
 /// The condition of `If-Match`.
 #[derive(Debug, PartialEq, Eq)]
@@ -68,10 +80,57 @@ impl Api {
         // Without a valid tag the condition must fail: no object ever has the version u64::MAX.
         Ok(Precondition::Version(versions.first().copied().unwrap_or(u64::MAX)))
     }
+
+    /// The version that the order or reservation of a write must have. Without `If-Match`, the
+    /// object must exist, too. `If-None-Match` is ignored, as it always was.
+    pub(super) async fn required_version(
+        &self,
+        headers: &HeaderMap,
+        version: impl FnOnce(&View) -> Option<u64>,
+    ) -> Result<Option<u64>, ApiError> {
+        if !headers.contains_key(IF_MATCH) {
+            return Ok(None);
+        }
+        Ok(match self.precondition(headers, false, version).await? {
+            Precondition::Version(version) => Some(version),
+            Precondition::None | Precondition::Exists | Precondition::Absent => None,
+        })
+    }
+}
+
+/// The error for a write that names versions in `If-Match`, but has no object with a version. The
+/// client relies on a condition that cannot hold.
+pub(super) fn unversioned(request: &Request) -> Option<ApiError> {
+    request.headers().get(IF_MATCH).filter(|tags| *tags != "*")?;
+    let endpoint = endpoints::find(request.method(), request.uri().path()).endpoint;
+    let is_refused =
+        endpoint.writes() && !endpoint.is(Mark::Versioned) && !endpoint.is(Mark::Legacy);
+    let detail = "This request changes no object with a version. Send it without If-Match.";
+    is_refused.then(|| ApiError::new(Code::VersionMismatch, detail))
+}
+
+impl ReadReply {
+    /// The reply with an object of this version, by the conditions of the request.
+    pub(super) fn versioned<T: Serialize>(
+        &self,
+        headers: &HeaderMap,
+        version: u64,
+        body: impl FnOnce() -> T,
+    ) -> Response {
+        if let Err(error) = check_match(headers, version) {
+            return self.error(error);
+        }
+        let mut response = match none_match(headers, version) {
+            true => self.with_headers(StatusCode::NOT_MODIFIED.into_response()),
+            false => self.json(&body()),
+        };
+        response.headers_mut().insert(ETAG, etag(version));
+        response
+    }
 }
 
 /// Refuses a read whose `If-Match` does not name this version.
-pub(super) fn check_match(headers: &HeaderMap, version: u64) -> Result<(), ApiError> {
+fn check_match(headers: &HeaderMap, version: u64) -> Result<(), ApiError> {
     match if_match(headers)? {
         Some(Condition::Versions(versions)) if !versions.contains(&version) => {
             let detail =
@@ -83,7 +142,7 @@ pub(super) fn check_match(headers: &HeaderMap, version: u64) -> Result<(), ApiEr
 }
 
 /// Whether `If-None-Match` of a read names this version.
-pub(super) fn none_match(headers: &HeaderMap, version: u64) -> bool {
+fn none_match(headers: &HeaderMap, version: u64) -> bool {
     let names = |tag: &str| {
         // `If-None-Match` uses the weak comparison (RFC 9110, section 13.1.2).
         let tag = tag.strip_prefix("W/").unwrap_or(tag);

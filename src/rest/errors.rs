@@ -12,6 +12,7 @@ use pygmy_raft::{
 };
 use pygmy_storage::{
     command::{Outcome, RefusedLine, Rejection, WrongState},
+    fulfillment::Fulfillment,
     orders::OrderStatus,
     tokens::TokenRefusal,
 };
@@ -95,20 +96,23 @@ pub(super) fn write_error(error: &WriteError) -> ApiError {
             );
             return not_applied(ApiError::new(Code::DiskFull, detail));
         }
-        WriteError::LevelTooLow(_) => {
-            let detail = format!(
-                "{}. Nothing was changed. The level rises when every member runs the new version: \
-                 see `pygmy cluster status` and `pygmy cluster raise-level`.",
-                capitalized(error.to_string())
-            );
-            return not_applied(ApiError::new(Code::WrongState, detail));
-        }
+        WriteError::LevelTooLow(_) => return not_applied(level_error(error)),
     };
     let outcome = match error.not_applied() {
         true => WriteOutcome::NotApplied,
         false => WriteOutcome::Unknown,
     };
     ApiError::new(code, detail).outcome(outcome)
+}
+
+/// The error of a request that needs a higher feature level.
+pub(super) fn level_error(error: &WriteError) -> ApiError {
+    let detail = format!(
+        "{}. Nothing was changed. The level rises when every member runs the new version: see \
+         `pygmy cluster status` and `pygmy cluster raise-level`.",
+        capitalized(error.to_string())
+    );
+    ApiError::new(Code::WrongState, detail)
 }
 
 /// The first letter in upper case, as at the beginning of a sentence.
@@ -143,6 +147,27 @@ fn detail(rejection: &Rejection) -> String {
         }
         Rejection::WrongState(WrongState::ItemOwed { .. }) => {
             " Add them to the stock when they arrive, or cancel their orders."
+        }
+        Rejection::WrongState(WrongState::DecimalsInUse { .. }) => {
+            " Export the items for a spreadsheet, delete them, set the currency, and import them \
+             again."
+        }
+        Rejection::WrongState(WrongState::ItemCommitted { .. }) => {
+            " Ship or cancel their orders first. To stop selling it, set `active` to false."
+        }
+        Rejection::WrongState(WrongState::OrderShipped { .. }) => {
+            " Units that come back need a return."
+        }
+        Rejection::WrongState(WrongState::TooManyShipments { .. }) => {
+            " Ship all that is left at once, or cancel it."
+        }
+        Rejection::NotShippable { line: None, .. } => {
+            " To ship the ready units, name them in `lines`."
+        }
+        Rejection::AmbiguousLine { .. } => " Name one of them by its position, as `line`.",
+        Rejection::LinesTooLong { .. } => " Split the order.",
+        Rejection::TooManyOpenOrders { .. } => {
+            " Ship or cancel orders, or raise `open_order_limit` in /v1/policy/stock."
         }
         Rejection::Maintenance => " Nothing was changed; try again later.",
         Rejection::TtlTooLong { ttl_ms, max_ms } => {
@@ -189,7 +214,9 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::KeyReused => ApiError::new(Code::IdempotencyKeyReused, detail),
         Rejection::KeyForgotten { .. } => problem::added(AddedCode::KEY_FORGOTTEN, detail),
         Rejection::WrongState(
-            WrongState::ItemReserved { item, .. } | WrongState::ItemOwed { item, .. },
+            WrongState::ItemReserved { item, .. }
+            | WrongState::ItemOwed { item, .. }
+            | WrongState::ItemCommitted { item, .. },
         ) => ApiError::new(Code::WrongState, detail).item(*item),
         Rejection::WrongState(WrongState::OrderCancelled { .. }) => {
             ApiError::new(Code::WrongState, detail).state(OrderStatus::Cancelled.as_str())
@@ -197,7 +224,31 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::WrongState(WrongState::ReservationEnded { status, .. }) => {
             ApiError::new(Code::WrongState, detail).state(status.as_str())
         }
-        Rejection::TooManyReservations { .. } => ApiError::new(Code::WrongState, detail),
+        Rejection::WrongState(WrongState::OrderShipped { .. }) => {
+            ApiError::new(Code::WrongState, detail).state(Fulfillment::Shipped.as_str())
+        }
+        Rejection::WrongState(
+            WrongState::TooManyShipments { .. } | WrongState::DecimalsInUse { .. },
+        )
+        | Rejection::TooManyOpenOrders { .. }
+        | Rejection::TooManyReservations { .. } => ApiError::new(Code::WrongState, detail),
+        Rejection::NotForSale { line, item } => {
+            problem::added(AddedCode::NOT_FOR_SALE, detail).item(*item).line(*line as usize)
+        }
+        Rejection::UnknownLine { line } | Rejection::AmbiguousLine { line, .. } => {
+            let error = ApiError::new(Code::Invalid, detail).line(*line as usize);
+            error.error(format!("/lines/{line}"), rejection.to_string())
+        }
+        Rejection::LineNotReturnable { line, item, .. }
+        | Rejection::NotShippable { line: Some(line), item, .. } => {
+            ApiError::new(Code::WrongState, detail).item(*item).line(*line as usize)
+        }
+        Rejection::TaxTooHigh { item: None, .. } => {
+            ApiError::new(Code::Invalid, detail).error("/tax_cents", rejection.to_string())
+        }
+        Rejection::LinesTooLong { .. } => {
+            ApiError::new(Code::Invalid, detail).error("/lines", rejection.to_string())
+        }
         Rejection::UnknownOrder { .. } | Rejection::UnknownReservation { .. } => {
             ApiError::new(Code::NotFound, detail)
         }
@@ -206,6 +257,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             ApiError::new(Code::Invalid, detail).error("/discount_cents", rejection.to_string())
         }
         Rejection::DiscountTooHigh { item: Some(item), .. }
+        | Rejection::TaxTooHigh { item: Some(item), .. }
         | Rejection::NotReserved { item, .. } => ApiError::new(Code::Invalid, detail).item(*item),
         Rejection::TotalMismatch { .. } => ApiError::new(Code::Invalid, detail)
             .error("/expected_total_cents", rejection.to_string()),
@@ -219,7 +271,8 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
         Rejection::UnknownSku { line, .. } => {
             ApiError::new(Code::NotFound, detail).line(*line as usize)
         }
-        Rejection::NotReturnable { item, .. } => {
+        Rejection::NotReturnable { item, .. }
+        | Rejection::NotShippable { line: None, item, .. } => {
             ApiError::new(Code::WrongState, detail).item(*item)
         }
         Rejection::Token(TokenRefusal::Missing(_)) => ApiError::new(Code::NotFound, detail),
@@ -241,6 +294,9 @@ fn line_problem(refused: &RefusedLine) -> LineProblem {
     match *refused {
         RefusedLine::UnknownItem { line, item } => {
             LineProblem::new(line as usize, item, Code::NotFound.as_str())
+        }
+        RefusedLine::NotForSale { line, item } => {
+            LineProblem::new(line as usize, item, AddedCode::NOT_FOR_SALE.name)
         }
         RefusedLine::OutOfStock { line, item, requested, available } => {
             let mut problem = LineProblem::new(line as usize, item, Code::OutOfStock.as_str());

@@ -6,6 +6,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use axum::extract::{FromRequest, FromRequestParts, Path, Request};
 use http::{HeaderMap, HeaderName, header::CONTENT_TYPE, request::Parts};
+use jiff::tz::TimeZone;
 use pygmy_client::api::{
     Consistency, FieldError, Object, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, header,
 };
@@ -291,8 +292,32 @@ impl Params {
 
     /// A time, rounded up to milliseconds. A date means its first moment in UTC.
     pub(super) fn time(&mut self, name: &str) -> Option<LogTimeMs> {
+        self.time_in(name, &TimeZone::UTC)
+    }
+
+    /// `time_zone`: the name of the zone in which dates begin.
+    pub(super) fn time_zone(&mut self) -> TimeZone {
+        let Some(name) = self.form_field("time_zone") else { return TimeZone::UTC };
+        TimeZone::get(&name).unwrap_or_else(|_| {
+            self.refuse("time_zone", format!("{name:?} is not a time zone like Europe/Berlin"));
+            TimeZone::UTC
+        })
+    }
+
+    /// A parameter that is `true` or `false`.
+    pub(super) fn form_flag(&mut self, name: &str) -> Option<bool> {
         let text = self.form_field(name)?;
-        let Some(time) = timestamp::parse(&text) else {
+        let flag = text.parse().ok();
+        if flag.is_none() {
+            self.refuse(name, format!("{text:?} is not true or false"));
+        }
+        flag
+    }
+
+    /// Like [`Params::time`]. A date means its first moment in this zone.
+    pub(super) fn time_in(&mut self, name: &str, zone: &TimeZone) -> Option<LogTimeMs> {
+        let text = self.form_field(name)?;
+        let Some(time) = timestamp::parse_in(&text, zone) else {
             let detail = format!("{text:?} is not a time like 2025-01-31T09:30:00Z or 2025-01-31");
             self.refuse(name, detail);
             return None;

@@ -23,7 +23,7 @@ use tokio::sync::watch;
 use tower::Service;
 
 use crate::{
-    Settings, authentication, body, extract,
+    Settings, authentication, body, conditions, extract,
     handlers::{self, items, orders},
     node_api::Api,
 };
@@ -83,6 +83,9 @@ async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
         return refused;
     }
     if let Some(error) = other_cluster(api, &request) {
+        return refuse(error, &request);
+    }
+    if let Some(error) = conditions::unversioned(&request) {
         return refuse(error, &request);
     }
     // Health checks must succeed on a fully loaded node, and feeds have their own limit.

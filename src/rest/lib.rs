@@ -20,6 +20,7 @@ mod feed;
 pub mod fixtures;
 mod handlers;
 mod interface;
+mod line_names;
 mod listing;
 mod node_api;
 mod openapi;

@@ -2,27 +2,48 @@
 
 use std::fmt::Write;
 
-use pygmy_client::api::AMOUNT_MAX;
+use pygmy_client::api::{AMOUNT_MAX, LINES_MAX};
 use pygmy_storage::search::{Listing, Position, Sort, SortKey, Words};
 
-use crate::extract::Params;
+use crate::extract::{self, Params};
 
-/// Takes the parameters that select, sort and continue a listing.
-pub(super) fn from_params(params: &mut Params) -> (Listing, Option<Position>) {
+/// The items of a cart.
+pub(super) enum Cart {
+    Ids(Vec<u64>),
+    Skus(Vec<String>),
+}
+
+/// Takes `ids` or `skus`. They leave no other parameter of a listing.
+pub(super) fn cart(params: &mut Params) -> Option<Cart> {
+    let (name, text) =
+        ["ids", "skus"].into_iter().find_map(|name| Some((name, params.text(name)?)))?;
+    let names = text.split(',').take(LINES_MAX + 1);
+    if names.clone().count() > LINES_MAX {
+        params.refuse(name, format!("names more than {LINES_MAX} items"));
+    }
+    if name == "skus" {
+        let decoded = |sku: &str| sku.replace("%2C", ",").replace("%25", "%");
+        return Some(Cart::Skus(names.map(decoded).collect()));
+    }
+    let ids = names.map(extract::number).collect::<Option<_>>();
+    if ids.is_none() {
+        params.refuse(name, "is not a list of item numbers with commas between them");
+    }
+    Some(Cart::Ids(ids.unwrap_or_default()))
+}
+
+/// Takes the parameters that select, sort and continue a listing. Also returns the text of `q`.
+pub(super) fn from_params(params: &mut Params) -> (Listing, Option<String>, Option<Position>) {
     let (topic, sku) = (params.form_field("topic"), params.text("sku"));
     let mut listing = Listing { topic, sku, ..Listing::default() };
-    if let Some(text) = params.form_field("q") {
-        match Words::parse(&text) {
+    let query = params.form_field("q");
+    if let Some(text) = &query {
+        match Words::parse(text) {
             Ok(words) => listing.words = Some(words),
             Err(error) => params.refuse("q", error.to_string()),
         }
     }
-    match params.form_field("in_stock").as_deref() {
-        None => {}
-        Some("true") => listing.in_stock = Some(true),
-        Some("false") => listing.in_stock = Some(false),
-        Some(other) => params.refuse("in_stock", format!("{other:?} is not true or false")),
-    }
+    listing.in_stock = params.form_flag("in_stock");
     listing.available_below = params.form_number("available_below", 1..=AMOUNT_MAX);
     if let Some(name) = params.form_field("sort") {
         match Sort::parse(&name) {
@@ -43,7 +64,7 @@ pub(super) fn from_params(params: &mut Params) -> (Listing, Option<Position>) {
         }
         position
     });
-    (listing, after)
+    (listing, query, after)
 }
 
 /// The cursor of a position in a listing. Opaque to clients, and invalid for other listings. It

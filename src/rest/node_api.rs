@@ -20,12 +20,13 @@ use pygmy_http::{
 };
 use pygmy_raft::{
     node::Freshness,
-    proposal::{Reply, WriteError},
+    proposal::{LevelTooLow, Reply, WriteError},
 };
 use pygmy_storage::{
     command::{Command, KeyClaim, Rejection},
     idempotency::DATED_CLAIMS,
     ids::LogIndex,
+    level::STOCK_AND_MONEY,
     query::View,
 };
 use serde::Serialize;
@@ -33,7 +34,7 @@ use tokio::sync::{Semaphore, watch};
 
 use crate::{
     Node, Settings, body,
-    errors::{not_applied, read_error, rejection, write_error},
+    errors::{level_error, not_applied, read_error, rejection, write_error},
     feed::Feeds,
     pause::watch_pauses,
     render::json_reply,
@@ -326,6 +327,17 @@ impl Api {
             (WriteError::ShuttingDown, Err(diverged)) => not_applied(diverged),
             _ => write_error(error),
         }
+    }
+
+    /// Refuses a request that needs the level of committed stock and the journal, although its
+    /// command does not show that.
+    pub(super) fn require_stock_and_money(&self, view: Option<&View>) -> Result<(), ApiError> {
+        let cluster = view.map_or_else(|| self.node.level(), |view| view.state.level());
+        if cluster >= STOCK_AND_MONEY {
+            return Ok(());
+        }
+        let (needed, cluster) = (STOCK_AND_MONEY.number(), cluster.number());
+        Err(level_error(&WriteError::LevelTooLow(LevelTooLow { needed, cluster })))
     }
 
     /// The timeout of a write: the configured one, or the request's if that is shorter.

@@ -1,5 +1,7 @@
 //! Renders replies: converts the types of the state to those of the interface, and these to JSON.
 
+mod orders;
+
 use std::sync::Arc;
 
 use axum::{
@@ -8,7 +10,7 @@ use axum::{
 };
 use http::{
     HeaderValue, StatusCode,
-    header::{CONTENT_TYPE, LOCATION},
+    header::{CONTENT_TYPE, ETAG, LOCATION},
 };
 use pygmy_client::api::{self, header};
 use pygmy_http::{
@@ -18,18 +20,18 @@ use pygmy_http::{
 };
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
-    amendments::Amendment,
     catalog::Item,
     changes::Change,
-    charges::Charged,
+    currency::Currency,
     ids::LogTimeMs,
     ledger::Movement,
+    level::{Level, STOCK_AND_MONEY},
     metadata::Metadata,
-    orders::{Cancellation, Order, OrderLine, OrderStatus},
     prices::Prices,
-    reservations::Reservation,
 };
 use serde::Serialize;
+
+pub(super) use self::orders::{lines_bytes, order, order_bytes, reservation};
 
 /// The approximate maximum size of a page. It is below [`REPLY_BODY_MAX`], so that a page fits into
 /// the reply to a frame: for a longer one a facade must send the request again over HTTP.
@@ -37,16 +39,8 @@ const PAGE_BYTES_MAX: usize = 768 << 10;
 const _: () = assert!((PAGE_BYTES_MAX as u64) < REPLY_BODY_MAX);
 /// The first capacity of a reply whose size is not estimated.
 const SHORT_REPLY_BYTES: usize = 128;
-/// The estimated JSON size of an order or a reservation without its lines.
-const ROW_BYTES: usize = 256;
-/// The estimated JSON size of an order line without its title.
-const LINE_BYTES: usize = 112;
-/// The estimated JSON size of the amounts that the shop gave: those of the order, and of one line.
-const CHARGED_BYTES: usize = 160;
-const CHARGED_LINE_BYTES: usize = 96;
-/// The estimated JSON size of a return without its lines, and of one of them.
-const RETURN_BYTES: usize = 200;
-const RETURNED_LINE_BYTES: usize = 40;
+/// That of an item, an order or a reservation.
+const OBJECT_BYTES: usize = 512;
 
 /// A JSON reply.
 pub(super) fn json_reply(status: StatusCode, body: &impl Serialize) -> Response {
@@ -94,6 +88,17 @@ pub(super) fn etag(version: u64) -> HeaderValue {
     HeaderValue::from_str(&format!("\"{version}\"")).expect("digits in quotes are a header value")
 }
 
+/// The reply to a write that shows an object with a version.
+pub(super) fn versioned_reply(
+    reply: &Reply,
+    status: StatusCode,
+    (body, version): (&impl Serialize, u64),
+) -> Response {
+    let mut response = sized_json_reply(status, body, OBJECT_BYTES);
+    response.headers_mut().insert(ETAG, etag(version));
+    with_write_headers(reply, response)
+}
+
 /// The number of rows that fit on a page, at least one, by their estimated JSON sizes.
 pub(super) fn rows_of_page(sizes: impl Iterator<Item = usize>) -> usize {
     let mut bytes = 0;
@@ -102,27 +107,6 @@ pub(super) fn rows_of_page(sizes: impl Iterator<Item = usize>) -> usize {
         bytes <= PAGE_BYTES_MAX
     });
     fitting.count().max(1)
-}
-
-/// The estimated JSON size of an order or a reservation with these lines.
-pub(super) fn lines_bytes(lines: &[OrderLine]) -> usize {
-    let titles: usize = lines.iter().map(|line| line.title.len()).sum();
-    ROW_BYTES + lines.len() * LINE_BYTES + titles
-}
-
-/// The estimated JSON size of an order.
-pub(super) fn order_bytes(order: &Order, amendment: Option<&Amendment>) -> usize {
-    let charged = match order.charged {
-        Some(_) => CHARGED_BYTES + order.lines.len() * CHARGED_LINE_BYTES,
-        None => 0,
-    };
-    let metadata = amendment.and_then(|amendment| amendment.metadata.as_ref());
-    let amended = amendment.map_or(0, |amendment| {
-        let lines: usize = amendment.returns.iter().map(|one| one.lines.len()).sum();
-        amendment.returns.len() * RETURN_BYTES + lines * RETURNED_LINE_BYTES
-    });
-    let metadata = metadata_bytes(metadata.unwrap_or(&order.metadata));
-    lines_bytes(&order.lines) + charged + metadata + amended
 }
 
 /// The JSON size of metadata.
@@ -138,14 +122,15 @@ pub fn time(ms: LogTimeMs) -> String {
     format!("{time:.3}")
 }
 
-/// An item.
-pub(super) fn item(item: &Item) -> api::ItemDetails {
+/// An item in a cluster of this level. Members of earlier versions refuse the later fields in an
+/// item that is sent back.
+pub(super) fn item(item: &Item, level: Level) -> api::ItemDetails {
     let mut details = api::ItemDetails::default();
     details.id = item.id;
     details.title = item.title.to_string();
     details.topic = item.topic.to_string();
     details.price_cents = item.price_cents;
-    details.stock = item.stock;
+    details.stock = item.on_hand();
     details.reserved = item.reserved;
     details.available = item.available();
     details.version = item.version;
@@ -155,6 +140,12 @@ pub(super) fn item(item: &Item) -> api::ItemDetails {
     details.metadata = item.metadata.entries().collect();
     details.backorder_limit = item.backorder_limit.unwrap_or(0);
     details.backordered = item.backordered();
+    // A member that lags can forward a write before it knows the level.
+    if level >= STOCK_AND_MONEY || item.allocated > 0 {
+        (details.on_hand, details.committed) = (Some(item.on_hand()), Some(item.committed()));
+    }
+    details.active = item.is_inactive.then_some(false);
+    details.track_stock = item.is_untracked.then_some(false);
     details
 }
 
@@ -169,113 +160,20 @@ pub(super) fn items_of_page(items: &[Arc<Item>]) -> usize {
     fitting.count().max(1)
 }
 
-/// An order, with its cancellation and its other changes if it has any.
-pub(super) fn order(
-    order: &Order,
-    cancellation: Option<&Cancellation>,
-    amendment: Option<&Amendment>,
-) -> api::OrderDetails {
-    let status = match cancellation {
-        Some(_) => OrderStatus::Cancelled,
-        None => OrderStatus::Placed,
-    };
-    let mut details = api::OrderDetails::default();
-    details.id = order.id;
-    details.total_cents = order.total_cents;
-    details.status = status.as_str().to_owned();
-    details.customer = order.customer.as_deref().map(str::to_owned);
-    details.reference = order.reference.as_deref().map(str::to_owned);
-    details.placed_at = time(order.placed_ms);
-    details.index = order.index;
-    details.reservation = order.reservation;
-    details.cancelled_at = cancellation.map(|cancellation| time(cancellation.at_ms));
-    details.cancel_reason = cancellation.and_then(|c| c.reason.as_deref()).map(str::to_owned);
-    details.lines = order.lines.iter().map(line).collect();
-    details.currency = order.currency.map(|currency| currency.as_str().to_owned());
-    details.metadata = order.metadata.entries().collect();
-    if let Some(charged) = &order.charged {
-        add_charged(&mut details, charged);
-    }
-    if let Some(amendment) = amendment {
-        add_amendment(&mut details, amendment);
-    }
-    details
-}
-
-/// Adds the changes after the sale.
-fn add_amendment(order: &mut api::OrderDetails, amendment: &Amendment) {
-    order.label = amendment.label.as_deref().map(str::to_owned);
-    if let Some(metadata) = &amendment.metadata {
-        order.metadata = metadata.entries().collect();
-    }
-    if amendment.returns.is_empty() {
-        return;
-    }
-    order.refunded_cents = Some(amendment.refunded_cents());
-    for line in &mut order.lines {
-        line.returned = Some(amendment.returned(line.item)).filter(|units| *units > 0);
-    }
-    let returns = amendment.returns.iter().map(|one| {
-        let lines = one.lines.iter().map(|&(item, units)| api::OrderReturnLine::new(item, units));
-        let (lines, at) = (lines.collect(), time(one.at_ms));
-        let mut shown = api::OrderReturn::new(lines, one.restocked, one.refund_cents, at);
-        shown.reason = one.reason.as_deref().map(str::to_owned);
-        shown
-    });
-    order.returns = returns.collect();
-}
-
-/// Adds the amounts that the shop gave. Those of the catalog get fields of their own.
-fn add_charged(order: &mut api::OrderDetails, charged: &Charged) {
-    order.catalog_total_cents = Some(order.total_cents);
-    order.total_cents = charged.total_cents;
-    order.discount_cents = Some(charged.order.discount_cents);
-    order.shipping_cents = Some(charged.order.shipping_cents);
-    order.tax_cents = Some(charged.order.tax_cents);
-    order.tax_included = Some(charged.order.tax_included);
-    for (line, charged) in order.lines.iter_mut().zip(&charged.lines) {
-        line.catalog_price_cents = Some(line.unit_price_cents);
-        line.unit_price_cents = charged.unit_price_cents;
-        line.discount_cents = Some(charged.discount_cents);
-        line.total_cents = charged.total_cents(line.quantity);
-    }
-}
-
-fn line(line: &OrderLine) -> api::OrderLineDetails {
-    let mut details = api::OrderLineDetails::default();
-    details.item = line.item;
-    details.title = line.title.to_string();
-    details.quantity = line.quantity;
-    details.unit_price_cents = line.unit_price_cents;
-    details
-}
-
-/// A reservation.
-pub(super) fn reservation(reservation: &Reservation) -> api::ReservationDetails {
-    let mut details = api::ReservationDetails::default();
-    details.id = reservation.id;
-    details.lines = reservation.lines.iter().map(line).collect();
-    details.total_cents = reservation.total_cents;
-    details.status = reservation.status.as_str().to_owned();
-    details.order = reservation.status.order();
-    details.customer = reservation.customer.as_deref().map(str::to_owned);
-    details.reference = reservation.reference.as_deref().map(str::to_owned);
-    details.created_at = time(reservation.created_ms);
-    details.expires_at = time(reservation.expires_ms);
-    details.ended_at = reservation.ended.map(|(_, at_ms)| time(at_ms));
-    details.index = reservation.index;
-    details.metadata = reservation.metadata.entries().collect();
-    details
+/// The decimals of a currency in a reply. Two are left out, because released clients may refuse
+/// unknown fields.
+pub(super) fn currency_decimals(currency: Option<Currency>) -> Option<u8> {
+    Some(Currency::decimals_of(currency)).filter(|decimals| *decimals != Currency::DECIMALS_DEFAULT)
 }
 
 /// A change.
-pub(super) fn change(change: &Change) -> api::Change {
-    api::Change {
-        index: change.index,
-        kind: change.kind.as_str().to_owned(),
-        id: change.id,
-        what: change.action.as_str().to_owned(),
-    }
+pub(super) fn change(change: &Change) -> api::ChangeDetails {
+    let mut details = api::ChangeDetails::default();
+    (details.index, details.id) = (change.index, change.id);
+    details.kind = change.kind.as_str().to_owned();
+    details.what = change.action.as_str().to_owned();
+    details.event = change.event.map(|event| event.as_str().to_owned());
+    details
 }
 
 /// A movement of an item's stock.
@@ -308,6 +206,12 @@ pub(super) fn prices(prices: &Prices) -> api::PricesDetails {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn lagging_member_shows_committed_units() {
+        let committed = |allocated| item(&Item { allocated, ..Item::default() }, Level::FIRST);
+        assert_eq!((committed(0).committed, committed(2).committed), (None, Some(2)));
+    }
 
     #[test]
     fn times_have_fixed_width() {

@@ -1,6 +1,6 @@
 //! Times in requests and arguments.
 
-use jiff::{Timestamp, civil, fmt::temporal::Pieces};
+use jiff::{Timestamp, civil, fmt::temporal::Pieces, tz::TimeZone};
 
 /// Parses a time like `2026-12-18T09:30:00Z`. A date like `2026-12-18` means its first moment in
 /// UTC.
@@ -12,6 +12,13 @@ pub fn parse(text: &str) -> Option<Timestamp> {
         None => text.to_owned(),
     };
     text.parse().ok().or_else(|| end_of_calendar(&text))
+}
+
+/// Like [`parse`]. A date means its first moment in this zone.
+pub(crate) fn parse_in(text: &str, zone: &TimeZone) -> Option<Timestamp> {
+    let date = text.parse::<civil::Date>().ok().filter(|_| text.len() == "2026-12-18".len());
+    let start = date.and_then(|date| date.to_zoned(zone.clone()).ok());
+    start.map(|start| start.timestamp()).or_else(|| parse(text))
 }
 
 /// The latest time, for a text on the last two days of the year 9999. Programs use them for "no

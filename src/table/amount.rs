@@ -1,27 +1,48 @@
-//! Converts amounts of money between cents and text.
+//! Converts amounts of money between integers of the minor unit and text.
+//!
+//! `decimals` are those of the currency: 1250 is `1250` with 0, `12.50` with 2 and `1.250` with 3.
 
 use pygmy_client::api::AMOUNT_MAX;
 
-/// Formats cents: 1999 becomes `19.99`.
-pub fn cents(cents: u64) -> String {
-    format!("{}.{:02}", cents / 100, cents % 100)
+use crate::number::DecimalMark;
+
+/// The decimals of amounts for which the API names none.
+pub const DECIMALS_DEFAULT: u8 = 2;
+/// The decimals that a currency can have, the most frequent first.
+pub const DECIMALS: [u8; 3] = [DECIMALS_DEFAULT, 0, 3];
+
+/// Formats an amount with a decimal point: 1999 becomes `19.99`.
+pub fn format(amount: u64, decimals: u8) -> String {
+    format_signed(amount.into(), decimals, DecimalMark::Point)
 }
 
-/// Parses `20`, `19.9` or `19.99` as cents. More than two decimal places are an error, not rounded.
-pub fn parse_cents(text: &str) -> Result<u64, String> {
-    let (whole, part) = text.split_once('.').unwrap_or((text, "0"));
-    let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    let parsed = (digits(whole) && digits(part) && part.len() <= 2)
-        .then(|| {
-            let whole = whole.parse::<u64>().ok()?.checked_mul(100)?;
-            let part = format!("{part:0<2}").parse::<u64>().ok()?;
-            whole.checked_add(part)
-        })
-        .flatten();
-    match parsed {
-        Some(cents) if cents <= AMOUNT_MAX => Ok(cents),
-        Some(_) => Err(format!("an amount is at most {}", self::cents(AMOUNT_MAX))),
-        None => Err("write the amount like 19.99".into()),
+/// Formats an amount as spreadsheets read it: -1999 becomes `-19.99` or `-19,99`.
+pub fn format_signed(amount: i128, decimals: u8, mark: DecimalMark) -> String {
+    let places = usize::from(decimals);
+    let sign = if amount < 0 { "-" } else { "" };
+    let mut text = format!("{sign}{:0width$}", amount.unsigned_abs(), width = places + 1);
+    if places > 0 {
+        text.insert(text.len() - places, mark.as_char());
+    }
+    text
+}
+
+/// Parses `20`, `19.9` or `19.99`. More decimals than the currency has are an error, not rounded.
+pub fn parse(text: &str, decimals: u8) -> Result<u64, String> {
+    let places = usize::from(decimals);
+    let (whole, part) = text.split_once('.').unwrap_or((text, ""));
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    if !text.splitn(2, '.').all(is_digits) || part.len() > places {
+        return Err(format!("write the amount like {}", format(1999, decimals)));
+    }
+    limited(format!("{whole}{part:0<places$}").parse().unwrap_or(u64::MAX), decimals)
+}
+
+/// Refuses an amount above the limit of the API.
+pub(super) fn limited(amount: u64, decimals: u8) -> Result<u64, String> {
+    match amount <= AMOUNT_MAX {
+        true => Ok(amount),
+        false => Err(format!("an amount is at most {}", format(AMOUNT_MAX, decimals))),
     }
 }
 
@@ -49,14 +70,31 @@ mod tests {
             ("19,99", None),
             ("", None),
         ] {
-            assert_eq!(parse_cents(text).ok(), expected, "{text:?}");
+            assert_eq!(parse(text, 2).ok(), expected, "{text:?}");
             if let Some(amount) = expected {
                 assert_eq!(
-                    parse_cents(&cents(amount)),
+                    parse(&format(amount, 2), 2),
                     Ok(amount),
                     "{text:?} formatted and parsed"
                 );
             }
         }
+    }
+
+    #[test]
+    fn amounts_follow_decimals() {
+        for (text, decimals, amount) in [("1200", 0, 1200), ("1.250", 3, 1250), ("0.005", 3, 5)] {
+            assert_eq!(parse(text, decimals), Ok(amount));
+            assert_eq!(format(amount, decimals), text);
+        }
+        assert_eq!(parse("1.200", 0), Err("write the amount like 1999".to_owned()));
+        assert_eq!(parse("1.2505", 3), Err("write the amount like 1.999".to_owned()));
+    }
+
+    #[test]
+    fn signed_amounts_keep_sign_and_digits() {
+        let shown = DECIMALS.map(|decimals| format_signed(-5, decimals, DecimalMark::Comma));
+        assert_eq!(shown, ["-0,05", "-5", "-0,005"]);
+        assert_eq!(format_signed(i128::MIN, 0, DecimalMark::Point), i128::MIN.to_string());
     }
 }

@@ -7,7 +7,7 @@
 use crate::{
     Refusal,
     cells::Cell,
-    fields::{COLUMNS, Field},
+    fields::{COLUMNS, Column, Field, Form},
     products::Role,
     short,
 };
@@ -15,10 +15,13 @@ use crate::{
 impl Field {
     /// The field of a column with this name.
     fn of_column(name: &str) -> Option<Self> {
+        if let Some(field) = Self::parse(name.trim()) {
+            return Some(field);
+        }
         let name = folded(name);
         let known = |name: &str| {
             let synonym = KNOWN.iter().find(|(_, names)| names.contains(&name));
-            let own = || COLUMNS.iter().find(|column| folded(column.name) == name);
+            let own = || foldable().find(|column| folded(column.name) == name);
             synonym.map(|(field, _)| *field).or_else(|| own().map(|column| column.field))
         };
         // A price can name its currency, as in `Preis (EUR)`.
@@ -28,6 +31,11 @@ impl Field {
         };
         known(&name).or_else(in_currency)
     }
+}
+
+/// The columns that are known in any spelling.
+fn foldable() -> impl Iterator<Item = &'static Column> {
+    COLUMNS.iter().filter(|column| column.form != Form::Switch)
 }
 
 /// The usual names of columns, as [`folded`] returns them.
@@ -101,6 +109,7 @@ const KNOWN: [(Field, &[&str]); 7] = [
         Field::Stock,
         &[
             "stock",
+            "onhand",
             "bestand",
             "lager",
             "lagerbestand",
@@ -113,7 +122,7 @@ const KNOWN: [(Field, &[&str]); 7] = [
     ),
 ];
 /// The currencies that the name of a price can end with, as [`folded`] returns them.
-const CURRENCIES: [&str; 6] = ["euro", "eur", "usd", "gbp", "chf", "in"];
+const CURRENCIES: [&str; 8] = ["euro", "eur", "usd", "gbp", "chf", "jpy", "kwd", "in"];
 
 /// A name in lower case, with letters and digits only, and without accents.
 fn folded(name: &str) -> String {
@@ -271,7 +280,7 @@ impl Columns {
     /// Refuses a column that looks like a misspelled field: leaving it out would lose its values.
     fn check_names(&self, map: &ColumnMap) -> Result<(), Refusal> {
         for name in self.unknown(map) {
-            let meant = COLUMNS.iter().find(|column| {
+            let meant = foldable().find(|column| {
                 !self.has(column.pointer) && is_near(&folded(name), &folded(column.name))
             });
             if let Some(field) = meant.map(|column| column.name) {

@@ -8,6 +8,7 @@ use pygmy_client::api::{ItemFileRow, Metadata, PreviewRow, PutItemBody};
 use crate::{
     cells::line_breaks,
     number::{self, DecimalMark},
+    short,
 };
 
 /// The values of a row. A column that the table does not have is `None`, as is an empty number.
@@ -21,6 +22,8 @@ pub struct ItemValues {
     pub stock: Option<u64>,
     pub metadata: Option<Metadata>,
     pub backorder_limit: Option<u64>,
+    pub active: Option<bool>,
+    pub track_stock: Option<bool>,
 }
 
 /// A column of an item, in the order of [`COLUMNS`].
@@ -38,6 +41,8 @@ pub(crate) enum Field {
     /// The metadata as JSON.
     Metadata,
     BackorderLimit,
+    Active,
+    TrackStock,
 }
 
 /// What the cells of a column contain.
@@ -50,6 +55,9 @@ pub(crate) enum Form {
     Cents,
     /// Money with decimals.
     Amount,
+    /// On or off. Its column is known by its exact name only, because other programs use similar
+    /// names with other meanings.
+    Switch,
 }
 
 /// The content of a cell.
@@ -58,6 +66,8 @@ pub(crate) struct Value<'a> {
     pub(crate) text: &'a str,
     /// The mark before decimals, as far as it is known.
     pub(crate) decimal: Option<DecimalMark>,
+    /// The decimals of the currency.
+    pub(crate) currency_decimals: u8,
     /// Whether a workbook may show it with zeros before it.
     pub(crate) is_padded: bool,
 }
@@ -79,7 +89,7 @@ pub(crate) struct Column {
 }
 
 /// The columns, in the order of an export.
-pub(crate) static COLUMNS: [Column; 9] = [
+pub(crate) static COLUMNS: [Column; 11] = [
     Column {
         field: Field::Id,
         name: "id",
@@ -133,7 +143,10 @@ pub(crate) static COLUMNS: [Column; 9] = [
         name: "price",
         pointer: "/price_cents",
         form: Form::Amount,
-        read: |value, item| price(value, number::amount).map(|cents| item.price_cents = cents),
+        read: |value, item| {
+            let amount = |text: &str, mark| number::amount(text, mark, value.currency_decimals);
+            price(value, amount).map(|cents| item.price_cents = cents)
+        },
         write: None,
     },
     Column {
@@ -155,6 +168,22 @@ pub(crate) static COLUMNS: [Column; 9] = [
         read: |value, item| count(value).map(|limit| item.backorder_limit = limit),
         write: Some(|item| digits(item.backorder_limit)),
     },
+    Column {
+        field: Field::Active,
+        name: "active",
+        pointer: "/active",
+        form: Form::Switch,
+        read: |value, item| switch(value).map(|is_on| item.active = is_on),
+        write: Some(|item| word(item.active)),
+    },
+    Column {
+        field: Field::TrackStock,
+        name: "track_stock",
+        pointer: "/track_stock",
+        form: Form::Switch,
+        read: |value, item| switch(value).map(|is_on| item.track_stock = is_on),
+        write: Some(|item| word(item.track_stock)),
+    },
 ];
 
 impl Field {
@@ -164,6 +193,7 @@ impl Field {
 
     /// The field with this name in the interface.
     pub(crate) fn parse(name: &str) -> Option<Self> {
+        let name = if name == "on_hand" { "stock" } else { name };
         COLUMNS.iter().find(|column| column.name == name).map(|column| column.field)
     }
 }
@@ -201,18 +231,31 @@ impl From<ItemFileRow> for ItemValues {
             stock: row.stock,
             metadata: row.metadata,
             backorder_limit: row.backorder_limit,
+            active: row.active,
+            track_stock: row.track_stock,
         }
     }
 }
 
 impl From<ItemValues> for PreviewRow {
     fn from(values: ItemValues) -> Self {
-        let ItemValues { id, sku, title, topic, price_cents, stock, metadata, backorder_limit } =
-            values;
+        let ItemValues {
+            id,
+            sku,
+            title,
+            topic,
+            price_cents,
+            stock,
+            metadata,
+            backorder_limit,
+            active,
+            track_stock,
+        } = values;
         let mut row = Self::default();
         (row.id, row.sku, row.title, row.topic) = (id, sku, title, topic);
         (row.price_cents, row.stock) = (price_cents, stock);
         (row.metadata, row.backorder_limit) = (metadata, backorder_limit);
+        (row.active, row.track_stock) = (active, track_stock);
         row
     }
 }
@@ -220,16 +263,42 @@ impl From<ItemValues> for PreviewRow {
 impl ItemValues {
     /// The body that creates the item. `None` without a title, a topic or a price.
     pub fn into_body(self) -> Option<PutItemBody> {
-        let Self { id: _, sku, title, topic, price_cents, stock, metadata, backorder_limit } = self;
+        let Self {
+            id: _,
+            sku,
+            title,
+            topic,
+            price_cents,
+            stock,
+            metadata,
+            backorder_limit,
+            active,
+            track_stock,
+        } = self;
         let mut body = PutItemBody::new(title?, topic?, price_cents?);
         (body.stock, body.sku) = (stock, sku);
         (body.metadata, body.backorder_limit) = (metadata, backorder_limit);
+        (body.active, body.track_stock) = (active, track_stock);
         Some(body)
     }
 }
 
 fn digits(number: Option<u64>) -> Cow<'static, str> {
     number.map(|number| number.to_string()).unwrap_or_default().into()
+}
+
+fn word(is_on: Option<bool>) -> Cow<'static, str> {
+    is_on.map_or("", |is_on| if is_on { "true" } else { "false" }).into()
+}
+
+/// The state of a switch, or an empty cell.
+fn switch(Value { text, .. }: Value<'_>) -> Result<Option<bool>, String> {
+    match text.to_ascii_lowercase().as_str() {
+        "" => Ok(None),
+        "true" | "yes" | "1" => Ok(Some(true)),
+        "false" | "no" | "0" => Ok(Some(false)),
+        _ => Err(format!("{:?} is not one of true, false, yes, no, 1, 0", short(text))),
+    }
 }
 
 /// A whole number, or an empty cell.
@@ -239,7 +308,7 @@ fn count(Value { text, decimal, .. }: Value<'_>) -> Result<Option<u64>, String> 
 
 fn price(
     Value { text, decimal, .. }: Value<'_>,
-    cents: fn(&str, Option<DecimalMark>) -> Result<u64, String>,
+    cents: impl Fn(&str, Option<DecimalMark>) -> Result<u64, String>,
 ) -> Result<Option<u64>, String> {
     match text.is_empty() {
         true => Err("is empty".to_owned()),
@@ -293,11 +362,12 @@ mod tests {
     #[test]
     fn each_written_cell_reads_back() {
         let json = r#"{"id":1,"title":"a","topic":"b","price_cents":2,"stock":3,"sku":"c",
-            "metadata":{"d":"e"},"backorder_limit":4}"#;
+            "metadata":{"d":"e"},"backorder_limit":4,"active":false,"track_stock":true}"#;
         let item: ItemFileRow = serde_json::from_str(json).unwrap();
         let (columns, mut values) = (ItemColumns::without(&[]), ItemValues::default());
         for (name, text) in columns.names().zip(columns.cells(&item)) {
-            let value = Value { text: &text, decimal: None, is_padded: false };
+            let value =
+                Value { text: &text, decimal: None, currency_decimals: 2, is_padded: false };
             (Field::parse(name).unwrap().column().read)(value, &mut values).unwrap();
         }
         assert_eq!(values, item.into());

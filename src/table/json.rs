@@ -5,7 +5,7 @@ use pygmy_client::api::Object;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::{Refusal, lines::Record, number};
+use crate::{Refusal, amount, lines::Record, number};
 
 /// How JSON text holds its records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,7 +50,7 @@ struct Price {
 
 /// Refuses an amount in `price_cents`. The other prices of the file would be a hundredth of what is
 /// meant.
-pub(super) fn check_cents(record: &Record) -> Result<(), Refusal> {
+pub(super) fn check_cents(record: &Record, decimals: u8) -> Result<(), Refusal> {
     // An invalid row is reported by itself.
     let Ok(Object(Price { price_cents })) = serde_json::from_slice(&record.bytes) else {
         return Ok(());
@@ -62,9 +62,10 @@ pub(super) fn check_cents(record: &Record) -> Result<(), Refusal> {
     };
     match is_amount {
         true => Err(Refusal::malformed(format!(
-            "On line {}, price_cents is {price_cents}, but it is in cents: 1999 means 19.99. Write \
+            "On line {}, price_cents is {price_cents}, but it is in cents: 1999 means {}. Write \
              all prices as whole numbers of cents.",
-            record.line
+            record.line,
+            amount::format(1999, decimals),
         ))),
         false => Ok(()),
     }
@@ -289,7 +290,7 @@ mod tests {
             ("{", false),
         ] {
             let record = Record { line: 7, bytes: text.into() };
-            let refusal = check_cents(&record).err();
+            let refusal = check_cents(&record, 2).err();
             assert_eq!(refusal.is_some(), is_amount, "{text}: {refusal:?}");
             assert!(refusal.is_none_or(|refusal| refusal.detail.starts_with("On line 7, ")));
         }

@@ -81,6 +81,8 @@ pub struct Options {
     pub is_json: bool,
     pub encoding: Option<&'static Encoding>,
     pub decimal: Option<DecimalMark>,
+    /// The decimals of the currency in which amounts are read.
+    pub currency_decimals: u8,
     pub map: ColumnMap,
     /// The most bytes of an unpacked file.
     pub bytes_max: u64,
@@ -92,7 +94,16 @@ impl Options {
     /// The options of a file about which the client says nothing else.
     pub fn new(is_json: bool, bytes_max: u64, row_bytes_max: usize) -> Self {
         let map = ColumnMap::default();
-        Self { is_json, encoding: None, decimal: None, map, bytes_max, row_bytes_max }
+        let currency_decimals = amount::DECIMALS_DEFAULT;
+        Self {
+            is_json,
+            encoding: None,
+            decimal: None,
+            currency_decimals,
+            map,
+            bytes_max,
+            row_bytes_max,
+        }
     }
 }
 
@@ -291,6 +302,7 @@ pub struct Reader {
     /// `None` for JSON.
     rows: Option<RowReader>,
     separator: u8,
+    currency_decimals: u8,
     /// The records up to the header that are still to be skipped.
     skipped: usize,
     /// The records that were surveyed and are still to be read.
@@ -326,6 +338,7 @@ impl Reader {
             source: Source::of_json(Layout::Lines, options.row_bytes_max),
             rows: None,
             separator: b',',
+            currency_decimals: options.currency_decimals,
             skipped: 0,
             surveyed: 0,
             input,
@@ -356,7 +369,7 @@ impl Reader {
     ) -> Result<(), Refusal> {
         let source = || Source::of_json(layout, options.row_bytes_max);
         for record in source().into_records(text, self.is_ended) {
-            json::check_cents(&record)?;
+            json::check_cents(&record, self.currency_decimals)?;
             self.surveyed += 1;
         }
         self.source = source();
@@ -395,7 +408,7 @@ impl Reader {
         self.separator = header.separator;
         self.skipped = header.position + 1;
         let source = || Source::of_table(header.separator, options.row_bytes_max);
-        let mut survey = Survey::default();
+        let mut survey = Survey::new(options.currency_decimals);
         for record in source().into_records(text, self.is_ended) {
             if self.surveyed >= self.skipped
                 && let Ok(cells) = cells::parse(&record, header.separator)
@@ -449,7 +462,7 @@ impl Reader {
                 "The names of the columns are in row {line}. The rows above were left out."
             ));
         }
-        let mut survey = Survey::default();
+        let mut survey = Survey::new(options.currency_decimals);
         for (line, cells) in workbook.rows(rows.clone()) {
             survey.note(line, &cells, &columns)?;
         }
@@ -458,6 +471,7 @@ impl Reader {
             source: Source::Sheet(workbook, rows),
             rows: None,
             separator: b',',
+            currency_decimals: options.currency_decimals,
             skipped: 0,
             input,
             rest: Vec::new(),
@@ -557,7 +571,7 @@ impl Reader {
                             continue;
                         }
                         if !is_surveyed {
-                            json::check_cents(&record)?;
+                            json::check_cents(&record, self.currency_decimals)?;
                         }
                         let content = Ok(Content::Json(record.bytes));
                         return Ok(Step::Row(Row { line: record.line, content }));

@@ -6,15 +6,14 @@
 
 use std::borrow::Cow;
 
-use pygmy_client::api::AMOUNT_MAX;
-
-use crate::amount::cents;
+use crate::amount::limited;
 
 /// Currencies that may stand before or after an amount, in lower case.
-const CURRENCIES: [&str; 39] = [
-    "€", "$", "£", "¥", "₺", "₹", "zł", "kč", "kr.", "kr", "fr.", "euro", "eur", "usd", "us$",
-    "gbp", "chf", "sek", "nok", "dkk", "pln", "czk", "huf", "ron", "bgn", "try", "cad", "aud",
-    "nzd", "jpy", "cny", "inr", "brl", "mxn", "zar", "sgd", "hkd", "ils", "ft",
+const CURRENCIES: [&str; 53] = [
+    "€", "$", "£", "¥", "₺", "₹", "zł", "kč", "krw", "kr.", "kr", "fr.", "euro", "eur", "usd",
+    "us$", "gbp", "chf", "sek", "nok", "dkk", "pln", "czk", "huf", "ron", "bgn", "try", "cad",
+    "aud", "nzd", "jpy", "cny", "inr", "brl", "mxn", "zar", "sgd", "hkd", "ils", "ft", "￥", "円",
+    "₩", "₫", "isk", "clp", "vnd", "kwd", "kd", "bhd", "omr", "jod", "tnd",
 ];
 /// Marks that replace the decimals of a whole amount, as in `12,-`.
 const NO_DECIMALS: [&str; 6] = [",-", ".-", ",–", ".–", ",—", ".—"];
@@ -69,16 +68,19 @@ pub(super) struct DecimalMarks {
 }
 
 impl DecimalMarks {
-    /// Notes what a number shows. `is_whole`: the column has whole numbers only.
-    pub(super) fn note(&mut self, text: &str, is_whole: bool) {
+    /// Notes what a number shows. `places`: the decimals that the numbers of its column have.
+    pub(super) fn note(&mut self, text: &str, places: u8) {
         let Ok(written) = Written::parse(text) else { return };
         let shown = match written.marks() {
             Marks::Decimal(mark) => Some(mark),
             Marks::Thousands(mark) => Some(mark.other()),
             // The decimals of a whole number can only be zeros.
-            Marks::Either(mark) if is_whole && !written.number.ends_with("000") => {
+            Marks::Either(mark) if places == 0 && !written.number.ends_with("000") => {
                 Some(mark.other())
             }
+            // The usual form of an amount with three decimals. A comma shows nothing, because
+            // `1,250` is also the usual form of a whole amount.
+            Marks::Either(DecimalMark::Point) if places == 3 => Some(DecimalMark::Point),
             Marks::Either(_) | Marks::None => None,
         };
         match shown {
@@ -307,14 +309,14 @@ pub(super) fn is_shortened(text: &str) -> bool {
     text.contains("E+") && Written::parse(text).is_ok_and(|written| written.exponent.is_some())
 }
 
-/// Parses an amount of money to cents.
-pub(super) fn amount(text: &str, decimal: Option<DecimalMark>) -> Result<u64, String> {
+/// Parses an amount of money to the minor unit of a currency with these decimals.
+pub(super) fn amount(
+    text: &str,
+    decimal: Option<DecimalMark>,
+    decimals: u8,
+) -> Result<u64, String> {
     let written = Written::parse(text).map_err(|error| below_zero(text).unwrap_or(error))?;
-    let value = scaled(&written, decimal, 2)?;
-    match value <= AMOUNT_MAX {
-        true => Ok(value),
-        false => Err(format!("an amount is at most {}", cents(AMOUNT_MAX))),
-    }
+    limited(scaled(&written, decimal, decimals.into())?, decimals)
 }
 
 /// Parses a whole number.
@@ -360,18 +362,18 @@ mod tests {
             ("9.99E+00", 999),
         ] {
             for decimal in [None, POINT, COMMA] {
-                assert_eq!(amount(text, decimal), Ok(cents), "{text:?} {decimal:?}");
+                assert_eq!(amount(text, decimal, 2), Ok(cents), "{text:?} {decimal:?}");
             }
         }
     }
 
     #[test]
     fn mark_before_three_digits_needs_decision() {
-        let error = amount("1.234", None).unwrap_err();
+        let error = amount("1.234", None, 2).unwrap_err();
         assert!(error.contains("1234 or 1.234"), "{error}");
-        assert_eq!(amount("1.234", COMMA), Ok(123_400));
-        assert!(amount("1.234", POINT).unwrap_err().contains("2 decimal places"));
-        assert_eq!(amount("1,500", COMMA), Ok(150));
+        assert_eq!(amount("1.234", COMMA, 2), Ok(123_400));
+        assert!(amount("1.234", POINT, 2).unwrap_err().contains("2 decimal places"));
+        assert_eq!(amount("1,500", COMMA, 2), Ok(150));
         assert_eq!((whole("1.000", COMMA), whole("1.000", POINT)), (Ok(1000), Ok(1)));
         assert!(whole("1,000", None).unwrap_err().contains("can mean"));
     }
@@ -393,7 +395,7 @@ mod tests {
             ("19.999.5", "not thousands"),
             ("12345.678", "2 decimal places"),
         ] {
-            let error = amount(text, None).unwrap_err();
+            let error = amount(text, None, 2).unwrap_err();
             assert!(error.contains(cause), "{text:?}: {error}");
         }
         for (text, cause) in [
@@ -413,18 +415,18 @@ mod tests {
 
     #[test]
     fn marks_of_file_are_decided_by_all_numbers() {
-        let decided = |numbers: &[&str], is_whole| {
+        let decided = |numbers: &[&str], places| {
             let mut marks = DecimalMarks::default();
-            numbers.iter().for_each(|number| marks.note(number, is_whole));
+            numbers.iter().for_each(|number| marks.note(number, places));
             marks.decided()
         };
-        assert_eq!(decided(&["1.234", "12,50"], false), COMMA);
-        assert_eq!(decided(&["1.234", "12.5"], false), POINT);
-        assert_eq!(decided(&["1.234", "5"], false), None);
-        assert_eq!(decided(&["12,50", "12.50"], false), None);
-        assert_eq!(decided(&["1.234.567"], false), COMMA);
-        assert_eq!(decided(&["2,499"], true), POINT);
-        assert_eq!(decided(&["2,000"], true), None);
+        assert_eq!(decided(&["1.234", "12,50"], 2), COMMA);
+        assert_eq!(decided(&["1.234", "12.5"], 2), POINT);
+        assert_eq!(decided(&["1.234", "5"], 2), None);
+        assert_eq!(decided(&["12,50", "12.50"], 2), None);
+        assert_eq!(decided(&["1.234.567"], 2), COMMA);
+        assert_eq!(decided(&["2,499"], 0), POINT);
+        assert_eq!(decided(&["2,000"], 0), None);
     }
 
     #[test]

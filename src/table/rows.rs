@@ -1,7 +1,7 @@
 //! Turns the cells of a row into the values of an item.
 
 use crate::{
-    Fault, ItemValues, Refusal,
+    Fault, ItemValues, Refusal, amount,
     cells::{Cell, Kind},
     columns::{Columns, Use},
     fields::{Field, Form, Value},
@@ -14,12 +14,17 @@ use crate::{
 const SHOWN_DIGITS_MAX: usize = 11;
 
 /// What the numbers of a table show about each other.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Survey {
     marks: DecimalMarks,
+    currency_decimals: u8,
 }
 
 impl Survey {
+    pub(super) fn new(currency_decimals: u8) -> Self {
+        Self { marks: DecimalMarks::default(), currency_decimals }
+    }
+
     /// Notes the numbers of a row. Errors: prices in cents are amounts.
     pub(super) fn note(
         &mut self,
@@ -32,11 +37,12 @@ impl Survey {
             let is_plain = cell.text.bytes().all(|byte| byte.is_ascii_digit());
             match field.column().form {
                 _ if is_plain || matches!(cell.kind, Kind::Other(_)) => {}
-                Form::Cents => check_cents(line, name, &cell.text)?,
+                Form::Cents => check_cents(line, name, &cell.text, self.currency_decimals)?,
                 form @ (Form::Count | Form::Amount) if cell.kind == Kind::Text => {
-                    self.marks.note(&cell.text, form == Form::Count);
+                    let places = if form == Form::Count { 0 } else { self.currency_decimals };
+                    self.marks.note(&cell.text, places);
                 }
-                Form::Count | Form::Amount | Form::Text => {}
+                Form::Count | Form::Amount | Form::Text | Form::Switch => {}
             }
         }
         Ok(())
@@ -50,12 +56,13 @@ impl Survey {
 
 /// Refuses an amount in a column that is in cents. The other prices of the file would be a
 /// hundredth of what is meant.
-fn check_cents(line: u64, name: &str, text: &str) -> Result<(), Refusal> {
+fn check_cents(line: u64, name: &str, text: &str, decimals: u8) -> Result<(), Refusal> {
     match number::is_amount(text) {
         true => Err(Refusal::malformed(format!(
-            "On line {line}, {name} is {text:?}, but the column is in cents: 1999 means 19.99. If \
+            "On line {line}, {name} is {text:?}, but the column is in cents: 1999 means {}. If \
              its prices are amounts, name the column price, or set map={name}=price. Otherwise \
              write them as whole numbers.",
+            amount::format(1999, decimals),
             name = short(name),
         ))),
         false => Ok(()),
@@ -208,7 +215,8 @@ impl RowReader {
             Kind::Other(remedy) => return Err(format!("is {text}; {remedy}")),
         };
         let is_padded = cell.kind == Kind::PaddedNumber;
-        (field.column().read)(Value { text, decimal, is_padded }, values)
+        let currency_decimals = self.survey.currency_decimals;
+        (field.column().read)(Value { text, decimal, currency_decimals, is_padded }, values)
     }
 }
 

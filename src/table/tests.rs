@@ -308,6 +308,24 @@ fn metadata_and_backorder_limit_are_read() {
 }
 
 #[test]
+fn switches_are_read_under_exact_names() {
+    let values = |file: &str, row: usize| {
+        let (rows, _) = read(file.as_bytes(), options()).unwrap();
+        match &rows[row].content {
+            Ok(Content::Item(item)) => Ok((item.stock, item.active, item.track_stock)),
+            _ => Err(shown(&rows)[row].clone()),
+        }
+    };
+    let file = "id,On hand,active,track_stock\n1,5,TRUE,no\n2,,0,Yes\n3,,,\n4,,maybe,1\n";
+    assert_eq!(values(file, 0), Ok((Some(5), Some(true), Some(false))));
+    assert_eq!(values(file, 1), Ok((None, Some(false), Some(true))));
+    assert_eq!(values(file, 2), Ok((None, None, None)));
+    assert!(values(file, 3).unwrap_err().contains("is not one of true, false"));
+    let foreign = "id,on_hand,Active,Activo,Track stock\n1,5,draft,no,no\n";
+    assert_eq!(values(foreign, 0), Ok((Some(5), None, None)));
+}
+
+#[test]
 fn end_of_cut_file_is_reported() {
     let head = "id,title,topic,price,stock\n1,a,b,2,5\n";
     let first = "2 1|a|b|200|5|-";
@@ -523,5 +541,38 @@ fn reader_pauses_between_lines_without_rows() {
         let mut sample = Sample::new(Options::new(false, u64::MAX, 1000), None);
         assert_eq!(sample.push(&file), Ok(true));
         assert!(matches!(sample.open().unwrap().step(), Ok(Step::Pause)), "{line:?}");
+    }
+}
+
+#[test]
+fn prices_are_read_with_decimals_of_currency() {
+    let prices = |currency_decimals, column: &str, cells: &[&str]| {
+        let rows: String = cells.iter().map(|cell| format!("1;{cell}\n")).collect();
+        let options = Options { currency_decimals, ..options() };
+        let (rows, _) = read(format!("id;{column}\n{rows}").as_bytes(), options).unwrap();
+        let price = |row: Row| match row.content {
+            Ok(Content::Item(item)) => item.price_cents.unwrap().to_string(),
+            Ok(Content::Json(_)) => unreachable!("the file is a table"),
+            Err(fault) => format!("line {}: {}", row.line, fault.detail),
+        };
+        rows.into_iter().map(price).collect::<Vec<_>>()
+    };
+    assert_eq!(prices(0, "price", &["1,200", "¥3,000", "980円"]), ["1200", "3000", "980"]);
+    assert_eq!(prices(0, "price", &["1.200"]), ["1200"]);
+    assert_eq!(
+        prices(0, "price", &["14.00", "1.5"]),
+        ["14", "line 3: \"1.5\" is not a whole number"]
+    );
+    assert_eq!(prices(3, "price", &["1.250", "KWD 2", "1,250"]), ["1250", "2000", "1250000"]);
+    assert_eq!(prices(3, "price", &["1,250", "0,5"]), ["1250", "500"]);
+    assert_eq!(
+        prices(3, "price", &["1.2505"]),
+        ["line 2: \"1.2505\" has more than 3 decimal places"]
+    );
+    for unclear in [&["1,250"][..], &["1.250", "0,5"]] {
+        assert!(prices(3, "price", unclear)[0].contains("can mean 1250 or 1.250"), "{unclear:?}");
+    }
+    for decimals in amount::DECIMALS {
+        assert_eq!(prices(decimals, "price_cents", &["1250"]), ["1250"]);
     }
 }

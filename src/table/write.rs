@@ -8,14 +8,21 @@
 use bytes::Bytes;
 use csv::StringRecord;
 
-use crate::{amount::cents, cells::is_padding, number::DecimalMark, rows::needs_mark};
+use crate::{amount, cells::is_padding, number::DecimalMark, rows::needs_mark};
 
 /// The end of the names of columns with cents.
 const CENTS: &str = "_cents";
 /// The end of the names of columns with times.
 const TIME: &str = "_at";
+/// The columns of the journal with a time and a date.
+const AT: &str = "at";
+const DATE: &str = "date";
+/// The one amount that a cancelled order has.
+const CANCEL_REFUND: &str = "cancel_refund_cents";
 /// The column with the number of an order line, from 1.
 const LINE: &str = "line";
+/// The column with the decimals of the amounts in its row.
+const DECIMALS: &str = "currency_decimals";
 /// The column with the status of an order, and the one of a cancelled order.
 const STATUS: (&str, &str) = ("status", "cancelled");
 /// The beginnings of the names of prices, which are no amounts to add up.
@@ -39,6 +46,8 @@ enum Counted {
 pub struct TableWriter {
     /// For a spreadsheet: the mark before the decimals.
     decimal: Option<DecimalMark>,
+    /// The decimals of the amounts in rows that name none.
+    currency_decimals: u8,
     /// The names of the columns, once a spreadsheet has its header.
     columns: Vec<String>,
 }
@@ -46,12 +55,17 @@ pub struct TableWriter {
 impl TableWriter {
     /// Writes tables that read back the same.
     pub fn exact() -> Self {
-        Self { decimal: None, columns: Vec::new() }
+        Self { decimal: None, currency_decimals: amount::DECIMALS_DEFAULT, columns: Vec::new() }
     }
 
     /// Writes tables for spreadsheets whose language has this mark before decimals.
     pub fn for_spreadsheet(decimal: DecimalMark) -> Self {
-        Self { decimal: Some(decimal), columns: Vec::new() }
+        Self { decimal: Some(decimal), ..Self::exact() }
+    }
+
+    /// Sets the decimals of the amounts in a table without the column `currency_decimals`.
+    pub fn set_currency_decimals(&mut self, decimals: u8) {
+        self.currency_decimals = decimals;
     }
 
     /// Rewrites the next chunk.
@@ -71,6 +85,8 @@ impl TableWriter {
                 out.push('\u{feff}');
             }
             let counted = self.counted(&row);
+            let decimals = self.cell(&row, DECIMALS).and_then(|cell| cell.parse().ok());
+            let decimals = decimals.unwrap_or(self.currency_decimals);
             for (column, cell) in row.iter().enumerate() {
                 if column > 0 {
                     out.push(separator);
@@ -82,7 +98,7 @@ impl TableWriter {
                     }
                     Some(decimal) => {
                         let name = self.columns.get(column).map_or("", String::as_str);
-                        let cell = shown(name, cell, counted, decimal);
+                        let cell = shown(name, cell, counted, decimals, decimal);
                         push_cell(&mut out, &cell, separator);
                     }
                 }
@@ -92,12 +108,13 @@ impl TableWriter {
         out.into()
     }
 
+    /// The cell of a row in the column with this name.
+    fn cell<'a>(&self, row: &'a StringRecord, name: &str) -> Option<&'a str> {
+        row.get(self.columns.iter().position(|column| column == name)?)
+    }
+
     fn counted(&self, row: &StringRecord) -> Counted {
-        let cell = |name: &str| {
-            let at = self.columns.iter().position(|column| column == name)?;
-            row.get(at)
-        };
-        match (cell(STATUS.0), cell(LINE)) {
+        match (self.cell(row, STATUS.0), self.cell(row, LINE)) {
             (Some(status), _) if status == STATUS.1 => Counted::Nothing,
             (_, Some("1") | None) => Counted::All,
             (_, Some(_)) => Counted::OfLine,
@@ -106,8 +123,8 @@ impl TableWriter {
 }
 
 /// A cell of this column as a spreadsheet should show it.
-fn shown(name: &str, cell: &str, counted: Counted, decimal: DecimalMark) -> String {
-    if name.ends_with(TIME) {
+fn shown(name: &str, cell: &str, counted: Counted, decimals: u8, mark: DecimalMark) -> String {
+    if name.ends_with(TIME) || [AT, DATE].contains(&name) {
         // Spreadsheets know this form as a time.
         return cell.split('.').next().unwrap_or(cell).replace('T', " ");
     }
@@ -117,19 +134,13 @@ fn shown(name: &str, cell: &str, counted: Counted, decimal: DecimalMark) -> Stri
     let is_counted = match counted {
         Counted::All => true,
         Counted::OfLine => name.starts_with(OF_LINE),
-        Counted::Nothing => false,
+        Counted::Nothing => name == CANCEL_REFUND,
     };
     if !is_counted && !PRICES.iter().any(|start| name.starts_with(start)) {
         return String::new();
     }
-    let (sign, digits) = match cell.strip_prefix('-') {
-        Some(digits) => ("-", digits),
-        None => ("", cell),
-    };
-    match digits.parse() {
-        Ok(amount) => {
-            format!("{sign}{}", cents(amount).replace('.', &decimal.as_char().to_string()))
-        }
+    match cell.parse() {
+        Ok(amount) => amount::format_signed(amount, decimals, mark),
         Err(_) => cell.to_owned(),
     }
 }

@@ -1,28 +1,39 @@
 //! `(State, entry) -> (State, Outcome)`: the only place where a command has an effect.
 //!
 //! The result depends on the state and the entry alone: no clock, no randomness, no environment, no
-//! I/O, no iteration in random order. Every replica applies the same entries and must reach the
-//! same state, however the entries are divided into batches.
+//! iteration in random order. Every replica applies the same entries and must reach the same state,
+//! however the entries are divided into batches. The only I/O precedes all effects: it fetches the
+//! records of an old order.
 
-mod amend;
+mod allocation;
 mod batch;
 mod cancel;
+mod currency;
 mod erase;
+mod fetch;
 mod idempotency;
 mod items;
+mod order_change;
 mod orders;
 mod refused_lines;
 mod reservations;
+mod restock;
 mod returns;
+mod ship;
+mod stock;
 
 use std::sync::Arc;
 
+use self::fetch::Fetched;
 use crate::{
     apply_state::ApplyState,
-    changes::{ChangeAction, ChangeKind},
-    command::{Applied, Command, Outcome, Policy, Proposal, Rejection},
+    changes::{ChangeKind, Event},
+    command::{Applied, ChangeOrder, Command, Outcome, Policy, Proposal, Rejection},
+    error,
     idempotency::DATED_CLAIMS,
     ids::{ItemId, LogIndex, OrderId, ReservationId},
+    level::STOCK_AND_MONEY,
+    refunds::Sale,
     sequence::CHUNK_ROWS,
     state::State,
 };
@@ -67,14 +78,32 @@ impl RecordCounts {
     }
 }
 
-/// Applies an entry that carries a proposal.
+/// Like [`try_apply`], for a caller that cannot handle a damaged history.
+///
+/// # Panics
+///
+/// If the entry needs an old order that cannot be read.
 pub fn apply(
     target: &mut ApplyState,
     index: LogIndex,
     proposal: &Proposal,
     effects: &mut Effects,
 ) -> Applied {
+    try_apply(target, index, proposal, effects).expect("the history is readable")
+}
+
+/// Applies an entry that carries a proposal.
+///
+/// Errors: the entry needs an old order that cannot be read. It has had no effect then. Only a
+/// state from a [`StateStore`](crate::store::StateStore) can read old orders.
+pub fn try_apply(
+    target: &mut ApplyState,
+    index: LogIndex,
+    proposal: &Proposal,
+    effects: &mut Effects,
+) -> error::Result<Applied> {
     let state = &mut target.state;
+    let fetched = fetch::fetch(state, &proposal.command)?;
     debug_assert!(
         state.applied.is_none_or(|applied| applied < index),
         "entries are applied in log order"
@@ -91,7 +120,7 @@ pub fn apply(
             Applied { index, replayed: false, outcome }
         }
         None => {
-            let outcome = execute(target, index, &proposal.command, effects);
+            let outcome = execute(target, index, (&proposal.command, fetched.as_ref()), effects);
             if let Some(claim) = proposal.key {
                 idempotency::store_record(target, index, claim, outcome.clone());
             }
@@ -100,7 +129,7 @@ pub fn apply(
     };
     prune(target, &before, effects);
     target.state.finish_entry(index);
-    applied
+    Ok(applied)
 }
 
 /// Applies an entry without a command: a blank one or a membership change.
@@ -137,7 +166,7 @@ fn prune(target: &mut ApplyState, before: &RecordCounts, effects: &mut Effects) 
 fn execute(
     target: &mut ApplyState,
     index: LogIndex,
-    command: &Command,
+    (command, fetched): (&Command, Option<&Fetched>),
     effects: &mut Effects,
 ) -> Outcome {
     let state = &mut target.state;
@@ -150,31 +179,54 @@ fn execute(
         Command::PatchItem(patch) => items::patch(state, index, patch, effects),
         Command::DeleteItem(delete) => items::delete(state, index, delete, effects),
         Command::PutItems(import) => Ok(items::put_many(state, index, import, effects)),
-        Command::ChangeStock(change) => items::change_stock(state, index, change, effects),
-        Command::Restock => Ok(items::restock(state, index, effects)),
-        Command::CancelOrder(cancel) => cancel::cancel_order(state, index, cancel, effects),
+        Command::ChangeStock(change) => stock::change(state, index, (change.item, change), effects),
+        Command::ChangeStockOfSku { sku, change } => match state.skus.get(sku.as_str()) {
+            Some(&id) => stock::change(state, index, (id, change), effects),
+            None => Err(Rejection::UnknownSku { line: 0, sku: sku.as_str().into() }),
+        },
+        Command::Restock => Ok(stock::restock(state, index, effects)),
+        Command::ChangeOrder(change) => {
+            order_change::change_order(state, index, (change, fetched), Sale::default, effects)
+        }
+        Command::CancelOrder(cancel) => {
+            let changed = (cancel.into(), cancel.into());
+            change_as_before(state, index, changed, fetched, effects).map(|_| {
+                let newest = state.cancellations.get(state.cancellations.next() - 1);
+                Outcome::Cancelled(Arc::clone(newest.expect("it was just added")))
+            })
+        }
+        Command::AmendOrder(amend) => {
+            let sale = Sale { metadata: amend.sold.clone(), ..Sale::default() };
+            change_as_before(state, index, (amend.into(), sale), fetched, effects)
+        }
+        Command::ReturnUnits(request) => {
+            let sale = Sale { sold: request.sold.clone(), ..Sale::default() };
+            change_as_before(state, index, (request.into(), sale), fetched, effects)
+        }
+        Command::ChangeReservationIf { id, version, change } => {
+            reservations::change_if(state, index, (*id, *version, change), effects)
+        }
         Command::Reserve(request) => reservations::reserve(state, index, request, effects),
         Command::ConfirmReservation { id } => reservations::confirm(state, index, *id, effects),
         Command::ConfirmCharged(confirm) => {
-            reservations::confirm_charged(state, index, confirm, effects)
+            reservations::confirm_charged(state, index, (confirm.id, confirm), effects)
         }
         Command::ReleaseReservation { id } => reservations::release(state, index, *id, effects),
         Command::ExtendReservation { id, ttl_ms } => {
             reservations::extend(state, index, (*id, *ttl_ms), effects)
         }
-        Command::AmendOrder(amend) => amend::amend_order(state, index, amend, effects),
-        Command::ReturnUnits(request) => returns::return_units(state, index, request, effects),
-        Command::Erase(erase) => Ok(erase::erase(state, index, erase, effects)),
-        Command::SetPolicy(policy) => Ok(set_policy(state, index, policy)),
-        Command::SetPolicyIf { version, policy } => match state.policy_index {
-            Some(current) if current == *version => Ok(set_policy(state, index, policy)),
-            current => Err(Rejection::VersionMismatch { current }),
-        },
-        Command::SetCurrency(currency) => {
-            state.policy.currency = *currency;
-            state.push_change(index, ChangeKind::Policy, 0, ChangeAction::Changed);
+        Command::Erase(erase) => Ok(erase::erase(state, index, (erase, fetched), effects)),
+        Command::SetStockPolicy(policy) => {
+            state.stock_policy = *policy;
+            state.push_change(index, ChangeKind::Policy, 0, Event::Edited);
             Ok(Outcome::PolicySet)
         }
+        Command::SetPolicy(policy) => set_policy(state, index, policy),
+        Command::SetPolicyIf { version, policy } => match state.policy_index {
+            Some(current) if current == *version => set_policy(state, index, policy),
+            current => Err(Rejection::VersionMismatch { current }),
+        },
+        Command::SetCurrency(wanted) => currency::set(state, index, *wanted),
         Command::SetMaintenance(on) => {
             state.maintenance = *on;
             Ok(Outcome::MaintenanceSet(*on))
@@ -191,6 +243,9 @@ fn execute(
             if state.level < DATED_CLAIMS && *level >= DATED_CLAIMS {
                 idempotency::begin_dating(state, index);
             }
+            if state.level < STOCK_AND_MONEY && *level >= STOCK_AND_MONEY {
+                returns::open_journal(state);
+            }
             state.level = state.level.max(*level);
             Ok(Outcome::Level(state.level))
         }
@@ -203,10 +258,29 @@ fn execute(
     result.unwrap_or_else(Outcome::Rejected)
 }
 
-fn set_policy(state: &mut State, index: LogIndex, policy: &Policy) -> Outcome {
+/// Applies a command that precedes [`ChangeOrder`] and carries the facts of its sale, with the
+/// outcomes that it always had.
+fn change_as_before(
+    state: &mut State,
+    index: LogIndex,
+    (change, sale): (ChangeOrder, Sale),
+    fetched: Option<&Fetched>,
+    effects: &mut Effects,
+) -> Result<Outcome, Rejection> {
+    match order_change::change_order(state, index, (&change, fetched), || sale, effects) {
+        Ok(_) => Ok(Outcome::Amended(change.order)),
+        Err(Rejection::LineNotReturnable { order, item, requested, left, .. }) => {
+            Err(Rejection::NotReturnable { order, item, requested, left })
+        }
+        Err(refusal) => Err(refusal),
+    }
+}
+
+fn set_policy(state: &mut State, index: LogIndex, policy: &Policy) -> Result<Outcome, Rejection> {
     let currency = policy.currency.or(state.policy.currency);
+    currency::check_decimals(state, currency)?;
     state.policy = Policy { currency, ..policy.clone() };
     state.policy_index = Some(index);
-    state.push_change(index, ChangeKind::Policy, 0, ChangeAction::Changed);
-    Outcome::PolicySet
+    state.push_change(index, ChangeKind::Policy, 0, Event::Edited);
+    Ok(Outcome::PolicySet)
 }

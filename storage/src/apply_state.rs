@@ -10,6 +10,7 @@ use crate::{
     apply::Effects,
     checkpoint::DirtyPages,
     command::KeyHash,
+    history::History,
     idempotency::{KeyIndex, KeyRecord, Pool},
     state::{Packed, State},
 };
@@ -37,6 +38,11 @@ impl ApplyState {
     /// See [`State::set_raft`].
     pub fn set_raft(&mut self, bytes: Arc<[u8]>) {
         self.state.raft = bytes;
+    }
+
+    /// Reads old orders from this copy of the history from now on.
+    pub fn set_history(&mut self, history: &Arc<History>) {
+        self.state.history = Arc::downgrade(history);
     }
 
     /// See [`State::evict_packed`].

@@ -17,6 +17,7 @@ use crate::{
 /// - `received + owed == stock + sold + written_off`: every unit is accounted for.
 /// - Without back-orders `reserved <= stock` and `owed == 0`: nothing is promised that is not in
 ///   stock.
+/// - `waiting <= owed` and `allocated + owed <= sold`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
     /// The item's number.
@@ -29,7 +30,7 @@ pub struct Item {
     pub topic: Arc<str>,
     /// Price of a unit in cents.
     pub price_cents: u64,
-    /// Units in stock, including reserved ones.
+    /// Unsold units in stock, including reserved ones.
     pub stock: u64,
     /// Units held by reservations.
     pub reserved: u64,
@@ -57,13 +58,40 @@ pub struct Item {
     /// that owes units keeps its limit, even if that is 0.
     #[serde(with = "Since::<4>")]
     pub backorder_limit: Option<u64>,
-    /// Units sold beyond the stock. The next units received are theirs, so it is 0 while there is
-    /// stock.
+    /// Units sold beyond the stock. The next units received are theirs, so it is 0 while any are
+    /// available.
     #[serde(with = "Since::<4>")]
     pub owed: u64,
+    /// Sold units that are still on the shelf.
+    #[serde(with = "Since::<8>")]
+    pub allocated: u64,
+    /// The owed units that are in open lines. The others were sold before orders had such lines.
+    #[serde(with = "Since::<8>")]
+    pub waiting: u64,
+    /// Whether new orders and reservations are refused.
+    #[serde(with = "Since::<8>")]
+    pub is_inactive: bool,
+    /// Whether new orders and reservations take no units, as for postage and downloads.
+    #[serde(with = "Since::<8>")]
+    pub is_untracked: bool,
 }
 
 impl Item {
+    /// Units on the shelf, including reserved and allocated ones.
+    pub fn on_hand(&self) -> u64 {
+        self.stock.saturating_add(self.allocated)
+    }
+
+    /// Sold units that have not left the shelf, or have not arrived on it.
+    pub fn committed(&self) -> u64 {
+        self.allocated.saturating_add(self.owed)
+    }
+
+    /// Whether an automatic restock fills it up.
+    pub(crate) fn is_sold_out(&self) -> bool {
+        self.stock == 0 && !self.is_untracked
+    }
+
     /// Units in stock that can be sold now.
     pub fn available(&self) -> u64 {
         self.stock.saturating_sub(self.reserved)
@@ -87,7 +115,9 @@ impl Item {
         let sum = |counts: &[u64]| counts.iter().copied().map(u128::from).sum::<u128>();
         let has_no_backorders = self.owed == 0 && self.reserved <= self.stock;
         sum(&[self.received, self.owed]) == sum(&[self.stock, self.sold, self.written_off])
-            && (self.stock == 0 || self.owed == 0)
+            && (self.available() == 0 || self.owed == 0)
+            && self.waiting <= self.owed
+            && sum(&[self.allocated, self.owed]) <= sum(&[self.sold])
             && (self.backorder_limit.is_some() || has_no_backorders)
     }
 
@@ -121,29 +151,26 @@ impl Item {
         Some(())
     }
 
-    /// Sells units. `None` if fewer are sellable.
-    pub(crate) fn sell(&mut self, units: u64) -> Option<()> {
-        if units > self.sellable() {
-            return None;
-        }
-        self.count_as_sold(units);
-        Some(())
-    }
-
-    /// Sells reserved units. `None` if fewer are reserved. A back-order that was reserved is sold,
-    /// even if the limit is lower now.
-    pub(crate) fn sell_reserved(&mut self, units: u64) -> Option<()> {
-        self.release(units)?;
-        self.count_as_sold(units);
-        Some(())
-    }
-
-    /// Counts units as sold: those in stock, then those to be delivered later.
-    fn count_as_sold(&mut self, units: u64) {
-        let in_stock = units.min(self.stock);
+    /// Sells units: those in stock, then those to be delivered later. Returns the number of the
+    /// latter.
+    pub(crate) fn sell(&mut self, units: u64, terms: SaleTerms) -> u64 {
+        let in_stock = units.min(if terms.spares_reserved { self.available() } else { self.stock });
+        let owed = units - in_stock;
         self.stock -= in_stock;
-        self.owed += units - in_stock;
+        self.owed += owed;
         self.sold += units;
+        self.allocated += if terms.commits { in_stock } else { 0 };
+        self.waiting += if terms.is_queued { owed } else { 0 };
+        owed
+    }
+
+    /// Writes off allocated units that are missing. They are owed again.
+    pub(crate) fn lose_allocated(&mut self, units: u64) {
+        self.allocated -= units;
+        self.written_off += units;
+        self.owed += units;
+        self.waiting += units;
+        self.backorder_limit.get_or_insert(0);
     }
 
     /// Returns sold units to the stock, after those that are owed. `None` if fewer were sold.
@@ -169,7 +196,7 @@ impl Item {
 
     /// Sold units that customers have.
     pub(crate) fn delivered(&self) -> u64 {
-        self.sold.saturating_sub(self.owed)
+        self.sold.saturating_sub(self.committed())
     }
 
     /// Reserves units. `None` if fewer are sellable.
@@ -190,11 +217,29 @@ impl Item {
         }
     }
 
+    /// Gives available units to the customers that wait for them.
+    pub(crate) fn deliver_available(&mut self) {
+        let units = self.available().min(self.owed);
+        self.stock -= units;
+        self.owed -= units;
+    }
+
     /// Ends the reservation of units. `None` if fewer are reserved.
     pub(crate) fn release(&mut self, units: u64) -> Option<()> {
         self.reserved = self.reserved.checked_sub(units)?;
         Some(())
     }
+}
+
+/// How a sale takes its units.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SaleTerms {
+    /// Whether they stay on hand until they are shipped.
+    pub(crate) commits: bool,
+    /// Whether the order records the units that it waits for.
+    pub(crate) is_queued: bool,
+    /// Whether a back-order leaves reserved units on the shelf. A confirmation takes them.
+    pub(crate) spares_reserved: bool,
 }
 
 /// The reason of a stock change other than a sale.

@@ -3,7 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    codec,
     ids::LogIndex,
+    level::Since,
     sequence::{CHUNK_ROWS, Sequence},
     state_hash::{RecordKind, record_hash},
 };
@@ -19,6 +21,110 @@ pub struct Change {
     pub id: u64,
     /// The change.
     pub action: ChangeAction,
+    /// What has happened. `None` below the level that added it.
+    #[serde(with = "Since::<8>")]
+    pub event: Option<Event>,
+}
+
+impl Change {
+    /// The hash of the row. A checkout adds nine rows, so those with an event are not encoded.
+    pub(crate) fn hash(&self) -> u128 {
+        let Some(event) = self.event else { return record_hash(RecordKind::Change, self) };
+        let mut bytes = [0; 19];
+        bytes[..8].copy_from_slice(&self.index.to_le_bytes());
+        bytes[8..16].copy_from_slice(&self.id.to_le_bytes());
+        bytes[16..].copy_from_slice(&[self.kind as u8, self.action as u8, event as u8]);
+        codec::hash128(RecordKind::Event as u8, &bytes)
+    }
+}
+
+/// What has happened to an object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Event {
+    /// The item was created.
+    Created,
+    /// Attributes of the item, texts of the order, or the policy were changed.
+    Edited,
+    /// The item was deleted.
+    Deleted,
+    /// Units of the item were received, counted or written off.
+    StockChanged,
+    /// Units of the item were sold.
+    Sold,
+    /// The reservation was made, or it holds units of the item.
+    Reserved,
+    /// The reservation was released, or it has freed units of the item.
+    Released,
+    /// The reservation expired, or has freed units of the item by that.
+    Expired,
+    /// The reservation was prolonged.
+    Extended,
+    /// The reservation was confirmed.
+    Confirmed,
+    /// The order was placed.
+    Placed,
+    /// Only the label of the order was changed.
+    Labelled,
+    /// The order got some of the units that it waits for.
+    Allocated,
+    /// The order got the last units that it waited for.
+    Ready,
+    /// A count has not found units of the order.
+    Waiting,
+    /// Units of the order or the item were shipped.
+    Shipped,
+    /// Units of the order or the item were returned.
+    Returned,
+    /// The order got a refund without goods.
+    Refunded,
+    /// The order was cancelled, or has freed units of the item by that.
+    Cancelled,
+    /// Personal data was erased from the order or the reservation.
+    Erased,
+}
+
+impl Event {
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Created => "created",
+            Self::Edited => "edited",
+            Self::Deleted => "deleted",
+            Self::StockChanged => "stock_changed",
+            Self::Sold => "sold",
+            Self::Reserved => "reserved",
+            Self::Released => "released",
+            Self::Expired => "expired",
+            Self::Extended => "extended",
+            Self::Confirmed => "confirmed",
+            Self::Placed => "placed",
+            Self::Labelled => "labelled",
+            Self::Allocated => "allocated",
+            Self::Ready => "ready",
+            Self::Waiting => "waiting",
+            Self::Shipped => "shipped",
+            Self::Returned => "returned",
+            Self::Refunded => "refunded",
+            Self::Cancelled => "cancelled",
+            Self::Erased => "erased",
+        }
+    }
+
+    /// The action that it is for an object of a kind.
+    pub(crate) fn action(self, kind: ChangeKind) -> ChangeAction {
+        match (kind, self) {
+            (_, Self::Created | Self::Placed) | (ChangeKind::Reservation, Self::Reserved) => {
+                ChangeAction::Created
+            }
+            (_, Self::Deleted) => ChangeAction::Deleted,
+            (_, Self::Confirmed) => ChangeAction::Confirmed,
+            (ChangeKind::Order, Self::Cancelled) => ChangeAction::Cancelled,
+            (ChangeKind::Reservation, Self::Released) => ChangeAction::Released,
+            (ChangeKind::Reservation, Self::Expired) => ChangeAction::Expired,
+            _ => ChangeAction::Changed,
+        }
+    }
 }
 
 /// The kind of a changed object.
@@ -154,7 +260,7 @@ impl ChangeLog {
 
     /// Adds a change and returns its hash.
     pub(crate) fn push(&mut self, change: Change) -> u128 {
-        let hash = record_hash(RecordKind::Change, &change);
+        let hash = change.hash();
         self.open_sum = self.open_sum.wrapping_add(hash);
         let number = self.rows.push(change);
         if (number + 1).is_multiple_of(CHUNK_ROWS) {

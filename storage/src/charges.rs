@@ -6,10 +6,11 @@
 //! - line total = quantity × unit price − discount of the line
 //! - order total = sum of the line totals − discount of the order + shipping + tax, unless the
 //!   prices include the tax
+//! - tax of the order = sum of the taxes of its lines, if they have any, + the tax on shipping
 
 use serde::{Deserialize, Serialize};
 
-use crate::{command::Rejection, ids::ItemId, orders::OrderLine};
+use crate::{command::Rejection, ids::ItemId, level::Since, orders::OrderLine};
 
 /// The amounts in a request.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +28,9 @@ pub struct LineCharge {
     pub unit_price_cents: Option<u64>,
     /// Discount on all units of the line together, in cents.
     pub discount_cents: u64,
+    /// Tax on all units of the line together, in cents. It is part of the tax of the order.
+    #[serde(with = "Since::<8>")]
+    pub tax_cents: Option<u64>,
 }
 
 /// The amounts of a whole order.
@@ -60,6 +64,9 @@ pub struct ChargedLine {
     pub unit_price_cents: u64,
     /// Discount on all units of the line together, in cents.
     pub discount_cents: u64,
+    /// Tax on all units of the line together, in cents. It is part of the tax of the order.
+    #[serde(with = "Since::<8>")]
+    pub tax_cents: Option<u64>,
 }
 
 impl Charged {
@@ -82,6 +89,30 @@ impl Charged {
         let total_cents = subtract(sum.ok_or(Rejection::Overflow)?, order.discount_cents, None)?;
         Ok(Self { lines, order, total_cents })
     }
+
+    /// Whether a line has a tax of its own.
+    pub(crate) fn has_line_tax(&self) -> bool {
+        self.lines.iter().any(|line| line.tax_cents.is_some())
+    }
+
+    /// Refuses a tax above the amount that includes it: that of a line, or of the order.
+    pub(crate) fn check_tax(&self, sold: &[OrderLine]) -> Result<(), Rejection> {
+        let check = |item, tax_cents, amount_cents| match tax_cents <= amount_cents {
+            true => Ok(()),
+            false => Err(Rejection::TaxTooHigh { item, tax_cents, amount_cents }),
+        };
+        let mut left_cents = self.order.tax_cents;
+        for (sold, line) in sold.iter().zip(&self.lines) {
+            let tax_cents = line.tax_cents.unwrap_or(0);
+            let total = line.total_cents(sold.quantity).filter(|_| self.order.tax_included);
+            check(Some(sold.item), tax_cents, left_cents.min(total.unwrap_or(u64::MAX)))?;
+            left_cents -= tax_cents;
+        }
+        match self.order.tax_included {
+            true => check(None, self.order.tax_cents, self.total_cents),
+            false => Ok(()),
+        }
+    }
 }
 
 /// Subtracts the discount on a line, or on the order.
@@ -97,8 +128,12 @@ fn subtract(
 impl ChargedLine {
     /// The amounts of a line. A unit has the usual price, unless the request has another one.
     pub(crate) fn new(charge: LineCharge, usual_cents: u64) -> Self {
-        let LineCharge { unit_price_cents, discount_cents } = charge;
-        Self { unit_price_cents: unit_price_cents.unwrap_or(usual_cents), discount_cents }
+        let LineCharge { unit_price_cents, discount_cents, tax_cents } = charge;
+        Self {
+            unit_price_cents: unit_price_cents.unwrap_or(usual_cents),
+            discount_cents,
+            tax_cents,
+        }
     }
 
     /// Adds the units of another line. All units get the higher price, and the difference becomes a
@@ -110,7 +145,11 @@ impl ChargedLine {
             difference.checked_add(line.discount_cents)
         };
         let discount_cents = discount(*self, units)?.checked_add(discount(other, other_units)?)?;
-        *self = Self { unit_price_cents, discount_cents };
+        let tax_cents = match (self.tax_cents, other.tax_cents) {
+            (Some(one), Some(other)) => Some(one.checked_add(other)?),
+            (one, other) => one.or(other),
+        };
+        *self = Self { unit_price_cents, discount_cents, tax_cents };
         Some(())
     }
 
@@ -140,12 +179,13 @@ mod tests {
             title: "T".into(),
             quantity: *quantity,
             unit_price_cents: 1,
+            ..OrderLine::default()
         };
         (1..).zip(quantities).map(line).collect()
     }
 
     fn line(unit_price_cents: u64, discount_cents: u64) -> ChargedLine {
-        ChargedLine { unit_price_cents, discount_cents }
+        ChargedLine { unit_price_cents, discount_cents, tax_cents: None }
     }
 
     #[test]

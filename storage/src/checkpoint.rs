@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use crate::{
     amendments::Amendment,
     apply::Effects,
+    archive::{self, PageSummary},
     blob,
     catalog::Item,
     changed_items::ChangedItems,
@@ -24,11 +25,12 @@ use crate::{
     engine::{Batch, Engine},
     erasure::{Rewrite, unfinished},
     error::{Error, Result},
+    fulfillment::StockPolicy,
     history::History,
     idempotency::{KeyCounters, KeyRecords, Pool},
-    ids::{ItemId, LogIndex, LogTimeMs, ReservationId},
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     key::Key,
-    level::{Level, Since},
+    level::{Level, STOCK_AND_MONEY, Since},
     orders::{Cancellation, UsedFields},
     prices::PriceHistory,
     reservation_page,
@@ -74,6 +76,10 @@ pub(crate) struct Meta {
     pub(crate) key_counters: KeyCounters,
     #[serde(with = "Since::<8>")]
     pub(crate) purge_index: Option<LogIndex>,
+    #[serde(with = "Since::<8>")]
+    pub(crate) stock_policy: StockPolicy,
+    #[serde(with = "Since::<8>")]
+    pub(crate) refunds_next: u64,
 }
 
 /// The highest count or log index that is accepted. No store reaches it, and sums with it do not
@@ -96,6 +102,7 @@ impl Meta {
             meta.cancellations_next,
             meta.changes_first_chunk,
             meta.changes_next,
+            meta.refunds_next,
         ];
         match counts.into_iter().find(|count| *count > COUNT_MAX) {
             Some(count) => {
@@ -132,6 +139,8 @@ impl Meta {
             tokens: state.tokens.clone(),
             key_counters: state.keys.counters(),
             purge_index: state.purge_index,
+            stock_policy: state.stock_policy,
+            refunds_next: state.refunds.next(),
         }
     }
 }
@@ -153,18 +162,25 @@ pub struct ItemPage {
     pub items: Vec<Arc<Item>>,
     /// The price histories.
     pub prices: Vec<(ItemId, Arc<PriceHistory>)>,
+    /// The numbers of deleted items that must not be assigned again.
+    #[serde(with = "Since::<8>")]
+    pub deleted: Vec<ItemId>,
 }
 
 /// The record of an item page of a state; `None` if the page is empty.
 pub(crate) fn item_page(state: &State, page: u64) -> Option<Record> {
     let items: Vec<_> = state.items.range(ids_of(page)).map(|(_, item)| item.clone()).collect();
     let prices = state.prices.range(ids_of(page)).map(|(id, prices)| (*id, prices.clone()));
-    (!items.is_empty()).then(|| Record::of(&ItemPage { items, prices: prices.collect() }))
+    let deleted: Vec<_> = state.deleted.range(ids_of(page)).copied().collect();
+    let is_empty = items.is_empty() && deleted.is_empty();
+    (!is_empty).then(|| Record::of(&ItemPage { items, prices: prices.collect(), deleted }))
 }
 
-/// The record of a page of amendments of a state; `None` if the page is empty.
-pub(crate) fn amendment_page(state: &State, page: u64) -> Option<Record> {
-    let rows: Vec<_> = state.amendments.range(ids_of(page)).map(|(_, row)| row).collect();
+/// The record of a page of the amendments in memory, without those that are archived below a
+/// number; `None` if the page is empty.
+pub(crate) fn amendment_page(state: &State, page: u64, archived_below: OrderId) -> Option<Record> {
+    let stays = |row: &&Arc<Amendment>| row.order >= archived_below || !row.open.is_empty();
+    let rows: Vec<_> = state.amendments.range(ids_of(page)).filter(stays).collect();
     (!rows.is_empty()).then(|| Record::of(&rows))
 }
 
@@ -237,9 +253,13 @@ pub fn write(
         let record = reservation_page::of(state, page, &mut writer.packer)?;
         writer.page(Key::ReservationPage(page), record)?;
     }
-    for &page in &dirty.amendments {
-        writer.page(Key::AmendmentPage(page), amendment_page(state, page))?;
+    let archived_below = archive::archived_below(state);
+    let closed: Vec<OrderId> = state.amendments.closed_below(archived_below).collect();
+    let archived = writer.archive(history, state, &closed)?;
+    for &page in dirty.amendments.union(&closed.into_iter().map(page_of).collect()) {
+        writer.page(Key::AmendmentPage(page), amendment_page(state, page, archived_below))?;
     }
+    writer.pack(&state.refunds, packed.refunds, Key::Refunds)?;
     writer.pack(&state.orders, packed.orders, Key::Orders)?;
     writer.pack(&state.ledger, packed.ledger, Key::Ledger)?;
     writer.pack(&state.cancellations, packed.cancellations, Key::Cancellations)?;
@@ -275,11 +295,11 @@ pub fn write(
     }
     blob::put(engine, &mut batch, Key::Meta, &Record::of(&Meta::of(state)))?;
     engine.allocate(batch.bytes() as u64)?;
-    history.write(batch, &erased)?;
+    history.write(batch, &erased, archived)?;
     engine.sync()?;
     index.extend(new_summaries);
     history.end_rewrite(is_left);
-    Ok(all_packed(state))
+    Ok(Packed { archived_below, ..all_packed(state) })
 }
 
 pub(crate) fn all_packed(state: &State) -> Packed {
@@ -290,6 +310,9 @@ pub(crate) fn all_packed(state: &State) -> Packed {
         generated_keys: state.keys[Pool::Generated].next(),
         cancellations: state.cancellations.next(),
         changes: state.changes.next(),
+        refunds: state.refunds.next(),
+        archived_below: 0,
+        index: state.applied.unwrap_or(0),
     }
 }
 
@@ -317,6 +340,29 @@ impl BatchWriter<'_> {
             None => blob::delete(self.engine, &mut self.batch, key),
             Some(page) => blob::put(self.engine, &mut self.batch, key, &page),
         }
+    }
+
+    /// Moves the amendments of these orders to the archive. Returns the new summaries.
+    fn archive(
+        &mut self,
+        history: &History,
+        state: &State,
+        orders: &[OrderId],
+    ) -> Result<Vec<(u64, Arc<PageSummary>)>> {
+        let mut summaries = Vec::new();
+        for orders in orders.chunk_by(|one, next| archive::page_of(*one) == archive::page_of(*next))
+        {
+            let page = archive::page_of(orders[0]);
+            let newer = orders.iter().filter_map(|order| state.amendments.get(*order).cloned());
+            let rows = archive::merged(history.archive_page(page)?, newer);
+            let (records, summary) = archive::encode(page, &rows, &mut self.packer)?;
+            for (key, record) in records {
+                blob::put(self.engine, &mut self.batch, key, &record)?;
+            }
+            summaries.push((page, Arc::new(summary)));
+            (self.throttle)();
+        }
+        Ok(summaries)
     }
 
     fn pack<T: Serialize + Clone>(
@@ -379,6 +425,8 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
         log_time_ms: meta.log_time_ms,
         policy: meta.policy,
         policy_index: meta.policy_index,
+        stock_policy: meta.stock_policy,
+        refunds: load_tail(engine, meta.refunds_next, RECENT_CANCELLATIONS, Key::Refunds)?,
         next_node_id: meta.next_node_id,
         next_item_id: meta.next_item_id,
         maintenance: meta.maintenance,
@@ -398,6 +446,7 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
         let (key, record) = page?;
         let page: ItemPage = record.decode(&format!("{key:?}"))?;
         page.items.into_iter().for_each(|item| state.put_item(item));
+        page.deleted.into_iter().for_each(|id| state.put_deleted(id));
         page.prices.into_iter().for_each(|(id, prices)| state.put_prices(id, prices));
         if usize::is_multiple_of(count, PAGES_PER_PAUSE) {
             throttle();
@@ -407,6 +456,9 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
         let (key, record) = page?;
         let rows = reservation_page::decode(key, &record)?;
         rows.into_iter().for_each(|row| state.put_reservation(Arc::new(row)));
+    }
+    for summary in archive::load_summaries(engine)?.values() {
+        state.erased.extend(summary.erased.iter().copied());
     }
     for (count, page) in (1..).zip(blob::scan(engine, Key::AmendmentPage(0))) {
         let (key, record) = page?;
@@ -427,9 +479,11 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
     for (pool, next) in Pool::ALL.into_iter().zip(keys_next) {
         load_keys(engine, &mut state, pool, next, throttle)?;
     }
-    // The other sums were computed again above. Those over orders and ledger rows are taken from
-    // the record, because most of the rows were not read; `verify` checks them.
-    state.hash = StateHash { orders: meta.hash.orders, ledger: meta.hash.ledger, ..state.hash };
+    // The other sums were computed again above. These are taken from the record, because most of
+    // their rows were not read; `verify` checks them.
+    let StateHash { orders, ledger, refunds, .. } = meta.hash;
+    let amendments = if state.level < STOCK_AND_MONEY { state.hash } else { meta.hash }.amendments;
+    state.hash = StateHash { orders, ledger, amendments, refunds, ..state.hash };
     let keys = Pool::ALL.map(|pool| state.keys[pool].next());
     let next = (keys, state.cancellations.next(), state.changes.next());
     let stored = (keys_next, meta.cancellations_next, meta.changes_next);
@@ -472,16 +526,16 @@ fn load_whole_history(
 ) -> Result<()> {
     for number in 0..cancellations_next.div_ceil(CHUNK_ROWS) {
         let chunk: Chunk<Arc<Cancellation>> = Chunk::read(engine, Key::Cancellations(number))?;
-        chunk.rows.into_iter().for_each(|row| state.push_cancellation(row));
+        for row in chunk.rows {
+            state.push_cancellation(state.without_erased_reason(row));
+        }
         let upto = state.cancellations.next();
         state.cancellations.evict_packed(upto, RECENT_CANCELLATIONS);
         throttle();
     }
     for number in state.changes.first_chunk()..changes_next.div_ceil(CHUNK_ROWS) {
         let chunk: Chunk<Change> = Chunk::read(engine, Key::Changes(number))?;
-        for change in &chunk.rows {
-            state.push_change(change.index, change.kind, change.id, change.action);
-        }
+        chunk.rows.into_iter().for_each(|change| state.push_change_row(change));
         let upto = state.changes.next();
         state.changes.rows.evict_packed(upto, RECENT_CHANGES);
         throttle();

@@ -6,7 +6,10 @@
 //! trailing bytes, and lengths over [`RECORD_BYTES_MAX`]. It never panics, and allocates no more
 //! than the input justifies.
 
-use std::io::{self, BufReader, BufWriter, IntoInnerError, Read, Write};
+use std::{
+    cell::RefCell,
+    io::{self, BufReader, BufWriter, IntoInnerError, Read, Write},
+};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128_with_seed};
@@ -318,13 +321,32 @@ fn checksum(version: u8, body: &[u8]) -> u64 {
 /// Hashes an encoded value. Called several times for each log entry, so it does not allocate memory
 /// for small values, which most are.
 pub fn hash_of<T: Serialize + ?Sized>(tag: u8, value: &T) -> u128 {
-    let mut small = [0; 256];
-    let write = || bincode::serde::encode_into_slice(value, &mut small, config());
-    match level::write_form(Level::FIRST, write) {
-        (Ok(length), Written { complete: Level::FIRST, .. }) => hash128(tag, &small[..length]),
-        // The buffer is too small, or the value has a later form.
-        _ => hash128(tag, &encode(value)),
+    struct Scratch {
+        bytes: [u8; 1024],
+        /// The form of the last value with each tag. The next one most likely has the same, and is
+        /// then encoded once. The hash does not depend on it.
+        forms: [Level; 16],
     }
+    thread_local! {
+        static SCRATCH: RefCell<Scratch> =
+            const { RefCell::new(Scratch { bytes: [0; 1024], forms: [Level::FIRST; 16] }) };
+    }
+    SCRATCH.with_borrow_mut(|Scratch { bytes, forms }| {
+        let level = &mut forms[usize::from(tag % 16)];
+        loop {
+            // The last byte is for the number of the level; see `encode`.
+            let write = || bincode::serde::encode_into_slice(value, &mut bytes[..1023], config());
+            match level::write_form(*level, write) {
+                (Ok(length), Written { complete, .. }) if complete == *level => {
+                    bytes[length] = level.number();
+                    return hash128(tag, &bytes[..length + usize::from(*level > Level::FIRST)]);
+                }
+                (Ok(_), Written { complete, .. }) => *level = complete,
+                // The buffer is too small.
+                (Err(_), _) => return hash128(tag, &encode(value)),
+            }
+        }
+    })
 }
 
 /// A 128-bit hash of a tagged value, for the state hash. Equal in all builds and on all machines.
@@ -352,7 +374,7 @@ mod tests {
     fn hashes_are_stable_for_every_length() {
         assert_eq!(hash128(1, b"pygmy"), 0x78a3_28ee_c156_375a_acc6_d013_ff0a_a8c7);
         assert_ne!(hash128(1, b"pygmy"), hash128(2, b"pygmy"));
-        for length in [0, 1, 200, 250, 253, 254, 255, 256, 257, 300, 1000] {
+        for length in [0, 1, 200, 250, 251, 1018, 1019, 1020, 1021, 1022, 2000] {
             let text = "t".repeat(length);
             let value = (7u64, text.as_str(), "after it");
             assert_eq!(hash_of(3, &value), hash128(3, &encode(&value)), "{length}");
@@ -426,7 +448,14 @@ mod tests {
     #[test]
     fn long_value_is_streamed_and_shares_titles() {
         let title = Arc::from("t".repeat(1000));
-        let line = OrderLine { item: 1, title, quantity: 1, unit_price_cents: 1 };
+        let line = OrderLine {
+            item: 1,
+            title,
+            quantity: 1,
+            unit_price_cents: 1,
+            is_untracked: false,
+            sku: None,
+        };
         let value = (vec![line; 5000], Later(7));
         let mut packer = Packer::new().unwrap();
         let packed = packer.pack(&value).unwrap();
@@ -461,6 +490,8 @@ mod tests {
             title: title.into(),
             quantity: 2,
             unit_price_cents: 3,
+            is_untracked: false,
+            sku: None,
         };
         let lines = ["A", "B", "B", "A"].map(line).to_vec();
         let packed = Packer::new().unwrap().pack_from(texts::NUMBERED, &lines).unwrap();
@@ -483,7 +514,14 @@ mod tests {
         // With the greater number of titles, the numbered form is a stream too.
         for titles in [10, 2000] {
             let title = |n: u64| format!("{:1000}", n % titles).into();
-            let line = |n| OrderLine { item: 1, title: title(n), quantity: 1, unit_price_cents: 1 };
+            let line = |n| OrderLine {
+                item: 1,
+                title: title(n),
+                quantity: 1,
+                unit_price_cents: 1,
+                is_untracked: false,
+                sku: None,
+            };
             let lines: Vec<_> = (0..5000).map(line).collect();
             for (readers, count, form) in [(5, 5000, 1), (6, 5000, 6), (6, 1000, 1)] {
                 let mut packer = Packer::for_readers(Level::new(readers)).unwrap();

@@ -3,6 +3,7 @@
 //! Variants and fields are only ever appended, because their order *is* the format of every log on
 //! disk. The golden bytes in `tests.rs` prove it.
 
+mod changes;
 mod claim;
 mod outcome;
 
@@ -15,6 +16,7 @@ use crate::{
     currency::Currency,
     erasure::PersonalFields,
     error::Result,
+    fulfillment::StockPolicy,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     level::{Added, Level, Since},
     metadata::{Metadata, MetadataPatch},
@@ -23,6 +25,7 @@ use crate::{
     tokens::TokenChange,
 };
 
+pub use changes::{ChangeOrder, LineName, OrderChange, RefundAmounts, ReservationChange};
 pub use claim::{KeyClaim, KeyHash};
 pub use outcome::{
     Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
@@ -149,6 +152,28 @@ pub enum Command {
     ChangeToken(#[serde(with = "Added::<4>")] TokenChange),
     /// Makes each member remove from its files all data that was erased before this entry.
     Purge(#[serde(with = "Added::<8>")] ()),
+    /// Changes an order: its texts, or by a shipment, a return, a refund or its cancellation.
+    ChangeOrder(#[serde(with = "Added::<8>")] ChangeOrder),
+    /// Changes a reservation if it was not changed in the meantime.
+    ChangeReservationIf {
+        /// The reservation's number.
+        #[serde(with = "Added::<8>")]
+        id: ReservationId,
+        /// The version that it must have.
+        version: LogIndex,
+        /// The change.
+        change: ReservationChange,
+    },
+    /// Changes the stock of the item with a SKU.
+    ChangeStockOfSku {
+        /// The SKU.
+        #[serde(with = "Added::<8>")]
+        sku: String,
+        /// The change. Its number is ignored.
+        change: ChangeStock,
+    },
+    /// Sets when the units of new orders leave the shelf.
+    SetStockPolicy(#[serde(with = "Added::<8>")] StockPolicy),
 }
 
 impl Command {
@@ -163,6 +188,7 @@ impl Command {
             | Self::SetCurrency(_)
             | Self::ChangeToken(_)
             | Self::Purge(())
+            | Self::SetStockPolicy(_)
             | Self::Tick => true,
             Self::PlaceOrder(_)
             | Self::PutItem(_)
@@ -182,6 +208,9 @@ impl Command {
             | Self::AmendOrder(_)
             | Self::ReturnUnits(_)
             | Self::ExtendReservation { .. }
+            | Self::ChangeOrder(_)
+            | Self::ChangeReservationIf { .. }
+            | Self::ChangeStockOfSku { .. }
             | Self::Erase(_) => false,
         }
     }
@@ -190,7 +219,7 @@ impl Command {
 /// See [`Command::PlaceOrder`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlaceOrder {
-    /// The lines. Those of the same item are merged.
+    /// The lines. Those of the same item are merged, unless they are to stay apart.
     pub lines: Vec<PlaceOrderLine>,
     /// The customer.
     pub customer: Option<String>,
@@ -205,6 +234,9 @@ pub struct PlaceOrder {
     /// The shop's own strings.
     #[serde(with = "Since::<4>")]
     pub metadata: Metadata,
+    /// Whether lines of the same item stay apart.
+    #[serde(with = "Since::<8>")]
+    pub separate_lines: bool,
 }
 
 /// One line of a [`PlaceOrder`].
@@ -273,6 +305,30 @@ pub struct PutItem {
     /// Units that may be sold beyond the stock; `None` keeps the current limit.
     #[serde(with = "Since::<4>")]
     pub backorder_limit: Option<u64>,
+    /// Whether it is for sale, and has a stock.
+    #[serde(with = "Since::<8>")]
+    pub flags: ItemFlags,
+    /// The units on hand, if the request has them beside another `stock`. The one of the two that
+    /// differs from the item counts: a client has changed it in an item that it has read.
+    #[serde(with = "Since::<8>")]
+    pub on_hand: Option<u64>,
+}
+
+/// Switches of an item. `None` keeps the current one; a new item has both on.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ItemFlags {
+    /// Whether it is for sale.
+    pub is_active: Option<bool>,
+    /// Whether orders take units from its stock.
+    pub is_tracked: Option<bool>,
+}
+
+impl ItemFlags {
+    /// These switches.
+    pub fn new(is_active: Option<bool>, is_tracked: Option<bool>) -> Self {
+        Self { is_active, is_tracked }
+    }
 }
 
 /// See [`Command::CreateItem`].
@@ -295,6 +351,9 @@ pub struct CreateItem {
     /// Units that may be sold beyond the stock.
     #[serde(with = "Since::<4>")]
     pub backorder_limit: u64,
+    /// Whether it is for sale, and has a stock.
+    #[serde(with = "Since::<8>")]
+    pub flags: ItemFlags,
 }
 
 /// See [`Command::PatchItem`]. `None` keeps a value. If no value changes, the version stays the
@@ -323,6 +382,13 @@ pub struct PatchItem {
     /// The new stock, in units.
     #[serde(with = "Since::<4>")]
     pub stock: Option<u64>,
+    /// Whether it is for sale, and has a stock.
+    #[serde(with = "Since::<8>")]
+    pub flags: ItemFlags,
+    /// The units on hand, if the request has them beside another `stock`. The one of the two that
+    /// differs from the item counts: a client has changed it in an item that it has read.
+    #[serde(with = "Since::<8>")]
+    pub on_hand: Option<u64>,
 }
 
 /// See [`Command::DeleteItem`].
@@ -371,6 +437,9 @@ pub struct PutItemsRow {
     /// The fields that the file does not have.
     #[serde(with = "Since::<4>")]
     pub absent: AbsentFields,
+    /// Whether it is for sale, and has a stock.
+    #[serde(with = "Since::<8>")]
+    pub flags: ItemFlags,
 }
 
 /// The fields that a [`PutItemsRow`] does not have: the item keeps its own. With any of them, the
@@ -404,9 +473,9 @@ pub enum ImportStock {
 
 /// See [`Command::CancelOrder`].
 ///
-/// `apply` must not depend on data that may have left memory, so the proposer reads the order and
-/// sends the parts that `apply` needs. They are correct at any later time, because orders never
-/// change.
+/// Below the level of [`Command::ChangeOrder`], `apply` reads no order that may have left memory.
+/// So the proposer reads it and sends the parts that `apply` needs. They are correct at any later
+/// time, because orders never change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CancelOrder {
     /// The order's number.
@@ -457,7 +526,7 @@ pub struct ReturnUnits {
     pub sold: Sold,
 }
 
-/// See [`Command::Erase`]. The proposer finds the records for the reason given at [`CancelOrder`].
+/// See [`Command::Erase`]. The proposer finds the records, because that takes a scan.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Erase {
     /// The fields to erase.
@@ -466,8 +535,12 @@ pub struct Erase {
     pub orders: Vec<ErasedOrder>,
     /// The reservations.
     pub reservations: Vec<ReservationId>,
-    /// The rows of the idempotency records whose outcomes show a reservation of the customer.
+    /// The rows of the idempotency records whose outcomes have such data.
     pub keys: Vec<u64>,
+    /// The log index at which the proposer found them. `apply` checks the later idempotency
+    /// records.
+    #[serde(with = "Since::<8>")]
+    pub found_at: Option<LogIndex>,
 }
 
 /// An order in an [`Erase`].
@@ -479,12 +552,15 @@ pub struct ErasedOrder {
     pub before: PersonalFields,
     /// The hash of the record without the fields, minus the present one.
     pub hash_change: u128,
+    /// Whether its customer was corrected to another one. Then only the former name is erased.
+    #[serde(with = "Since::<8>")]
+    pub is_former: bool,
 }
 
 /// See [`Command::Reserve`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reserve {
-    /// The lines. Those of the same item are merged.
+    /// The lines. Those of the same item are merged, unless they are to stay apart.
     pub lines: Vec<PlaceOrderLine>,
     /// Time until it expires, in milliseconds of log time; at least 1.
     pub ttl_ms: u64,
@@ -495,6 +571,9 @@ pub struct Reserve {
     /// The shop's own strings.
     #[serde(with = "Since::<4>")]
     pub metadata: Metadata,
+    /// Whether lines of the same item stay apart.
+    #[serde(with = "Since::<8>")]
+    pub separate_lines: bool,
 }
 
 /// See [`Command::ConfirmCharged`].
@@ -508,6 +587,15 @@ pub struct ConfirmCharged {
     pub charges: Option<Charges>,
     /// The total that the client expects, in cents. Another total refuses the confirmation.
     pub expected_total_cents: Option<u64>,
+    /// In place of `items`: the names of the lines in `charges`.
+    #[serde(with = "Since::<8>")]
+    pub names: Vec<LineName>,
+    /// The customer of the order; `None` for that of the reservation.
+    #[serde(with = "Since::<8>")]
+    pub customer: Option<String>,
+    /// The reference of the order; `None` for that of the reservation.
+    #[serde(with = "Since::<8>")]
+    pub reference: Option<String>,
 }
 
 /// See [`Command::ChangeStock`].
@@ -530,7 +618,7 @@ pub struct ChangeStock {
 pub enum StockChange {
     /// Adds units, or removes them if negative.
     Delta(i64),
-    /// Sets the stock to this number of units.
+    /// Sets the units on hand.
     Set(u64),
 }
 

@@ -20,6 +20,7 @@ use crate::{
     error::Result,
     idempotency::KeyRecord,
     ids::LogTimeMs,
+    journal::RefundRow,
     key::Key,
     orders::{Cancellation, Order},
     reservation_page,
@@ -110,14 +111,20 @@ impl Correction {
                 let mut rows: Vec<Amendment> = record.decode(&format!("{key:?}"))?;
                 Ok(self.rows(&mut rows).then(|| Record::of(&rows)))
             }
+            Key::Archive(_) => {
+                let mut rows: Vec<Amendment> = record.unpack(&format!("{key:?}"))?;
+                self.rows(&mut rows).then(|| packer.pack_from(record.level, &rows)).transpose()
+            }
+            Key::Refunds(_) => self.chunk::<RefundRow>(key, record, packer),
             Key::Orders(_) => self.chunk::<Order>(key, record, packer),
             Key::Ledger(_) => self.chunk::<LedgerRow>(key, record, packer),
             Key::Cancellations(_) => self.chunk::<Cancellation>(key, record, packer),
             Key::Keys(_) => self.chunk::<KeyRecord>(key, record, packer),
             Key::OrderSummary(_) | Key::LedgerSummary(_) => self.summary(key, record),
-            // Changes have no times, and snapshots contain neither the log nor erased data.
+            // Some have no times, and snapshots contain neither the log nor erased data.
             Key::Meta
             | Key::Changes(_)
+            | Key::ArchiveSummary(_)
             | Key::ErasedData(_)
             | Key::LogEntries(_)
             | Key::LogVote
@@ -271,13 +278,34 @@ impl Dated for Amendment {
     }
 
     fn created_ms(&self) -> LogTimeMs {
-        self.returns.first().map_or(LogTimeMs::MAX, |first| first.at_ms)
+        let shipped = self.shipments.first().map(|first| first.at_ms);
+        let returned = self.returns.first().map(|first| first.at_ms);
+        shipped.into_iter().chain(returned).min().unwrap_or(LogTimeMs::MAX)
     }
 
     fn correct(&mut self, times: Times) {
         for one in &mut self.returns {
             one.at_ms = times.event(one.at_ms);
         }
+        for one in &mut self.shipments {
+            one.at_ms = times.event(one.at_ms);
+        }
+    }
+}
+
+impl Dated for RefundRow {
+    const KIND: RecordKind = RecordKind::Refund;
+
+    fn sum(hash: &mut StateHash) -> &mut u128 {
+        &mut hash.refunds
+    }
+
+    fn created_ms(&self) -> LogTimeMs {
+        self.at_ms
+    }
+
+    fn correct(&mut self, times: Times) {
+        self.at_ms = times.event(self.at_ms);
     }
 }
 
@@ -335,6 +363,7 @@ impl Dated for KeyRecord {
             | Outcome::PurgeStarted(())
             | Outcome::Level(_)
             | Outcome::Amended(_)
+            | Outcome::OrderChanged(_)
             | Outcome::Erased { .. } => {}
         }
     }

@@ -2,32 +2,34 @@
 //!
 //! Readers do not see erased data as soon as the command is applied: the state knows the fields
 //! that each order has lost. The packed chunks of the history still have the data until a
-//! checkpoint rewrites them with their summaries, a few at a time.
+//! checkpoint rewrites them with their summaries, a few at a time. Packed cancellations keep their
+//! reasons until the database is purged.
+
+mod plan;
 
 use std::{collections::BTreeSet, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    amendments::Amendment,
     blob,
     chunk_index::{Indexed, Replaced, Summaries},
     codec::{Packer, Record},
-    command::{Erase, ErasedOrder, Outcome},
+    command::Outcome,
     engine::{Batch, Engine},
     error::Result,
-    ids::{OrderId, ReservationId},
+    full_order::Revision,
     key::Key,
+    level::Since,
     metadata::Metadata,
-    orders::Order,
-    query::{OrderFilter, View},
+    orders::{Cancellation, Order},
+    query::View,
     reservations::Reservation,
     sequence::{CHUNK_ROWS, Chunk, SharedChunk},
     state::State,
-    state_hash::{RecordKind, record_hash},
 };
 
-/// The most records of each kind that one command erases data from.
-const ERASED_PER_ENTRY: usize = 1000;
 /// The most chunks of orders that one checkpoint rewrites.
 const CHUNKS_REWRITTEN_MAX: usize = 16;
 
@@ -36,10 +38,13 @@ const CHUNKS_REWRITTEN_MAX: usize = 16;
 pub struct PersonalFields {
     /// The customer.
     pub customer: bool,
-    /// The client's own reference.
+    /// The client's own reference, also those of shipments.
     pub reference: bool,
     /// The shop's own strings.
     pub metadata: bool,
+    /// The reasons of cancellation and returns.
+    #[serde(with = "Since::<8>")]
+    pub reasons: bool,
 }
 
 impl PersonalFields {
@@ -50,7 +55,13 @@ impl PersonalFields {
             customer: self.customer || other.customer,
             reference: self.reference || other.reference,
             metadata: self.metadata || other.metadata,
+            reasons: self.reasons || other.reasons,
         }
+    }
+
+    /// The fields that are erased from an order. A `former` customer leaves only the name.
+    pub(crate) fn for_order(self, is_former: bool) -> Self {
+        if is_former { Self { customer: true, ..Self::default() } } else { self }
     }
 
     /// Whether there is a field in the set.
@@ -90,7 +101,67 @@ impl Reservation {
     }
 }
 
+impl Amendment {
+    /// The amendment after these fields were erased from its order.
+    pub(crate) fn without(mut self, fields: PersonalFields, is_former: bool) -> Self {
+        self.erased = self.erased.with(fields.for_order(is_former));
+        if is_former {
+            return self;
+        }
+        self.customer.take_if(|_| fields.customer);
+        self.reference.take_if(|_| fields.reference);
+        self.metadata.take_if(|_| fields.metadata);
+        for one in &mut self.shipments {
+            one.reference.take_if(|_| fields.reference);
+        }
+        for one in &mut self.returns {
+            one.reason.take_if(|_| fields.reasons);
+        }
+        self
+    }
+}
+
+impl Cancellation {
+    /// The cancellation without these fields. `None` if none of them has data.
+    pub(crate) fn without(&self, fields: PersonalFields) -> Option<Self> {
+        (fields.reasons && self.reason.is_some()).then(|| Self { reason: None, ..self.clone() })
+    }
+}
+
+impl Outcome {
+    /// The outcome without these fields. `None` if none of them has data.
+    pub(crate) fn without(&self, fields: PersonalFields) -> Option<Self> {
+        match self {
+            Self::Reservation(row) => row.without(fields).map(Arc::new).map(Self::Reservation),
+            Self::Cancelled(row) => row.without(fields).map(Arc::new).map(Self::Cancelled),
+            Self::OrderChanged(before) => {
+                let mut revision = Revision::clone(before);
+                revision.customer.take_if(|_| fields.customer);
+                revision.reference.take_if(|_| fields.reference);
+                revision.metadata.take_if(|_| fields.metadata);
+                (revision != **before).then(|| Self::OrderChanged(Arc::new(revision)))
+            }
+            _ => None,
+        }
+    }
+
+    /// The order whose change it shows.
+    pub(crate) fn changed_order(&self) -> Option<u64> {
+        match self {
+            Self::Cancelled(cancellation) => Some(cancellation.order),
+            Self::OrderChanged(revision) => Some(revision.order),
+            _ => None,
+        }
+    }
+}
+
 impl State {
+    /// A packed cancellation without its reason, if that was erased.
+    pub(crate) fn without_erased_reason(&self, row: Arc<Cancellation>) -> Arc<Cancellation> {
+        let erased = self.erased.get(&row.order).and_then(|fields| row.without(*fields));
+        erased.map_or(row, Arc::new)
+    }
+
     /// A chunk of the packed history without the data that was erased from its orders. The same
     /// one if it has none of that.
     pub(crate) fn without_erased(&self, chunk: SharedChunk<Order>) -> SharedChunk<Order> {
@@ -128,44 +199,11 @@ impl View {
         Ok(self.state.without_erased(self.history.order_chunk(number)?))
     }
 
-    /// The command that erases a customer's data from the orders with numbers above `after`, and
-    /// from reservations and idempotency records. The command has a limited size and reads a
-    /// limited number of packed chunks: if there may be more, the next one continues after the
-    /// returned number.
-    pub fn plan_erasure(
-        &self,
-        customer: &str,
-        fields: PersonalFields,
-        after: Option<OrderId>,
-    ) -> Result<(Erase, Option<OrderId>)> {
-        let filter = OrderFilter { customer: Some(customer.to_owned()), ..OrderFilter::default() };
-        let page = self.orders(&filter, after, ERASED_PER_ENTRY)?;
-        let orders = page.rows.iter().map(|order| {
-            let before = self.state.erased.get(&order.id).copied().unwrap_or_default();
-            let hash = |order: &Order| record_hash(RecordKind::Order, order);
-            let erased = order.without(fields);
-            let hash_change = erased.map_or(0, |erased| hash(&erased).wrapping_sub(hash(order)));
-            ErasedOrder { order: order.id, before, hash_change }
-        });
-        let mut erase = Erase { fields, orders: orders.collect(), ..Erase::default() };
-        if page.next_after.is_some() {
-            return Ok((erase, page.next_after));
-        }
-        let is_theirs = |row: &Reservation| row.customer.as_deref() == Some(customer);
-        let reservations = self.state.reservations.iter().filter(|(_, row)| is_theirs(row));
-        let reservations: Vec<ReservationId> =
-            reservations.map(|(id, _)| *id).take(ERASED_PER_ENTRY + 1).collect();
-        let keys = self.state.keys.numbered().filter(
-            |(_, record)| matches!(&record.outcome, Outcome::Reservation(row) if is_theirs(row)),
-        );
-        let keys: Vec<u64> = keys.map(|(number, _)| number).take(ERASED_PER_ENTRY + 1).collect();
-        // All orders are done. The next command finds only the other records.
-        let more = reservations.len().max(keys.len()) > ERASED_PER_ENTRY;
-        let next = more.then(|| self.state.order_count());
-        (erase.reservations, erase.keys) = (reservations, keys);
-        erase.reservations.truncate(ERASED_PER_ENTRY);
-        erase.keys.truncate(ERASED_PER_ENTRY);
-        Ok((erase, next))
+    /// The cancellations of a chunk of the packed history.
+    pub(crate) fn cancelled_chunk(&self, number: u64) -> Result<SharedChunk<Cancellation>> {
+        let Chunk { first, rows } = self.history.cancellation_chunk(number)?;
+        let rows = rows.into_iter().map(|row| self.state.without_erased_reason(row)).collect();
+        Ok(Arc::new(Chunk { first, rows }))
     }
 }
 

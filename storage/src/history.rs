@@ -12,6 +12,7 @@ use std::{
 };
 
 use crate::{
+    archive::{self, PageSummaries, PageSummary},
     catalog::LedgerRow,
     changes::Change,
     chunk_index::{ChunkIndex, Indexed},
@@ -21,6 +22,7 @@ use crate::{
     erasure::unfinished,
     error::{Error, Result},
     ids::LogIndex,
+    journal::RefundRow,
     key::Key,
     level::Level,
     orders::{Cancellation, Order},
@@ -34,7 +36,7 @@ const CACHED_CHUNKS: usize = 16;
 const SCAN_CHUNKS: usize = 4;
 
 /// Reads packed history. Callers ask only for rows that have left a state's memory. These are in
-/// full chunks, which change only by an erasure.
+/// full chunks, which change only by an erasure, or in the archive of amendments.
 #[derive(Debug)]
 pub struct History {
     engine: Arc<dyn Engine>,
@@ -43,6 +45,8 @@ pub struct History {
     batches: RwLock<()>,
     pub(crate) damage: Damage,
     index: ChunkIndex,
+    /// Changed together with the pages.
+    archive: Mutex<PageSummaries>,
     orders: Cache<Order>,
     ledger: Cache<LedgerRow>,
     retained: Mutex<Retained>,
@@ -82,6 +86,7 @@ impl History {
             batches: RwLock::default(),
             damage: Damage::default(),
             index: ChunkIndex::default(),
+            archive: Mutex::default(),
             orders: Cache::default(),
             ledger: Cache::default(),
             retained: Mutex::default(),
@@ -99,7 +104,8 @@ impl History {
     ) -> Result<Self> {
         let index = ChunkIndex::load(&*engine, packed, level, throttle)?;
         let has_erased_data = AtomicBool::new(!unfinished(&*engine)?.is_empty());
-        Ok(Self { index, has_erased_data, ..Self::new(engine) })
+        let archive = Mutex::new(archive::load_summaries(&*engine)?);
+        Ok(Self { index, archive, has_erased_data, ..Self::new(engine) })
     }
 
     fn retained(&self) -> MutexGuard<'_, Retained> {
@@ -139,12 +145,49 @@ impl History {
         is_allowed
     }
 
-    /// Writes the batch of a checkpoint, which may rewrite these chunks of orders. Does not sync.
-    pub(crate) fn write(&self, batch: Batch, rewritten: &BTreeSet<u64>) -> Result<()> {
+    /// Writes the batch of a checkpoint, which may rewrite these chunks of orders and these pages
+    /// of the archive. Does not sync.
+    pub(crate) fn write(
+        &self,
+        batch: Batch,
+        rewritten: &BTreeSet<u64>,
+        archived: Vec<(u64, Arc<PageSummary>)>,
+    ) -> Result<()> {
         let _exclusive = self.batches.write().unwrap_or_else(PoisonError::into_inner);
         self.engine.write(batch)?;
         self.orders.remove(rewritten);
+        self.archive.lock().unwrap_or_else(PoisonError::into_inner).extend(archived);
         Ok(())
+    }
+
+    pub(crate) fn archive_summaries(&self) -> PageSummaries {
+        self.archive.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// A page of the archive as it is stored, with its summary; `None` if it has no amendments.
+    pub(crate) fn archive_record(&self, page: u64) -> Result<Option<(Record, Arc<PageSummary>)>> {
+        self.read(|engine| {
+            let summary = self.archive_summaries().get(&page).cloned();
+            summary
+                .map(|summary| Ok((read_record(engine, Key::Archive(page))?, summary)))
+                .transpose()
+        })
+    }
+
+    /// The amendments that a page of the archive has now.
+    pub(crate) fn archive_page(&self, page: u64) -> Result<archive::Page> {
+        let Some((record, _)) = self.archive_record(page)? else { return Ok(Vec::new()) };
+        archive::decode(page, &record).map_err(|error| self.damage.record(error))
+    }
+
+    /// The keys of the pages of the archive.
+    pub fn archive_pages(&self) -> impl Iterator<Item = Key> + Send + use<> {
+        self.archive_summaries().into_iter().map(|(page, _)| Key::Archive(page))
+    }
+
+    /// The returns of a chunk of the journal.
+    pub(crate) fn refund_chunk(&self, number: u64) -> Result<SharedChunk<RefundRow>> {
+        self.read(|engine| Chunk::read(engine, Key::Refunds(number))).map(Arc::new)
     }
 
     /// Runs a read of the engine between two batches, and records the damage that it finds.
@@ -193,7 +236,7 @@ impl History {
         self.has_erased_data.load(Ordering::Acquire)
     }
 
-    /// The cancellations of a chunk.
+    /// The cancellations of a chunk. They may have reasons that were erased since.
     pub fn cancellation_chunk(&self, number: u64) -> Result<Chunk<Arc<Cancellation>>> {
         self.read(|engine| Chunk::read(engine, Key::Cancellations(number)))
     }
@@ -244,6 +287,7 @@ pub fn packed_chunks(state: &State) -> impl Iterator<Item = Key> + Send + use<> 
     chunks(0, state.orders.base(), Key::Orders)
         .chain(chunks(0, state.ledger.base(), Key::Ledger))
         .chain(chunks(0, state.cancellations.base(), Key::Cancellations))
+        .chain(chunks(0, state.refunds.base(), Key::Refunds))
         .chain(chunks(state.changes.first_chunk(), state.changes.rows.base(), Key::Changes))
 }
 

@@ -39,26 +39,25 @@ impl ChunkBudget {
 }
 
 /// The conditions that a chunk's summary can check.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Criteria {
+#[derive(Clone, Default)]
+pub(crate) struct Criteria<'a> {
     /// Keys that a matching row has.
     pub(crate) keys: Vec<u64>,
-    /// The key of the reference that a matching row has. Not every summary can check it.
-    pub(crate) reference: Option<u64>,
     /// The earliest log time.
     pub(crate) from_ms: LogTimeMs,
     /// The end of the time range, exclusive; `None` for no end.
     pub(crate) to_ms: Option<LogTimeMs>,
-    /// The rows that can match; `None` for all.
-    pub(crate) rows: Option<imbl::OrdSet<u64>>,
+    /// A further test whether a chunk may have a matching row.
+    pub(crate) chunks: Option<&'a dyn Fn(&Summary) -> bool>,
+    /// Finds the first row of a range that can match, in the direction of the scan; `None` if all
+    /// can.
+    pub(crate) rows: Option<&'a dyn Fn(Range<u64>) -> Option<u64>>,
 }
 
-impl Criteria {
+impl Criteria<'_> {
     fn may_match(&self, summary: &Summary) -> bool {
-        let has_reference = self
-            .reference
-            .is_none_or(|key| !summary.has_references || summary.filter.may_contain(key));
-        has_reference && self.keys.iter().all(|key| summary.filter.may_contain(*key))
+        self.keys.iter().all(|key| summary.filter.may_contain(*key))
+            && self.chunks.is_none_or(|may_match| may_match(summary))
     }
 
     /// The rows in the time range, and up to one more chunk at each end.
@@ -112,7 +111,7 @@ pub(crate) struct HistoryScan<'a, T, R> {
     summaries: Summaries,
     /// Reads a packed chunk.
     read: R,
-    criteria: Criteria,
+    criteria: Criteria<'a>,
     order: ScanOrder,
     /// The remaining rows.
     left: Range<u64>,
@@ -126,7 +125,7 @@ impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> HistoryScan<'a, T, R>
         sequence: &'a Sequence<Arc<T>>,
         summaries: Summaries,
         read: R,
-        criteria: Criteria,
+        criteria: Criteria<'a>,
         order: ScanOrder,
         rows: Range<u64>,
     ) -> Self {
@@ -183,17 +182,11 @@ impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> HistoryScan<'a, T, R>
 
     /// Skips rows that cannot match. `false` if there are no others.
     fn skip_to_row(&mut self) -> bool {
-        let Some(rows) = &self.criteria.rows else { return true };
-        let mut rows = rows.range(self.left.clone());
-        match self.order {
-            ScanOrder::OldestFirst => match rows.next() {
-                Some(row) => self.left.start = *row,
-                None => return false,
-            },
-            ScanOrder::NewestFirst => match rows.next_back() {
-                Some(row) => self.left.end = *row + 1,
-                None => return false,
-            },
+        let Some(first_row) = self.criteria.rows else { return true };
+        match (first_row(self.left.clone()), self.order) {
+            (Some(row), ScanOrder::OldestFirst) => self.left.start = row,
+            (Some(row), ScanOrder::NewestFirst) => self.left.end = row + 1,
+            (None, _) => return false,
         }
         true
     }
@@ -264,7 +257,7 @@ mod tests {
     /// Scans in pages of at most three rows. Returns the rows, and the chunks that each page has
     /// read.
     fn scan(
-        criteria: &Criteria,
+        criteria: &Criteria<'_>,
         order: ScanOrder,
         matches: impl Fn(&LedgerRow) -> bool,
     ) -> (Vec<u64>, Vec<Vec<u64>>) {
@@ -311,7 +304,7 @@ mod tests {
         }
     }
 
-    fn of_keys(keys: &[u64]) -> Criteria {
+    fn of_keys(keys: &[u64]) -> Criteria<'static> {
         Criteria { keys: keys.to_vec(), ..Criteria::default() }
     }
 

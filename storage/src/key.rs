@@ -42,6 +42,12 @@ pub enum Key {
     LogCommitted,
     /// The purged log id.
     LogPurged,
+    /// The rows of returns in this chunk of the journal.
+    Refunds(u64),
+    /// The amendments on this page of the archive.
+    Archive(u64),
+    /// The summary of this page of the archive.
+    ArchiveSummary(u64),
 }
 
 /// Bytes of an encoded key.
@@ -66,6 +72,9 @@ impl Key {
             Self::LogVote => (b'v', 0),
             Self::LogCommitted => (b'c', 0),
             Self::LogPurged => (b'p', 0),
+            Self::Refunds(chunk) => (b'j', chunk),
+            Self::Archive(page) => (b'z', page),
+            Self::ArchiveSummary(page) => (b'Z', page),
         }
     }
 
@@ -103,6 +112,9 @@ impl Key {
             b'a' => Self::AmendmentPage(number),
             b'E' => Self::ErasedData(number),
             b'e' => Self::LogEntries(number),
+            b'j' => Self::Refunds(number),
+            b'z' => Self::Archive(number),
+            b'Z' => Self::ArchiveSummary(number),
             b'v' if number == 0 => Self::LogVote,
             b'c' if number == 0 => Self::LogCommitted,
             b'p' if number == 0 => Self::LogPurged,

@@ -104,7 +104,7 @@ impl View {
         let mut budget = ChunkBudget::of_page(limit);
         let mut rows = Vec::new();
         let more = loop {
-            let sold = |order: &Order| order.lines.iter().any(|line| line.item == item);
+            let sold = |order: &Order| sold_units(order, item).is_some();
             let within_budget = sales.fill(&mut budget, sold)?
                 && changes.fill(&mut budget, |row| row.item == item)?;
             if !within_budget {
@@ -159,11 +159,16 @@ impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> Head<'a, T, R> {
     }
 }
 
-/// The sale of an item by an order, which has at most one line for it.
+/// The units that an order has taken from the stock of an item, if any.
+fn sold_units(order: &Order, item: ItemId) -> Option<u64> {
+    let lines = order.lines.iter().filter(|line| line.item == item && !line.is_untracked);
+    lines.map(|line| line.quantity).reduce(u64::saturating_add)
+}
+
+/// The sale of an item by an order.
 fn sale_of(order: &Order, item: ItemId) -> Option<Movement> {
-    let line = order.lines.iter().find(|line| line.item == item)?;
     Some(Movement {
-        delta: i64::try_from(line.quantity).map_or(i64::MIN, |units| -units),
+        delta: i64::try_from(sold_units(order, item)?).map_or(i64::MIN, |units| -units),
         reason: MovementReason::Sold,
         reference: order.reference.clone(),
         order: Some(order.id),

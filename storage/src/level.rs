@@ -20,6 +20,9 @@ use crate::error::{Error, Result};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Level(u8);
 
+/// The level of committed stock, the journal, and versions of orders.
+pub const STOCK_AND_MONEY: Level = Level(8);
+
 impl Level {
     /// The level of the first release, and of records without a level.
     pub const FIRST: Self = Self(1);
@@ -147,6 +150,7 @@ pub struct Since<const LEVEL: u8>;
 
 impl<const LEVEL: u8> Since<LEVEL> {
     /// Writes the field, or nothing in the form of an earlier level.
+    #[inline(always)]
     pub fn serialize<T, S>(value: &T, to: S) -> Result<S::Ok, S::Error>
     where
         T: Serialize + Default + PartialEq,

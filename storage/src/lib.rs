@@ -9,14 +9,14 @@
 //! - [`ids`], [`metadata`], [`catalog`], [`orders`], [`amendments`], [`reservations`], [`prices`],
 //!   [`changes`], [`idempotency`]: the stored types. [`charges`], [`refunds`], [`currency`]:
 //!   amounts of money. [`command`]: the log format. [`erasure`]: how personal data is erased.
-//!   [`tokens`]: the access tokens of clients.
+//!   [`fulfillment`]: unshipped units. [`tokens`]: the access tokens of clients.
 //! - [`state`]: the working state as one value. [`state_hash`]: its hash. [`apply`]: the effect of
 //!   a log entry. [`apply_state`]: what `apply` needs besides the state.
 //! - [`sequence`], [`history`], [`chunk_index`], [`filter`], [`history_scan`]: orders, stock
 //!   movements and changes that left memory.
 //! - [`checkpoint`], [`snapshot`], [`store`]: the state on disk. [`correction`]: a snapshot with
 //!   log times in the future. [`verify`]: derives everything a second time.
-//! - [`query`], [`ledger`], [`search`]: reads.
+//! - [`query`], [`full_order`], [`order_listing`], [`journal`], [`ledger`], [`search`]: reads.
 
 pub mod blob;
 pub mod codec;
@@ -29,9 +29,11 @@ pub mod volume;
 
 pub use error::{Error, Result};
 
+mod amendment_set;
 pub mod amendments;
 pub mod apply;
 pub mod apply_state;
+mod archive;
 pub mod catalog;
 mod changed_items;
 pub mod changes;
@@ -44,13 +46,17 @@ pub mod currency;
 mod damage;
 pub mod erasure;
 pub mod filter;
+pub mod fulfillment;
+pub mod full_order;
 pub mod history;
 pub mod history_scan;
 mod id_runs;
 pub mod idempotency;
 pub mod ids;
+pub mod journal;
 pub mod ledger;
 pub mod metadata;
+pub mod order_listing;
 pub mod orders;
 pub mod prices;
 pub mod query;

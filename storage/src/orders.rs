@@ -11,6 +11,7 @@ use crate::{
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     level::Since,
     metadata::Metadata,
+    refunds::Money,
 };
 
 /// The status of an order. It is derived from the cancellations, because an order's record never
@@ -46,7 +47,8 @@ impl OrderStatus {
 pub struct Order {
     /// The order's number.
     pub id: OrderId,
-    /// The items sold: one line for each, in the order in which the request first named them.
+    /// The items sold, in the order in which the request first named them. An item has one line,
+    /// unless the request has kept its lines apart.
     pub lines: Vec<OrderLine>,
     /// Sum of the lines in cents, at the prices of the catalog.
     pub total_cents: u64,
@@ -69,12 +71,24 @@ pub struct Order {
     /// The shop's own strings.
     #[serde(with = "Since::<4>")]
     pub metadata: Metadata,
+    /// Whether its units stay on hand until they are shipped.
+    #[serde(with = "Since::<8>")]
+    pub commits: bool,
+    /// The units of each line that were not in stock at the sale. `None` if all were.
+    #[serde(with = "Since::<8>")]
+    pub backordered: Option<Box<[u64]>>,
 }
 
 impl Order {
     /// The total that the customer pays, in cents.
     pub fn paid_cents(&self) -> u64 {
         self.charged.as_ref().map_or(self.total_cents, |charged| charged.total_cents)
+    }
+
+    /// The total that the customer pays, with its tax.
+    pub fn paid(&self) -> Money {
+        let tax_cents = self.charged.as_ref().map_or(0, |charged| charged.order.tax_cents);
+        Money { cents: self.paid_cents(), tax_cents }
     }
 }
 
@@ -91,6 +105,18 @@ pub struct UsedFields {
     pub label: bool,
     /// [`Amendment::returns`].
     pub returns: bool,
+    /// [`Currency::decimals`] other than two.
+    #[serde(with = "Since::<8>")]
+    pub currency_decimals: bool,
+    /// [`OrderLine::sku`].
+    #[serde(with = "Since::<8>")]
+    pub sku: bool,
+    /// [`ChargedLine::tax_cents`](crate::charges::ChargedLine::tax_cents).
+    #[serde(with = "Since::<8>")]
+    pub line_tax: bool,
+    /// [`Order::commits`] or [`Order::backordered`].
+    #[serde(with = "Since::<8>")]
+    pub fulfillment: bool,
 }
 
 impl UsedFields {
@@ -98,7 +124,12 @@ impl UsedFields {
     pub(crate) fn add(&mut self, order: &Order) {
         self.charged |= order.charged.is_some();
         self.currency |= order.currency.is_some();
+        self.currency_decimals |=
+            Currency::decimals_of(order.currency) != Currency::DECIMALS_DEFAULT;
         self.metadata |= !order.metadata.is_empty();
+        self.sku |= order.lines.iter().any(|line| line.sku.is_some());
+        self.line_tax |= order.charged.as_ref().is_some_and(|charged| charged.has_line_tax());
+        self.fulfillment |= order.commits || order.backordered.is_some();
     }
 
     /// Adds the fields of an amended order.
@@ -118,7 +149,7 @@ impl UsedFields {
 }
 
 /// One line of an [`Order`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderLine {
     /// The item's number.
     pub item: ItemId,
@@ -129,6 +160,29 @@ pub struct OrderLine {
     pub quantity: u64,
     /// Price of a unit in the catalog at the time of the sale, in cents.
     pub unit_price_cents: u64,
+    /// The SKU at the time of the sale.
+    #[serde(with = "Since::<8>")]
+    pub sku: Option<LineSku>,
+    /// Whether it has taken no units from the stock.
+    #[serde(with = "Since::<8>")]
+    pub is_untracked: bool,
+}
+
+impl OrderLine {
+    /// The SKU at the time of the sale.
+    pub fn sku(&self) -> Option<&str> {
+        self.sku.as_ref().map(|sku| &*sku.0)
+    }
+}
+
+/// The SKU in an [`OrderLine`]. Like the title, a packed record has it once.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LineSku(#[serde(with = "crate::texts::numbered")] Arc<str>);
+
+impl From<Arc<str>> for LineSku {
+    fn from(sku: Arc<str>) -> Self {
+        Self(sku)
+    }
 }
 
 /// The cancellation of an order. The order's record stays as it is.
@@ -142,4 +196,10 @@ pub struct Cancellation {
     pub index: LogIndex,
     /// Log time of the cancellation.
     pub at_ms: LogTimeMs,
+    /// The refunded amounts. `None` for a cancellation from before the journal.
+    #[serde(with = "Since::<8>")]
+    pub refund: Option<Money>,
+    /// The currency of the order, for the journal.
+    #[serde(with = "Since::<8>")]
+    pub currency: Option<Currency>,
 }

@@ -1,17 +1,16 @@
 //! Reads from a [`View`]: a state together with its history.
 
-use std::{collections::BTreeMap, ops::Range, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     amendments::Amendment,
     catalog::Item,
     changes::{Change, ChangePage, Changes},
-    chunk_index::{customer_key, item_key, reference_key},
     erasure::PersonalFields,
     error::{Error, Result},
     history::{History, Pin},
-    history_scan::{ChunkBudget, Criteria, HistoryScan, ScanOrder, Step},
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
+    order_listing::OrderListing,
     orders::{Cancellation, Order, OrderStatus},
     prices::Prices,
     reservations::Reservation,
@@ -77,9 +76,11 @@ impl State {
         }
     }
 
-    /// The changes of an order since its sale, except for its cancellation.
+    /// The changes of an order since its sale, if they are in memory: the order is open, among
+    /// the [`RECENT_ORDERS`](crate::state::RECENT_ORDERS), or was just changed.
+    /// [`View::full_order`] finds those of any order.
     pub fn amendment(&self, order: OrderId) -> Option<&Arc<Amendment>> {
-        self.amendments.get(&order)
+        self.amendments.get(order)
     }
 
     /// The status of an order at this log index.
@@ -202,12 +203,7 @@ impl View {
         if let Some(cancellation) = self.state.cancellations.get(row) {
             return Ok(Some(cancellation.clone()));
         }
-        let chunk = self.history.cancellation_chunk(row / CHUNK_ROWS)?;
-        let offset = usize::try_from(row % CHUNK_ROWS).expect("less than a chunk's rows");
-        match chunk.rows.get(offset) {
-            Some(cancellation) => Ok(Some(cancellation.clone())),
-            None => Err(Error::corrupt(format!("the cancellation in row {row}"), "it is missing")),
-        }
+        self.cancelled_chunk(row / CHUNK_ROWS)?.row(row).cloned().map(Some)
     }
 
     /// The cancellation of each order, if there is one. Reads each packed chunk once: cancellations
@@ -217,26 +213,18 @@ impl View {
         orders: &[Arc<Order>],
     ) -> Result<Vec<Option<Arc<Cancellation>>>> {
         let mut found = vec![None; orders.len()];
-        let mut packed: BTreeMap<u64, Vec<(usize, usize)>> = BTreeMap::new();
+        let mut packed: BTreeMap<u64, Vec<(u64, usize)>> = BTreeMap::new();
         for (position, order) in orders.iter().enumerate() {
             let Some(&row) = self.state.cancelled.get(&order.id) else { continue };
             match self.state.cancellations.get(row) {
                 Some(cancellation) => found[position] = Some(cancellation.clone()),
-                None => {
-                    let offset = usize::try_from(row % CHUNK_ROWS);
-                    let offset = offset.expect("less than a chunk's rows");
-                    packed.entry(row / CHUNK_ROWS).or_default().push((offset, position));
-                }
+                None => packed.entry(row / CHUNK_ROWS).or_default().push((row, position)),
             }
         }
         for (number, wanted) in packed {
-            let chunk = self.history.cancellation_chunk(number)?;
-            for (offset, position) in wanted {
-                let cancellation = chunk.rows.get(offset).cloned();
-                found[position] = Some(cancellation.ok_or_else(|| {
-                    let what = format!("row {offset} of the cancellations in chunk {number}");
-                    Error::corrupt(what, "it is missing")
-                })?);
+            let chunk = self.cancelled_chunk(number)?;
+            for (row, position) in wanted {
+                found[position] = Some(chunk.row(row)?.clone());
             }
         }
         Ok(found)
@@ -355,19 +343,15 @@ impl View {
         pinned.ok_or(Error::Gone { what: "the history" })
     }
 
-    /// Orders with numbers above `after` that match a filter, sorted by number.
-    ///
-    /// Reads a limited number of packed chunks: see
-    /// [`CHUNKS_READ_MAX`](crate::history_scan::CHUNKS_READ_MAX). A page that reaches the limit
-    /// ends early and still has the start of the next one.
+    /// Orders with numbers above `after` that match a filter, sorted by number, as they were sold.
+    /// See [`View::list_orders`].
     pub fn orders(
         &self,
         filter: &OrderFilter,
         after: Option<OrderId>,
         limit: usize,
     ) -> Result<Page<Order>> {
-        // Order `n` is in row `n - 1`, so the row after it has its number.
-        self.scan_orders(filter, ScanOrder::OldestFirst, after.unwrap_or(0)..u64::MAX, limit)
+        self.scan_orders(&filter.clone().into(), after, limit).map(Page::from)
     }
 
     /// Like [`View::orders`], but newest first: orders with numbers below `before`.
@@ -377,43 +361,8 @@ impl View {
         before: Option<OrderId>,
         limit: usize,
     ) -> Result<Page<Order>> {
-        let end = before.map_or(u64::MAX, |before| before.saturating_sub(1));
-        self.scan_orders(filter, ScanOrder::NewestFirst, 0..end, limit)
-    }
-
-    fn scan_orders(
-        &self,
-        filter: &OrderFilter,
-        direction: ScanOrder,
-        rows: Range<u64>,
-        limit: usize,
-    ) -> Result<Page<Order>> {
-        let mut scan = HistoryScan::new(
-            &self.state.orders,
-            self.history.index().orders(),
-            |number| self.order_chunk(number),
-            filter.criteria(&self.state),
-            direction,
-            rows,
-        );
-        let mut rows = Vec::new();
-        let mut budget = ChunkBudget::of_page(limit);
-        let matches = |order: &Order| filter.matches(&self.state, order);
-        let next_after = loop {
-            match scan.next(&mut budget, matches)? {
-                Step::Row(_, order) if rows.len() < limit => rows.push(order),
-                Step::Row(..) => break rows.last().map(|order: &Arc<Order>| order.id),
-                Step::End => break None,
-                Step::OverBudget => {
-                    break Some(match direction {
-                        ScanOrder::OldestFirst => scan.boundary(),
-                        // The newest of the remaining rows is the order below this number.
-                        ScanOrder::NewestFirst => scan.boundary() + 1,
-                    });
-                }
-            }
-        };
-        Ok(Page { rows, next_after })
+        let listing = OrderListing { newest_first: true, ..filter.clone().into() };
+        self.scan_orders(&listing, before, limit).map(Page::from)
     }
 }
 
@@ -434,31 +383,6 @@ pub struct OrderFilter {
     pub from_ms: Option<LogTimeMs>,
     /// Orders placed before this log time.
     pub to_ms: Option<LogTimeMs>,
-}
-
-impl OrderFilter {
-    /// The conditions that can be checked without reading the orders.
-    fn criteria(&self, state: &State) -> Criteria {
-        let labelled = |label: &str| state.labels.get(label).cloned().unwrap_or_default();
-        let item = self.item.map(item_key);
-        let customer = self.customer.as_deref().map(customer_key);
-        Criteria {
-            keys: item.into_iter().chain(customer).collect(),
-            reference: self.reference.as_deref().map(reference_key),
-            from_ms: self.from_ms.unwrap_or(0),
-            to_ms: self.to_ms,
-            rows: self.label.as_deref().map(labelled),
-        }
-    }
-
-    fn matches(&self, state: &State, order: &Order) -> bool {
-        self.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
-            && self.customer.as_deref().is_none_or(|name| order.customer.as_deref() == Some(name))
-            && self.reference.as_deref().is_none_or(|text| order.reference.as_deref() == Some(text))
-            && self.status.is_none_or(|status| state.status_of(order) == status)
-            && self.from_ms.is_none_or(|from_ms| order.placed_ms >= from_ms)
-            && self.to_ms.is_none_or(|to_ms| order.placed_ms < to_ms)
-    }
 }
 
 /// Builds a page of changes.

@@ -26,9 +26,11 @@ pub(crate) fn encode<T: Serialize>(
     readers: Level,
     packer: &mut Packer,
 ) -> Result<Record> {
-    match readers >= NUMBERED {
-        true => packer.pack_from(NUMBERED, rows),
-        false => Ok(Record::of(rows)),
+    // A field of a later level raises the form, and the form alone tells readers to unpack.
+    let plain = (readers < NUMBERED).then(|| Record::of(rows));
+    match plain.filter(|plain| plain.level < NUMBERED) {
+        Some(plain) => Ok(plain),
+        None => packer.pack_from(NUMBERED, rows),
     }
 }
 

@@ -18,7 +18,7 @@ use crate::{
 pub struct Reservation {
     /// The reservation's number.
     pub id: ReservationId,
-    /// The items held: one line for each, in the order in which the request first named them.
+    /// The items held, with the rules of [`Order::lines`](crate::orders::Order::lines).
     pub lines: Vec<OrderLine>,
     /// Sum of the lines in cents.
     pub total_cents: u64,
@@ -45,6 +45,13 @@ pub struct Reservation {
     /// Log index of the last change that did not end it.
     #[serde(with = "Since::<4>")]
     pub changed: Option<LogIndex>,
+}
+
+impl Reservation {
+    /// The log index of the last change.
+    pub fn version(&self) -> LogIndex {
+        self.changed.max(self.ended.map(|(index, _)| index)).unwrap_or(self.index)
+    }
 }
 
 /// The status of a reservation.

@@ -24,6 +24,15 @@ pub struct Chunk<T> {
     pub rows: Vec<T>,
 }
 
+impl<T> Chunk<T> {
+    /// The row with this number, which a full chunk must have.
+    pub(crate) fn row(&self, number: u64) -> Result<&T> {
+        let offset = number.checked_sub(self.first).and_then(|at| usize::try_from(at).ok());
+        let row = offset.and_then(|offset| self.rows.get(offset));
+        row.ok_or_else(|| Error::corrupt("the history", format!("row {number} is missing")))
+    }
+}
+
 impl<T: DeserializeOwned> Chunk<T> {
     /// Reads a packed chunk.
     pub(crate) fn read(engine: &dyn Engine, key: Key) -> Result<Self> {

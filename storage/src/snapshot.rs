@@ -18,7 +18,7 @@ use serde::Serialize;
 
 use self::frames::{Frame, FrameReader, FrameWriter, damaged};
 use crate::{
-    blob,
+    archive, blob,
     checkpoint::{Meta, amendment_page, item_page, page_of},
     chunk_index::{Indexed, Summaries, Summary},
     codec::{self, Record},
@@ -64,7 +64,11 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     writer.frame(Key::Meta, &Record::of(&Meta::of(state)))?;
 
     let mut next = Some(0);
-    while let Some((&id, _)) = next.and_then(|next| state.items.range(next..).next()) {
+    let item_from = |next| {
+        let deleted = state.deleted.range(next..).next();
+        state.items.range(next..).next().map(|(id, _)| id).into_iter().chain(deleted).min()
+    };
+    while let Some(&id) = next.and_then(item_from) {
         let page = page_of(id);
         writer.page(Key::ItemPage(page), item_page(state, page))?;
         next = first_id_after(page);
@@ -77,17 +81,19 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
         next = first_id_after(page);
     }
     next = Some(0);
-    while let Some((&id, _)) = next.and_then(|next| state.amendments.range(next..).next()) {
-        let page = page_of(id);
-        writer.page(Key::AmendmentPage(page), amendment_page(state, page))?;
+    while let Some(row) = next.and_then(|next| state.amendments.range(next..).next()) {
+        let page = page_of(row.order);
+        writer.page(Key::AmendmentPage(page), amendment_page(state, page, 0))?;
         next = first_id_after(page);
     }
+    export_archive(view, &mut writer)?;
+    export_history(view, &mut writer, &state.refunds, 0, Key::Refunds)?;
     let order_summaries = export_orders(view, &mut writer)?;
     export_history(view, &mut writer, &state.ledger, 0, Key::Ledger)?;
     let (index, level) = (view.history.index(), state.level);
     export_summaries(&mut writer, &state.orders, &order_summaries, level)?;
     export_summaries(&mut writer, &state.ledger, &index.ledger(), level)?;
-    export_history(view, &mut writer, &state.cancellations, 0, Key::Cancellations)?;
+    export_cancellations(view, &mut writer)?;
     let first_chunk = state.changes.first_chunk();
     export_history(view, &mut writer, &state.changes.rows, first_chunk, Key::Changes)?;
     for keys in Pool::ALL.map(|pool| &state.keys[pool]) {
@@ -127,9 +133,44 @@ fn export_orders(view: &View, writer: &mut FrameWriter<'_>) -> Result<Summaries>
         }
     }
     for number in orders.chunks_from(orders.base()) {
-        writer.chunk(Key::Orders(number), &orders.chunk(number))?;
+        let chunk = orders.chunk(number);
+        writer.chunk(Key::Orders(number), &chunk)?;
+        let place = usize::try_from(number).unwrap_or(usize::MAX);
+        if let Some(summary) = summaries.get_mut(place).filter(|_| view.state.has_erased(number)) {
+            *summary = Arc::new(summary.rebuilt(&chunk));
+        }
     }
     Ok(summaries)
+}
+
+/// Writes the archive as it was at the log index of the view.
+fn export_archive(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
+    for page in view.history.archive_pages().map(Key::number) {
+        let Some((record, summary)) = view.history.archive_record(page)? else { continue };
+        if view.is_valid_page(page, &summary) {
+            writer.frame(Key::Archive(page), &record)?;
+            writer.frame(Key::ArchiveSummary(page), &Record::of(&summary))?;
+            continue;
+        }
+        let rows = view.valid_rows(archive::decode(page, &record)?);
+        if !rows.is_empty() {
+            for (key, record) in archive::encode(page, &rows, &mut writer.packer)?.0 {
+                writer.frame(key, &record)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Like [`export_history`], but without erased reasons that the packed chunks still have.
+fn export_cancellations(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
+    let rows = &view.state.cancellations;
+    let has_erased = view.state.erased.values().any(|fields| fields.reasons);
+    let rewritten = if has_erased { rows.base() / CHUNK_ROWS } else { 0 };
+    for number in 0..rewritten {
+        writer.chunk(Key::Cancellations(number), &*view.cancelled_chunk(number)?)?;
+    }
+    export_history(view, writer, rows, rewritten, Key::Cancellations)
 }
 
 fn copy_chunk(view: &View, writer: &mut FrameWriter<'_>, key: Key) -> Result<()> {

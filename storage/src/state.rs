@@ -4,21 +4,26 @@
 //! snapshots each keep the version they started with. Data that no clone shares is changed in
 //! place.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use serde::Serialize;
 
 use crate::{
+    amendment_set::AmendmentSet,
     amendments::Amendment,
+    archive::UndoLog,
     catalog::{Item, LedgerRow},
     changed_items::ChangedItems,
-    changes::{Change, ChangeAction, ChangeKind, ChangeLog},
+    changes::{Change, ChangeKind, ChangeLog, Event},
     command::Policy,
     erasure::PersonalFields,
+    fulfillment::StockPolicy,
+    history::History,
     id_runs::IdRuns,
     idempotency::{DATED_CLAIMS, KeyCounters, KeyRecord, KeyRecords, Pool},
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
-    level::{Level, Since},
+    journal::RefundRow,
+    level::{Level, STOCK_AND_MONEY, Since},
     orders::{Cancellation, Order, UsedFields},
     prices::{PriceHistory, PriceSpan},
     reservations::Reservation,
@@ -35,7 +40,7 @@ pub const HASH_RING_LENGTH: usize = 64;
 pub const RECENT_ORDERS: u64 = 4096;
 /// The fewest ledger rows that stay in memory.
 pub const RECENT_LEDGER: u64 = 1024;
-/// The fewest cancellations that stay in memory.
+/// The fewest cancellations, and the fewest returns of the journal, that stay in memory.
 pub const RECENT_CANCELLATIONS: u64 = 1024;
 /// The fewest changes that stay in memory.
 pub const RECENT_CHANGES: u64 = 4096;
@@ -60,6 +65,7 @@ pub struct State {
     pub(crate) policy: Policy,
     /// Log index at which the policy was last set; `None` for the built-in one.
     pub(crate) policy_index: Option<LogIndex>,
+    pub(crate) stock_policy: StockPolicy,
     pub(crate) next_node_id: u64,
     /// New items get this number or a higher one.
     pub(crate) next_item_id: ItemId,
@@ -70,6 +76,8 @@ pub struct State {
     /// The log index of the newest purge of erased data.
     pub(crate) purge_index: Option<LogIndex>,
     pub(crate) items: imbl::OrdMap<ItemId, Arc<Item>>,
+    /// The numbers that were not below `next_item_id` when their items were deleted.
+    pub(crate) deleted: imbl::OrdSet<ItemId>,
     /// Derived: the runs of consecutive item numbers.
     pub(crate) id_runs: IdRuns,
     /// Derived: the items of each topic.
@@ -99,10 +107,9 @@ pub struct State {
     pub(crate) cancellations: Sequence<Arc<Cancellation>>,
     /// Derived: for each cancelled order, the row of its cancellation.
     pub(crate) cancelled: imbl::OrdMap<OrderId, u64>,
-    /// The orders that have changed since their sale, except for cancellations.
-    pub(crate) amendments: imbl::OrdMap<OrderId, Arc<Amendment>>,
-    /// Derived: for each label, the rows of the orders that have it.
-    pub(crate) labels: imbl::OrdMap<Arc<str>, imbl::OrdSet<u64>>,
+    pub(crate) refunds: Sequence<Arc<RefundRow>>,
+    /// The amendments in memory.
+    pub(crate) amendments: AmendmentSet,
     /// Derived: the orders from which personal data was erased.
     pub(crate) erased: imbl::OrdMap<OrderId, PersonalFields>,
     pub(crate) changes: ChangeLog,
@@ -111,6 +118,11 @@ pub struct State {
     pub(crate) ring: imbl::Vector<(LogIndex, u128)>,
     /// Not part of the content: the share of new orders in `ApplyState::take_title_bytes`.
     pub(crate) title_bytes: usize,
+    /// Not part of the content: where `apply` reads old orders. Weak, so that a state does not keep
+    /// the engine open.
+    pub(crate) history: Weak<History>,
+    /// Not part of the content: archived amendments that were changed after this state.
+    pub(crate) undo: UndoLog,
 }
 
 /// Hashed fields that were added after the first release.
@@ -126,6 +138,10 @@ struct AddedFields {
     keys: KeyCounters,
     #[serde(with = "Since::<8>")]
     purge_index: Option<LogIndex>,
+    #[serde(with = "Since::<8>")]
+    stock_policy: StockPolicy,
+    #[serde(with = "Since::<8>")]
+    refunds: u64,
 }
 
 impl State {
@@ -152,6 +168,21 @@ impl State {
     /// The current policy.
     pub fn policy(&self) -> &Policy {
         &self.policy
+    }
+
+    /// When the units of new orders leave the shelf.
+    pub fn stock_policy(&self) -> StockPolicy {
+        self.stock_policy
+    }
+
+    /// The number of orders with unshipped units.
+    pub fn open_order_count(&self) -> u64 {
+        self.amendments.open_count()
+    }
+
+    /// Whether an order was ever cancelled.
+    pub fn has_cancellations(&self) -> bool {
+        self.cancellations.next() > 0
     }
 
     /// Whether the policy was set by a command. Otherwise the built-in one is in force.
@@ -265,6 +296,8 @@ impl State {
                 tokens: self.tokens.clone(),
                 keys: self.keys.counters(),
                 purge_index: self.purge_index,
+                stock_policy: self.stock_policy,
+                refunds: self.refunds.next(),
             },
         );
         record_hash(RecordKind::Fields, &rest)
@@ -307,8 +340,8 @@ impl State {
                 self.skus.insert(sku.clone(), id);
             }
         }
-        let sold_out = item.stock == 0;
-        if before.is_none_or(|b| (b.stock == 0) != sold_out) {
+        let sold_out = item.is_sold_out();
+        if before.is_none_or(|b| b.is_sold_out() != sold_out) {
             match sold_out {
                 true => self.sold_out.insert(id),
                 false => self.sold_out.remove(&id),
@@ -320,11 +353,11 @@ impl State {
     pub(crate) fn update_item_counts(&mut self, id: ItemId, change: impl FnOnce(&mut Item)) {
         let item = self.items.get_mut(&id).expect("the caller has read the item");
         let item = Arc::make_mut(item);
-        let (hash, was_sold_out) = (record_hash(RecordKind::Item, item), item.stock == 0);
+        let (hash, was_sold_out) = (record_hash(RecordKind::Item, item), item.is_sold_out());
         change(item);
         let sum = self.hash.items.wrapping_add(record_hash(RecordKind::Item, item));
         self.hash.items = sum.wrapping_sub(hash);
-        match (was_sold_out, item.stock == 0) {
+        match (was_sold_out, item.is_sold_out()) {
             (false, true) => self.sold_out.insert(id),
             (true, false) => self.sold_out.remove(&id),
             (true, true) | (false, false) => None,
@@ -344,6 +377,14 @@ impl State {
         self.sold_out.remove(&id);
         if let Some(prices) = self.prices.remove(&id) {
             self.hash.prices = self.hash.prices.wrapping_sub(prices.hash(id));
+        }
+    }
+
+    /// Records the number of a deleted item, so that it is not assigned again.
+    pub(crate) fn put_deleted(&mut self, id: ItemId) {
+        if self.deleted.insert(id).is_none() {
+            let hash = record_hash(RecordKind::DeletedItem, &id);
+            self.hash.items = self.hash.items.wrapping_add(hash);
         }
     }
 
@@ -398,50 +439,38 @@ impl State {
         };
     }
 
-    /// The amendment of an order; a new one if it has none.
+    /// Whether the amendment of an order is in memory, if it has one.
+    pub(crate) fn has_in_memory(&self, order: OrderId) -> bool {
+        self.level < STOCK_AND_MONEY
+            || order > self.orders.base()
+            || self.amendments.get(order).is_some()
+    }
+
+    /// A copy of the amendment of an order that is open or was fetched; a new one if it has none.
     pub(crate) fn amendment_of(&self, order: OrderId) -> Amendment {
-        match self.amendments.get(&order) {
+        match self.amendments.get(order) {
             Some(amendment) => Amendment::clone(amendment),
             None => Amendment { order, ..Amendment::default() },
         }
     }
 
     /// Stores an amendment, replacing the earlier one of the order, and updates the derived fields.
-    pub(crate) fn put_amendment(&mut self, mut amendment: Amendment) {
-        let (order, row) = (amendment.order, amendment.order.saturating_sub(1));
-        let before = self.amendments.remove(&order);
-        let old_label = before.as_ref().and_then(|before| before.label.clone());
-        if old_label != amendment.label {
-            if let Some(label) = old_label {
-                self.remove_label(&label, row);
-            }
-            if let Some(label) = &mut amendment.label {
-                // Orders with the same label share its string.
-                let shared = self.labels.get_key_value(label).map(|(shared, _)| shared.clone());
-                *label = shared.unwrap_or_else(|| label.clone());
-                self.labels.entry(label.clone()).or_default().insert(row);
-            }
+    pub(crate) fn put_amendment(&mut self, amendment: Amendment) {
+        if amendment.erased.any() {
+            self.erased.insert(amendment.order, amendment.erased);
         }
-        match amendment.erased.any() {
-            true => self.erased.insert(order, amendment.erased),
-            false => self.erased.remove(&order),
-        };
         self.order_fields.amend(&amendment);
         let sum = &mut self.hash.amendments;
         *sum = sum.wrapping_add(record_hash(RecordKind::Amendment, &amendment));
-        if let Some(before) = before {
+        if let Some(before) = self.amendments.insert(Arc::new(amendment)) {
             *sum = sum.wrapping_sub(record_hash(RecordKind::Amendment, &before));
         }
-        self.amendments.insert(order, Arc::new(amendment));
     }
 
-    fn remove_label(&mut self, label: &Arc<str>, row: u64) {
-        if let Some(rows) = self.labels.get_mut(label) {
-            rows.remove(&row);
-            if rows.is_empty() {
-                self.labels.remove(label);
-            }
-        }
+    /// Adds the row of a return to the journal.
+    pub(crate) fn push_refund(&mut self, row: RefundRow) {
+        self.hash.refunds = self.hash.refunds.wrapping_add(record_hash(RecordKind::Refund, &row));
+        self.refunds.push(Arc::new(row));
     }
 
     /// Removes personal data from an order in memory. The sum over all orders is not updated.
@@ -462,16 +491,15 @@ impl State {
         self.cancelled.insert(order, row);
     }
 
-    /// Adds a row to the change history.
-    pub(crate) fn push_change(
-        &mut self,
-        index: LogIndex,
-        kind: ChangeKind,
-        id: u64,
-        action: ChangeAction,
-    ) {
-        let hash = self.changes.push(Change { index, kind, id, action });
-        self.hash.changes = self.hash.changes.wrapping_add(hash);
+    /// Adds an event to the change history.
+    pub(crate) fn push_change(&mut self, index: LogIndex, kind: ChangeKind, id: u64, event: Event) {
+        let (action, event) =
+            (event.action(kind), (self.level >= STOCK_AND_MONEY).then_some(event));
+        self.push_change_row(Change { index, kind, id, action, event });
+    }
+
+    pub(crate) fn push_change_row(&mut self, change: Change) {
+        self.hash.changes = self.hash.changes.wrapping_add(self.changes.push(change));
     }
 
     /// Prunes the oldest chunk of the change history if enough changes remain.
@@ -548,6 +576,9 @@ impl State {
         self.ledger.evict_packed(packed.ledger, RECENT_LEDGER);
         self.cancellations.evict_packed(packed.cancellations, RECENT_CANCELLATIONS);
         self.changes.rows.evict_packed(packed.changes, RECENT_CHANGES);
+        self.refunds.evict_packed(packed.refunds, RECENT_CANCELLATIONS);
+        self.amendments.evict(packed.archived_below, packed.index);
+        self.undo.begin_segment();
     }
 }
 
@@ -566,4 +597,10 @@ pub struct Packed {
     pub cancellations: u64,
     /// For the changes.
     pub changes: u64,
+    /// For the returns of the journal.
+    pub refunds: u64,
+    /// The archive has the amendments of the closed orders with numbers below this one.
+    pub archived_below: OrderId,
+    /// The log index at which it has them.
+    pub index: LogIndex,
 }

@@ -10,7 +10,7 @@ use crate::{codec, level::Since};
 /// The sums for each kind of record. Equal on every replica at the same log index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct StateHash {
-    /// Sum over the items.
+    /// Sum over the items, and the numbers of deleted ones.
     pub items: u128,
     /// Sum over all orders ever placed.
     pub orders: u128,
@@ -29,6 +29,9 @@ pub struct StateHash {
     /// Sum over the amendments of orders.
     #[serde(with = "Since::<4>")]
     pub amendments: u128,
+    /// Sum over the rows of returns in the journal.
+    #[serde(with = "Since::<8>")]
+    pub refunds: u128,
 }
 
 impl StateHash {
@@ -44,6 +47,7 @@ impl StateHash {
             cancellations: self.cancellations.wrapping_add(other.cancellations),
             changes: self.changes.wrapping_add(other.changes),
             amendments: self.amendments.wrapping_add(other.amendments),
+            refunds: self.refunds.wrapping_add(other.refunds),
         }
     }
 }
@@ -61,6 +65,9 @@ pub(crate) enum RecordKind {
     Cancellation = 8,
     Change = 9,
     Amendment = 10,
+    Event = 11,
+    Refund = 12,
+    DeletedItem = 13,
 }
 
 /// The hash of one record.

@@ -128,9 +128,10 @@ impl StateStore {
         volume: Arc<dyn Volume>,
         generation: u64,
         history: Arc<History>,
-        state: State,
+        mut state: State,
         packed: Packed,
     ) -> (Self, View) {
+        state.history = Arc::downgrade(&history);
         history.damage.attach(&volume, &engine_name(generation));
         let view = View { state, history: history.clone() };
         (Self { volume, generation, history, packed }, view)

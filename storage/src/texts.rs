@@ -59,7 +59,12 @@ fn with_table<T: Default, R>(table: Table<T>, is_needed: bool, work: impl FnOnce
 
 /// The bytes that the titles of lines may take in a record, beyond the memory of the lines.
 pub(crate) fn title_bytes(lines: &[OrderLine]) -> usize {
-    lines.iter().map(|line| line.title.len().saturating_sub(size_of::<OrderLine>())).sum()
+    lines.iter().map(|line| text_bytes(line).saturating_sub(size_of::<OrderLine>())).sum()
+}
+
+/// The bytes of title and SKU of a line.
+pub(crate) fn text_bytes(line: &OrderLine) -> usize {
+    line.title.len() + line.sku().map_or(0, str::len)
 }
 
 /// Encodes one packed record in the form of a level.

@@ -16,7 +16,7 @@ use std::{
 };
 
 use self::{
-    amendments::check_amendments,
+    amendments::{OrderChecks, check_refunds},
     history::{check_cancellations, check_changes, check_ledger, check_orders},
 };
 use crate::{
@@ -28,6 +28,7 @@ use crate::{
     id_runs::IdRuns,
     idempotency::Pool,
     ids::{ItemId, LogIndex, OrderId, ReservationId},
+    journal::RefundRow,
     orders::{Cancellation, Order, OrderLine},
     query::View,
     reservations::ReservationStatus,
@@ -78,6 +79,9 @@ struct Tally {
     /// Stock left by all items that ever had this number, less the units that are owed. Only the
     /// current one can have any.
     left: i128,
+    /// In the open lines of orders.
+    allocated: i128,
+    waiting: i128,
 }
 
 /// Data derived from the records read so far.
@@ -86,12 +90,17 @@ struct Derived {
     hash: StateHash,
     tallies: BTreeMap<ItemId, Tally>,
     cancellations: BTreeMap<OrderId, Arc<Cancellation>>,
-    /// The cancelled orders.
-    cancelled: BTreeMap<OrderId, Arc<Order>>,
-    /// The orders with returned units.
-    returned: BTreeMap<OrderId, Arc<Order>>,
-    /// The orders from confirmed reservations.
-    confirmed: BTreeMap<ReservationId, Arc<Order>>,
+    /// The ledger rows that cancellations and returns lead to, by order, item, log index and
+    /// whether the units were written off. Each has its units, and whether it must exist.
+    ledger_rows: BTreeMap<(OrderId, ItemId, LogIndex, bool), (i128, bool)>,
+    /// The rows that returns lead to in the journal, by log index.
+    refund_rows: BTreeMap<LogIndex, RefundRow>,
+    /// The sum of all payments less all refunds according to the orders, and that of their taxes.
+    balance: [i128; 2],
+    /// The numbers of the confirmed reservations.
+    confirmed: BTreeSet<ReservationId>,
+    /// The orders of those that are retained.
+    sold_as: BTreeMap<ReservationId, Arc<Order>>,
     /// The retained changes.
     changes: ReportedChanges,
 }
@@ -117,11 +126,13 @@ pub fn verify(view: &View) -> Result<Vec<Check>> {
     let _pin = view.pin()?;
     let mut derived = Derived::default();
     let mut summary_findings = Findings::new();
+    let mut amended = OrderChecks::new(view);
     let mut checks = vec![
         check_changes(view, &mut derived)?,
         check_cancellations(view, &mut derived)?,
-        check_orders(view, &mut derived, &mut summary_findings)?,
-        check_amendments(view, &mut derived),
+        check_orders(view, &mut derived, &mut amended, &mut summary_findings)?,
+        amended.finish(&derived)?,
+        check_refunds(view, &mut derived)?,
         check_ledger(view, &mut derived, &mut summary_findings)?,
         check_items(view, &mut derived),
         check_reservations(view, &mut derived),
@@ -188,6 +199,10 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
                  {counted:?}"
             )
         });
+        let (stored, open) = ([item.allocated, item.waiting], [tally.allocated, tally.waiting]);
+        findings.expect(stored.map(i128::from) == open, || {
+            format!("item {id} has (allocated, waiting) {stored:?}, its open orders give {open:?}")
+        });
         let change = derived.changes.items.remove(id);
         let reported =
             change.filter(|change| change.action != ChangeAction::Deleted).map(|c| c.index);
@@ -197,8 +212,12 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
         });
         derived.hash.items = derived.hash.items.wrapping_add(record_hash(RecordKind::Item, item));
     }
+    for id in &view.state.deleted {
+        let hash = record_hash(RecordKind::DeletedItem, id);
+        derived.hash.items = derived.hash.items.wrapping_add(hash);
+    }
     for (id, tally) in &derived.tallies {
-        findings.expect(tally.left == 0, || {
+        findings.expect([tally.left, tally.allocated, tally.waiting] == [0; 3], || {
             format!("the history leaves {} units of item {id}, which does not exist", tally.left)
         });
     }
@@ -239,15 +258,14 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
             None => expiries.insert((row.expires_ms, *id)),
             Some((index, _)) => ended.insert((index, *id)),
         };
-        for line in row.lines.iter().filter(|_| holds) {
+        for line in row.lines.iter().filter(|line| holds && !line.is_untracked) {
             *held.entry(line.item).or_default() += u128::from(line.quantity);
         }
-        let order = derived.confirmed.get(id).filter(|order| order.lines == row.lines);
+        let order = derived.sold_as.get(id).filter(|order| order.lines == row.lines);
         findings.expect(order.map(|order| order.id) == row.status.order(), || {
             format!("reservation {id} is {:?}, but the order from it is {order:?}", row.status)
         });
-        let ended = row.ended.map_or(row.index, |(index, _)| index);
-        let newest = row.changed.map_or(ended, |index| index.max(ended));
+        let newest = row.version();
         let reported = derived.changes.reservations.remove(id).map(|change| change.index);
         findings.expect(reported == (newest > complete_after).then_some(newest), || {
             format!("reservation {id} changed at {newest}, the change history has {reported:?}")
@@ -277,7 +295,7 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
             format!("{change:?} belongs to a reservation that does not exist")
         });
     }
-    for id in derived.confirmed.keys() {
+    for id in &derived.confirmed {
         findings.expect((1..=state.reservation_count).contains(id), || {
             format!("an order belongs to reservation {id}, which never existed")
         });
@@ -324,7 +342,7 @@ fn check_lists(view: &View) -> Check {
     findings.expect(listed == state.items.len(), || {
         format!("{listed} items are listed under topics, {} exist", state.items.len())
     });
-    let sold_out = state.items.iter().filter(|(_, item)| item.stock == 0).map(|(id, _)| id);
+    let sold_out = state.items.iter().filter(|(_, item)| item.is_sold_out()).map(|(id, _)| id);
     findings.expect(sold_out.eq(state.sold_out.iter()), || {
         "the list of sold-out items does not match the items".to_owned()
     });
@@ -366,6 +384,7 @@ fn check_keys(view: &View, hash: &mut StateHash) -> Check {
             Outcome::Ordered(id) | Outcome::Amended(id) => check_order(*id),
             Outcome::Batch(batch) => batch.orders().for_each(check_order),
             Outcome::Cancelled(cancellation) => check_order(cancellation.order),
+            Outcome::OrderChanged(revision) => check_order(revision.order),
             Outcome::Item(_)
             | Outcome::Restocked(_)
             | Outcome::PolicySet
@@ -402,6 +421,8 @@ mod tests {
             title: "T".into(),
             quantity: u64::MAX,
             unit_price_cents: u64::MAX,
+            is_untracked: false,
+            sku: None,
         };
         let mut state = State::default();
         state.push_order(Arc::new(Order {
@@ -416,6 +437,8 @@ mod tests {
             charged: None,
             currency: None,
             metadata: Metadata::default(),
+            backordered: None,
+            commits: false,
         }));
         let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));
         let checks = verify(&View { state, history }).unwrap();

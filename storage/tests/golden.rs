@@ -94,7 +94,14 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
     );
     let order = Order {
         id: 1,
-        lines: vec![OrderLine { item: 2, title: "T".into(), quantity: 3, unit_price_cents: 4 }],
+        lines: vec![OrderLine {
+            item: 2,
+            title: "T".into(),
+            quantity: 3,
+            unit_price_cents: 4,
+            is_untracked: false,
+            sku: None,
+        }],
         total_cents: 12,
         customer: None,
         reference: Some("r".into()),
@@ -104,6 +111,8 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
         charged: None,
         currency: None,
         metadata: Metadata::default(),
+        backordered: None,
+        commits: false,
     };
     check(&order, "010102015403040c0001017205060107");
     let chunk = Chunk { first: 1024, rows: vec![Arc::new(order)] };
@@ -113,11 +122,18 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
 /// Records with fields that feature level 4 added. Without them they have the bytes above.
 #[test]
 fn order_with_amounts_needs_level_4() {
-    let line = OrderLine { item: 2, title: "T".into(), quantity: 3, unit_price_cents: 4 };
+    let line = OrderLine {
+        item: 2,
+        title: "T".into(),
+        quantity: 3,
+        unit_price_cents: 4,
+        is_untracked: false,
+        sku: None,
+    };
     let amounts =
         OrderCharge { discount_cents: 1, shipping_cents: 490, tax_cents: 2, tax_included: false };
     let charged = Charged {
-        lines: vec![ChargedLine { unit_price_cents: 3, discount_cents: 1 }],
+        lines: vec![ChargedLine { unit_price_cents: 3, discount_cents: 1, tax_cents: None }],
         order: amounts,
         total_cents: 499,
     };
@@ -133,6 +149,8 @@ fn order_with_amounts_needs_level_4() {
         charged: Some(Box::new(charged)),
         currency: Currency::parse("EUR"),
         metadata: [("gift", "yes")].into_iter().collect(),
+        backordered: None,
+        commits: false,
     };
     let metadata = Metadata::default();
     let plain = Order { charged: None, currency: None, metadata, ..order.clone() };
@@ -152,6 +170,7 @@ fn amendment_has_golden_bytes() {
         reason: None,
         index: 3,
         at_ms: 4,
+        ..Default::default()
     };
     let amendment = Amendment {
         order: 1,
@@ -164,13 +183,27 @@ fn amendment_has_golden_bytes() {
 }
 
 fn cancellation() -> Cancellation {
-    Cancellation { order: 1, reason: Some("r".into()), index: 2, at_ms: 3 }
+    Cancellation {
+        order: 1,
+        reason: Some("r".into()),
+        index: 2,
+        at_ms: 3,
+        currency: None,
+        refund: None,
+    }
 }
 
 fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservation {
     Reservation {
         id: 1,
-        lines: vec![OrderLine { item: 2, title: "T".into(), quantity: 3, unit_price_cents: 4 }],
+        lines: vec![OrderLine {
+            item: 2,
+            title: "T".into(),
+            quantity: 3,
+            unit_price_cents: 4,
+            is_untracked: false,
+            sku: None,
+        }],
         total_cents: 12,
         status,
         customer: Some("c".into()),
@@ -189,7 +222,11 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
 fn pages_reservations_and_changes_have_golden_bytes() {
     let span = |price_cents, index| PriceSpan { price_cents, from_ms: 300, index };
     let prices = PriceHistory { spans: vec![span(9, 5), span(2, 6)] };
-    let page = ItemPage { items: vec![Arc::new(item())], prices: vec![(1, Arc::new(prices))] };
+    let page = ItemPage {
+        items: vec![Arc::new(item())],
+        prices: vec![(1, Arc::new(prices))],
+        deleted: Vec::new(),
+    };
     check(&page, "010101540158020300050101060507fb2c0101010209fb2c010502fb2c0106");
     check(&reservation(ReservationStatus::Held, None), "010102015403040c000101630005060700");
     let statuses = [
@@ -212,7 +249,7 @@ fn pages_reservations_and_changes_have_golden_bytes() {
         (ChangeKind::Reservation, ChangeAction::Expired, "fb2c01020206"),
     ];
     for (kind, action, golden) in kinds {
-        check(&Change { index: 300, kind, id: 2, action }, golden);
+        check(&Change { index: 300, kind, id: 2, action, event: None }, golden);
     }
 }
 
@@ -319,7 +356,14 @@ fn chunk_summaries_have_golden_bytes() {
     let ledger = Chunk { first: 1024, rows: vec![Arc::new(row)] };
     let golden = "fb00040404201000000000000010020000001000000000200000000080000000040080000000";
     check(&Summary::of(&ledger), golden);
-    let line = OrderLine { item: 1, title: "T".into(), quantity: 3, unit_price_cents: 4 };
+    let line = OrderLine {
+        item: 1,
+        title: "T".into(),
+        quantity: 3,
+        unit_price_cents: 4,
+        is_untracked: false,
+        sku: None,
+    };
     let order = Order {
         id: 1,
         lines: vec![line],
@@ -332,6 +376,8 @@ fn chunk_summaries_have_golden_bytes() {
         charged: None,
         currency: None,
         metadata: Metadata::default(),
+        backordered: None,
+        commits: false,
     };
     let orders = Chunk { first: 0, rows: vec![Arc::new(order)] };
     let golden = "00fb2c01fb2c01209000000000001010060000001000002000200000000080010000040182000000";

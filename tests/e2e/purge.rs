@@ -175,14 +175,12 @@ async fn purge_removes_erased_data_from_all_files() {
         buyers.await_confirmed(20).await;
         cluster.start_node("node3");
         until("all members have finished", async || {
-            let status = cluster.http.get(&cluster.facade("/v1/cluster/purge")).await;
-            (status.json()["done"] == true).then_some(())
+            (purge(&cluster, &["--status"]).await == all_done).then_some(())
         })
         .await;
         buyers.stop().await
     };
     let outcomes = LocalSet::new().run_until(under_load).await;
-    assert_eq!(purge(&cluster, &["--status"]).await, all_done);
     cluster.verify().await;
 
     cluster.kill_all();

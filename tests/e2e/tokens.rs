@@ -34,26 +34,29 @@ const ROUTES: [(&str, &str); 5] = [
          GET /v1/topics, GET /v1/orders, GET /v1/orders/{id}, GET /v1/reservations, \
          GET /v1/reservations/{id}, GET /v1/changes, GET /v1/export, GET /v1/cluster, \
          GET /v1/metrics/requests, GET /v1/metrics/orders, GET /v1/policy, \
-         GET /v1/policy/currency, GET /v1/identity",
+         GET /v1/policy/currency, GET /v1/policy/stock, GET /v1/journal, GET /v1/journal/days, \
+         GET /v1/policy/money, GET /v1/identity",
     ),
     (
         "order",
         "GET /buy/{n}/, POST /v1/orders, POST /v1/orders/batch, PATCH /v1/orders/{id}, \
          POST /v1/orders/{id}/cancel, POST /v1/orders/{id}/return, POST /v1/reservations, \
          DELETE /v1/reservations/{id}, POST /v1/reservations/{id}/confirm, \
-         POST /v1/reservations/{id}/extend",
+         POST /v1/reservations/{id}/extend, POST /v1/orders/{id}/ship",
     ),
     (
         "stock",
         "POST /restock/, DELETE /invalidate/{n}/, POST /v1/items, PUT /v1/items/{id}, \
-         PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, POST /v1/import",
+         PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, \
+         POST /v1/skus/{sku}/stock, POST /v1/import",
     ),
     (
         "admin",
         "GET /v1/backup, GET /v1/verify, GET /v1/tokens, POST /v1/tokens, \
          DELETE /v1/tokens/{name}, POST /v1/customers/erase, PUT /v1/policy, \
          PUT /v1/policy/currency, POST /v1/cluster/members, POST /v1/cluster/maintenance, \
-         POST /v1/cluster/level, GET /v1/cluster/purge, POST /v1/cluster/purge",
+         POST /v1/cluster/level, GET /v1/cluster/purge, POST /v1/cluster/purge, \
+         PUT /v1/policy/stock, PUT /v1/policy/money, POST /v1/orders/{id}/erase",
     ),
 ];
 
@@ -266,8 +269,11 @@ async fn revocation_holds_if_only_facade_requires_tokens() {
 #[tokio::test]
 async fn audit_log_names_tokens_and_no_secrets() {
     let cluster = start(Spec::one()).await;
-    as_admin(&cluster, &["erase-customer", "lovelace", "--name-only"]).await;
     let (url, on) = (cluster.facade(""), json!({ "on": true }));
+    let admin = file(&cluster, "admin");
+    let erase =
+        ["erase-customer", "lovelace", "--name-only", "--url", &url, "--token-file", &admin];
+    assert_eq!(pygmy(&erase).await.status.code(), Some(1), "no order has this customer");
     let maintenance = cluster.node("node1", "/v1/cluster/maintenance");
     let refused = client(&cluster, "stock").post(&maintenance, &on, None).await;
     assert_eq!(refused.json()["outcome"], "not_applied");

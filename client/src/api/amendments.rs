@@ -1,22 +1,8 @@
-//! Changes of orders after their sale: cancellations, labels, metadata and returns.
+//! Changes of orders after their sale: texts, shipments, returns, refunds and cancellations.
 
 use serde::{Deserialize, Serialize};
 
 use super::{MetadataPatch, object};
-
-/// `POST /v1/orders/{id}/cancel`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct CancelOrder {
-    /// The reason; stored with the order.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub reason: Option<String>,
-}
 
 /// `PATCH /v1/orders/{id}`: a merge patch (RFC 7396). Fields that are missing keep their values.
 ///
@@ -53,6 +39,32 @@ pub struct PatchOrder {
     )]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<MetadataPatch>))]
     pub metadata: Option<Option<MetadataPatch>>,
+    /// The corrected customer; null removes it.
+    #[serde(
+        default,
+        deserialize_with = "object::present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schema(
+        value_type = Option<String>,
+        min_length = 1,
+        max_length = 200,
+        pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
+    ))]
+    pub customer: Option<Option<String>>,
+    /// The corrected reference; null removes it.
+    #[serde(
+        default,
+        deserialize_with = "object::present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(feature = "openapi", schema(
+        value_type = Option<String>,
+        min_length = 1,
+        max_length = 200,
+        pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
+    ))]
+    pub reference: Option<Option<String>>,
 }
 
 impl PatchOrder {
@@ -60,6 +72,18 @@ impl PatchOrder {
     #[must_use]
     pub fn label(self, label: impl Into<String>) -> Self {
         Self { label: Some(Some(label.into())), ..self }
+    }
+
+    /// Corrects the customer, or removes it with `None`.
+    #[must_use]
+    pub fn customer(self, customer: Option<String>) -> Self {
+        Self { customer: Some(customer), ..self }
+    }
+
+    /// Corrects the reference, or removes it with `None`.
+    #[must_use]
+    pub fn reference(self, reference: Option<String>) -> Self {
+        Self { reference: Some(reference), ..self }
     }
 
     /// Removes the label.
@@ -75,23 +99,86 @@ impl PatchOrder {
     }
 }
 
-/// `POST /v1/orders/{id}/return`.
+/// Units of an order line, in a shipment or a return.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ReturnedLine))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct LineUnits {
+    /// The item number. One of `item`, `sku` and `line` names the line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub item: Option<u64>,
+    /// The SKU that the line shows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub sku: Option<String>,
+    /// The position of the line, from 0. Needed if its item is in several lines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 999))]
+    pub line: Option<u32>,
+    /// Units, at least 1.
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1_000_000_000u64))]
+    pub quantity: u64,
+}
+
+impl LineUnits {
+    /// The line of the item with a number.
+    pub fn of_item(item: u64, quantity: u64) -> Self {
+        Self { item: Some(item), quantity, ..Self::default() }
+    }
+
+    /// The line with a SKU.
+    pub fn of_sku(sku: impl Into<String>, quantity: u64) -> Self {
+        Self { sku: Some(sku.into()), quantity, ..Self::default() }
+    }
+
+    /// The line at a position, from 0.
+    pub fn of_line(line: u32, quantity: u64) -> Self {
+        Self { line: Some(line), quantity, ..Self::default() }
+    }
+}
+
+/// `POST /v1/orders/{id}/ship`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub struct ReturnOrder {
-    /// The returned items.
-    #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100))]
-    pub lines: Vec<ReturnedLine>,
-    /// `true`: the units go back to the stock. `false`: they are written off as damaged.
-    pub restock: bool,
-    /// The refunded amount, in cents. Without it, the returned share of what the customer paid for
-    /// the goods.
+pub struct ShipOrder {
+    /// The shipped units. Without lines, all that are not shipped yet.
+    #[serde(default, deserialize_with = "object::list", skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(max_items = 1000))]
+    pub lines: Vec<LineUnits>,
+    /// The caller's own reference, such as a tracking number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub refund_cents: Option<u64>,
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reference: Option<String>,
+}
+
+impl ShipOrder {
+    /// A shipment of these units. The default has all that are not shipped yet.
+    pub fn new(lines: impl IntoIterator<Item = LineUnits>) -> Self {
+        Self { lines: lines.into_iter().collect(), reference: None }
+    }
+
+    /// Sets the caller's own reference.
+    #[must_use]
+    pub fn reference(self, reference: impl Into<String>) -> Self {
+        Self { reference: Some(reference.into()), ..self }
+    }
+}
+
+/// `POST /v1/orders/{id}/cancel`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = CancelOrder))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct CancelBody {
     /// The reason; stored with the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(
@@ -99,18 +186,28 @@ pub struct ReturnOrder {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub reason: Option<String>,
+    /// The refunded amount, in cents. Without it, all that is left of the payment, or the share
+    /// of the unshipped units if the customer keeps shipped ones.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub refund_cents: Option<u64>,
+    /// The tax in the refund, in cents. Without it, the share of the tax of the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub tax_cents: Option<u64>,
 }
 
-impl ReturnOrder {
-    /// A return of these items.
-    pub fn new(lines: impl IntoIterator<Item = ReturnedLine>, restock: bool) -> Self {
-        Self { lines: lines.into_iter().collect(), restock, ..Self::default() }
-    }
-
+impl CancelBody {
     /// Sets the refunded amount.
     #[must_use]
     pub fn refund_cents(self, cents: u64) -> Self {
         Self { refund_cents: Some(cents), ..self }
+    }
+
+    /// Sets the tax in the refund.
+    #[must_use]
+    pub fn tax_cents(self, cents: u64) -> Self {
+        Self { tax_cents: Some(cents), ..self }
     }
 
     /// Sets the reason.
@@ -120,27 +217,98 @@ impl ReturnOrder {
     }
 }
 
-/// Returned units of an item in a [`ReturnOrder`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+/// `POST /v1/orders/{id}/return`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ReturnOrder))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub struct ReturnedLine {
-    /// The item number.
-    pub item: u64,
-    /// Units, at least 1.
-    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 100_000_000u64))]
-    pub quantity: u64,
+pub struct ReturnBody {
+    /// The returned units. Without lines it is a refund alone, which needs `refund_cents`.
+    #[serde(default, deserialize_with = "object::list", skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(max_items = 1000))]
+    pub lines: Vec<LineUnits>,
+    /// Required with `lines`. `true`: the units go back to the stock. `false`: they are written
+    /// off as damaged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restock: Option<bool>,
+    /// The refunded amount, in cents. Without it, the returned share of what the customer paid for
+    /// the goods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub refund_cents: Option<u64>,
+    /// The tax in the refund, in cents. Without it, the share of the tax of the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub tax_cents: Option<u64>,
+    /// The reason; stored with the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reason: Option<String>,
 }
 
-impl ReturnedLine {
-    /// Returned units of an item.
-    pub fn new(item: u64, quantity: u64) -> Self {
-        Self { item, quantity }
+impl ReturnBody {
+    /// A return of these units.
+    pub fn new(lines: impl IntoIterator<Item = LineUnits>, restock: bool) -> Self {
+        Self { lines: lines.into_iter().collect(), restock: Some(restock), ..Self::default() }
+    }
+
+    /// A refund without goods.
+    pub fn refund(cents: u64) -> Self {
+        Self::default().refund_cents(cents)
+    }
+
+    /// Sets the refunded amount.
+    #[must_use]
+    pub fn refund_cents(self, cents: u64) -> Self {
+        Self { refund_cents: Some(cents), ..self }
+    }
+
+    /// Sets the tax in the refund.
+    #[must_use]
+    pub fn tax_cents(self, cents: u64) -> Self {
+        Self { tax_cents: Some(cents), ..self }
+    }
+
+    /// Sets the reason.
+    #[must_use]
+    pub fn reason(self, reason: impl Into<String>) -> Self {
+        Self { reason: Some(reason.into()), ..self }
     }
 }
 
-/// A return of units of an order.
+/// Units of an order that left the shelf together.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct OrderShipment {
+    /// The shipped units.
+    pub lines: Vec<OrderShipmentLine>,
+    /// The reference, if the request had one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// Log time of the shipment, RFC 3339 UTC.
+    pub shipped_at: String,
+    /// Log index of the shipment: the `Pygmy-Index` of its reply.
+    pub index: u64,
+}
+
+/// Shipped units of a line in an [`OrderShipment`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct OrderShipmentLine {
+    /// The position of the line in the order, from 0.
+    pub line: u32,
+    /// The item number.
+    pub item: u64,
+    /// Units.
+    pub quantity: u64,
+}
+
+/// A return of units of an order, or a refund without any.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
@@ -156,6 +324,15 @@ pub struct OrderReturn {
     pub reason: Option<String>,
     /// Log time of the return, RFC 3339 UTC.
     pub returned_at: String,
+    /// Its `id` in the journal.
+    #[serde(default)]
+    pub id: String,
+    /// Log index of the return: the `Pygmy-Index` of its reply.
+    #[serde(default)]
+    pub index: u64,
+    /// The tax in the refund, in cents. Missing if the order has no tax.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_cents: Option<u64>,
 }
 
 impl OrderReturn {
@@ -167,7 +344,7 @@ impl OrderReturn {
         refund_cents: u64,
         returned_at: String,
     ) -> Self {
-        Self { lines, restock, refund_cents, reason: None, returned_at }
+        Self { lines, restock, refund_cents, returned_at, ..Self::default() }
     }
 }
 
@@ -180,12 +357,18 @@ pub struct OrderReturnLine {
     pub item: u64,
     /// Units.
     pub quantity: u64,
+    /// The position of the line in the order, from 0. Missing if the item has one line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub line: Option<u32>,
+    /// `false` if the units were to go back to the stock, but the item was deleted or has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restocked: Option<bool>,
 }
 
 impl OrderReturnLine {
     /// Returned units of an item.
     #[doc(hidden)]
     pub fn new(item: u64, quantity: u64) -> Self {
-        Self { item, quantity }
+        Self { item, quantity, ..Self::default() }
     }
 }

@@ -35,7 +35,7 @@ impl NewOrderBatchBody {
 pub struct NewBatchOrderBody {
     /// The ordered items; all lines are sold, or none.
     #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100))]
+    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 1000))]
     pub lines: Vec<NewOrderLineBody>,
     /// The customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -80,6 +80,10 @@ pub struct NewBatchOrderBody {
     /// The shop's own strings by key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<Metadata>,
+    /// `true`: lines of the same item stay apart, each with its own amounts. Otherwise they are
+    /// merged.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub separate_lines: bool,
 }
 
 impl NewBatchOrderBody {
@@ -96,6 +100,7 @@ impl NewBatchOrderBody {
             tax_included: order.tax_included,
             expected_total_cents: order.expected_total_cents,
             metadata: order.metadata,
+            separate_lines: order.separate_lines,
         }
     }
 
@@ -111,6 +116,7 @@ impl NewBatchOrderBody {
             tax_included: self.tax_included,
             expected_total_cents: self.expected_total_cents,
             metadata: self.metadata,
+            separate_lines: self.separate_lines,
         };
         (order, self.idempotency_key)
     }

@@ -2,30 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-/// `GET /v1/changes`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct ChangePage {
-    /// The rows, in log order.
-    pub changes: Vec<Change>,
-    /// The `after` of the next page.
-    pub next_after: u64,
-}
-
-/// A change of an item, an order, a reservation or the policy.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Change {
-    /// Log index of the change.
-    pub index: u64,
-    /// `item`, `order`, `reservation` or `policy`.
-    pub kind: String,
-    /// The item, order or reservation number; 0 for the policy.
-    pub id: u64,
-    /// `created`, `changed`, `deleted`, `cancelled`, `confirmed`, `released` or `expired`.
-    pub what: String,
-}
-
 /// `GET /v1/cluster`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Cluster))]
@@ -260,7 +236,7 @@ pub struct Policy {
     pub reservation_ttl_max_s: u64,
 }
 
-/// `GET` and `PUT /v1/policy/currency`: the currency of all amounts in the store, a label.
+/// `GET` and `PUT /v1/policy/currency`: the currency of all amounts in the store.
 ///
 /// It is no field of [`Policy`], because released programs refuse a policy with unknown fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -274,10 +250,36 @@ pub struct StoreCurrency {
     pub currency: Option<String>,
 }
 
+/// `GET` and `PUT /v1/policy/money`: the currency with its decimals.
+///
+/// They are no field of [`StoreCurrency`], because released programs refuse unknown fields in it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct MoneyPolicy {
+    /// An ISO 4217 code such as `EUR`; null for none.
+    #[serde(deserialize_with = "Option::deserialize")]
+    #[cfg_attr(feature = "openapi", schema(required = true, pattern = "^[A-Z]{3}$"))]
+    pub currency: Option<String>,
+    /// The decimals of all amounts: 0, 2 or 3. With 3, `price_cents` 1250 means 1.250. Missing
+    /// means 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 3))]
+    pub decimals: Option<u8>,
+}
+
 impl StoreCurrency {
     /// A currency, or none.
     pub fn new(currency: Option<String>) -> Self {
         Self { currency }
+    }
+}
+
+impl MoneyPolicy {
+    /// A currency with two decimals, or none.
+    pub fn new(currency: Option<String>) -> Self {
+        Self { currency, decimals: None }
     }
 }
 

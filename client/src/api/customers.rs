@@ -23,6 +23,9 @@ pub struct EraseCustomer {
     /// The `next_cursor` of the previous reply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cursor: Option<String>,
+    /// `true`: erase the reasons of cancellations and returns, too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reasons: bool,
 }
 
 impl EraseCustomer {
@@ -32,7 +35,25 @@ impl EraseCustomer {
     }
 }
 
-/// The reply to an [`EraseCustomer`].
+/// `POST /v1/orders/{id}/erase`: the personal data to remove from an order and its reservation. The
+/// customer is always erased.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct EraseOrder {
+    /// `true`: erase the reference, too, and those of the shipments.
+    #[serde(default)]
+    pub reference: bool,
+    /// `true`: erase the metadata, too.
+    #[serde(default)]
+    pub metadata: bool,
+    /// `true`: erase the reasons of its cancellation and its returns, too.
+    #[serde(default)]
+    pub reasons: bool,
+}
+
+/// The reply to an [`EraseCustomer`] or an [`EraseOrder`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]

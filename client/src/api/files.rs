@@ -18,8 +18,8 @@ pub struct ItemFileRow {
     pub topic: String,
     /// Price in cents.
     pub price_cents: u64,
-    /// Units in stock.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// Units on hand. Also named `on_hand`.
+    #[serde(default, alias = "on_hand", skip_serializing_if = "Option::is_none")]
     pub stock: Option<u64>,
     /// The shop's own stock keeping unit. Without it, an existing item keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -31,6 +31,12 @@ pub struct ItemFileRow {
     /// Units that may be sold beyond the stock. Without it, an existing item keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backorder_limit: Option<u64>,
+    /// Whether it is for sale. Without it, an existing item keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub active: Option<bool>,
+    /// Whether orders take units of it. Without it, an existing item keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track_stock: Option<bool>,
 }
 
 /// The result of `POST /v1/import`.
@@ -71,6 +77,9 @@ pub struct ImportReport {
     /// In a dry run: the first valid rows, as they would be stored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub preview: Vec<PreviewRow>,
+    /// The decimals with which amounts were read. Missing if they are 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency_decimals: Option<u8>,
 }
 
 /// A row of an import as it would be stored.
@@ -104,6 +113,12 @@ pub struct PreviewRow {
     /// Units that may be sold beyond the stock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backorder_limit: Option<u64>,
+    /// Whether it is for sale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub active: Option<bool>,
+    /// Whether orders take units of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track_stock: Option<bool>,
 }
 
 /// The problem of a refused row of an import.

@@ -30,7 +30,7 @@ pub struct PutItemBody {
     /// Price in cents.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub price_cents: u64,
-    /// Units in stock. Without it, a new item has 0, and an item that is replaced keeps its own.
+    /// Units on hand. Without it, a new item has 0, and an item that is replaced keeps its own.
     /// Send it for an existing item only with `version`: otherwise it undoes the sales since the
     /// item was read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -70,6 +70,20 @@ pub struct PutItemBody {
     created_at: Computed,
     #[serde(default, skip_serializing)]
     updated_at: Computed,
+    /// `false`: new orders and reservations are refused.
+    /// Without it, an item that is replaced keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub active: Option<bool>,
+    /// `false`: orders take no units of it, as for postage and downloads.
+    /// Without it, an item that is replaced keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track_stock: Option<bool>,
+    /// Another name for `stock`. If an item is sent back with both, the changed one counts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub on_hand: Option<u64>,
+    #[serde(default, skip_serializing)]
+    committed: Computed,
 }
 
 impl PutItemBody {
@@ -90,6 +104,10 @@ impl PutItemBody {
             backordered: Computed,
             created_at: Computed,
             updated_at: Computed,
+            active: None,
+            track_stock: None,
+            on_hand: None,
+            committed: Computed,
         }
     }
 
@@ -150,8 +168,8 @@ pub struct NewItemBody {
     /// Price in cents.
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub price_cents: u64,
-    /// Units in stock; 0 if left out.
-    #[serde(default)]
+    /// Units on hand; 0 if left out.
+    #[serde(default, alias = "on_hand")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub stock: u64,
     /// The shop's own stock keeping unit, unique among items.
@@ -168,6 +186,12 @@ pub struct NewItemBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub backorder_limit: Option<u64>,
+    /// `false`: new orders and reservations are refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub active: Option<bool>,
+    /// `false`: orders take no units of it, as for postage and downloads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track_stock: Option<bool>,
 }
 
 impl NewItemBody {
@@ -175,7 +199,17 @@ impl NewItemBody {
     pub fn new(title: impl Into<String>, topic: impl Into<String>, price_cents: u64) -> Self {
         let (title, topic) = (title.into(), topic.into());
         let (sku, metadata, backorder_limit) = (None, None, None);
-        Self { title, topic, price_cents, stock: 0, sku, metadata, backorder_limit }
+        Self {
+            title,
+            topic,
+            price_cents,
+            stock: 0,
+            sku,
+            metadata,
+            backorder_limit,
+            active: None,
+            track_stock: None,
+        }
     }
 
     /// Sets the stock.
@@ -283,7 +317,7 @@ pub struct PatchItemBody {
         schema(value_type = Option<u64>, maximum = 1_000_000_000_000u64)
     )]
     pub backorder_limit: Option<Option<u64>>,
-    /// The new stock, in units. Needs `version` or `If-Match`: otherwise it would undo the sales
+    /// The units on hand. Needs `version` or `If-Match`: otherwise it would undo the sales
     /// since the item was read. `POST /v1/items/{id}/stock` adds and removes units.
     #[serde(
         default,
@@ -309,6 +343,18 @@ pub struct PatchItemBody {
     created_at: Computed,
     #[serde(default, skip_serializing)]
     updated_at: Computed,
+    /// `false`: new orders and reservations are refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub active: Option<bool>,
+    /// `false`: orders take no units of it, as for postage and downloads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track_stock: Option<bool>,
+    /// Another name for `stock`. If an item is sent back with both, the changed one counts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub on_hand: Option<u64>,
+    #[serde(default, skip_serializing)]
+    committed: Computed,
 }
 
 impl PatchItemBody {

@@ -20,11 +20,11 @@ pub struct ItemDetails {
     pub topic: String,
     /// Price in cents.
     pub price_cents: u64,
-    /// Units in stock, including reserved ones.
+    /// Units on hand, including reserved and committed ones.
     pub stock: u64,
     /// Units held by reservations.
     pub reserved: u64,
-    /// `stock - reserved`, or 0 if more is reserved: units in stock that can be sold now.
+    /// `stock - reserved - committed`, but at least 0: units on hand that can be sold now.
     pub available: u64,
     /// Log index of the last change; the item's ETag.
     pub version: u64,
@@ -42,6 +42,18 @@ pub struct ItemDetails {
     /// there are none.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub backordered: u64,
+    /// The same as `stock`. Like `committed`, missing below feature level 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_hand: Option<u64>,
+    /// Sold units that have not left the shelf, or have not arrived on it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub committed: Option<u64>,
+    /// `false` if the item is not for sale. Missing otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub active: Option<bool>,
+    /// `false` if orders take no units of it, as for postage and downloads. Missing otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track_stock: Option<bool>,
 }
 
 /// `GET /v1/topics`.

@@ -5,11 +5,14 @@
 
 mod amendments;
 mod batches;
+mod changes;
 mod cluster;
+mod confirmations;
 mod customers;
 mod files;
 mod item_writes;
 mod items;
+mod journal;
 mod metadata;
 mod new_orders;
 pub(crate) mod object;
@@ -24,19 +27,23 @@ mod tokens;
 use serde::{Deserialize, Serialize};
 
 pub use amendments::{
-    CancelOrder, OrderReturn, OrderReturnLine, PatchOrder, ReturnOrder, ReturnedLine,
+    CancelBody, LineUnits, OrderReturn, OrderReturnLine, OrderShipment, OrderShipmentLine,
+    PatchOrder, ReturnBody, ShipOrder,
 };
 pub use batches::{
     NewBatchOrderBody, NewOrderBatchBody, OrderBatchDetails, OrderResultDetails, OrderResultStatus,
 };
+pub use changes::{ChangeDetails, ChangeDetailsPage};
 pub use cluster::{
-    Change, ChangePage, Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member,
-    MemberAction, MemberChange, MemberHealth, Policy, StoreCurrency, VerificationReport,
+    Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member, MemberAction, MemberChange,
+    MemberHealth, MoneyPolicy, Policy, StoreCurrency, VerificationReport,
 };
-pub use customers::{EraseCustomer, ErasedCustomer};
+pub use confirmations::{ConfirmBody, ConfirmLine};
+pub use customers::{EraseCustomer, EraseOrder, ErasedCustomer};
 pub use files::{ImportReport, ItemFileRow, PreviewRow, RowProblem};
 pub use item_writes::{NewItemBody, PatchItemBody, PutItemBody};
 pub use items::{ItemDetails, ItemDetailsPage, Topic, Topics};
+pub use journal::{JournalDay, JournalDays, JournalPage, JournalRow};
 pub use metadata::{
     METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX,
     Metadata, MetadataPatch,
@@ -50,15 +57,17 @@ pub use problem::{FieldError, LineProblem, ProblemDetails, WriteOutcome};
 pub use purge::{MemberPurge, Purge, PurgeStatus};
 pub(crate) use reservations::reservation_ttl_default;
 pub use reservations::{
-    ConfirmReservation, ConfirmedLine, ExtendReservation, NewReservationBody, ReservationDetails,
-    ReservationDetailsPage,
+    ExtendReservation, NewReservationBody, ReservationDetails, ReservationDetailsPage,
 };
-pub use stock::{ChangeStock, LedgerPage, LedgerRow};
+pub use stock::{ChangeStock, LedgerPage, LedgerRow, StockPolicy};
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
 
 pub use crate::compat::{
+    amendments::{CancelOrder, ReturnOrder, ReturnedLine},
     batches::{NewBatchOrder, NewOrderBatch, OrderBatch, OrderResult},
+    changes::{Change, ChangePage},
     cluster::{Cluster, Verification},
+    confirmations::{ConfirmReservation, ConfirmedLine},
     files::{Import, ItemRow},
     items::{Item, ItemPage, NewItem, PatchItem, Prices, PutItem},
     orders::{NewOrder, NewOrderLine, Order, OrderLine, OrderPage},
@@ -120,6 +129,8 @@ pub mod header {
 }
 
 /// The most lines of an order.
+pub const LINES_MAX: usize = 1_000;
+/// The most lines of an order below feature level 8.
 pub const ORDER_LINES_MAX: usize = 100;
 /// The most orders in a batch.
 pub const BATCH_ORDERS_MAX: usize = 1_000;
@@ -138,7 +149,10 @@ pub const SKU_BYTES_MAX: usize = 200;
 pub const REFERENCE_BYTES_MAX: usize = 200;
 /// The longest label of an order, in bytes of UTF-8.
 pub const LABEL_BYTES_MAX: usize = 40;
-/// The most units of an item in a return: those of an order with the item in each of its lines.
+/// The most units of a line in a shipment or a return: those of an order with the item in each of
+/// its lines.
+pub const LINE_UNITS_MAX: u64 = LINES_MAX as u64 * QUANTITY_MAX;
+/// The most units of an item in an order below feature level 8.
 pub const RETURNED_UNITS_MAX: u64 = ORDER_LINES_MAX as u64 * QUANTITY_MAX;
 /// The longest reason of a cancellation or a return, in bytes of UTF-8.
 pub const CANCEL_REASON_BYTES_MAX: usize = 200;
@@ -173,6 +187,8 @@ pub mod policy_range {
     pub const PRICE_HISTORY: RangeInclusive<u64> = 1..=10_000;
     /// Reservations that are held at the same time.
     pub const RESERVATION_LIMIT: RangeInclusive<u64> = 1..=10_000_000;
+    /// Orders with unshipped units.
+    pub const OPEN_ORDER_LIMIT: RangeInclusive<u64> = 1..=100_000_000;
     /// Ended reservations that are retained.
     pub const RESERVATION_HISTORY: RangeInclusive<u64> = 0..=10_000_000;
     /// Longest time until a reservation expires, in seconds.

@@ -23,7 +23,7 @@ use super::{Metadata, object};
 pub struct NewOrderBody {
     /// The ordered items; all lines are sold, or none.
     #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100))]
+    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 1000))]
     pub lines: Vec<NewOrderLineBody>,
     /// The customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -47,7 +47,7 @@ pub struct NewOrderBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub shipping_cents: Option<u64>,
-    /// Tax, in cents.
+    /// Tax, in cents. If lines have one, their sum and the tax on shipping; by default their sum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub tax_cents: Option<u64>,
@@ -60,12 +60,22 @@ pub struct NewOrderBody {
     /// The shop's own strings by key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<Metadata>,
+    /// `true`: lines of the same item stay apart, each with its own amounts. Otherwise they are
+    /// merged.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub separate_lines: bool,
 }
 
 impl NewOrderBody {
     /// An order with these lines.
     pub fn new(lines: impl IntoIterator<Item = NewOrderLineBody>) -> Self {
         Self { lines: lines.into_iter().collect(), ..Self::default() }
+    }
+
+    /// Keeps lines of the same item apart.
+    #[must_use]
+    pub fn separate_lines(self) -> Self {
+        Self { separate_lines: true, ..self }
     }
 
     /// Sets the customer.
@@ -143,6 +153,10 @@ pub struct NewOrderLineBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub discount_cents: Option<u64>,
+    /// Tax on all units of the line together, in cents. It is a part of `tax_cents` of the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub tax_cents: Option<u64>,
 }
 
 impl NewOrderLineBody {
@@ -172,5 +186,11 @@ impl NewOrderLineBody {
     #[must_use]
     pub fn discount_cents(self, cents: u64) -> Self {
         Self { discount_cents: Some(cents), ..self }
+    }
+
+    /// Sets the tax on all units of the line together.
+    #[must_use]
+    pub fn tax_cents(self, cents: u64) -> Self {
+        Self { tax_cents: Some(cents), ..self }
     }
 }

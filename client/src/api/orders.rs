@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Metadata, OrderReturn};
+use super::{Metadata, OrderReturn, OrderShipment};
 
 /// An order.
 ///
@@ -38,6 +38,9 @@ pub struct OrderDetails {
     /// The currency of the store at the time of the sale, an ISO 4217 code. Missing if it had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
+    /// The decimals of the amounts of this order. Missing if they are 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency_decimals: Option<u8>,
     /// `placed` or `cancelled`.
     pub status: String,
     /// The customer.
@@ -65,12 +68,29 @@ pub struct OrderDetails {
     /// The shop's own label. Missing if the order has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
-    /// The sum of all refunds for returned units, in cents. Missing without returns.
+    /// The sum of the refunds in `returns`, in cents. Missing without any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refunded_cents: Option<u64>,
-    /// The returns, oldest first. Missing without any.
+    /// The returns and the refunds without goods, oldest first. Missing without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub returns: Vec<OrderReturn>,
+    /// `cancelled`: the amount that the cancellation has refunded, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancel_refund_cents: Option<u64>,
+    /// `cancelled`: the tax in that amount, in cents. Missing if the order has no tax.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancel_tax_cents: Option<u64>,
+    /// `waiting`: some units wait for stock. `ready`: all unshipped units are on the shelf.
+    /// `shipped`: its shipments have all units. Missing if it is cancelled, or its units left the
+    /// shelf without shipments.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fulfillment: Option<String>,
+    /// The shipments, oldest first. Missing without any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shipments: Vec<OrderShipment>,
+    /// Log index of the last change; the order's ETag. Missing from an earlier version.
+    #[serde(default, skip_serializing_if = "super::is_zero")]
+    pub version: u64,
 }
 
 /// One line of an order or a reservation.
@@ -101,6 +121,18 @@ pub struct OrderLineDetails {
     /// Units that the customer has returned. Missing if there are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub returned: Option<u64>,
+    /// The SKU at the time of the sale. Missing if the item had none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
+    /// The tax on the line, in cents. Missing if the shop gave none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_cents: Option<u64>,
+    /// Units that wait for stock. Missing if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backordered: Option<u64>,
+    /// Units in shipments. Missing if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shipped: Option<u64>,
 }
 
 /// `GET /v1/orders` with all fields of the orders.

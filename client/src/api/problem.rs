@@ -62,7 +62,7 @@ pub struct ProblemDetails {
     /// has the fields of the first one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lines: Vec<LineProblem>,
-    /// `version_mismatch`: the present version of the item or of the policy.
+    /// `version_mismatch`: the present version of the object.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current_version: Option<u64>,
     /// `wrong_state`: the status of the order or of the reservation.
@@ -88,7 +88,8 @@ pub struct LineProblem {
     pub line: usize,
     /// Its item.
     pub item: u64,
-    /// `out_of_stock`, `price_changed` or `not_found`. Later versions may add names.
+    /// `out_of_stock`, `price_changed`, `not_for_sale` or `not_found`. Later versions may add
+    /// names.
     pub code: String,
     /// `out_of_stock`: requested units, of all lines with this item together.
     #[serde(default, skip_serializing_if = "Option::is_none")]

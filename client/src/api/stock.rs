@@ -14,8 +14,8 @@ pub struct ChangeStock {
         schema(minimum = -1_000_000_000_000i64, maximum = 1_000_000_000_000i64)
     )]
     pub delta: Option<i64>,
-    /// The new stock, in units.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// The units on hand, including those that are sold and not shipped. Also named `on_hand`.
+    #[serde(default, alias = "on_hand", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub set: Option<u64>,
     /// `received`, `count`, `damaged`, `returned` or `correction`.
@@ -65,4 +65,26 @@ pub struct LedgerRow {
     pub index: u64,
     /// Log time of the change, RFC 3339 UTC.
     pub at: String,
+}
+
+/// `/v1/policy/stock`: when sold units leave the shelf.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct StockPolicy {
+    /// `true`: the units of new orders stay on hand, as `committed`, until they are shipped.
+    /// `false`: they leave the shelf with the sale.
+    pub commit_until_shipped: bool,
+    /// The most orders with unshipped units; 1,000,000 if left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 100_000_000u64))]
+    pub open_order_limit: Option<u64>,
+}
+
+impl StockPolicy {
+    /// A policy with the default limit.
+    pub fn new(commit_until_shipped: bool) -> Self {
+        Self { commit_until_shipped, open_order_limit: None }
+    }
 }

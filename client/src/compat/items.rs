@@ -57,6 +57,7 @@ impl ItemDetails {
             metadata: Metadata::default(),
             backorder_limit: 0,
             backordered: 0,
+            ..Default::default()
         }
     }
 }

@@ -129,6 +129,7 @@ impl From<Order> for OrderDetails {
             tax_cents: None,
             tax_included: None,
             currency: None,
+            currency_decimals: None,
             status: order.status,
             customer: order.customer,
             reference: order.reference,
@@ -141,6 +142,7 @@ impl From<Order> for OrderDetails {
             label: None,
             refunded_cents: None,
             returns: Vec::new(),
+            ..Default::default()
         }
     }
 }
@@ -174,6 +176,7 @@ impl From<OrderLine> for OrderLineDetails {
             discount_cents: None,
             total_cents: None,
             returned: None,
+            ..Default::default()
         }
     }
 }

@@ -44,7 +44,7 @@ impl From<NewReservation> for NewReservationBody {
     fn from(new: NewReservation) -> Self {
         let NewReservation { lines, ttl_seconds, customer, reference } = new;
         let lines = lines.into_iter().map(NewOrderLineBody::from).collect();
-        Self { lines, ttl_seconds, customer, reference, metadata: None }
+        Self { lines, ttl_seconds, customer, reference, metadata: None, separate_lines: false }
     }
 }
 
@@ -109,6 +109,8 @@ impl From<Reservation> for ReservationDetails {
             expires_at: reservation.expires_at,
             ended_at: reservation.ended_at,
             index: reservation.index,
+            currency_decimals: None,
+            version: 0,
         }
     }
 }

@@ -2,22 +2,33 @@
 //!
 //! A request borrows its body, so the same value can be sent again with the same key.
 
+mod currency;
 mod error;
+mod journal;
+mod order_changes;
 mod orders;
 mod purge;
 mod reservations;
+mod stock;
 #[cfg(test)]
 mod tests;
 
-use reqwest::{Method, header::HeaderMap};
+use reqwest::{
+    Method,
+    header::{HeaderMap, HeaderValue, IF_MATCH},
+};
 use serde::{Serialize, de::DeserializeOwned};
 
 use self::sealed::Parts;
 pub use self::{
+    currency::{GetCurrency, SetCurrency},
     error::RequestError,
+    journal::{JournalFilter, ListJournal, ListJournalDays},
+    order_changes::{Cancel, EraseOrder, Return, Ship},
     orders::{CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder},
     purge::{GetPurge, StartPurge},
     reservations::{Confirm, Extend, GetReservation, ListReservations, Release, Reserve},
+    stock::{ChangeStockOfSku, GetItems, GetStockPolicy, PutStockPolicy},
 };
 use crate::{Client, decode, send::Call};
 
@@ -32,8 +43,33 @@ pub trait Request: Sized {
         WithKey { request: self, key }
     }
 
+    /// The same request, refused with `version_mismatch` unless its item, order or reservation
+    /// still has this `version`.
+    fn if_version(self, version: u64) -> IfVersion<Self> {
+        IfVersion { request: self, version }
+    }
+
     #[doc(hidden)]
     fn into_parts(self) -> Parts;
+}
+
+/// The result of [`Request::if_version`].
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct IfVersion<R> {
+    request: R,
+    version: u64,
+}
+
+impl<R: Request> Request for IfVersion<R> {
+    type Reply = R::Reply;
+
+    fn into_parts(self) -> Parts {
+        let mut parts = self.request.into_parts();
+        let tag = HeaderValue::try_from(format!("\"{}\"", self.version));
+        parts.headers.insert(IF_MATCH, tag.expect("digits in quotes are a header value"));
+        parts
+    }
 }
 
 /// The result of [`Request::with_key`].

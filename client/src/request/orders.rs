@@ -170,7 +170,7 @@ impl Request for ListOrders<'_> {
     type Reply = OrderDetailsPage;
 
     fn into_parts(self) -> Parts {
-        let OrderFilter { query, reference, label, newest_first } = self.filter;
+        let OrderFilter { query, reference, label, newest_first, sku, fulfillment } = self.filter;
         Parts::new(Method::GET, &["orders"])
             .query("item", query.item)
             .query("customer", query.customer.as_ref())
@@ -181,6 +181,8 @@ impl Request for ListOrders<'_> {
             .query("cursor", query.cursor.as_ref())
             .query("reference", reference.as_ref())
             .query("label", label.as_ref())
+            .query("sku", sku.as_ref())
+            .query("fulfillment", fulfillment.as_ref())
             .query("sort", newest_first.then_some("-id"))
     }
 }

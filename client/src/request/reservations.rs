@@ -6,7 +6,7 @@ use super::{Parts, Request};
 use crate::{
     ReservationFilter,
     api::{
-        ConfirmReservation, ExtendReservation, NewReservationBody, OrderDetails,
+        ConfirmBody, ConfirmReservation, ExtendReservation, NewReservationBody, OrderDetails,
         ReservationDetails, ReservationDetailsPage,
     },
 };
@@ -63,19 +63,32 @@ impl Request for Extend<'_> {
 #[non_exhaustive]
 pub struct Confirm<'a> {
     id: u64,
-    amounts: Option<&'a ConfirmReservation>,
+    body: Option<Body<'a>>,
+}
+
+#[derive(Debug, Clone, Copy, serde::Serialize)]
+#[serde(untagged)]
+enum Body<'a> {
+    Amounts(&'a ConfirmReservation),
+    Whole(&'a ConfirmBody),
 }
 
 impl<'a> Confirm<'a> {
     /// A request for the reservation with this number, at its own prices.
     pub fn new(id: u64) -> Self {
-        Self { id, amounts: None }
+        Self { id, body: None }
     }
 
     /// Sets the amounts that the shop charges. Versions before 0.4.0 ignore them.
     #[must_use]
     pub fn amounts(self, amounts: &'a ConfirmReservation) -> Self {
-        Self { amounts: Some(amounts), ..self }
+        Self { body: Some(Body::Amounts(amounts)), ..self }
+    }
+
+    /// Sets amounts, customer and reference, in place of [`amounts`](Self::amounts).
+    #[must_use]
+    pub fn body(self, body: &'a ConfirmBody) -> Self {
+        Self { body: Some(Body::Whole(body)), ..self }
     }
 }
 
@@ -84,8 +97,8 @@ impl Request for Confirm<'_> {
 
     fn into_parts(self) -> Parts {
         let parts = Parts::new(Method::POST, &["reservations", &self.id.to_string(), "confirm"]);
-        match self.amounts {
-            Some(amounts) => parts.body(amounts),
+        match &self.body {
+            Some(body) => parts.body(body),
             None => parts,
         }
     }

@@ -8,6 +8,7 @@ use std::{
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::command::{Command, Policy};
+use pygmy_storage::currency::Currency;
 
 use super::Node;
 use crate::{
@@ -132,7 +133,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return;
         }
         self.set_initial_level().await;
-        let policy = self.settings.policy.clone();
+        let mut policy = self.settings.policy.clone();
+        // A client may have set other decimals already. With items, each attempt would be refused.
+        let decimals = Currency::decimals_of(self.view().state.policy().currency);
+        if decimals != Currency::DECIMALS_DEFAULT {
+            policy.currency = None;
+        }
         let proposed = Proposed { key: None, command: Command::SetPolicy(policy.clone()) };
         let mut set = self.propose(&proposed, OWN_WRITE_TIMEOUT).await;
         if matches!(set, Err(WriteError::LevelTooLow(_))) {

@@ -39,14 +39,15 @@ const FORWARD_BYTES_MAX: usize = BODY_BYTES_MAX / 4 * 3;
 
 /// The most bytes of a write without its lines or rows. Metadata has half of it.
 const WRITE_BYTES: usize = 8 << 10;
-/// The most bytes of a line or row. Replies contain the titles.
-const LINE_BYTES: usize = 1100;
+/// The most bytes of a line or row. Replies contain the titles and SKUs.
+const LINE_BYTES: usize = 1300;
 
 /// The most records of an erasure that take no more bytes than a line.
 const ERASED_PER_LINE: usize = 32;
 
-/// The most lines of a reservation. The command that confirms it does not contain them.
-const RESERVED_LINES_MAX: usize = 100;
+/// The most bytes of the lines of a reservation or an order, in units of [`LINE_BYTES`]. A command
+/// that changes it does not contain them.
+const RESERVED_LINES_MAX: usize = 150;
 
 /// The most calls in flight. Meanwhile further writes queue up and form larger batches.
 const FORWARD_CALLS_MAX: usize = 4;
@@ -146,9 +147,12 @@ fn wire_bytes(command: &Command) -> usize {
         Command::Reserve(reserve) => reserve.lines.len(),
         Command::CancelOrder(cancel) => cancel.lines.len(),
         Command::ConfirmReservation { .. }
-        | Command::ConfirmCharged(_)
         | Command::ExtendReservation { .. }
         | Command::ReleaseReservation { .. } => RESERVED_LINES_MAX,
+        // These can name each line by its SKU.
+        Command::ConfirmCharged(_)
+        | Command::ChangeReservationIf { .. }
+        | Command::ChangeOrder(_) => RESERVED_LINES_MAX + RESERVED_LINES_MAX / 4,
         Command::ReturnUnits(returned) => returned.lines.len() + returned.sold.lines.len(),
         Command::Erase(erase) => {
             let records = erase.orders.len() + erase.reservations.len() + erase.keys.len();

@@ -226,7 +226,10 @@ async fn scrub_history<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) ->
         // A pass holds neither the view nor its history: an install would not free their space.
         let (mut chunks, history) = {
             let view = node.view();
-            (packed_chunks(&view.state), Arc::downgrade(&view.history))
+            (
+                packed_chunks(&view.state).chain(view.history.archive_pages()),
+                Arc::downgrade(&view.history),
+            )
         };
         drop(node);
         while let Some(history) = history.upgrade() {

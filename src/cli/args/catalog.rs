@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, value_parser};
+use clap::{Args, builder::BoolishValueParser, value_parser};
 use pygmy_storage::search::Sort;
-use pygmy_table::{DecimalMark, amount::parse_cents};
+use pygmy_table::DecimalMark;
 
-use super::{Page, Reading, Remote, Writing, orders::parse_time};
+use super::{Page, Reading, Remote, Writing, orders::parse_local_time};
 use crate::api::AMOUNT_MAX;
+use crate::cli::amounts::TypedAmount;
 
 /// Reasons for stock changes.
 const REASONS: [&str; 5] = ["received", "count", "damaged", "returned", "correction"];
@@ -42,6 +43,10 @@ pub(in crate::cli) struct Items {
     /// Only available items
     #[arg(long)]
     pub(in crate::cli) in_stock: bool,
+    /// Only items that are for sale; with false, only the others
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
+    #[arg(value_parser = BoolishValueParser::new(), hide_possible_values = true)]
+    pub(in crate::cli) active: Option<bool>,
     /// Only the item with this SKU
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
@@ -54,6 +59,18 @@ pub(in crate::cli) struct Items {
     pub(in crate::cli) sort: String,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Item {
+    /// Numbers of the items
+    #[arg(value_name = "NUMBER", required_unless_present = "sku", conflicts_with = "sku")]
+    pub(in crate::cli) numbers: Vec<u64>,
+    /// SKU of an item, in place of its number. Can be repeated
+    #[arg(long)]
+    pub(in crate::cli) sku: Vec<String>,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
 }
@@ -79,8 +96,8 @@ pub(in crate::cli) struct PutItem {
     #[arg(long)]
     pub(in crate::cli) topic: String,
     /// The price, for example 19.99
-    #[arg(long, value_parser = parse_cents)]
-    pub(in crate::cli) price: u64,
+    #[arg(long, value_parser = TypedAmount::parse)]
+    pub(in crate::cli) price: TypedAmount,
     /// Number of units; replaces the current one [default: 0 for a new item, else unchanged]
     #[arg(long)]
     pub(in crate::cli) stock: Option<u64>,
@@ -89,6 +106,8 @@ pub(in crate::cli) struct PutItem {
     pub(in crate::cli) sku: Option<String>,
     #[command(flatten)]
     pub(in crate::cli) optional: OptionalFields,
+    #[command(flatten)]
+    pub(in crate::cli) switches: Switches,
     /// Only create; an existing item stays unchanged
     #[arg(long, conflicts_with = "if_version")]
     pub(in crate::cli) create: bool,
@@ -109,6 +128,19 @@ pub(in crate::cli) struct OptionalFields {
     /// Number of units that may be sold beyond the stock
     #[arg(long, value_name = "UNITS")]
     pub(in crate::cli) backorder_limit: Option<u64>,
+}
+
+/// The switches of an item.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Switches {
+    /// Whether the item is for sale: true or false [default: unchanged; true for a new item]
+    #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    pub(in crate::cli) active: Option<bool>,
+    /// Whether orders take units of it; false for postage and downloads [default: as for --active]
+    #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    pub(in crate::cli) track_stock: Option<bool>,
 }
 
 /// Parses `colour=red`.
@@ -134,7 +166,11 @@ pub(super) fn parse_entry_change(text: &str) -> Result<(String, Option<String>),
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Stock {
     /// Number of the item
-    pub(in crate::cli) number: u64,
+    #[arg(required_unless_present = "sku", conflicts_with = "sku")]
+    pub(in crate::cli) number: Option<u64>,
+    /// SKU of the item, in place of its number
+    #[arg(long)]
+    pub(in crate::cli) sku: Option<String>,
     /// Number of units to add; a negative number removes units
     #[arg(
         long,
@@ -143,7 +179,8 @@ pub(in crate::cli) struct Stock {
         conflicts_with = "set"
     )]
     pub(in crate::cli) delta: Option<i64>,
-    /// New number of units
+    /// Counted units on hand. Include sold, unshipped ones only if the policy has
+    /// `commit_until_shipped`: otherwise they are sold again
     #[arg(long)]
     pub(in crate::cli) set: Option<u64>,
     /// Reason of the change; with --set the default is count
@@ -169,8 +206,8 @@ pub(in crate::cli) struct CreateItem {
     #[arg(long)]
     pub(in crate::cli) topic: String,
     /// The price, for example 19.99
-    #[arg(long, value_parser = parse_cents)]
-    pub(in crate::cli) price: u64,
+    #[arg(long, value_parser = TypedAmount::parse)]
+    pub(in crate::cli) price: TypedAmount,
     /// Number of units
     #[arg(long, default_value_t = 0)]
     pub(in crate::cli) stock: u64,
@@ -180,6 +217,8 @@ pub(in crate::cli) struct CreateItem {
     #[command(flatten)]
     pub(in crate::cli) optional: OptionalFields,
     #[command(flatten)]
+    pub(in crate::cli) switches: Switches,
+    #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
 
@@ -188,7 +227,9 @@ pub(in crate::cli) struct CreateItem {
     id = "new",
     multiple = true,
     required = true,
-    args = ["title", "topic", "price", "sku", "metadata", "backorder_limit"]
+    args = [
+        "title", "topic", "price", "sku", "metadata", "backorder_limit", "active", "track_stock",
+    ]
 )]
 pub(in crate::cli) struct PatchItem {
     /// Number of the item
@@ -200,8 +241,8 @@ pub(in crate::cli) struct PatchItem {
     #[arg(long)]
     pub(in crate::cli) topic: Option<String>,
     /// The new price, for example 19.99
-    #[arg(long, value_parser = parse_cents)]
-    pub(in crate::cli) price: Option<u64>,
+    #[arg(long, value_parser = TypedAmount::parse)]
+    pub(in crate::cli) price: Option<TypedAmount>,
     /// The new stock keeping unit; an empty string removes it
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
@@ -211,6 +252,8 @@ pub(in crate::cli) struct PatchItem {
     /// Number of units that may be sold beyond the stock; 0 allows none
     #[arg(long, value_name = "UNITS")]
     pub(in crate::cli) backorder_limit: Option<u64>,
+    #[command(flatten)]
+    pub(in crate::cli) switches: Switches,
     /// Only change the item if it has this version
     #[arg(long, value_name = "VERSION")]
     pub(in crate::cli) if_version: Option<u64>,
@@ -277,14 +320,17 @@ pub(in crate::cli) struct Import {
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Export {
     /// Data to export
-    #[arg(long, default_value = "items", value_parser = ["items", "orders"])]
+    #[arg(long, default_value = "items", value_parser = ["items", "orders", "journal"])]
     pub(in crate::cli) what: String,
-    /// Only orders placed at or after this time; a date means its first moment in UTC
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    /// Only orders or rows of the journal at or after this time; a date means its first moment
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) from: Option<String>,
-    /// Only orders placed before this time
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    /// Only those before this time
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) to: Option<String>,
+    /// Time zone of dates, for example Europe/Berlin [default: UTC]
+    #[arg(long, value_name = "ZONE")]
+    pub(in crate::cli) time_zone: Option<String>,
     /// File format [default: by the name of the file, else csv]
     #[arg(long, value_parser = FORMATS)]
     pub(in crate::cli) format: Option<String>,

@@ -18,8 +18,8 @@ use clap::{
 
 pub(super) use self::{
     catalog::{
-        CreateItem, DeleteItem, Export, FileForm, Import, Items, Ledger, Load, OptionalFields,
-        PatchItem, PutItem, Search, Stock,
+        CreateItem, DeleteItem, Export, FileForm, Import, Item, Items, Ledger, Load,
+        OptionalFields, PatchItem, PutItem, Search, Stock,
     },
     join::{JoinCommand, NewMember, StartMember, UpdateMember},
     local::{Down, Local, LocalProcess, PROFILES, Up},
@@ -29,8 +29,9 @@ pub(super) use self::{
         Restore, Serve, SetPolicy, Verify, Wait,
     },
     orders::{
-        Amounts, Buy, Cancel, Confirm, EraseCustomer, Extend, OrderBatch, Orders, PatchOrder,
-        Reservations, Reserve, Return,
+        Amounts, Buy, Cancel, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal,
+        OrderBatch, Orders, PatchOrder, Refund, Release, Reservations, Reserve, Return, Ship,
+        parse_time,
     },
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
@@ -112,11 +113,12 @@ The first start writes the configuration files. A later one starts the missing p
     #[command(after_help = "Example:
   pygmy lookup 5 --json")]
     Lookup(ReadNumber),
-    /// Buy an item
+    /// Buy items
     #[command(after_help = "Examples:
   pygmy buy 5
   pygmy buy 5 --quantity 2 --customer ada --key order-4711-try-1
   pygmy buy 5 --price 8.99 --shipping 4.90 --included-tax 2.21
+  pygmy buy 5:2 5 --separate-lines --line-price 1=0 --line-tax 0=1.40
 If the command is repeated with the same key, the order is still placed only once.")]
     Buy(Buy),
     /// Place a batch of orders
@@ -132,10 +134,14 @@ Exits with 1 if an order was not placed.")]
   pygmy items --topic GraduateSchool --limit 20
   pygmy items --q 'distr sys' --in-stock --sort -price")]
     Items(Items),
-    /// Show an item with all its fields
-    #[command(after_help = "Example:
-  pygmy item 5 --json")]
-    Item(ReadNumber),
+    /// Show items with all their fields
+    #[command(after_help = "Examples:
+  pygmy item 5 --json
+  pygmy item 5 6 7
+  pygmy item --sku RR-1 --sku RR-2
+Several items are read at one point in time; --json prints them as `pygmy items` does.
+Exits with 1 if one of them does not exist.")]
+    Item(Item),
     /// List topics
     #[command(after_help = "Example:
   pygmy topics")]
@@ -144,6 +150,7 @@ Exits with 1 if an order was not placed.")]
     #[command(after_help = "Examples:
   pygmy orders --limit 20 --json
   pygmy orders --reference web-17
+  pygmy orders --waiting --sku RR-1
   pygmy orders --customer ada --item 5 --newest
   pygmy orders --from 2025-01-01 --to 2025-02-01
   pygmy orders --from 2025-01-31T09:30:00Z")]
@@ -156,22 +163,42 @@ Exits with 1 if an order was not placed.")]
     #[command(after_help = "Example:
   pygmy order 1")]
     Order(ReadNumber),
-    /// Cancel an order and return its units to stock
+    /// Ship units of an order: they leave the shelf
+    #[command(after_help = "Examples:
+  pygmy ship 1 --reference DE-4711
+  pygmy ship 1 5:2 --sku RR-1 --line 3:2
+Without lines it ships all that is left. The order must have been placed after
+`pygmy policy set commit_until_shipped=true`. Exits with 1 if the units wait for stock.")]
+    Ship(Ship),
+    /// Record a refund without goods
+    #[command(after_help = "Example:
+  pygmy refund 1 4.90 --reason 'late delivery'
+The store does not pay it. All refunds of an order together are at most its total.")]
+    Refund(Refund),
+    /// List sales and refunds by their own dates, or their sums by day
+    #[command(after_help = "Examples:
+  pygmy journal --from 2025-01-31
+  pygmy journal --days --from 2025-01-01 --to 2025-02-01 --time-zone Europe/Berlin
+Refunds are negative. Rows are only added, so the sums of a past day never change.")]
+    Journal(Journal),
+    /// Cancel an order and return its unshipped units to stock
     #[command(after_help = "Examples:
   pygmy cancel 1
   pygmy cancel 1 --reason 'sent back' --key cancel-4711
-Exits with 1 if the order is already cancelled.")]
+Exits with 1 if the order is already cancelled, or completely shipped.")]
     Cancel(Cancel),
     /// Record units that a customer has returned
     #[command(after_help = "Examples:
   pygmy return 1 5
+  pygmy return 1 --sku RR-1:2 --line 3
   pygmy return 1 5:2 7 --damaged --refund 5.00 --reason 'torn cover'
 An order can have several returns. Exits with 1 if more units are returned than were sold.")]
     Return(Return),
-    /// Change the label or the metadata of an order
+    /// Change the label, metadata, customer or reference of an order
     #[command(after_help = "Examples:
   pygmy patch-order 1 --label shipped --metadata parcel=DE-4711
   pygmy patch-order 1 --label ''
+  pygmy patch-order 1 --customer grace --if-version 97
 `pygmy orders --label shipped` lists the orders with a label.")]
     PatchOrder(PatchOrder),
     /// Erase a customer's personal data from all orders and reservations
@@ -179,8 +206,14 @@ An order can have several returns. Exits with 1 if more units are returned than 
   pygmy erase-customer ada --reference --metadata
   pygmy erase-customer ada --name-only
 Lines, amounts and times stay. So do references and metadata that are not erased, but they cannot be
-found by the customer afterwards. Nothing restores the data, except for a backup.")]
+found by the customer afterwards. Nothing restores the data, except for a backup.
+Exits with 1 if no order and no reservation has this customer.")]
     EraseCustomer(EraseCustomer),
+    /// Erase personal data from one order and its reservation
+    #[command(after_help = "Example:
+  pygmy erase-order 1 --reference --metadata --reasons
+The customer is always erased. Lines, amounts and times stay.")]
+    EraseOrder(EraseOrder),
     /// Reserve units for a limited time, until they are sold or released
     #[command(after_help = "Examples:
   pygmy reserve 5
@@ -191,6 +224,7 @@ Reserves all units or none. Other customers cannot buy them until the reservatio
     #[command(after_help = "Examples:
   pygmy confirm 1 --key confirm-4711
   pygmy confirm 1 --shipping 4.90 --total 24.88
+  pygmy confirm 1 --customer ada --reference payment-17 --line-tax 0=1.40
 Exits with 1 if the reservation has ended. The message names the order of an earlier
 confirmation.")]
     Confirm(Confirm),
@@ -202,7 +236,7 @@ It never expires earlier than before. Exits with 1 if it has ended.")]
     /// Release the units of a reservation
     #[command(after_help = "Example:
   pygmy release 1")]
-    Release(WriteNumber),
+    Release(Release),
     /// Show a reservation
     #[command(after_help = "Example:
   pygmy reservation 1 --json")]
@@ -229,6 +263,7 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
     /// Change the stock of an item
     #[command(after_help = "Examples:
   pygmy stock 5 --delta 20
+  pygmy stock --sku RR-1 --delta -1 --reason damaged
   pygmy stock 5 --set 50 --reason count --reference inventory-7")]
     Stock(Stock),
     /// Create an item; the store assigns its number
@@ -238,6 +273,7 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
     /// Change some fields of an item
     #[command(after_help = "Examples:
   pygmy patch-item 8 --price 9.99
+  pygmy patch-item 8 --active false
   pygmy patch-item 8 --title 'Raft in Rhyme' --if-version 97")]
     PatchItem(PatchItem),
     /// Delete an item; existing orders keep their copy of it
@@ -294,17 +330,18 @@ with an object on each line or in an array, and packed with gzip.
 Invalid rows are shown and skipped; then it exits with 1. To continue an interrupted import, repeat
 it with the flags from its message: then no row is stored twice.")]
     Import(Import),
-    /// Write all items or all orders to a file
+    /// Write all items, all orders or the journal to a file
     #[command(after_help = "Examples:
   pygmy export -o items.csv
   pygmy export --what orders --format ndjson | head
   pygmy export --what orders --from 2025-01-01 --to 2025-02-01 -o january.csv
   pygmy export --what orders --for spreadsheet --decimal comma -o orders.csv
+  pygmy export --what journal --from 2025-01-01 --to 2025-02-01 --time-zone Europe/Berlin
 The export shows the store at one point in time. Exported items can be imported again. An existing
 file is replaced once the new one is complete. A table for spreadsheets has amounts in place of
 cents, and ' before texts that a spreadsheet would change, such as 00042. Its columns can be added
-up: the amounts of an order stand on its first line only, and a cancelled order has none. Times are
-in UTC.")]
+up: the amounts of an order stand on its first line only, and a cancelled order has only its
+refund. Times are in UTC. For the books use the journal, which has each refund at its own date.")]
     Export(Export),
     /// Write a backup of the whole store to a file
     #[command(after_help = "Examples:
@@ -466,14 +503,6 @@ pub(super) struct ReadNumber {
     pub(super) number: u64,
     #[command(flatten)]
     pub(super) reading: Reading,
-}
-
-#[derive(Debug, Args)]
-pub(super) struct WriteNumber {
-    /// Number of the reservation
-    pub(super) number: u64,
-    #[command(flatten)]
-    pub(super) writing: Writing,
 }
 
 #[derive(Debug, Args)]

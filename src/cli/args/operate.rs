@@ -85,6 +85,8 @@ pub(in crate::cli) enum PolicyCommand {
   pygmy policy set restock_interval_s=30 restock_quantity=20
   pygmy policy set restock_interval_s=never
   pygmy policy set currency=EUR
+  pygmy policy set currency=JPY currency_decimals=0
+  pygmy policy set commit_until_shipped=true
 Exits with 1 if the policy was changed at the same time; then this command changed nothing.")]
     Set(SetPolicy),
 }
@@ -98,12 +100,15 @@ pub(in crate::cli) struct SetPolicy {
     pub(in crate::cli) reading: Reading,
 }
 
-/// Parses a setting of the policy: a number or `never`, and for the currency a code or `none`.
+/// Parses a setting of the policy: a number, `never`, a switch, or a currency code or `none`.
 fn parse_policy(text: &str) -> Result<(String, Value), String> {
     let (name, value) = text.split_once('=').ok_or("write it like price_history=50")?;
     let value = match (name, value) {
         ("currency", "none") | (_, "never") => Value::Null,
         ("currency", code) => code.into(),
+        ("commit_until_shipped", word) => {
+            word.parse::<bool>().map_err(|_| format!("{word:?} is not true or false"))?.into()
+        }
         (_, number) => {
             let number: u64 = number.parse().map_err(|_| format!("{number:?} is not a number"))?;
             number.into()

@@ -1,27 +1,30 @@
 //! Arguments for orders and reservations.
 
-use std::path::PathBuf;
+use std::{path::PathBuf, str::FromStr};
 
 use clap::{Args, value_parser};
 use pygmy_rest::timestamp;
 use pygmy_storage::{orders::OrderStatus, reservations::ReservationStatus};
-use pygmy_table::amount::parse_cents;
 
 use super::{
     Page, Reading, Writing,
     catalog::{parse_entry, parse_entry_change},
 };
-use crate::api::{NewOrderLine, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT};
+use crate::api::{
+    LINE_UNITS_MAX, LineUnits, NewOrderLine, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT,
+};
+use crate::cli::amounts::TypedAmount;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Buy {
-    /// Number of the item
+    /// Item numbers, with a number of units other than 1 after a colon: 5:2
+    #[arg(value_name = "ITEM[:QUANTITY]", value_parser = parse_line)]
     #[arg(required_unless_present = "sku", conflicts_with = "sku")]
-    pub(in crate::cli) number: Option<u64>,
+    pub(in crate::cli) lines: Vec<NewOrderLine>,
     /// SKU of the item, in place of its number
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
-    /// Number of units
+    /// Number of units of a single item
     #[arg(long, default_value_t = 1, value_parser = value_parser!(u64).range(1..=QUANTITY_MAX))]
     pub(in crate::cli) quantity: u64,
     /// Name of the customer
@@ -34,42 +37,86 @@ pub(in crate::cli) struct Buy {
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse_entry)]
     pub(in crate::cli) metadata: Vec<(String, String)>,
     /// Price of one unit that the customer pays, for example 19.99 [default: that of the catalog]
-    #[arg(long, value_parser = parse_cents)]
-    pub(in crate::cli) price: Option<u64>,
+    #[arg(long, value_parser = TypedAmount::parse)]
+    pub(in crate::cli) price: Option<TypedAmount>,
+    /// Keep lines of the same item apart, each with its own amounts
+    #[arg(long)]
+    pub(in crate::cli) separate_lines: bool,
     #[command(flatten)]
     pub(in crate::cli) amounts: Amounts,
     #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
 
-/// The amounts of a whole order.
+/// The amounts of an order and its lines.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Amounts {
     /// Discount on the order, for example 5.00
-    #[arg(long, value_name = "AMOUNT", value_parser = parse_cents)]
-    pub(in crate::cli) discount: Option<u64>,
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) discount: Option<TypedAmount>,
     /// Shipping, for example 4.90
-    #[arg(long, value_name = "AMOUNT", value_parser = parse_cents)]
-    pub(in crate::cli) shipping: Option<u64>,
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) shipping: Option<TypedAmount>,
     /// Tax that is added to the prices
-    #[arg(long, value_name = "AMOUNT", value_parser = parse_cents)]
-    pub(in crate::cli) tax: Option<u64>,
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) tax: Option<TypedAmount>,
     /// Tax that the prices include
-    #[arg(long, value_name = "AMOUNT", value_parser = parse_cents, conflicts_with = "tax")]
-    pub(in crate::cli) included_tax: Option<u64>,
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse, conflicts_with = "tax")]
+    pub(in crate::cli) included_tax: Option<TypedAmount>,
     /// Refuse the order if this is not its total
-    #[arg(long, value_name = "AMOUNT", value_parser = parse_cents)]
-    pub(in crate::cli) total: Option<u64>,
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) total: Option<TypedAmount>,
+    /// Price of one unit in the line at a position, from 0: 0=19.99. Can be repeated
+    #[arg(long, value_name = "LINE=AMOUNT", value_parser = parse_line_amount)]
+    pub(in crate::cli) line_price: Vec<(u32, TypedAmount)>,
+    /// Discount on all units of a line. Can be repeated
+    #[arg(long, value_name = "LINE=AMOUNT", value_parser = parse_line_amount)]
+    pub(in crate::cli) line_discount: Vec<(u32, TypedAmount)>,
+    /// Tax on all units of a line, as a part of --tax or --included-tax; without both it is added.
+    /// Can be repeated
+    #[arg(long, value_name = "LINE=AMOUNT", value_parser = parse_line_amount)]
+    pub(in crate::cli) line_tax: Vec<(u32, TypedAmount)>,
+}
+
+/// Parses `0=19.99`.
+fn parse_line_amount(text: &str) -> Result<(u32, TypedAmount), String> {
+    let wrong = "write it like 0=19.99, with the position of the line from 0";
+    let (line, amount) = text.split_once('=').ok_or(wrong)?;
+    Ok((line.parse().map_err(|_| wrong)?, TypedAmount::parse(amount)?))
+}
+
+/// [`Writing`] for commands that change an order or a reservation.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Conditional {
+    /// Only change it if it has this version, which --json shows
+    #[arg(long, value_name = "VERSION")]
+    pub(in crate::cli) if_version: Option<u64>,
+    #[command(flatten)]
+    pub(in crate::cli) write: Writing,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Release {
+    /// Number of the reservation
+    pub(in crate::cli) number: u64,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Confirm {
     /// Number of the reservation
     pub(in crate::cli) number: u64,
+    /// Name of the customer [default: that of the reservation]
+    #[arg(long)]
+    pub(in crate::cli) customer: Option<String>,
+    /// Your reference, for example of the payment [default: that of the reservation]
+    #[arg(long)]
+    pub(in crate::cli) reference: Option<String>,
     #[command(flatten)]
     pub(in crate::cli) amounts: Amounts,
     #[command(flatten)]
-    pub(in crate::cli) writing: Writing,
+    pub(in crate::cli) writing: Conditional,
 }
 
 #[derive(Debug, Args)]
@@ -88,46 +135,138 @@ pub(in crate::cli) struct OrderBatch {
 pub(in crate::cli) struct Cancel {
     /// Number of the order
     pub(in crate::cli) number: u64,
+    /// Refunded amount [default: the rest of the payment, or the share of the unshipped units]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) refund: Option<TypedAmount>,
+    /// Tax in the refund [default: the share of the order's tax]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) tax: Option<TypedAmount>,
     /// Reason, stored with the order
     #[arg(long)]
     pub(in crate::cli) reason: Option<String>,
     #[command(flatten)]
-    pub(in crate::cli) writing: Writing,
+    pub(in crate::cli) writing: Conditional,
 }
 
 #[derive(Debug, Args)]
-#[group(id = "new", multiple = true, required = true, args = ["label", "metadata"])]
+#[group(
+    id = "new",
+    multiple = true,
+    required = true,
+    args = ["label", "metadata", "customer", "reference"]
+)]
 pub(in crate::cli) struct PatchOrder {
     /// Number of the order
     pub(in crate::cli) number: u64,
-    /// Your own label, for example shipped; an empty string removes it
+    /// The corrected customer; an empty string removes it
+    #[arg(long)]
+    pub(in crate::cli) customer: Option<String>,
+    /// The corrected reference; an empty string removes it
+    #[arg(long)]
+    pub(in crate::cli) reference: Option<String>,
+    /// Your own label, for example paid; an empty string removes it
     #[arg(long)]
     pub(in crate::cli) label: Option<String>,
     /// A string of your own under a key; a key alone removes it. Can be repeated
     #[arg(long, value_name = "KEY[=VALUE]", value_parser = parse_entry_change)]
     pub(in crate::cli) metadata: Vec<(String, Option<String>)>,
     #[command(flatten)]
-    pub(in crate::cli) writing: Writing,
+    pub(in crate::cli) writing: Conditional,
+}
+
+/// Units of lines of an order.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Units {
+    /// Item numbers, with a number of units other than 1 after a colon: 5:2
+    #[arg(value_name = "ITEM[:QUANTITY]", value_parser = parse_item_units)]
+    items: Vec<LineUnits>,
+    /// The line with this SKU; one that ends like :2 needs its quantity. Can be repeated
+    #[arg(long, value_name = "SKU[:QUANTITY]", value_parser = parse_sku_units)]
+    sku: Vec<LineUnits>,
+    /// The line at this position, from 0. Can be repeated
+    #[arg(long, value_name = "LINE[:QUANTITY]", value_parser = parse_line_units)]
+    line: Vec<LineUnits>,
+}
+
+impl Units {
+    pub(in crate::cli) fn into_lines(self) -> impl Iterator<Item = LineUnits> {
+        self.items.into_iter().chain(self.sku).chain(self.line)
+    }
+}
+
+/// Splits `NAME` or `NAME:2`.
+fn parse_units<T: FromStr>(text: &str) -> Result<(T, u64), String> {
+    let counted = text.rsplit_once(':').and_then(|(name, units)| Some((name, units.parse().ok()?)));
+    let (name, units) = counted.unwrap_or((text, 1));
+    match name.parse() {
+        Ok(name) if (1..=LINE_UNITS_MAX).contains(&units) => Ok((name, units)),
+        _ => Err(format!("write it like 5 or 5:2, with 1 to {LINE_UNITS_MAX} units")),
+    }
+}
+
+fn parse_item_units(text: &str) -> Result<LineUnits, String> {
+    parse_units(text).map(|(item, units)| LineUnits::of_item(item, units))
+}
+
+fn parse_sku_units(text: &str) -> Result<LineUnits, String> {
+    parse_units::<String>(text).map(|(sku, units)| LineUnits::of_sku(sku, units))
+}
+
+fn parse_line_units(text: &str) -> Result<LineUnits, String> {
+    parse_units(text).map(|(line, units)| LineUnits::of_line(line, units))
 }
 
 #[derive(Debug, Args)]
-pub(in crate::cli) struct Return {
+pub(in crate::cli) struct Ship {
     /// Number of the order
     pub(in crate::cli) number: u64,
-    /// Numbers of the returned items, with a number of units other than 1 after a colon: 5:2
-    #[arg(value_name = "ITEM[:QUANTITY]", required = true, value_parser = parse_line)]
-    pub(in crate::cli) lines: Vec<NewOrderLine>,
-    /// Write the units off as damaged, instead of returning them to the stock
+    #[command(flatten)]
+    pub(in crate::cli) units: Units,
+    /// Your reference, for example a tracking number
     #[arg(long)]
-    pub(in crate::cli) damaged: bool,
-    /// Refunded amount, for example 5.00 [default: what the customer paid for the units]
-    #[arg(long, value_name = "AMOUNT", value_parser = parse_cents)]
-    pub(in crate::cli) refund: Option<u64>,
+    pub(in crate::cli) reference: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Refund {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    /// Refunded amount, for example 5.00
+    #[arg(value_parser = TypedAmount::parse)]
+    pub(in crate::cli) amount: TypedAmount,
+    /// Tax in the refund [default: the share of the order's tax]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) tax: Option<TypedAmount>,
     /// Reason, stored with the order
     #[arg(long)]
     pub(in crate::cli) reason: Option<String>,
     #[command(flatten)]
-    pub(in crate::cli) writing: Writing,
+    pub(in crate::cli) writing: Conditional,
+}
+
+#[derive(Debug, Args)]
+#[group(id = "returned", multiple = true, required = true, args = ["items", "sku", "line"])]
+pub(in crate::cli) struct Return {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    #[command(flatten)]
+    pub(in crate::cli) units: Units,
+    /// Write the units off as damaged, instead of returning them to the stock
+    #[arg(long)]
+    pub(in crate::cli) damaged: bool,
+    /// Refunded amount, for example 5.00 [default: what the customer paid for the units]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) refund: Option<TypedAmount>,
+    /// Tax in the refund [default: the share of the order's tax]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) tax: Option<TypedAmount>,
+    /// Reason, stored with the order
+    #[arg(long)]
+    pub(in crate::cli) reason: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
 }
 
 // What stays cannot be found by the customer afterwards, so there is no default.
@@ -136,7 +275,7 @@ pub(in crate::cli) struct Return {
     id = "erased",
     multiple = true,
     required = true,
-    args = ["reference", "metadata", "name_only"]
+    args = ["reference", "metadata", "reasons", "name_only"]
 )]
 pub(in crate::cli) struct EraseCustomer {
     /// The customer, exactly as in the orders
@@ -147,9 +286,49 @@ pub(in crate::cli) struct EraseCustomer {
     /// Erase the metadata, too
     #[arg(long)]
     pub(in crate::cli) metadata: bool,
-    /// Keep the references and the metadata
-    #[arg(long, conflicts_with_all = ["reference", "metadata"])]
+    /// Erase the reasons of cancellations, returns and refunds, too
+    #[arg(long)]
+    pub(in crate::cli) reasons: bool,
+    /// Keep the references, the metadata and the reasons
+    #[arg(long, conflicts_with_all = ["reference", "metadata", "reasons"])]
     pub(in crate::cli) name_only: bool,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct EraseOrder {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    /// Erase the reference, too, and those of the shipments
+    #[arg(long)]
+    pub(in crate::cli) reference: bool,
+    /// Erase the metadata, too
+    #[arg(long)]
+    pub(in crate::cli) metadata: bool,
+    /// Erase the reasons of its cancellation, returns and refunds, too
+    #[arg(long)]
+    pub(in crate::cli) reasons: bool,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Journal {
+    /// Show the sums of each day in place of the rows
+    #[arg(long)]
+    pub(in crate::cli) days: bool,
+    /// Only rows at or after this time; a date means its first moment
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
+    pub(in crate::cli) from: Option<String>,
+    /// Only rows before this time
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
+    pub(in crate::cli) to: Option<String>,
+    /// Time zone of dates, for example Europe/Berlin [default: UTC]
+    #[arg(long, value_name = "ZONE")]
+    pub(in crate::cli) time_zone: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) page: Page,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
 }
@@ -167,7 +346,7 @@ pub(in crate::cli) struct Extend {
     )]
     pub(in crate::cli) ttl: u64,
     #[command(flatten)]
-    pub(in crate::cli) writing: Writing,
+    pub(in crate::cli) writing: Conditional,
 }
 
 #[derive(Debug, Args)]
@@ -182,6 +361,9 @@ pub(in crate::cli) struct Reserve {
     /// One unit of the item with this SKU. Can be repeated
     #[arg(long)]
     pub(in crate::cli) sku: Vec<String>,
+    /// Keep lines of the same item apart, each with its own amounts
+    #[arg(long)]
+    pub(in crate::cli) separate_lines: bool,
     /// Duration of the reservation, in seconds
     #[arg(
         long,
@@ -219,6 +401,15 @@ pub(in crate::cli) struct Orders {
     /// Only orders with a line of this item
     #[arg(long, value_name = "NUMBER")]
     pub(in crate::cli) item: Option<u64>,
+    /// Only orders with a line of the item that has this SKU
+    #[arg(long, conflicts_with = "item")]
+    pub(in crate::cli) sku: Option<String>,
+    /// Only orders whose unshipped units are all on the shelf
+    #[arg(long, conflicts_with = "waiting")]
+    pub(in crate::cli) ready: bool,
+    /// Only orders with units that wait for stock
+    #[arg(long)]
+    pub(in crate::cli) waiting: bool,
     /// Only orders of this customer
     #[arg(long)]
     pub(in crate::cli) customer: Option<String>,
@@ -260,8 +451,13 @@ pub(in crate::cli) struct Reservations {
     pub(in crate::cli) reading: Reading,
 }
 
+/// Like [`parse_time`]. A date stays one, because its first moment depends on the time zone.
+pub(super) fn parse_local_time(text: &str) -> Result<String, String> {
+    parse_time(text).map(|time| if text.len() == "2025-01-31".len() { text.into() } else { time })
+}
+
 /// Parses a time or a date, and formats it for the REST interface.
-pub(super) fn parse_time(text: &str) -> Result<String, String> {
+pub(in crate::cli) fn parse_time(text: &str) -> Result<String, String> {
     match timestamp::parse(text) {
         Some(time) => Ok(time.to_string()),
         None => Err("write it like 2025-01-31T09:30:00Z or 2025-01-31".into()),

@@ -7,14 +7,16 @@ use clap::{Subcommand, builder::Styles};
 use super::Command;
 
 /// Each heading, and its commands.
-const GROUPS: [(&str, &str); 9] = [
+const GROUPS: [(&str, &str); 11] = [
     ("Try it on this machine", "up status kill start down shop"),
     ("Items", "items item search lookup topics create-item put-item patch-item delete-item prices"),
     ("Stock", "stock ledger"),
-    ("Orders", "buy order-batch orders order patch-order cancel return erase-customer"),
+    ("Orders", "buy order-batch orders order patch-order ship"),
+    ("Refunds and books", "cancel return refund journal"),
     ("Reservations", "reserve confirm extend release reservations reservation"),
+    ("Personal data", "erase-customer erase-order purge"),
     ("Files and changes", "import load export changes"),
-    ("Run a cluster", "serve facade cluster policy maintenance purge certs token"),
+    ("Run a cluster", "serve facade cluster policy maintenance certs token"),
     ("Check and back up", "wait verify backup restore bench"),
     ("Documentation", "completions manual help"),
 ];

@@ -72,6 +72,7 @@ pub(super) async fn up(args: Up) -> Result<CommandOutput, CommandError> {
         Some(file) => Some(load::read(&file, &FileForm::default())?),
         None => None,
     };
+    catalog.iter().try_for_each(load::CatalogFile::check_without_store)?;
     let profile = PROFILES.into_iter().find(|name| *name == args.profile).unwrap_or(PROFILES[0]);
     directory.provide(&format!("config/{profile}"))?;
     let processes = directory.processes(profile)?;

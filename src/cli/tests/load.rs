@@ -48,7 +48,7 @@ async fn load_creates_missing_items() {
 }
 
 #[tokio::test]
-async fn invalid_catalog_sends_no_request() {
+async fn invalid_catalog_sends_no_write() {
     let mock = Mock::start(|_| MockReply::json(201, item(1, "T", 40))).await;
     let head = "ItemNumber,Title,Topic,Cost,Stock";
     for (text, words) in [

@@ -1,19 +1,68 @@
 //! Runs subcommands against a mock of the store: requests, output and exit codes.
 
 mod backup;
+mod decimals;
 mod files;
 mod load;
 mod operate;
 mod shop;
+mod stock_and_money;
 
-use std::io::Write as _;
+use std::{
+    io::Write as _,
+    sync::atomic::{AtomicUsize, Ordering},
+};
 
 use clap::{Parser, ValueEnum};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
-use crate::client::mock::{Mock, MockReply, item, order};
+use crate::client::mock::{self, MockReply, MockRequest, item, order};
+
+/// The request by which a command learns the decimals.
+const GET_CURRENCY: &str = "GET /v1/policy/currency";
+const GET_MONEY: &str = "GET /v1/policy/money";
+
+const GET_STOCK_POLICY: &str = "GET /v1/policy/stock";
+
+/// A mock that answers the reads of currency and stock policy itself, as a store of a version
+/// without them.
+struct Mock {
+    url: String,
+    store: mock::Mock,
+}
+
+impl Mock {
+    async fn start(answer: impl Fn(&MockRequest) -> MockReply + Send + Sync + 'static) -> Self {
+        let store = mock::Mock::start(move |seen| match seen.line.as_str() {
+            GET_CURRENCY | GET_MONEY | GET_STOCK_POLICY => {
+                MockReply::problem(404, "not_found", None, false)
+            }
+            _ => answer(seen),
+        })
+        .await;
+        Self { url: store.url.clone(), store }
+    }
+
+    /// Sends these replies one after the other, and repeats the last one.
+    async fn script(replies: Vec<MockReply>) -> Self {
+        let sent = AtomicUsize::new(0);
+        let next = move || sent.fetch_add(1, Ordering::Relaxed);
+        Self::start(move |_| replies[next().min(replies.len() - 1)].clone()).await
+    }
+
+    /// The other requests.
+    fn seen(&self) -> Vec<MockRequest> {
+        self.store
+            .seen()
+            .into_iter()
+            .filter(|seen| {
+                ![GET_CURRENCY, GET_MONEY, GET_STOCK_POLICY].contains(&seen.line.as_str())
+            })
+            .collect()
+    }
+}
 
 /// Output and exit code of a command line.
 struct Ran {

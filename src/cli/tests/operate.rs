@@ -221,7 +221,6 @@ async fn policy_set_changes_named_settings_of_version() {
     let mock = Mock::start(move |seen| match seen.line.as_str() {
         "GET /v1/policy" => MockReply::json(200, shown.clone()).with("etag", "W/\"41-gzip\""),
         "PUT /v1/policy" => MockReply::json(200, seen.body.clone()).with("etag", "\"42\""),
-        "GET /v1/policy/currency" => MockReply::problem(404, "not_found", None, false),
         "PUT /v1/policy/currency" => MockReply::json(200, seen.body.clone()),
         "POST /v1/cluster/maintenance" => MockReply::json(200, seen.body.clone()),
         other => panic!("{other}"),
@@ -235,7 +234,7 @@ async fn policy_set_changes_named_settings_of_version() {
     expected["price_history"] = json!(7);
     expected["restock_interval_s"] = json!(null);
     assert_eq!(serde_json::from_str::<Value>(&ran.out).unwrap(), expected);
-    let sent = &mock.seen()[3];
+    let sent = &mock.seen()[2];
     assert_eq!((&sent.body, sent.headers["if-match"].as_str()), (&expected, "\"41\""));
     let ran = pygmy(&mock.url, &["policy", "set", "currency=EUR"]).await;
     assert!(ran.out.contains("currency") && ran.out.contains("EUR"), "{}", ran.out);

@@ -36,7 +36,7 @@ use tokio::{
 
 use super::{
     network::{Bug, Case, Network, Step},
-    writes::{self, REPEATABLE, Write},
+    writes::{self, Write},
 };
 use crate::{
     Facade, Settings, classify, route::Route, upstream::UpstreamRequest, view::ClusterView,
@@ -189,7 +189,7 @@ impl Fixture {
             }
             let is_right = match outcome {
                 WriteOutcome::NotApplied => case.executions == 0,
-                _ => case.executions == 1 || REPEATABLE.contains(&request.target.as_str()),
+                _ => case.executions == 1 || writes::is_repeatable(&request),
             };
             return match is_right {
                 true => Ok((outcome, before, self.observe())),
@@ -269,7 +269,7 @@ fn enumerate(writes: &[Write], sender: Sender, length: usize) {
 }
 
 /// The number of writes in the first of two tests that run in parallel.
-const HALF: usize = 12;
+const HALF: usize = 14;
 
 #[test]
 fn client_tells_truth_for_first_routes() {

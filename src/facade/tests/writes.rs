@@ -10,11 +10,12 @@ use crate::upstream::UpstreamRequest;
 /// Makes the request of the case with this number, after the writes that it needs.
 pub(super) type Write = fn(&Network, u64) -> UpstreamRequest;
 
-/// Writes that the store executes again when they are repeated, because that has no effect.
-pub(super) const REPEATABLE: [&str; 3] =
-    ["/v1/customers/erase", "/v1/cluster/level", "/v1/cluster/members"];
+/// Whether the store executes a write again when it is repeated, because that has no effect.
+pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
+    ["/erase", "/cluster/level", "/cluster/members"].iter().any(|end| request.target.ends_with(end))
+}
 
-pub(super) const ALL: [Write; 28] = [
+pub(super) const ALL: [Write; 33] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -37,6 +38,15 @@ pub(super) const ALL: [Write; 28] = [
         request("POST", &format!("{}/return", placed(net)), &body)
     },
     |net, _| request("PATCH", &placed(net), &json!({ "label": "sent" })),
+    |net, _| {
+        send(net, "PUT", "/v1/policy/stock", &json!({ "commit_until_shipped": true }));
+        request("POST", &format!("{}/ship", placed(net)), &Value::Null)
+    },
+    |net, _| {
+        let body = json!({ "lines": order(1)["lines"], "customer": "ada" });
+        let id = &send(net, "POST", "/v1/orders", &body)["id"];
+        request("POST", &format!("/v1/orders/{id}/erase"), &Value::Null)
+    },
     |net, n| {
         let body = json!({ "lines": order(1)["lines"], "customer": format!("c{n}") });
         send(net, "POST", "/v1/orders", &body);
@@ -55,6 +65,10 @@ pub(super) const ALL: [Write; 28] = [
     },
     |_, _| request("POST", "/v1/items/2/stock", &json!({ "delta": 1, "reason": "received" })),
     |net, _| {
+        send(net, "PATCH", "/v1/items/2", &json!({ "sku": "shop" }));
+        request("POST", "/v1/skus/shop/stock", &json!({ "delta": 1, "reason": "received" }))
+    },
+    |net, _| {
         send(net, "POST", "/v1/items/3/stock", &json!({ "set": 0, "reason": "count" }));
         request("POST", "/restock/", &Value::Null)
     },
@@ -66,6 +80,8 @@ pub(super) const ALL: [Write; 28] = [
     },
     |net, _| request("PUT", "/v1/policy", &send(net, "GET", "/v1/policy", &Value::Null)),
     |_, _| request("PUT", "/v1/policy/currency", &json!({ "currency": "EUR" })),
+    |_, _| request("PUT", "/v1/policy/money", &json!({ "currency": "EUR" })),
+    |_, _| request("PUT", "/v1/policy/stock", &json!({ "commit_until_shipped": true })),
     |net, _| {
         send(net, "POST", "/v1/cluster/maintenance", &json!({ "on": false }));
         request("POST", "/v1/cluster/maintenance", &json!({ "on": true }))

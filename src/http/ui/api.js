@@ -92,6 +92,10 @@ export async function find(path, signal) {
   }
 }
 
+/** The currency of the catalog, with its decimals. Nodes of earlier versions have none. */
+export const getMoney = async (signal) =>
+  (await find("/v1/policy/money", signal)) ?? get("/v1/policy/currency", {}, signal);
+
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {
   const rows = [];
@@ -133,13 +137,17 @@ function attempts(send) {
   return () => attempt(true);
 }
 
-/** Returns a function that sends a write. */
-export function prepare(method, path, body) {
+/** Returns a function that sends a write, only for this `version` of its object if one is given. */
+export function prepare(method, path, body, version) {
   const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
   return attempts((headers) =>
     request(path, {
       method,
-      headers: { ...headers, ...(body && { "Content-Type": type }) },
+      headers: {
+        ...headers,
+        ...(body && { "Content-Type": type }),
+        ...(version && { "If-Match": `"${version}"` }),
+      },
       body: stringify(body),
       signal: AbortSignal.timeout(TIMEOUT_MS),
     }),

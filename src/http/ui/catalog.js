@@ -1,8 +1,8 @@
 // The live list of items with its search and topics, which the shop and the stock page share.
 
-import { get, list, url } from "./api.js";
+import { get, getMoney, list, url } from "./api.js";
 import { badge, button, empty, field, filters, h, patch, select, valuesOf } from "./dom.js";
-import { count, number } from "./format.js";
+import { count, number, storeCurrency } from "./format.js";
 import { follow } from "./live.js";
 
 const PAGE_ITEMS = 48;
@@ -12,7 +12,9 @@ const LOW_STOCK = 10;
 const SORTS = { "": "Number", title: "Title", price: "Lowest price", "-price": "Highest price" };
 const LEVELS = { "": "Any", [LOW_STOCK]: `Below ${LOW_STOCK}`, 1: "Sold out" };
 
-export function availability({ available }) {
+export function availability({ available, active, track_stock }) {
+  if (active === false) return badge("Not for sale", "bad");
+  if (track_stock === false) return badge("Available", "good");
   if (!available) return badge("Sold out", "bad");
   return badge(`${number(available)} available`, available < LOW_STOCK ? "warn" : "good");
 }
@@ -58,10 +60,10 @@ export function catalog(path, { query, signal }, render) {
   }
 
   const refresh = follow(signal, async (signal) => {
-    const [{ rows, hasMore }, { topics }, { currency }] = await Promise.all([
+    const [{ rows, hasMore }, { topics }, currency] = await Promise.all([
       list("/v1/items", "items", parameters(), wanted, signal),
       get("/v1/topics", {}, signal),
-      get("/v1/policy/currency", {}, signal),
+      getMoney(signal).then(storeCurrency),
     ]);
     const items = topics.reduce((sum, { items }) => sum + items, 0);
     const hidden = topics.length - TOPICS_MAX;

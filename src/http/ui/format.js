@@ -14,18 +14,38 @@ export const signed = (value) => (value > 0 ? "+" : "") + number(value);
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"}`;
 export const millis = (value) => `${number(value)} ms`;
 
+// A `currency` below is an object with the optional fields `currency` and `currency_decimals`: an
+// order, a reservation, the report of an import, or the result of `storeCurrency`.
+
+const decimalsOf = (currency) => currency.currency_decimals ?? 2;
+
+/** The currency of the catalog, from the reply of `/v1/policy/money`. */
+export const storeCurrency = ({ currency, decimals }) => ({
+  currency,
+  currency_decimals: decimals,
+});
+
 export function money(cents, currency) {
-  const unit = currency ? { style: "currency", currency } : {};
+  const decimals = decimalsOf(currency);
+  const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
+  const unit = currency.currency ? { style: "currency", currency: currency.currency } : {};
   // A string is formatted exactly, also beyond 2^53.
-  return format(Intl.NumberFormat, { minimumFractionDigits: 2, ...unit }, `${cents}e-2`);
+  return format(Intl.NumberFormat, { ...digits, ...unit }, `${cents}e-${decimals}`);
 }
 
-/** The amounts that `toCents` reads, as the `pattern` of an input. */
-export const AMOUNT = "\\d{1,10}([.,]\\d{1,2})?";
+/** The attributes of an input for the amounts that `toCents` reads. */
+export function amountInput(currency) {
+  const decimals = decimalsOf(currency);
+  return {
+    inputmode: "decimal",
+    pattern: `\\d{1,${12 - decimals}}${decimals ? `([.,]\\d{1,${decimals}})?` : ""}`,
+    title: `An amount such as ${(1250 / 10 ** decimals).toFixed(decimals)}`,
+  };
+}
 
-export function toCents(amount) {
-  const [whole, decimals = ""] = amount.split(/[.,]/);
-  return Number(whole + decimals.padEnd(2, "0"));
+export function toCents(amount, currency) {
+  const [whole, part = ""] = amount.split(/[.,]/);
+  return Number(whole + part.padEnd(decimalsOf(currency), "0"));
 }
 
 /** The time of day, with the date unless it is today. */

@@ -4,12 +4,12 @@ import { KEY_FORGOTTEN, prepareImport } from "./api.js";
 import { button, card, field, h, patch, select, stats, table, valuesOf } from "./dom.js";
 import { count, money, number } from "./format.js";
 
-const ROW_COLUMNS = [
+const rowColumns = (report) => [
   ["Number", (row) => row.id],
   ["SKU", (row) => row.sku],
   ["Title", (row) => row.title, "wide"],
   ["Topic", (row) => row.topic],
-  ["Price", (row) => ("price_cents" in row ? money(row.price_cents) : null), "right"],
+  ["Price", (row) => ("price_cents" in row ? money(row.price_cents, report) : null), "right"],
   ["Stock", (row) => row.stock, "right"],
 ];
 const PROBLEM_COLUMNS = [
@@ -34,7 +34,7 @@ function describe(report) {
       Unchanged: number(report.unchanged),
       Refused: number(report.refused),
     }),
-    section("First rows", report.preview, ROW_COLUMNS),
+    section("First rows", report.preview, rowColumns(report)),
     section("Refused rows", report.problems, PROBLEM_COLUMNS),
     notes.filter(Boolean).map((note) => h("p.muted", note)),
   ];

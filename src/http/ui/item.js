@@ -1,9 +1,9 @@
 // One item: its stock, reservations, ledger and prices.
 
-import { find, get, list } from "./api.js";
+import { find, get, getMoney, list } from "./api.js";
 import { chart } from "./chart.js";
 import { button, card, facts, h, heading, link, patch, stats, table } from "./dom.js";
-import { money, number, signed, time } from "./format.js";
+import { money, number, signed, storeCurrency, time } from "./format.js";
 import { follow } from "./live.js";
 import { reservationsOf, reserve } from "./reservations.js";
 import { buy } from "./shop.js";
@@ -12,7 +12,7 @@ import { can } from "./token.js";
 
 const PAGE_ROWS = 50;
 
-/** Adds the stock after each row, backwards from the present. Owed units count as negative. */
+/** Adds the stock after each row, backwards from the present. Sold units do not count. */
 function withBalance(item, rows) {
   let balance = item.available + item.reserved - (item.backordered ?? 0);
   return rows.map((row) => {
@@ -54,10 +54,10 @@ export function page({ id, signal }) {
   const refresh = follow(signal, async (signal) => {
     const item = await find(path, signal);
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
-    const [ledger, history, { currency }, reservations] = await Promise.all([
+    const [ledger, history, currency, reservations] = await Promise.all([
       list(`${path}/ledger`, "rows", {}, wanted, signal),
       get(`${path}/prices`, {}, signal),
-      get("/v1/policy/currency", {}, signal),
+      getMoney(signal).then(storeCurrency),
       reservationsOf(item, signal),
     ]);
     const rows = withBalance(item, ledger.rows);
@@ -80,6 +80,7 @@ export function page({ id, signal }) {
         "Lowest in 30 days": amount(history.lowest_30_days_cents),
         "In stock": number(item.stock),
         Reserved: number(item.reserved),
+        Committed: item.committed || undefined,
         Available: number(item.available),
         Backordered: item.backordered,
       }),

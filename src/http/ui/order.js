@@ -23,15 +23,19 @@ const kept = (line) => line.quantity - (line.returned ?? 0);
 
 export function status(order) {
   if (order.status === "cancelled") return badge("Cancelled", "bad");
-  if (!order.returns?.length) return badge("Placed", "good");
-  return badge(order.lines.some(kept) ? "Partly returned" : "Returned", "warn");
+  if (order.fulfillment === "waiting") return badge("Waiting for stock", "warn");
+  if (order.fulfillment === "ready") return badge("Ready to ship", "good");
+  if (order.lines.some((line) => line.returned)) {
+    return badge(order.lines.some(kept) ? "Partly returned" : "Returned", "warn");
+  }
+  return badge(order.fulfillment === "shipped" ? "Shipped" : "Placed", "good");
 }
 
 function cancel({ id }) {
   ask({
     action: "Cancel order",
     subject: `number ${id}`,
-    hint: "Its units return to the stock. This cannot be undone.",
+    hint: "Its unshipped units return to the stock. This cannot be undone.",
     fields: field("Reason (optional)", "reason"),
     request: (values) => prepare("POST", `/v1/orders/${id}/cancel`, values),
     done: () => `Order ${id} is cancelled.`,
@@ -39,6 +43,9 @@ function cancel({ id }) {
 }
 
 function returnUnits(order, line) {
+  // Stores below feature level 8 know no positions, and have each item in one line.
+  const isRepeated = order.lines.some((other) => other !== line && other.item === line.item);
+  const name = isRepeated ? { line: order.lines.indexOf(line) } : { item: BigInt(line.item) };
   ask({
     action: "Return",
     subject: line.title,
@@ -50,12 +57,13 @@ function returnUnits(order, line) {
     ],
     request: ({ quantity, reason, restock }) =>
       prepare("POST", `/v1/orders/${order.id}/return`, {
-        lines: [{ item: BigInt(line.item), quantity: Number(quantity) }],
+        lines: [{ ...name, quantity: Number(quantity) }],
         restock: Boolean(restock),
         reason,
       }),
-    done: ({ refunded_cents = 0, currency }) =>
-      `The return is recorded. All refunds of the order: ${money(refunded_cents, currency)}.`,
+    done: ({ refunded_cents = 0, ...order }) =>
+      `The return is recorded: refund ${money(order.returns.at(-1).refund_cents, order)}. ` +
+      `All refunds of the order: ${money(refunded_cents, order)}.`,
   });
 }
 
@@ -70,25 +78,35 @@ function timeline(order) {
     );
   const describe = ({ item, quantity }) =>
     `${quantity} × ${order.lines.find((line) => line.item === item).title}`;
+  const refund = (cents) => cents !== undefined && `refund ${money(cents, order)}`;
+  const shipments = (order.shipments ?? []).map((one) => [
+    one.shipped_at,
+    "Shipped",
+    ...one.lines.map(describe),
+    one.reference,
+  ]);
+  const returns = (order.returns ?? []).map((one) => [
+    one.returned_at,
+    one.lines.length ? "Returned" : "Refunded",
+    ...one.lines.map(describe),
+    one.lines.length > 0 && (one.restock ? "restocked" : "written off"),
+    refund(one.refund_cents),
+    one.reason,
+  ]);
+  const cancellation = order.cancelled_at
+    ? [[order.cancelled_at, "Cancelled", refund(order.cancel_refund_cents), order.cancel_reason]]
+    : [];
+  const later = [...shipments, ...returns, ...cancellation];
+  later.sort(([a], [b]) => Date.parse(a) - Date.parse(b));
   return h(
     "ol.timeline",
     event(order.placed_at, "Placed", order.reservation && `From reservation ${order.reservation}`),
-    order.returns?.map((one) =>
-      event(
-        one.returned_at,
-        "Returned",
-        ...one.lines.map(describe),
-        one.restock ? "restocked" : "written off",
-        `refund ${money(one.refund_cents, order.currency)}`,
-        one.reason,
-      ),
-    ),
-    order.cancelled_at && event(order.cancelled_at, "Cancelled", order.cancel_reason),
+    later.map((parts) => event(...parts)),
   );
 }
 
 function render(order) {
-  const amount = (cents) => money(cents, order.currency);
+  const amount = (cents) => money(cents, order);
   const unlessZero = (cents) => (cents ? amount(cents) : null);
   const total = (line) => line.total_cents ?? BigInt(line.quantity) * BigInt(line.unit_price_cents);
   const canChange = order.status === "placed" && can("order");
@@ -96,6 +114,8 @@ function render(order) {
     canChange &&
     kept(line) > 0 &&
     button("Return", () => returnUnits(order, line), { about: line.title });
+  const ifUsed = (name, key) =>
+    order.lines.some((line) => line[key]) ? [[name, (line) => line[key], "right"]] : [];
   return [
     heading(
       `Order ${order.id}`,
@@ -107,6 +127,8 @@ function render(order) {
       table("Lines", order.lines, [
         ["Item", (line) => link(`/items/${line.item}`, line.title), "wide"],
         ["Quantity", (line) => number(line.quantity), "right"],
+        ...ifUsed("Waiting", "backordered"),
+        ...ifUsed("Shipped", "shipped"),
         ["Returned", (line) => line.returned, "right"],
         ["Price", (line) => amount(line.unit_price_cents), "right"],
         ["Discount", (line) => unlessZero(line.discount_cents), "right"],
@@ -128,6 +150,7 @@ function render(order) {
           [order.tax_included ? "Included tax" : "Tax"]: unlessZero(order.tax_cents),
           Total: amount(order.total_cents),
           Refunded: unlessZero(order.refunded_cents),
+          "Refunded at cancellation": unlessZero(order.cancel_refund_cents),
         }),
       ),
     ),

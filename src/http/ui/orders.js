@@ -36,7 +36,7 @@ const COLUMNS = [
   ["Customer", (order) => order.customer],
   ["Reference", (order) => order.reference],
   ["Status", status],
-  ["Total", (order) => money(order.total_cents, order.currency), "right"],
+  ["Total", (order) => money(order.total_cents, order), "right"],
 ];
 
 export function page({ query, signal }) {

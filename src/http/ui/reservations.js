@@ -26,7 +26,8 @@ export function reserve(item) {
   });
 }
 
-function actions({ id, lines, total_cents, currency }) {
+function actions(reservation) {
+  const { id, lines, total_cents } = reservation;
   if (!can("order")) return null;
   const subject = `reservation ${id}`;
   const contents = lines.map((line) => `${line.quantity} × ${line.title}`).join(", ");
@@ -34,7 +35,7 @@ function actions({ id, lines, total_cents, currency }) {
     ask({
       action: "Sell",
       subject,
-      hint: `${contents}, for ${money(total_cents, currency)}`,
+      hint: `${contents}, for ${money(total_cents, reservation)}`,
       request: () => prepare("POST", `/v1/reservations/${id}/confirm`),
       done: placed,
     });

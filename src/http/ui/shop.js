@@ -28,7 +28,7 @@ export function saleBody(item, { quantity, customer, reference }) {
 
 export const placed = (order) => [
   link(`/orders/${order.id}`, `Order ${order.id}`),
-  ` is placed, for ${money(order.total_cents, order.currency)}.`,
+  ` is placed, for ${money(order.total_cents, order)}.`,
 ];
 
 export function buy(item, currency) {

@@ -1,6 +1,6 @@
 // The stock page: deliveries, counts, write-offs, prices, import and export.
 
-import { prepare, url } from "./api.js";
+import { get, prepare, url } from "./api.js";
 import { availability, catalog } from "./catalog.js";
 import { ask, units } from "./dialog.js";
 import {
@@ -17,7 +17,7 @@ import {
   valuesOf,
 } from "./dom.js";
 import { downloadLink } from "./download.js";
-import { AMOUNT, count, money, number, toCents } from "./format.js";
+import { amountInput, count, money, number, toCents } from "./format.js";
 import { importer } from "./import.js";
 import { can } from "./token.js";
 
@@ -28,7 +28,13 @@ const MOVEMENTS = [
     min: 1,
     body: (n) => ({ delta: n, reason: "received" }),
   },
-  { action: "Count", label: "Counted units", min: 0, body: (n) => ({ set: n, reason: "count" }) },
+  {
+    action: "Count",
+    label: "Counted units",
+    min: 0,
+    body: (n) => ({ set: n, reason: "count" }),
+    isCount: true,
+  },
   {
     action: "Write off",
     label: "Damaged units",
@@ -45,17 +51,34 @@ const EXPORTS = {
   NDJSON: { format: "ndjson" },
 };
 
-function move(item, { action, label, min, body }) {
+function describeStock({ stock, reserved, committed, backordered }) {
+  const parts = [
+    `${number(stock)} in stock`,
+    `${number(reserved)} reserved`,
+    committed && `${number(committed)} sold and not shipped`,
+    backordered && `customers wait for ${number(backordered)}`,
+  ];
+  return parts.filter(Boolean).join(", ");
+}
+
+const COUNT_HINT = ". If the item changes meanwhile, the count is refused: open this form again.";
+
+async function move(shown, { action, label, min, body, isCount }) {
+  const path = `/v1/items/${shown.id}`;
+  // A count would undo a sale after its version. The page may lag behind, so it is read again.
+  const item = isCount ? await get(path).catch(() => shown) : shown;
+  const version = isCount ? item.version : undefined;
+  if (isCount && document.querySelector("dialog[open]")) return;
   ask({
     action,
     subject: item.title,
-    hint: `${number(item.stock)} in stock, ${number(item.reserved)} reserved`,
+    hint: describeStock(item) + (isCount ? COUNT_HINT : ""),
     fields: [
       units(label, "quantity", { min, value: null }),
       field("Reference (optional)", "reference"),
     ],
     request: ({ quantity, reference }) =>
-      prepare("POST", `/v1/items/${item.id}/stock`, { ...body(Number(quantity)), reference }),
+      prepare("POST", `${path}/stock`, { ...body(Number(quantity)), reference }, version),
     done: ({ title, stock }) => `“${title}” has ${count(stock, "unit")} in stock.`,
   });
 }
@@ -65,14 +88,9 @@ function setPrice(item, currency) {
     action: "Set price",
     subject: item.title,
     hint: `It costs ${money(item.price_cents, currency)} now.`,
-    fields: field("New price", "price", {
-      required: true,
-      inputmode: "decimal",
-      pattern: AMOUNT,
-      title: "An amount such as 12.50",
-    }),
+    fields: field("New price", "price", { required: true, ...amountInput(currency) }),
     request: ({ price }) =>
-      prepare("PATCH", `/v1/items/${item.id}`, { price_cents: toCents(price) }),
+      prepare("PATCH", `/v1/items/${item.id}`, { price_cents: toCents(price, currency) }),
     done: ({ title, price_cents }) => `“${title}” costs ${money(price_cents, currency)}.`,
   });
 }

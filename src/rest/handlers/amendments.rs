@@ -1,29 +1,34 @@
-//! Changes of an order after its sale: `PATCH /v1/orders/{id}` and `POST /v1/orders/{id}/return`.
+//! Changes of an order after its sale. Each reply shows the order as that change has left it, also
+//! when it is replayed.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
-    self, AMOUNT_MAX, CANCEL_REASON_BYTES_MAX, LABEL_BYTES_MAX, ORDER_LINES_MAX,
-    RETURNED_UNITS_MAX, WriteOutcome,
+    self, CANCEL_REASON_BYTES_MAX, LABEL_BYTES_MAX, REFERENCE_BYTES_MAX, WriteOutcome,
 };
-use pygmy_http::{problem::ApiError, request_headers::idempotency_key};
+use pygmy_http::{
+    problem::{ApiError, Code},
+    request_headers::idempotency_key,
+};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    command::{AmendOrder, Command, Outcome, ReturnUnits},
+    command::{ChangeOrder, Command, OrderChange, Outcome, RefundAmounts},
     ids::OrderId,
-    orders::Order,
-    refunds::Sold,
+    level::STOCK_AND_MONEY,
+    query::View,
 };
 
-use super::orders::{find, no_such_order, shown};
+use super::orders::{check_customer_and_reference, find, no_such_order};
 use crate::{
+    charges::check_amount,
     errors::{self, not_applied},
-    extract::{Id, Json, MergePatch, Params, parse_write},
+    extract::{Id, Json, MergePatch, OptionalJson, Params, parse_write},
+    line_names,
     node_api::{Api, remaining},
     openapi,
-    render::{json_reply, with_write_headers},
+    render::{self, versioned_reply},
     validation::Validator,
 };
 
@@ -33,19 +38,20 @@ use crate::{
     path = "/v1/orders/{id}",
     operation_id = "patch_order",
     tag = "orders",
-    summary = "Changes the label and the metadata of an order",
+    summary = "Changes the label, metadata, customer and reference of an order",
     description = "A JSON merge patch (RFC 7396). The label is for the shop's own state of the \
-        order, such as `shipped`. Cancelled orders can be changed, too. The reply shows the order \
-        as it is now.",
-    params(("id" = u64, Path, description = "The order number"), openapi::Write),
+        order, such as `paid`. Cancelled orders can be changed, too.",
+    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
     request_body(content(
         (api::PatchOrder = "application/merge-patch+json"),
         (api::PatchOrder = "application/json"),
     )),
     responses(
-        (status = 200, description = "The order after the change", body = api::OrderDetails),
+        (status = 200, description = "The order after the change", body = api::OrderDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
         openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -57,28 +63,108 @@ pub(super) async fn patch(
     params: Params,
     body: Result<MergePatch<api::PatchOrder>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (patch, request) = parse_write(|| {
+    let change = parse_write(|| {
         params.finish()?;
-        let MergePatch(patch) = body?;
+        let MergePatch(body) = body?;
         let mut validator = Validator::default();
-        if let Some(Some(label)) = &patch.label {
+        let api::PatchOrder { label, metadata, customer, reference, .. } = body;
+        if let Some(Some(label)) = &label {
             validator.check_text(label, 1, LABEL_BYTES_MAX, "/label");
         }
-        if let Some(Some(entries)) = &patch.metadata {
+        if let Some(Some(entries)) = &metadata {
             validator.check_metadata_patch(entries, "/metadata");
         }
+        let [name, text] = [&customer, &reference].map(|text| text.as_ref()?.as_deref());
+        check_customer_and_reference(name, text, "", &mut validator);
         validator.finish()?;
-        Ok((patch, Request::new(&api, id, &headers)?))
+        let metadata = metadata.map(|patch| patch.map(Into::into));
+        Ok(OrderChange::Patch { label, metadata, customer, reference })
     })?;
-    let amend = |order: &Order| {
-        Command::AmendOrder(AmendOrder {
-            order: id,
-            label: patch.label,
-            metadata: patch.metadata.map(|patch| patch.map(Into::into)),
-            sold: order.metadata.clone(),
-        })
-    };
-    change(&api, request, amend).await
+    write(&api, &headers, id, change).await
+}
+
+/// `POST /v1/orders/{id}/ship`
+#[utoipa::path(
+    post,
+    path = "/v1/orders/{id}/ship",
+    operation_id = "ship_order",
+    tag = "orders",
+    summary = "Ships units of an order: they leave the shelf",
+    description = "For orders that were placed with `commit_until_shipped` in the stock policy. \
+        Units that wait for stock cannot be shipped. The body is optional. The last of \
+        `shipments` is this one.",
+    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    request_body = Option<api::ShipOrder>,
+    responses(
+        (status = 200, description = "The order after the shipment", body = api::OrderDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn ship(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<OptionalJson<api::ShipOrder>, ApiError>,
+) -> Result<Response, ApiError> {
+    let change = parse_write(|| {
+        params.finish()?;
+        let OptionalJson(body) = body?;
+        let mut validator = Validator::default();
+        let lines = line_names::with_units(&body.lines, &mut validator);
+        if let Some(reference) = &body.reference {
+            validator.check_text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
+        }
+        validator.finish()?;
+        Ok(OrderChange::Ship { lines, reference: body.reference })
+    })?;
+    write(&api, &headers, id, change).await
+}
+
+/// `POST /v1/orders/{id}/cancel`
+#[utoipa::path(
+    post,
+    path = "/v1/orders/{id}/cancel",
+    operation_id = "cancel_order",
+    tag = "orders",
+    summary = "Cancels an order: its unshipped units go back to the stock, and are refunded",
+    description = "An order without `commit_until_shipped` gives back all units that were not \
+        returned before. Those of an item that has been deleted are not restocked. The body is \
+        optional.",
+    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    request_body = Option<api::CancelBody>,
+    responses(
+        (status = 200, description = "The order, cancelled", body = api::OrderDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn cancel(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<OptionalJson<api::CancelBody>, ApiError>,
+) -> Result<Response, ApiError> {
+    let change = parse_write(|| {
+        params.finish()?;
+        let OptionalJson(body) = body?;
+        let mut validator = Validator::default();
+        let refund = RefundAmounts::new(body.refund_cents, body.tax_cents);
+        check_refund(refund, body.reason.as_deref(), &mut validator);
+        validator.finish()?;
+        Ok(OrderChange::Cancel { refund, reason: body.reason })
+    })?;
+    write(&api, &headers, id, change).await
 }
 
 /// `POST /v1/orders/{id}/return`
@@ -87,19 +173,21 @@ pub(super) async fn patch(
     path = "/v1/orders/{id}/return",
     operation_id = "return_order",
     tag = "orders",
-    summary = "Records units that a customer has returned",
+    summary = "Records units that a customer has returned, or a refund without any",
     description = "The units go back to the stock (`restock: true`) or are written off as damaged. \
-        An order can have several returns, up to the units that were sold; `cancel` returns the \
-        rest. Without `refund_cents`, the refund is the returned share of what the customer paid \
-        for the goods: for each line its total × returned units / sold units, with the same share \
-        of the order's discount and of a tax that was added. Shipping is not refunded. All refunds \
-        together cannot exceed the total. The reply shows the order as it is now.",
-    params(("id" = u64, Path, description = "The order number"), openapi::Write),
-    request_body = api::ReturnOrder,
+        An order can have several returns, up to the units that left the shelf. Without \
+        `refund_cents`, the refund is the returned share of what the customer paid for the goods: \
+        for each line its total × returned units / sold units, with the same share of the order's \
+        discount and of the tax. Shipping is not refunded. All refunds together cannot exceed the \
+        total. The last of `returns` is this one.",
+    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    request_body = api::ReturnBody,
     responses(
-        (status = 200, description = "The order after the return", body = api::OrderDetails),
+        (status = 200, description = "The order after the return", body = api::OrderDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
         openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -109,82 +197,76 @@ pub(super) async fn return_units(
     Id(id): Id,
     headers: HeaderMap,
     params: Params,
-    body: Result<Json<api::ReturnOrder>, ApiError>,
+    body: Result<Json<api::ReturnBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (returned, request) = parse_write(|| {
+    let change = parse_write(|| {
         params.finish()?;
-        let Json(returned) = body?;
-        check_return(&returned)?;
-        Ok((returned, Request::new(&api, id, &headers)?))
+        let Json(body) = body?;
+        let mut validator = Validator::default();
+        if body.restock.is_none() && !body.lines.is_empty() {
+            let detail = "missing field `restock`";
+            let error = ApiError::new(Code::Malformed, format!("The body is invalid: {detail}."));
+            return Err(error.error("", detail));
+        }
+        let lines = line_names::with_units(&body.lines, &mut validator);
+        let detail = "must have a line, unless `refund_cents` is at least 1";
+        validator.check(!lines.is_empty() || body.refund_cents > Some(0), "/lines", detail);
+        let refund = RefundAmounts::new(body.refund_cents, body.tax_cents);
+        check_refund(refund, body.reason.as_deref(), &mut validator);
+        validator.finish()?;
+        let restock = body.restock == Some(true) && !lines.is_empty();
+        Ok(OrderChange::Return { lines, restock, refund, reason: body.reason })
     })?;
-    let give_back = |order: &Order| {
-        Command::ReturnUnits(ReturnUnits {
-            order: id,
-            lines: returned.lines.iter().map(|line| (line.item, line.quantity)).collect(),
-            restock: returned.restock,
-            refund_cents: returned.refund_cents,
-            reason: returned.reason,
-            sold: Sold::of(order),
-        })
-    };
-    change(&api, request, give_back).await
+    write(&api, &headers, id, change).await
 }
 
-fn check_return(returned: &api::ReturnOrder) -> Result<(), ApiError> {
-    let mut validator = Validator::default();
-    let count = returned.lines.len();
-    let detail = format_args!("must have 1 to {ORDER_LINES_MAX} lines, not {count}");
-    validator.check((1..=ORDER_LINES_MAX).contains(&count), "/lines", detail);
-    for (n, line) in returned.lines.iter().enumerate().take(ORDER_LINES_MAX) {
-        validator.check(
-            (1..=RETURNED_UNITS_MAX).contains(&line.quantity),
-            format_args!("/lines/{n}/quantity"),
-            format_args!("must be from 1 to {RETURNED_UNITS_MAX}"),
-        );
-    }
-    let detail = format_args!("must be at most {AMOUNT_MAX}");
-    validator.check(returned.refund_cents.unwrap_or(0) <= AMOUNT_MAX, "/refund_cents", detail);
-    if let Some(reason) = &returned.reason {
+fn check_refund(refund: RefundAmounts, reason: Option<&str>, validator: &mut Validator) {
+    check_amount(refund.cents, format_args!("/refund_cents"), validator);
+    check_amount(refund.tax_cents, format_args!("/tax_cents"), validator);
+    if let Some(reason) = reason {
         validator.check_text(reason, 1, CANCEL_REASON_BYTES_MAX, "/reason");
     }
-    validator.finish()
 }
 
-/// The parts of a request that do not depend on the change.
-struct Request<'a> {
-    headers: &'a HeaderMap,
-    order: OrderId,
-    timeout: Duration,
-}
-
-impl<'a> Request<'a> {
-    fn new(api: &Api, order: OrderId, headers: &'a HeaderMap) -> Result<Self, ApiError> {
-        idempotency_key(headers)?;
-        Ok(Self { headers, order, timeout: api.timeout(headers)? })
-    }
-}
-
-/// Writes a command that needs the record of the order, and replies with the order after it.
-async fn change(
+/// Writes a change of an order, and replies with the order after it.
+async fn write(
     api: &Api,
-    Request { headers, order: id, timeout }: Request<'_>,
-    command: impl FnOnce(&Order) -> Command,
+    headers: &HeaderMap,
+    id: OrderId,
+    change: OrderChange,
 ) -> Result<Response, ApiError> {
-    let deadline = Instant::now() + timeout;
-    // The facts of a sale never change, so the command can be built from any view that has it.
-    let found = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
-    let Some(order) = find(&found, id).await.map_err(not_applied)? else {
-        return Ok(found.error(not_applied(no_such_order(id))));
-    };
-    let command = command(&order);
+    idempotency_key(headers).map_err(not_applied)?;
+    let deadline = Instant::now() + api.timeout(headers).map_err(not_applied)?;
+    let current = |view: &View| Some(view.full_order(id).ok()??.version());
+    let version = api.required_version(headers, current).await.map_err(not_applied)?;
+    let change = ChangeOrder::new(id, version, change);
+    let mut earlier = None;
+    if api.node.level() < STOCK_AND_MONEY {
+        // The facts of a sale never change, so the command can be built from any view that has it.
+        let found = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
+        let Some(row) = find(&found, id).await.map_err(not_applied)? else {
+            return Ok(found.error(not_applied(no_such_order(id))));
+        };
+        earlier = change.for_earlier_level(Some(&row.order));
+    }
+    let command = earlier.unwrap_or(Command::ChangeOrder(change));
     let claim = api.claim(headers, &command).map_err(not_applied)?;
     let reply = api.write_within(headers, claim, command, remaining(deadline)).await?;
-    let Outcome::Amended(_) = reply.applied.outcome else { return Ok(errors::refused(&reply)) };
+    let revision = match &reply.applied.outcome {
+        Outcome::OrderChanged(revision) => Some(revision),
+        // The outcomes of earlier levels do not have the texts of their time.
+        Outcome::Amended(_) | Outcome::Cancelled(_) => None,
+        _ => return Ok(errors::refused(&reply)),
+    };
     // The log has decided the change. After an error, only the reply is lost.
     let lost = |error: ApiError| error.outcome(WriteOutcome::Unknown);
-    let changed = Freshness::AtIndex(reply.applied.index);
-    let changed = api.read_until(changed, deadline).await.map_err(lost)?;
-    let order = find(&changed, id).await.map_err(lost)?.unwrap_or(order);
-    let order = shown(&changed, &order).await.map_err(lost)?;
-    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &order)))
+    let index = reply.applied.index;
+    let changed = api.read_until(Freshness::AtIndex(index), deadline).await.map_err(lost)?;
+    let row = find(&changed, id).await.map_err(lost)?;
+    let row = row.ok_or_else(|| lost(errors::unexpected_outcome(&reply)))?;
+    let row = match revision {
+        Some(revision) => row.at(revision),
+        None => row.until(index),
+    };
+    Ok(versioned_reply(&reply, StatusCode::OK, (&render::order(&row), row.version())))
 }

@@ -20,6 +20,7 @@ use pygmy_storage::{
         BatchOrder, BatchOutcome, BatchResult, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrders,
         Rejection,
     },
+    full_order::FullOrder,
     orders::Order,
 };
 use tokio::sync::OwnedSemaphorePermit;
@@ -266,7 +267,7 @@ fn independent_results(replies: &[Reply]) -> Response {
 
 fn placed(order: Option<&Arc<Order>>, replayed: bool) -> api::OrderResultDetails {
     let mut result = api::OrderResultDetails::new(OrderResultStatus::Placed, replayed);
-    result.order = order.map(|order| render::order(order, None, None));
+    result.order = order.map(|order| render::order(&FullOrder::as_placed(Arc::clone(order))));
     result
 }
 
@@ -279,7 +280,8 @@ fn refused(why: &Rejection, replayed: bool) -> api::OrderResultDetails {
 fn batch_reply(results: Vec<api::OrderResultDetails>, replies: &[Reply]) -> Response {
     let index = replies.iter().map(|reply| reply.applied.index).max().unwrap_or(0);
     let orders = replies.iter().flat_map(|reply| &reply.orders);
-    let size = orders.map(|order| render::order_bytes(order, None)).sum();
+    let size =
+        orders.map(|order| render::order_bytes(&FullOrder::as_placed(Arc::clone(order)))).sum();
     let replayed = results.iter().all(|result| result.replayed);
     let mut response =
         sized_json_reply(StatusCode::OK, &api::OrderBatchDetails::new(results), size);
@@ -317,6 +319,10 @@ fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result
         orders.push(BatchOrder { key, order });
     }
     validator.finish()?;
+    orders::check_line_count(
+        api,
+        orders.iter().map(|one| one.order.lines.len()).max().unwrap_or(0),
+    )?;
     Ok(Batch { atomic: body.atomic, key, terms, orders: PlaceOrders { orders } })
 }
 

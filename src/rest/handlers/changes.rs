@@ -57,7 +57,7 @@ fn requested_kinds(params: &mut Params) -> Kinds {
     params(openapi::Changes),
     responses(
         (status = 200, description = "A page. It may be empty although later pages are not.",
-            content((api::ChangePage = "application/json"), (String = "text/event-stream"))),
+            content((api::ChangeDetailsPage = "application/json"), (String = "text/event-stream"))),
         openapi::GoneErrors,
         openapi::ReadErrors,
     ),
@@ -108,10 +108,8 @@ async fn page(
         Err(error) => return Ok(error_reply(api, error)),
     };
     let changes = page.changes.iter().filter(|change| kinds.has(change.kind));
-    let body = api::ChangePage {
-        changes: changes.map(render::change).collect(),
-        next_after: page.next_after,
-    };
+    let mut body = api::ChangeDetailsPage::default();
+    (body.changes, body.next_after) = (changes.map(render::change).collect(), page.next_after);
     Ok(with_index(json_reply(StatusCode::OK, &body), page.next_after))
 }
 

@@ -1,21 +1,24 @@
-//! `POST /v1/customers/erase`: removes a customer's personal data, one part in each request.
+//! Erasure of personal data: that of a customer, one part in each request, or that of an order.
 
-use std::time::Instant;
+use std::{sync::Arc, time::Instant};
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
-use pygmy_client::api::{self, REFERENCE_BYTES_MAX};
+use pygmy_client::api::{self, REFERENCE_BYTES_MAX, WriteOutcome};
 use pygmy_http::{problem::ApiError, request_headers::idempotency_key};
-use pygmy_raft::node::Freshness;
+use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    command::{Command, Outcome},
+    command::{Command, Erase, Outcome},
     erasure::PersonalFields,
+    ids::OrderId,
+    query::View,
 };
 
+use super::orders::no_such_order;
 use crate::{
     blocking::read_blocking,
     errors::{self, not_applied},
-    extract::{self, Json, Params, parse_write},
+    extract::{self, Id, Json, OptionalJson, Params, parse_write},
     node_api::{Api, remaining},
     openapi,
     render::{json_reply, with_write_headers},
@@ -32,12 +35,12 @@ const CURSOR: char = 'e';
     operation_id = "erase_customer",
     tag = "orders",
     summary = "Erases a customer's personal data from orders and reservations",
-    description = "Removes `customer`, and on request `reference` and `metadata`, from the \
-        customer's orders and reservations and from the stored replies to idempotency keys. Lines, \
-        amounts and times stay. One request changes up to 1,000 orders: repeat it with `cursor` \
-        until `next_cursor` is null. A repeated request erases what is left, with any \
-        Idempotency-Key. Data is removed from the disks within minutes; logs and backups lose it \
-        with their age.",
+    description = "Removes `customer`, and on request `reference`, `metadata` and `reasons`, from \
+        the customer's orders and reservations and from the stored replies to idempotency keys. \
+        Lines, amounts and times stay. One request changes about 1,000 orders at most: repeat it \
+        with `cursor` until `next_cursor` is null. A repeated request erases what is left, with \
+        any Idempotency-Key. The files of the members keep the data for months, or until \
+        `POST /v1/cluster/purge`; existing backups keep it.",
     params(openapi::Write),
     request_body = api::EraseCustomer,
     responses(
@@ -53,7 +56,7 @@ pub(super) async fn erase(
     params: Params,
     body: Result<Json<api::EraseCustomer>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (request, after, timeout) = parse_write(|| {
+    let (request, after) = parse_write(|| {
         params.finish()?;
         let Json(request) = body?;
         let mut validator = Validator::default();
@@ -62,31 +65,104 @@ pub(super) async fn erase(
         let after = cursor.and_then(|text| extract::parse_cursor(CURSOR, text));
         validator.check(after.is_some() == cursor.is_some(), "/cursor", "is not a `next_cursor`");
         validator.finish()?;
-        // Parts are erased without a key, because each one can be repeated.
-        idempotency_key(&headers)?;
-        Ok((request, after, api.timeout(&headers)?))
+        Ok((request, after))
     })?;
-    let deadline = Instant::now() + timeout;
-    let found = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
-    let view = found.view.clone();
-    let plan = move || {
-        let api::EraseCustomer { customer, reference, metadata, .. } = request;
-        let fields = PersonalFields { customer: true, reference, metadata };
-        view.plan_erasure(&customer, fields, after)
+    let api::EraseCustomer { customer, reference, metadata, reasons, .. } = request;
+    let fields = PersonalFields { customer: true, reference, metadata, reasons };
+    let plan = move |view: &View, after| view.plan_erasure(&customer, fields, after).map(Some);
+    erase_all(&api, &headers, after, plan).await
+}
+
+/// `POST /v1/orders/{id}/erase`
+#[utoipa::path(
+    post,
+    path = "/v1/orders/{id}/erase",
+    operation_id = "erase_order",
+    tag = "orders",
+    summary = "Erases personal data from an order and its reservation",
+    description = "Like `POST /v1/customers/erase`, for an order without a customer or whose \
+        customer was erased before. The body is optional.",
+    params(("id" = u64, Path, description = "The order number"), openapi::Write),
+    request_body = Option<api::EraseOrder>,
+    responses(
+        (status = 200, description = "The number of changed records", body = api::ErasedCustomer),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn erase_order(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<OptionalJson<api::EraseOrder>, ApiError>,
+) -> Result<Response, ApiError> {
+    let fields = parse_write(|| {
+        params.finish()?;
+        let OptionalJson(api::EraseOrder { reference, metadata, reasons, .. }) = body?;
+        api.require_stock_and_money(None)?;
+        Ok(PersonalFields { customer: true, reference, metadata, reasons })
+    })?;
+    let plan = move |view: &View, _| {
+        Ok(view.full_order(id)?.map(|row| (view.plan_order_erasure(&row, fields), None)))
     };
-    let (erase, next) = read_blocking(plan).await.map_err(not_applied)?;
-    let planned = erase.orders.len() as u64;
-    if planned == 0 && erase.reservations.is_empty() && erase.keys.is_empty() {
-        let next_cursor = extract::cursor(CURSOR, next);
-        return Ok(found.json(&api::ErasedCustomer::new(0, 0, next_cursor)));
+    erase_all(&api, &headers, Some(id), plan).await
+}
+
+/// A command, and the number of the order after which a later one must continue. `None` if the
+/// order to begin with does not exist.
+type Planned = pygmy_storage::Result<Option<(Erase, Option<OrderId>)>>;
+
+/// Plans and writes until a plan finds nothing, or leaves a part for the next request. One plan is
+/// not enough: a confirmation can copy the data into a new order before the command is applied.
+async fn erase_all(
+    api: &Api,
+    headers: &HeaderMap,
+    mut after: Option<OrderId>,
+    plan: impl Fn(&View, Option<OrderId>) -> Planned + Clone + Send + 'static,
+) -> Result<Response, ApiError> {
+    // Parts are erased without a key, because each one can be repeated.
+    idempotency_key(headers).map_err(not_applied)?;
+    let deadline = Instant::now() + api.timeout(headers).map_err(not_applied)?;
+    let (mut erased, mut last): (_, Option<Reply>) = (api::ErasedCustomer::default(), None);
+    loop {
+        let outcome = if last.is_some() { WriteOutcome::Unknown } else { WriteOutcome::NotApplied };
+        let failed = |error: ApiError| error.outcome(outcome);
+        let found = api.read_until(Freshness::Linearizable, deadline).await.map_err(failed)?;
+        let (view, plan) = (Arc::clone(&found.view), plan.clone());
+        let Some((erase, next)) =
+            read_blocking(move || plan(&view, after)).await.map_err(failed)?
+        else {
+            return Ok(found.error(failed(no_such_order(after.unwrap_or(0)))));
+        };
+        erased.next_cursor = extract::cursor(CURSOR, next);
+        let planned = erase.orders.len() as u64;
+        if planned == 0 && erase.reservations.is_empty() && erase.keys.is_empty() {
+            return Ok(match last {
+                Some(reply) => with_write_headers(&reply, json_reply(StatusCode::OK, &erased)),
+                None => found.json(&erased),
+            });
+        }
+        let written = api.write_within(headers, None, Command::Erase(erase), remaining(deadline));
+        let reply =
+            written.await.map_err(|error| if last.is_some() { failed(error) } else { error })?;
+        let Outcome::Erased { orders, reservations } = reply.applied.outcome else {
+            return match (&reply.applied.outcome, last) {
+                (Outcome::Rejected(why), Some(_)) => Err(failed(errors::rejection(why))),
+                _ => Ok(errors::refused(&reply)),
+            };
+        };
+        erased.orders += orders;
+        erased.reservations += reservations;
+        // Otherwise another request has changed some of the orders meanwhile.
+        if orders == planned {
+            if next.is_some() {
+                return Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &erased)));
+            }
+            after = Some(found.view.state.order_count());
+        }
+        last = Some(reply);
     }
-    let reply =
-        api.write_within(&headers, None, Command::Erase(erase), remaining(deadline)).await?;
-    let Outcome::Erased { orders, reservations } = reply.applied.outcome else {
-        return Ok(errors::refused(&reply));
-    };
-    // Another request has changed some of the orders meanwhile: begin again at the same place.
-    let next = if orders < planned { after.or(Some(0)) } else { next };
-    let erased = api::ErasedCustomer::new(orders, reservations, extract::cursor(CURSOR, next));
-    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &erased)))
 }

@@ -1,33 +1,32 @@
 //! `/v1/items`, `/v1/topics`.
 
+use std::collections::BTreeSet;
+
 use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
-use http::{HeaderMap, StatusCode, header::ETAG};
+use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
-    self, AMOUNT_MAX, Consistency, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, TITLE_BYTES_MAX,
-    TOPIC_BYTES_MAX,
+    self, AMOUNT_MAX, Consistency, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX,
 };
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
-    catalog::StockReason,
     command::{
-        ChangeStock, Command, CreateItem, DeleteItem, Outcome, PatchItem, Precondition, PutItem,
-        StockChange,
+        Command, CreateItem, DeleteItem, ItemFlags, Outcome, PatchItem, Precondition, PutItem,
     },
     query::View,
 };
 
 use crate::{
-    blocking::{compute, read_blocking},
-    conditions, errors,
-    extract::{self, Id, Json, MergePatch, Params, parse_write},
-    listing,
-    node_api::Api,
+    blocking::compute,
+    charges, errors,
+    extract::{Id, Json, MergePatch, Params, parse_write},
+    listing::{self, Cart},
+    node_api::{Api, ReadReply},
     openapi,
-    render::{self, etag, json_reply, with_location, with_write_headers},
+    render::{self, versioned_reply, with_location, with_write_headers},
     validation::Validator,
 };
 
@@ -50,7 +49,12 @@ pub(super) async fn list(
     mut params: Params,
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let (limit, (listing, after)) = (params.limit(), listing::from_params(&mut params));
+    if let Some(cart) = listing::cart(&mut params) {
+        params.finish()?;
+        return Ok(cart_reply(&api.read(freshness).await?, &cart));
+    }
+    let (limit, (listing, query, after)) = (params.limit(), listing::from_params(&mut params));
+    let is_active = params.form_flag("active");
     params.finish()?;
     // The search index must not be newer than the view, so it is taken first.
     let index = api.node.read_views().search_index();
@@ -58,7 +62,9 @@ pub(super) async fn list(
     let read = {
         let (view, listing) = (reply.view.clone(), listing.clone());
         move || {
-            let read = |limit| view.listing(index.as_deref(), &listing, after.as_ref(), limit);
+            let wanted = (&listing, query.as_deref().map(str::trim), is_active);
+            let read =
+                |limit| view.narrowed_listing(index.as_deref(), wanted, after.as_ref(), limit);
             let page = read(limit);
             match render::items_of_page(&page.rows) {
                 fitting if fitting < page.rows.len() => read(fitting),
@@ -66,13 +72,26 @@ pub(super) async fn list(
             }
         }
     };
-    let page = match listing.may_be_slow() {
+    let page = match listing.may_be_slow() || is_active.is_some() {
         false => read(),
         true => compute(read).await?,
     };
-    let items = page.rows.iter().map(|item| render::item(item)).collect();
+    let items = page.rows.iter().map(|item| render::item(item, reply.view.state.level())).collect();
     let next_cursor = page.next.map(|position| listing::cursor(&listing, &position));
     Ok(reply.json(&api::ItemDetailsPage::new(items, next_cursor)))
+}
+
+/// The existing items of a cart, each once.
+fn cart_reply(reply: &ReadReply, cart: &Cart) -> Response {
+    let view = &reply.view;
+    let found: Vec<_> = match cart {
+        Cart::Ids(ids) => ids.iter().filter_map(|id| view.item(*id)).collect(),
+        Cart::Skus(skus) => skus.iter().filter_map(|sku| view.item_with_sku(sku)).collect(),
+    };
+    let mut seen = BTreeSet::new();
+    let items = found.into_iter().filter(|item| seen.insert(item.id));
+    let items = items.map(|item| render::item(item, view.state.level())).collect();
+    reply.json(&api::ItemDetailsPage::new(items, None))
 }
 
 /// `GET /v1/topics`
@@ -134,50 +153,7 @@ pub(crate) async fn get(
     let Some(item) = reply.view.item(id) else {
         return Ok(reply.error(no_such_item(id)));
     };
-    if let Err(error) = conditions::check_match(&headers, item.version) {
-        return Ok(reply.error(error));
-    }
-    let mut response = match conditions::none_match(&headers, item.version) {
-        true => reply.with_headers(StatusCode::NOT_MODIFIED.into_response()),
-        false => reply.json(&render::item(item)),
-    };
-    response.headers_mut().insert(ETAG, etag(item.version));
-    Ok(response)
-}
-
-/// `GET /v1/items/{id}/ledger`
-#[utoipa::path(
-    get,
-    path = "/v1/items/{id}/ledger",
-    operation_id = "get_item_ledger",
-    tag = "items",
-    summary = "Lists the stock movements of an item, newest first; also of a deleted item",
-    params(("id" = u64, Path, description = "The item number"), openapi::Page, openapi::Read),
-    responses(
-        (status = 200, description = "A page", body = api::LedgerPage),
-        openapi::NotFoundErrors,
-        openapi::ReadErrors,
-    ),
-)]
-pub(super) async fn ledger(
-    State(api): State<Api>,
-    Id(id): Id,
-    headers: HeaderMap,
-    mut params: Params,
-) -> Result<Response, ApiError> {
-    let freshness = params.freshness(&headers, Consistency::Linearizable);
-    let (limit, before) = (params.limit(), params.ledger_cursor());
-    params.finish()?;
-    let reply = api.read(freshness).await?;
-    let view = reply.view.clone();
-    let page = read_blocking(move || view.ledger(id, before, limit)).await?;
-    let has_no_rows = page.rows.is_empty() && page.next.is_none() && before.is_none();
-    if has_no_rows && reply.view.item(id).is_none() {
-        return Ok(reply.error(no_such_item(id)));
-    }
-    let rows = page.rows.iter().map(render::movement).collect();
-    let next_cursor = page.next.map(extract::ledger_cursor);
-    Ok(reply.json(&api::LedgerPage { rows, next_cursor }))
+    Ok(reply.versioned(&headers, item.version, || render::item(item, reply.view.state.level())))
 }
 
 /// `GET /v1/items/{id}/prices`
@@ -209,7 +185,7 @@ pub(super) async fn prices(
     })
 }
 
-fn no_such_item(id: u64) -> ApiError {
+pub(super) fn no_such_item(id: u64) -> ApiError {
     ApiError::new(Code::NotFound, format!("There is no item {id}.")).item(id)
 }
 
@@ -262,10 +238,11 @@ pub(super) async fn create(
             sku,
             metadata: metadata.into_iter().collect(),
             backorder_limit: backorder_limit.unwrap_or(0),
+            flags: ItemFlags::new(body.active, body.track_stock),
         }))
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(item_reply(&reply))
+    Ok(item_reply(&api, &reply))
 }
 
 /// `PUT /v1/items/{id}`
@@ -314,6 +291,7 @@ pub(crate) async fn put(
         params.finish()?;
         let Json(body) = body?;
         let api::PutItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
+        let (stock, on_hand) = stock_and_on_hand(stock, body.on_hand);
         let mut validator =
             validate_item(Some(&title), Some(&topic), Some(price_cents), stock, sku.as_deref());
         if let Some(metadata) = &metadata {
@@ -321,6 +299,7 @@ pub(crate) async fn put(
         }
         check_backorder_limit(body.backorder_limit, &mut validator);
         check_id(body.id, id, &mut validator);
+        charges::check_amount(on_hand, format_args!("/on_hand"), &mut validator);
         validator.finish()?;
         Ok(Command::PutItem(PutItem {
             id,
@@ -332,88 +311,37 @@ pub(crate) async fn put(
             sku,
             metadata: metadata.map(|metadata| metadata.into_iter().collect()),
             backorder_limit: body.backorder_limit,
+            flags: ItemFlags::new(body.active, body.track_stock),
+            on_hand,
         }))
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(item_reply(&reply))
+    Ok(item_reply(&api, &reply))
 }
 
 /// The reply to `POST` and `PUT`: 201 with the item's path if it is new, 200 otherwise.
-fn item_reply(reply: &Reply) -> Response {
+fn item_reply(api: &Api, reply: &Reply) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
             let created = item.created_index == item.version;
             let status = if created { StatusCode::CREATED } else { StatusCode::OK };
-            let mut response = json_reply(status, &render::item(item));
-            response.headers_mut().insert(ETAG, etag(item.version));
-            if created {
-                response = with_location(response, &format!("/v1/items/{}", item.id));
+            let shown = render::item(item, api.node.level());
+            let response = versioned_reply(reply, status, (&shown, item.version));
+            match created {
+                true => with_location(response, &format!("/v1/items/{}", item.id)),
+                false => response,
             }
-            with_write_headers(reply, response)
         }
         _ => errors::refused_item(reply),
     }
 }
 
-/// `POST /v1/items/{id}/stock`
-#[utoipa::path(
-    post,
-    path = "/v1/items/{id}/stock",
-    operation_id = "change_stock",
-    tag = "items",
-    summary = "Changes the stock of an item",
-    description = "Send either `delta`, the units to add or remove, or `set`, the new stock after \
-        a count. `received` and `returned` need a positive delta, `damaged` a negative one; `set` \
-        needs `count` or `correction`. A delta cannot remove reserved units. A count can be lower: \
-        then the reserved units that are missing are `backordered`.",
-    params(
-        ("id" = u64, Path, description = "The item number"),
-        openapi::IfMatch,
-        openapi::Write,
-    ),
-    request_body = api::ChangeStock,
-    responses(
-        (status = 200, description = "Changed", body = api::ItemDetails,
-            headers(("ETag" = String, description = "Its version, in quotes"))),
-        openapi::NotFoundErrors,
-        openapi::ConflictErrors,
-        openapi::PreconditionErrors,
-        openapi::BodyErrors,
-        openapi::WriteErrors,
-    ),
-)]
-pub(super) async fn change_stock(
-    State(api): State<Api>,
-    Id(id): Id,
-    headers: HeaderMap,
-    params: Params,
-    body: Result<Json<api::ChangeStock>, ApiError>,
-) -> Result<Response, ApiError> {
-    let version = |view: &View| view.item(id).map(|item| item.version);
-    let precondition = api.precondition(&headers, false, version).await;
-    let command = parse_write(|| {
-        params.finish()?;
-        let Json(body) = body?;
-        let (change, reason) = check_change(&body)?;
-        Ok(Command::ChangeStock(ChangeStock {
-            item: id,
-            change,
-            reason,
-            reference: body.reference,
-            precondition: precondition?,
-        }))
-    })?;
-    let reply = api.write(&headers, command).await?;
-    Ok(changed_reply(&reply))
-}
-
 /// The reply to a change of an existing item.
-fn changed_reply(reply: &Reply) -> Response {
+pub(super) fn changed_reply(api: &Api, reply: &Reply) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
-            let mut response = json_reply(StatusCode::OK, &render::item(item));
-            response.headers_mut().insert(ETAG, etag(item.version));
-            with_write_headers(reply, response)
+            let shown = render::item(item, api.node.level());
+            versioned_reply(reply, StatusCode::OK, (&shown, item.version))
         }
         _ => errors::refused_item(reply),
     }
@@ -462,6 +390,7 @@ pub(super) async fn patch(
         params.finish()?;
         let MergePatch(body) = body?;
         let api::PatchItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
+        let (stock, on_hand) = stock_and_on_hand(stock, body.on_hand);
         let new_sku = sku.as_ref().and_then(Option::as_deref);
         let mut validator =
             validate_item(title.as_deref(), topic.as_deref(), price_cents, stock, new_sku);
@@ -471,6 +400,7 @@ pub(super) async fn patch(
         let backorder_limit = body.backorder_limit.map(Option::unwrap_or_default);
         check_backorder_limit(backorder_limit, &mut validator);
         check_id(body.id, id, &mut validator);
+        charges::check_amount(on_hand, format_args!("/on_hand"), &mut validator);
         let precondition = precondition.map(|condition| or_version(condition, body.version));
         // It would undo the sales since the item was read.
         let is_blind = matches!(precondition, Ok(Precondition::None | Precondition::Exists));
@@ -488,10 +418,12 @@ pub(super) async fn patch(
             metadata: metadata.map(|patch| patch.map(Into::into)),
             backorder_limit,
             stock,
+            flags: ItemFlags::new(body.active, body.track_stock),
+            on_hand,
         }))
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(changed_reply(&reply))
+    Ok(changed_reply(&api, &reply))
 }
 
 /// `DELETE /v1/items/{id}`
@@ -501,8 +433,8 @@ pub(super) async fn patch(
     operation_id = "delete_item",
     tag = "items",
     summary = "Deletes an item from the catalog",
-    description = "Refused while units of it are reserved, or sold as back-orders and not received \
-        yet. Existing orders keep their copy of its title and price.",
+    description = "Refused while units of it are reserved, or sold and not shipped or not \
+        received yet. Existing orders keep their copy of its title and price.",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
@@ -544,6 +476,12 @@ pub(super) fn check_backorder_limit(units: Option<u64>, validator: &mut Validato
     validator.check(units.unwrap_or(0) <= AMOUNT_MAX, "/backorder_limit", detail);
 }
 
+/// The two names of the stock, as a command has them: `on_hand` only if it differs.
+fn stock_and_on_hand(stock: Option<u64>, on_hand: Option<u64>) -> (Option<u64>, Option<u64>) {
+    let stock = stock.or(on_hand);
+    (stock, on_hand.filter(|_| on_hand != stock))
+}
+
 /// Checks the number of an item that is sent back as it was read.
 fn check_id(in_body: Option<u64>, in_path: u64, validator: &mut Validator) {
     let detail = format_args!("must be {in_path} as in the path, or left out");
@@ -583,58 +521,4 @@ pub(super) fn validate_item(
     validator.check(price_cents.unwrap_or(0) <= AMOUNT_MAX, "/price_cents", detail);
     validator.check(stock.unwrap_or(0) <= AMOUNT_MAX, "/stock", detail);
     validator
-}
-
-/// Checks a change of stock: its reason, and whether the reason allows this kind of change.
-fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason), ApiError> {
-    let mut validator = Validator::default();
-    let reason = StockReason::parse(&change.reason);
-    validator.check(
-        reason.is_some(),
-        "/reason",
-        "must be one of received, count, damaged, returned, correction",
-    );
-    if let Some(reference) = &change.reference {
-        validator.check_text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
-    }
-    let kind = match (change.delta, change.set) {
-        (Some(delta), None) => {
-            validator.check(delta != 0, "/delta", "must not be 0");
-            let detail = format_args!("must be from -{AMOUNT_MAX} to {AMOUNT_MAX}");
-            validator.check(delta.unsigned_abs() <= AMOUNT_MAX, "/delta", detail);
-            let sign_fits = match reason {
-                Some(StockReason::Received | StockReason::Returned) => delta > 0,
-                Some(StockReason::Damaged) => delta < 0,
-                Some(
-                    StockReason::Count
-                    | StockReason::Correction
-                    | StockReason::Restock
-                    | StockReason::Deleted
-                    | StockReason::Cancelled,
-                )
-                | None => true,
-            };
-            validator.check(sign_fits, "/delta", "has the wrong sign for this reason");
-            StockChange::Delta(delta)
-        }
-        (None, Some(set)) => {
-            let detail = format_args!("must be at most {AMOUNT_MAX}");
-            validator.check(set <= AMOUNT_MAX, "/set", detail);
-            let allows_set =
-                matches!(reason, Some(StockReason::Count | StockReason::Correction) | None);
-            validator.check(
-                allows_set,
-                "/reason",
-                "must be count or correction for a change with set",
-            );
-            StockChange::Set(set)
-        }
-        (Some(_), Some(_)) | (None, None) => {
-            validator.check(false, "", "must have either delta or set");
-            StockChange::Delta(0)
-        }
-    };
-    validator.finish()?;
-    // An unknown reason was refused above.
-    Ok((kind, reason.unwrap_or(StockReason::Correction)))
 }

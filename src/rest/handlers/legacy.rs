@@ -16,7 +16,10 @@ use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     catalog::Item,
     command::{Command, Outcome, PlaceOrder, PlaceOrderLine, Rejection},
+    currency::Currency,
+    query::View,
 };
+use pygmy_table::amount;
 use serde_json::{Map, Value, json};
 
 use crate::{
@@ -100,7 +103,7 @@ pub(super) async fn lookup(
 ) -> Result<Response, ApiError> {
     let reply = read(&api, &headers, params).await?;
     let item = n.parse().ok().and_then(|id| reply.view.item(id));
-    Ok(reply.json(&Value::Object(item.map(|item| fields(item)).unwrap_or_default())))
+    Ok(reply.json(&Value::Object(item.map(|item| fields(item, &reply.view)).unwrap_or_default())))
 }
 
 /// Reads with the default consistency of the legacy API, `stale`.
@@ -110,13 +113,14 @@ async fn read(api: &Api, headers: &HeaderMap, mut params: Params) -> Result<Read
     api.read(freshness).await
 }
 
-fn fields(item: &Item) -> Map<String, Value> {
+fn fields(item: &Item, view: &View) -> Map<String, Value> {
+    let decimals = Currency::decimals_of(view.state.policy().currency);
     let now = httpdate::fmt_http_date(std::time::SystemTime::now());
     [
         ("ItemNumber", item.id.to_string()),
         ("Title", item.title.to_string()),
         ("Topic", item.topic.to_string()),
-        ("Cost", cost(item.price_cents)),
+        ("Cost", cost(item.price_cents, decimals)),
         ("Stock", item.stock.to_string()),
         ("Time", now),
     ]
@@ -180,8 +184,8 @@ async fn sell(
     });
     let reply = api.write(headers, command).await?;
     Ok(match &reply.applied.outcome {
-        Outcome::Ordered(_) => sold(api, &reply, item).await,
-        Outcome::Rejected(Rejection::OutOfStock { .. }) => {
+        Outcome::Ordered(order) => sold(api, &reply, *order, item).await,
+        Outcome::Rejected(Rejection::OutOfStock { .. } | Rejection::NotForSale { .. }) => {
             with_write_headers(&reply, json_reply(StatusCode::OK, &json!({ "Result": "0" })))
         }
         Outcome::Rejected(Rejection::UnknownItem { .. }) => {
@@ -196,14 +200,22 @@ async fn sell(
 }
 
 /// The reply to a sale: the item as read by this replica after it has applied the sale. The
-/// client's next lookup at this node therefore reflects the sale, too.
-async fn sold(api: &Api, reply: &Reply, item: u64) -> Response {
+/// client's next lookup at this node therefore reflects the sale, too. Title and cost are those of
+/// the order, also in a replay.
+async fn sold(api: &Api, reply: &Reply, order: u64, item: u64) -> Response {
     let mut body = Map::new();
     body.insert("Result".to_owned(), json!("1"));
     match api.read(Freshness::AtIndex(reply.applied.index)).await {
-        Ok(reply) => {
-            if let Some(item) = reply.view.item(item) {
-                body.extend(fields(item));
+        Ok(read) => {
+            let item = read.view.item(item);
+            body.extend(item.into_iter().flat_map(|item| fields(item, &read.view)));
+            if item.is_some_and(|item| item.version != reply.applied.index)
+                && let Ok(Some(sale)) = super::orders::find(&read, order).await
+                && let [line] = &sale.order.lines[..]
+            {
+                let cost = cost(line.unit_price_cents, Currency::decimals_of(sale.order.currency));
+                body.insert("Title".to_owned(), json!(&*line.title));
+                body.insert("Cost".to_owned(), json!(cost));
             }
         }
         // The sale is confirmed even if this replica cannot return the item.
@@ -288,10 +300,11 @@ pub(super) async fn heartbeat(State(api): State<Api>) -> Response {
     response
 }
 
-/// A price in whole units, with two decimals only if needed: `12` or `12.50`.
-fn cost(cents: u64) -> String {
-    match cents % 100 {
-        0 => (cents / 100).to_string(),
-        rest => format!("{}.{rest:02}", cents / 100),
+/// A price in whole units, with the decimals of the currency only if needed: `12` or `12.50`.
+fn cost(cents: u64, decimals: u8) -> String {
+    let text = amount::format(cents, decimals);
+    match text.split_once('.') {
+        Some((whole, part)) if part.bytes().all(|digit| digit == b'0') => whole.to_owned(),
+        Some(_) | None => text,
     }
 }

@@ -22,6 +22,7 @@ pub(crate) mod export;
 mod health;
 pub(crate) mod import;
 pub(crate) mod items;
+mod journal;
 mod legacy;
 mod members;
 mod metrics;
@@ -30,6 +31,7 @@ pub(crate) mod orders;
 mod policy;
 mod purge;
 mod reservations;
+mod stock;
 mod tokens;
 mod ui;
 
@@ -71,8 +73,9 @@ handlers! {
     PUT "/v1/items/{id}" => items::put,
     PATCH "/v1/items/{id}" => items::patch,
     DELETE "/v1/items/{id}" => items::delete,
-    POST "/v1/items/{id}/stock" => items::change_stock,
-    GET "/v1/items/{id}/ledger" => items::ledger,
+    POST "/v1/items/{id}/stock" => stock::change,
+    POST "/v1/skus/{sku}/stock" => stock::change_of_sku,
+    GET "/v1/items/{id}/ledger" => stock::ledger,
     GET "/v1/items/{id}/prices" => items::prices,
     GET "/v1/topics" => items::topics,
     GET "/v1/orders" => orders::list,
@@ -80,7 +83,11 @@ handlers! {
     POST "/v1/orders/batch" => batch::create,
     GET "/v1/orders/{id}" => orders::get,
     PATCH "/v1/orders/{id}" => amendments::patch,
-    POST "/v1/orders/{id}/cancel" => orders::cancel,
+    POST "/v1/orders/{id}/cancel" => amendments::cancel,
+    POST "/v1/orders/{id}/ship" => amendments::ship,
+    POST "/v1/orders/{id}/erase" => customers::erase_order,
+    GET "/v1/journal" => journal::list,
+    GET "/v1/journal/days" => journal::days,
     POST "/v1/orders/{id}/return" => amendments::return_units,
     POST "/v1/customers/erase" => customers::erase,
     GET "/v1/reservations" => reservations::list,
@@ -106,6 +113,10 @@ handlers! {
     PUT "/v1/policy" => policy::put,
     GET "/v1/policy/currency" => policy::get_currency,
     PUT "/v1/policy/currency" => policy::put_currency,
+    GET "/v1/policy/money" => policy::get_money,
+    PUT "/v1/policy/money" => policy::put_money,
+    GET "/v1/policy/stock" => stock::get_policy,
+    PUT "/v1/policy/stock" => stock::put_policy,
     POST "/v1/cluster/maintenance" => policy::set_maintenance,
     POST "/v1/cluster/level" => cluster::raise_level,
     GET "/v1/cluster/purge" => purge::get,

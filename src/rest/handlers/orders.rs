@@ -1,33 +1,32 @@
 //! `/v1/orders`.
 
-use std::{sync::Arc, time::Instant};
+use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
-    self, AMOUNT_MAX, CANCEL_REASON_BYTES_MAX, Consistency, ORDER_LINES_MAX, QUANTITY_MAX,
-    REFERENCE_BYTES_MAX, SKU_BYTES_MAX,
+    self, AMOUNT_MAX, Consistency, LINES_MAX, ORDER_LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
+    SKU_BYTES_MAX,
 };
-use pygmy_http::{
-    problem::{ApiError, Code},
-    request_headers::idempotency_key,
-};
-use pygmy_raft::{node::Freshness, proposal::Reply};
+use pygmy_http::problem::{ApiError, Code};
+use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
-    command::{CancelOrder, Command, Outcome, PlaceOrder, PlaceOrderLine},
+    command::{Command, Outcome, PlaceOrder, PlaceOrderLine},
+    fulfillment::Fulfillment,
+    full_order::FullOrder,
     ids::OrderId,
-    orders::{Order, OrderStatus},
-    query::{OrderFilter, OrderLocation},
+    order_listing::OrderListing,
+    orders::OrderStatus,
+    query::OrderFilter,
 };
 
 use crate::{
-    blocking::read_blocking,
-    charges,
-    errors::{self, not_applied},
-    extract::{self, Id, Json, OptionalJson, Params, parse_write},
-    node_api::{Api, ReadReply, remaining},
+    blocking::{read_blocking, read_in_place},
+    charges, errors,
+    extract::{self, Id, Json, Params, parse_write},
+    node_api::{Api, ReadReply},
     openapi,
-    render::{self, json_reply, with_location, with_write_headers},
+    render::{self, versioned_reply, with_location},
     validation::Validator,
 };
 
@@ -47,7 +46,10 @@ use crate::{
     request_body = api::NewOrderBody,
     responses(
         (status = 201, description = "Placed", body = api::OrderDetails,
-            headers(("Location" = String, description = "The path of the order"))),
+            headers(
+                ("ETag" = String, description = "Its version, in quotes"),
+                ("Location" = String, description = "The path of the order"),
+            )),
         openapi::NotFoundErrors,
         openapi::OrderConflictErrors,
         openapi::BodyErrors,
@@ -66,6 +68,7 @@ pub(crate) async fn create(
         let mut validator = Validator::default();
         check_order(&body, "", &mut validator);
         validator.finish()?;
+        check_line_count(&api, body.lines.len())?;
         Ok(Command::PlaceOrder(to_command(body)))
     })?;
     let reply = api.write(&headers, command).await?;
@@ -77,67 +80,20 @@ pub(crate) async fn create(
 pub(super) fn order_reply(reply: &Reply) -> Response {
     match (&reply.applied.outcome, reply.orders.first()) {
         (Outcome::Ordered(id), Some(order)) => {
-            let response = json_reply(StatusCode::CREATED, &render::order(order, None, None));
-            with_write_headers(reply, with_location(response, &format!("/v1/orders/{id}")))
+            let shown = render::order(&FullOrder::as_placed(Arc::clone(order)));
+            let response = versioned_reply(reply, StatusCode::CREATED, (&shown, order.index));
+            with_location(response, &format!("/v1/orders/{id}"))
         }
         _ => errors::refused(reply),
     }
 }
 
-/// `POST /v1/orders/{id}/cancel`
-#[utoipa::path(
-    post,
-    path = "/v1/orders/{id}/cancel",
-    operation_id = "cancel_order",
-    tag = "orders",
-    summary = "Cancels an order and returns its units to the stock",
-    description = "Units that the customer has returned before stay as they are, and those of an \
-        item that has been deleted are not returned. The body is optional.",
-    params(("id" = u64, Path, description = "The order number"), openapi::Write),
-    request_body = Option<api::CancelOrder>,
-    responses(
-        (status = 200, description = "The order, cancelled", body = api::OrderDetails),
-        openapi::NotFoundErrors,
-        openapi::WrongStateErrors,
-        openapi::BodyErrors,
-        openapi::WriteErrors,
-    ),
-)]
-pub(super) async fn cancel(
-    State(api): State<Api>,
-    Id(id): Id,
-    headers: HeaderMap,
-    params: Params,
-    body: Result<OptionalJson<api::CancelOrder>, ApiError>,
-) -> Result<Response, ApiError> {
-    let (reason, timeout) = parse_write(|| {
-        params.finish()?;
-        let OptionalJson(api::CancelOrder { reason }) = body?;
-        let mut validator = Validator::default();
-        if let Some(reason) = &reason {
-            validator.check_text(reason, 1, CANCEL_REASON_BYTES_MAX, "/reason");
-        }
-        validator.finish()?;
-        idempotency_key(&headers)?;
-        Ok((reason, api.timeout(&headers)?))
-    })?;
-    let deadline = Instant::now() + timeout;
-    // The lines of an order never change, so the command can be built from any view that has it.
-    let found = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
-    let Some(order) = find(&found, id).await.map_err(not_applied)? else {
-        return Ok(found.error(not_applied(no_such_order(id))));
-    };
-    let command = Command::CancelOrder(CancelOrder::of(&order, reason));
-    let claim = api.claim(&headers, &command).map_err(not_applied)?;
-    let reply = api.write_within(&headers, claim, command, remaining(deadline)).await?;
-    Ok(match &reply.applied.outcome {
-        Outcome::Cancelled(cancellation) => {
-            let amendment = found.view.state.amendment(id).map(|amendment| &**amendment);
-            let order = render::order(&order, Some(cancellation), amendment);
-            with_write_headers(&reply, json_reply(StatusCode::OK, &order))
-        }
-        _ => errors::refused(&reply),
-    })
+/// Refuses more lines than members of earlier versions can store.
+pub(super) fn check_line_count(api: &Api, lines: usize) -> Result<(), ApiError> {
+    match lines <= ORDER_LINES_MAX {
+        true => Ok(()),
+        false => api.require_stock_and_money(None),
+    }
 }
 
 /// An order of the interface as a command.
@@ -150,6 +106,7 @@ pub(super) fn to_command(order: api::NewOrderBody) -> PlaceOrder {
         lines: to_command_lines(order.lines),
         customer: order.customer,
         reference: order.reference,
+        separate_lines: order.separate_lines,
     }
 }
 
@@ -179,11 +136,11 @@ pub(super) fn check_order(order: &api::NewOrderBody, place: &str, validator: &mu
 pub(super) fn check_lines(lines: &[api::NewOrderLineBody], place: &str, validator: &mut Validator) {
     let count = lines.len();
     validator.check(
-        (1..=ORDER_LINES_MAX).contains(&count),
+        (1..=LINES_MAX).contains(&count),
         format_args!("{place}/lines"),
-        format_args!("must have 1 to {ORDER_LINES_MAX} lines, not {count}"),
+        format_args!("must have 1 to {LINES_MAX} lines, not {count}"),
     );
-    for (n, line) in lines.iter().enumerate().take(ORDER_LINES_MAX) {
+    for (n, line) in lines.iter().enumerate().take(LINES_MAX) {
         validator.check(
             line.item.is_some() != line.sku.is_some(),
             format_args!("{place}/lines/{n}"),
@@ -227,10 +184,19 @@ pub(super) fn check_customer_and_reference(
     operation_id = "get_order",
     tag = "orders",
     summary = "Returns an order",
-    params(("id" = u64, Path, description = "The order number"), openapi::Read),
+    params(
+        ("id" = u64, Path, description = "The order number"),
+        openapi::IfMatchRead,
+        openapi::IfNoneMatch,
+        openapi::Read,
+    ),
     responses(
-        (status = 200, description = "The order", body = api::OrderDetails),
+        (status = 200, description = "The order", body = api::OrderDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        (status = 304, description = "The order still has the version that the client has",
+            headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
+        openapi::PreconditionErrors,
         openapi::ReadErrors,
     ),
 )]
@@ -246,33 +212,16 @@ pub(super) async fn get(
     let Some(order) = find(&reply, id).await? else {
         return Ok(reply.error(no_such_order(id)));
     };
-    Ok(reply.json(&shown(&reply, &order).await?))
-}
-
-/// An order of a view with its later changes.
-pub(super) async fn shown(reply: &ReadReply, order: &Order) -> Result<api::OrderDetails, ApiError> {
-    let id = order.id;
-    let cancellation = match reply.view.state.status_of(order) {
-        OrderStatus::Placed => None,
-        OrderStatus::Cancelled => {
-            let view = reply.view.clone();
-            read_blocking(move || view.cancellation(id)).await?
-        }
-    };
-    let amendment = reply.view.state.amendment(id).map(|amendment| &**amendment);
-    Ok(render::order(order, cancellation.as_deref(), amendment))
+    Ok(reply.versioned(&headers, order.version(), || render::order(&order)))
 }
 
 /// Finds an order in the view of a read. Older orders are packed and may be on disk.
-pub(super) async fn find(reply: &ReadReply, id: OrderId) -> Result<Option<Arc<Order>>, ApiError> {
-    Ok(match reply.view.state.find_order(id) {
-        OrderLocation::Missing => None,
-        OrderLocation::InMemory(order) => Some(order),
-        packed @ OrderLocation::InHistory { .. } => {
-            let history = reply.view.history.clone();
-            read_blocking(move || packed.load(&history)).await?
-        }
-    })
+pub(super) async fn find(reply: &ReadReply, id: OrderId) -> Result<Option<FullOrder>, ApiError> {
+    let view = Arc::clone(&reply.view);
+    match view.is_in_memory(id) {
+        true => read_in_place(|| view.full_order(id)),
+        false => read_blocking(move || view.full_order(id)).await,
+    }
 }
 
 pub(super) fn no_such_order(id: OrderId) -> ApiError {
@@ -301,34 +250,47 @@ pub(super) async fn list(
     let newest_first = params.form_choice("sort", &["id", "-id"]) == "-id";
     let kind = if newest_first { 'n' } else { 'o' };
     let (limit, after) = (params.limit(), params.cursor(kind));
-    let filter = order_filter(&mut params);
+    let mut listing = OrderListing::from(order_filter(&mut params));
+    listing.newest_first = newest_first;
+    listing.fulfillment = fulfillment(&mut params);
+    let sku = params.text("sku");
+    if sku.is_some() && listing.filter.item.is_some() {
+        params.refuse("sku", "cannot be combined with item");
+    }
     params.finish()?;
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();
+    if let Some(sku) = sku {
+        let Some(item) = view.item_with_sku(&sku) else {
+            return Ok(reply.json(&api::OrderDetailsPage::default()));
+        };
+        listing.filter.item = Some(item.id);
+    }
     // Rendering is part of the blocking read: a page of long orders would delay the other requests
     // on this thread.
     let read = move || {
-        let mut page = match newest_first {
-            true => view.newest_orders(&filter, after, limit)?,
-            false => view.orders(&filter, after, limit)?,
-        };
-        let amendment = |order: &Order| view.state.amendment(order.id).map(|found| &**found);
-        let sizes = page.rows.iter().map(|order| render::order_bytes(order, amendment(order)));
+        let mut page = view.list_orders(&listing, after, limit)?;
+        let sizes = page.rows.iter().map(render::order_bytes);
         let fitting = render::rows_of_page(sizes.clone());
         let size = sizes.take(fitting).sum();
         if fitting < page.rows.len() {
             page.rows.truncate(fitting);
-            page.next_after = page.rows.last().map(|order| order.id);
+            page.next_after = page.rows.last().map(|row| row.order.id);
         }
-        let cancellations = view.cancellations_of(&page.rows)?;
-        let rows = page.rows.iter().zip(&cancellations);
-        let orders = rows
-            .map(|(order, cancelled)| render::order(order, cancelled.as_deref(), amendment(order)));
-        let next_cursor = extract::cursor(kind, page.next_after);
-        let page = api::OrderDetailsPage::new(orders.collect(), next_cursor);
+        let orders = page.rows.iter().map(render::order).collect();
+        let page = api::OrderDetailsPage::new(orders, extract::cursor(kind, page.next_after));
         Ok(render::sized_json_reply(StatusCode::OK, &page, size))
     };
     Ok(reply.with_headers(read_blocking(read).await?))
+}
+
+fn fulfillment(params: &mut Params) -> Option<Fulfillment> {
+    let name = params.form_field("fulfillment")?;
+    let found = [Fulfillment::Ready, Fulfillment::Waiting].into_iter().find(|f| f.as_str() == name);
+    if found.is_none() {
+        params.refuse("fulfillment", format!("{name:?} is not one of ready, waiting"));
+    }
+    found
 }
 
 fn order_filter(params: &mut Params) -> OrderFilter {

@@ -1,9 +1,6 @@
 //! `/v1/policy`, `/v1/cluster/maintenance`: settings of the operator for the whole cluster.
 
-use axum::{
-    extract::State,
-    response::{IntoResponse, Response},
-};
+use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode, header::ETAG};
 use pygmy_client::api::{self, Consistency, policy_range as range};
 use pygmy_http::problem::ApiError;
@@ -14,11 +11,11 @@ use pygmy_storage::{
 };
 
 use crate::{
-    conditions, errors,
+    errors,
     extract::{Json, Params, parse_write},
     node_api::Api,
     openapi,
-    render::{etag, json_reply, with_write_headers},
+    render::{currency_decimals, etag, json_reply, with_write_headers},
     validation::Validator,
 };
 
@@ -53,15 +50,7 @@ pub(super) async fn get(
     let reply = api.read(freshness).await?;
     let state = &reply.view.state;
     let version = state.policy_index().unwrap_or(0);
-    if let Err(error) = conditions::check_match(&headers, version) {
-        return Ok(reply.error(error));
-    }
-    let mut response = match conditions::none_match(&headers, version) {
-        true => reply.with_headers(StatusCode::NOT_MODIFIED.into_response()),
-        false => reply.json(&from_policy(state.policy())),
-    };
-    response.headers_mut().insert(ETAG, etag(version));
-    Ok(response)
+    Ok(reply.versioned(&headers, version, || from_policy(state.policy())))
 }
 
 /// `PUT /v1/policy`
@@ -137,7 +126,7 @@ pub(super) async fn get_currency(
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
     let reply = api.read(freshness).await?;
-    Ok(reply.json(&to_store_currency(reply.view.state.policy().currency)))
+    Ok(reply.json(&api::StoreCurrency::new(to_money(reply.view.state.policy().currency).currency)))
 }
 
 /// `PUT /v1/policy/currency`
@@ -147,8 +136,7 @@ pub(super) async fn get_currency(
     operation_id = "put_currency",
     tag = "cluster",
     summary = "Sets or removes the currency of all amounts in the store",
-    description = "A label: nothing is converted. Each order and each reservation keeps the \
-        currency of its time. Also possible during maintenance.",
+    description = "Like `PUT /v1/policy/money`, with two decimals.",
     params(openapi::Write),
     request_body = api::StoreCurrency,
     responses(
@@ -164,6 +152,60 @@ pub(super) async fn put_currency(
     params: Params,
     body: Result<Json<api::StoreCurrency>, ApiError>,
 ) -> Result<Response, ApiError> {
+    // Without decimals, both requests have the same reply.
+    let body = body.map(|Json(wanted)| Json(api::MoneyPolicy::new(wanted.currency)));
+    put_money(State(api), headers, params, body).await
+}
+
+/// `GET /v1/policy/money`
+#[utoipa::path(
+    get,
+    path = "/v1/policy/money",
+    operation_id = "get_money",
+    tag = "cluster",
+    summary = "Returns the currency and the decimals of all amounts",
+    params(openapi::Read),
+    responses(
+        (status = 200, description = "The current currency", body = api::MoneyPolicy),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn get_money(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    Ok(reply.json(&to_money(reply.view.state.policy().currency)))
+}
+
+/// `PUT /v1/policy/money`
+#[utoipa::path(
+    put,
+    path = "/v1/policy/money",
+    operation_id = "put_money",
+    tag = "cluster",
+    summary = "Sets or removes the currency and the decimals of all amounts",
+    description = "Nothing is converted. Each order and each reservation keeps the currency and \
+        the decimals of its time. A change of the decimals is refused while the catalog has items. \
+        Also possible during maintenance.",
+    params(openapi::Write),
+    request_body = api::MoneyPolicy,
+    responses(
+        (status = 200, description = "The current currency", body = api::MoneyPolicy),
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn put_money(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::MoneyPolicy>, ApiError>,
+) -> Result<Response, ApiError> {
     let currency = parse_write(|| {
         params.finish()?;
         let Json(wanted) = body?;
@@ -172,21 +214,27 @@ pub(super) async fn put_currency(
         let mut validator = Validator::default();
         let detail = "must be an ISO 4217 code of three capital letters, such as EUR, or null";
         validator.check(currency.is_some() == code.is_some(), "/currency", detail);
+        let decimals = wanted.decimals.unwrap_or(Currency::DECIMALS_DEFAULT);
+        let currency = currency.and_then(|currency| currency.with_decimals(decimals));
+        let detail = "must be 0, 2 or 3, and 2 without a valid currency";
+        validator.check(Currency::decimals_of(currency) == decimals, "/decimals", detail);
         validator.finish()?;
         Ok(currency)
     })?;
     let reply = api.write(&headers, Command::SetCurrency(currency)).await?;
     Ok(match &reply.applied.outcome {
         Outcome::PolicySet => {
-            let response = json_reply(StatusCode::OK, &to_store_currency(currency));
+            let response = json_reply(StatusCode::OK, &to_money(currency));
             with_write_headers(&reply, response)
         }
         _ => errors::refused(&reply),
     })
 }
 
-fn to_store_currency(currency: Option<Currency>) -> api::StoreCurrency {
-    api::StoreCurrency::new(currency.map(|currency| currency.as_str().to_owned()))
+fn to_money(currency: Option<Currency>) -> api::MoneyPolicy {
+    let mut shown = api::MoneyPolicy::new(currency.map(|currency| currency.as_str().to_owned()));
+    shown.decimals = currency_decimals(currency);
+    shown
 }
 
 /// `POST /v1/cluster/maintenance`

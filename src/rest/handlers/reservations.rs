@@ -1,6 +1,6 @@
 //! `/v1/reservations`.
 
-use std::time::Instant;
+use std::{sync::Arc, time::Instant};
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
@@ -8,7 +8,10 @@ use pygmy_client::api::{self, Consistency};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    command::{Command, Outcome, Rejection, Reserve},
+    command::{Command, ConfirmCharged, Outcome, Rejection, ReservationChange, Reserve},
+    full_order::FullOrder,
+    ids::ReservationId,
+    query::View,
     reservations::ReservationStatus,
 };
 
@@ -20,7 +23,7 @@ use crate::{
     extract::{self, Id, Json, OptionalJson, Params, parse_write},
     node_api::Api,
     openapi,
-    render::{self, json_reply, with_location, with_write_headers},
+    render::{self, json_reply, versioned_reply, with_location},
     validation::Validator,
 };
 
@@ -38,7 +41,10 @@ use crate::{
     request_body = api::NewReservationBody,
     responses(
         (status = 201, description = "Reserved", body = api::ReservationDetails,
-            headers(("Location" = String, description = "The path of the reservation"))),
+            headers(
+                ("ETag" = String, description = "Its version, in quotes"),
+                ("Location" = String, description = "The path of the reservation"),
+            )),
         openapi::NotFoundErrors,
         openapi::OrderConflictErrors,
         openapi::BodyErrors,
@@ -55,6 +61,7 @@ pub(super) async fn create(
         params.finish()?;
         let Json(body) = body?;
         check(&body)?;
+        orders::check_line_count(&api, body.lines.len())?;
         Ok(Command::Reserve(Reserve {
             lines: orders::to_command_lines(body.lines),
             // The policy limits the time. The store refuses a longer one and names the limit.
@@ -62,6 +69,7 @@ pub(super) async fn create(
             customer: body.customer,
             reference: body.reference,
             metadata: body.metadata.unwrap_or_default().into_iter().collect(),
+            separate_lines: body.separate_lines,
         }))
     })?;
     let reply = api.write(&headers, command).await?;
@@ -85,15 +93,40 @@ fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
 fn reservation_reply(reply: &Reply, status: StatusCode) -> Response {
     match &reply.applied.outcome {
         Outcome::Reservation(reservation) => {
-            let mut response = json_reply(status, &render::reservation(reservation));
-            if status == StatusCode::CREATED {
-                let path = format!("/v1/reservations/{}", reservation.id);
-                response = with_location(response, &path);
+            let shown = render::reservation(reservation);
+            let response = versioned_reply(reply, status, (&shown, shown.version));
+            match status == StatusCode::CREATED {
+                true => with_location(response, &format!("/v1/reservations/{}", shown.id)),
+                false => response,
             }
-            with_write_headers(reply, response)
         }
         _ => errors::refused(reply),
     }
+}
+
+/// Writes a change of a reservation, under the condition of the request.
+async fn write(
+    api: &Api,
+    headers: &HeaderMap,
+    id: ReservationId,
+    change: ReservationChange,
+) -> Result<Reply, ApiError> {
+    let current = |view: &View| view.reservation(id).map(|row| row.version());
+    let version = api.required_version(headers, current).await.map_err(not_applied)?;
+    // Each request has the oldest command that holds it, so that a retry after an upgrade is
+    // recognized by its key.
+    let command = match (version, change) {
+        (None, ReservationChange::Confirm(confirm)) => {
+            match *confirm == (ConfirmCharged { id, ..ConfirmCharged::default() }) {
+                true => Command::ConfirmReservation { id },
+                false => Command::ConfirmCharged(*confirm),
+            }
+        }
+        (None, ReservationChange::Extend { ttl_ms }) => Command::ExtendReservation { id, ttl_ms },
+        (None, ReservationChange::Release) => Command::ReleaseReservation { id },
+        (Some(version), change) => Command::ChangeReservationIf { id, version, change },
+    };
+    api.write(headers, command).await
 }
 
 /// `POST /v1/reservations/{id}/confirm`
@@ -103,17 +136,25 @@ fn reservation_reply(reply: &Reply, status: StatusCode) -> Response {
     operation_id = "confirm_reservation",
     tag = "reservations",
     summary = "Sells the reserved units at the prices of the reservation",
-    description = "The body is optional. It has the amounts that the shop charges, with the rules \
-        of `POST /v1/orders`. A reservation is sold once. If it was confirmed before with another \
-        key or without one, the reply is 409 `wrong_state` with `state: confirmed`, and the member \
-        `order` has that order.",
-    params(("id" = u64, Path, description = "The reservation number"), openapi::Write),
-    request_body = Option<api::ConfirmReservation>,
+    description = "The body is optional. It has customer, reference, and the amounts that the shop \
+        charges, with the rules of `POST /v1/orders`. A reservation is sold once. If it was \
+        confirmed before with another key or without one, the reply is 409 `wrong_state` with \
+        `state: confirmed`, and the member `order` has that order.",
+    params(
+        ("id" = u64, Path, description = "The reservation number"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
+    request_body = Option<api::ConfirmBody>,
     responses(
         (status = 201, description = "The order", body = api::OrderDetails,
-            headers(("Location" = String, description = "The path of the order"))),
+            headers(
+                ("ETag" = String, description = "Its version, in quotes"),
+                ("Location" = String, description = "The path of the order"),
+            )),
         openapi::NotFoundErrors,
         openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -123,29 +164,32 @@ pub(super) async fn confirm(
     Id(id): Id,
     headers: HeaderMap,
     params: Params,
-    body: Result<OptionalJson<api::ConfirmReservation>, ApiError>,
+    body: Result<OptionalJson<api::ConfirmBody>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let command = parse_write(|| {
+    let confirm = parse_write(|| {
         params.finish()?;
-        let OptionalJson(confirm) = body?;
+        let OptionalJson(body) = body?;
         let mut validator = Validator::default();
-        charges::check_confirmation(&confirm, &mut validator);
+        let (customer, reference) = (body.customer.as_deref(), body.reference.as_deref());
+        orders::check_customer_and_reference(customer, reference, "", &mut validator);
+        let confirm = charges::confirmation(id, body, &mut validator);
         validator.finish()?;
-        Ok(charges::confirmation(id, &confirm))
+        Ok(Box::new(confirm))
     })?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
-    let reply = api.write(&headers, command).await?;
+    let reply = write(&api, &headers, id, ReservationChange::Confirm(confirm)).await?;
     let response = orders::order_reply(&reply);
     Ok(match (&reply.applied.outcome, reply.orders.first()) {
         (Outcome::Rejected(why), Some(order)) => {
             // It may have been cancelled since.
             let now = async {
                 let at_refusal = Freshness::AtIndex(reply.applied.index);
-                let read = api.read_until(at_refusal, deadline).await?;
-                orders::shown(&read, order).await
+                orders::find(&api.read_until(at_refusal, deadline).await.ok()?, order.id)
+                    .await
+                    .ok()?
             };
-            let order = now.await.unwrap_or_else(|_| render::order(order, None, None));
-            confirmed_before(response, why, order)
+            let row = now.await.unwrap_or_else(|| FullOrder::as_placed(Arc::clone(order)));
+            confirmed_before(response, why, render::order(&row))
         }
         _ => response,
     })
@@ -172,12 +216,18 @@ fn confirmed_before(mut response: Response, why: &Rejection, order: api::OrderDe
     summary = "Prolongs a reservation",
     description = "It expires `ttl_seconds` from now on, but never earlier than before. The body \
         is optional.",
-    params(("id" = u64, Path, description = "The reservation number"), openapi::Write),
+    params(
+        ("id" = u64, Path, description = "The reservation number"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
     request_body = Option<api::ExtendReservation>,
     responses(
-        (status = 200, description = "The reservation", body = api::ReservationDetails),
+        (status = 200, description = "The reservation", body = api::ReservationDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
         openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -189,15 +239,15 @@ pub(super) async fn extend(
     params: Params,
     body: Result<OptionalJson<api::ExtendReservation>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let command = parse_write(|| {
+    let change = parse_write(|| {
         params.finish()?;
         let OptionalJson(api::ExtendReservation { ttl_seconds, .. }) = body?;
         let mut validator = Validator::default();
         validator.check(ttl_seconds >= 1, "/ttl_seconds", "must be at least 1");
         validator.finish()?;
-        Ok(Command::ExtendReservation { id, ttl_ms: ttl_seconds.saturating_mul(1000) })
+        Ok(ReservationChange::Extend { ttl_ms: ttl_seconds.saturating_mul(1000) })
     })?;
-    let reply = api.write(&headers, command).await?;
+    let reply = write(&api, &headers, id, change).await?;
     Ok(reservation_reply(&reply, StatusCode::OK))
 }
 
@@ -208,11 +258,17 @@ pub(super) async fn extend(
     operation_id = "release_reservation",
     tag = "reservations",
     summary = "Releases a reservation: its units can be sold again",
-    params(("id" = u64, Path, description = "The reservation number"), openapi::Write),
+    params(
+        ("id" = u64, Path, description = "The reservation number"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
     responses(
-        (status = 200, description = "The reservation, released", body = api::ReservationDetails),
+        (status = 200, description = "The reservation, released", body = api::ReservationDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
         openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
         openapi::WriteErrors,
     ),
 )]
@@ -223,7 +279,7 @@ pub(super) async fn release(
     params: Params,
 ) -> Result<Response, ApiError> {
     params.finish().map_err(not_applied)?;
-    let reply = api.write(&headers, Command::ReleaseReservation { id }).await?;
+    let reply = write(&api, &headers, id, ReservationChange::Release).await?;
     Ok(reservation_reply(&reply, StatusCode::OK))
 }
 
@@ -236,10 +292,19 @@ pub(super) async fn release(
     summary = "Returns a reservation",
     description = "Of the reservations that have ended, the newest are kept; the policy sets their \
         number.",
-    params(("id" = u64, Path, description = "The reservation number"), openapi::Read),
+    params(
+        ("id" = u64, Path, description = "The reservation number"),
+        openapi::IfMatchRead,
+        openapi::IfNoneMatch,
+        openapi::Read,
+    ),
     responses(
-        (status = 200, description = "The reservation", body = api::ReservationDetails),
+        (status = 200, description = "The reservation", body = api::ReservationDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        (status = 304, description = "The reservation still has the version that the client has",
+            headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
+        openapi::PreconditionErrors,
         openapi::ReadErrors,
     ),
 )]
@@ -253,7 +318,7 @@ pub(super) async fn get(
     params.finish()?;
     let reply = api.read(freshness).await?;
     Ok(match reply.view.reservation(id) {
-        Some(reservation) => reply.json(&render::reservation(reservation)),
+        Some(row) => reply.versioned(&headers, row.version(), || render::reservation(row)),
         None => {
             let detail = format!("There is no reservation {id}.");
             reply.error(ApiError::new(Code::NotFound, detail))

@@ -7,7 +7,7 @@ mod shapes;
 pub(super) use self::{
     parameters::{
         Changes, Export, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Import, Items, Orders, Page,
-        Probe, Read, ReadStale, Reservations, WAIT_MS_MAX, Write,
+        Period, Probe, Read, ReadStale, Reservations, WAIT_MS_MAX, Write,
     },
     problems::{
         BodyErrors, BuyErrors, ConflictErrors, CrossOriginErrors, GoneErrors, ItemConflictErrors,

@@ -59,9 +59,17 @@ parameters! {
         query("topic", "Only items with exactly this topic.", text()),
         query("sku", "Only the item with exactly this SKU.", text()),
         query(
+            "ids",
+            "The items with these numbers, separated by commas, in this order: up to 1,000 on one \
+             page. Unknown ones are left out. Allows no other filter.",
+            text().pattern(Some("^[0-9]+(,[0-9]+)*$")),
+        ),
+        query("skus", "Like `ids`, by SKU. Within a SKU, `,` is `%2C` and `%` is `%25`.", text()),
+        query("active", "Only items that are for sale, or only the others.", flag()),
+        query(
             "q",
             "Only items whose title or topic has words that begin with these, in any order. Case \
-             and accents are ignored.",
+             and accents are ignored. Also the item with exactly this SKU.",
             text().min_length(Some(1)).max_length(Some(search::QUERY_BYTES_MAX)),
         ),
         query("in_stock", "Only items that have available units, or only those without.", flag()),
@@ -74,6 +82,12 @@ parameters! {
     /// The filters of a list of orders.
     Orders:
         query("item", "Only orders with a line of this item.", number(0, None)),
+        query("sku", "In place of `item`: the item that has this SKU now.", text()),
+        query(
+            "fulfillment",
+            "Only orders that are ready to ship, or only those that wait for stock.",
+            text().enum_values(Some(["ready", "waiting"])),
+        ),
         query("customer", "Only orders with exactly this customer.", text()),
         query("reference", "Only orders with exactly this reference.", text()),
         query(
@@ -89,6 +103,11 @@ parameters! {
             "`id`: the oldest orders first; `-id`: the newest first.",
             text().enum_values(Some(["id", "-id"])).default(Some(json!("id"))),
         );
+    /// A period of the journal.
+    Period:
+        query("from", "Only rows from this time on. A date means its first moment.", time()),
+        query("to", "Only rows before this time. A date means its first moment.", time()),
+        query("time_zone", TIME_ZONE, text());
     /// The filters of a list of reservations.
     Reservations:
         query("customer", "Only reservations of exactly this customer.", text()),
@@ -151,10 +170,11 @@ parameters! {
         query(
             "what",
             "The exported collection.",
-            text().enum_values(Some(["items", "orders"])).default(Some(json!("items"))),
+            text().enum_values(Some(["items", "orders", "journal"])).default(Some(json!("items"))),
         ),
-        query("from", "Only with `what=orders`: orders placed at this time or later.", time()),
-        query("to", "Only with `what=orders`: orders placed before this time.", time()),
+        query("from", "Only orders, or rows of the journal, from this time on.", time()),
+        query("to", "Only orders, or rows of the journal, before this time.", time()),
+        query("time_zone", TIME_ZONE, text()),
         query(
             "for",
             "`exchange`: exact, to be imported again. `spreadsheet`: CSV with a byte order mark, \
@@ -240,6 +260,7 @@ const TAGS: &str = r#"^(\*|(W/)?"[\x21\x23-\x7e]+"([ \t]*,[ \t]*(W/)?"[\x21\x23-
 const FROM: &str =
     "Only orders placed at this time or later. A date means its first moment in UTC.";
 const TO: &str = "Only orders placed before this time. A date means its first moment in UTC.";
+const TIME_ZONE: &str = "The time zone of dates, such as `Europe/Berlin`. Default: UTC.";
 const HEADER_FORM: &str = "Alternative to the query parameter, which has precedence.";
 
 fn query(name: &str, description: &str, schema: impl Into<Object>) -> Parameter {

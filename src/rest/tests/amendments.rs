@@ -35,7 +35,9 @@ async fn returned_units_show_in_order_and_ledger() {
     expected["returns"] = json!([{
         "lines": [{ "item": 1, "quantity": 1 }], "restock": true, "refund_cents": 66,
         "returned_at": order["returns"][0]["returned_at"],
+        "id": "return-1-1", "index": reply.index(),
     }]);
+    expected["version"] = json!(reply.index());
     assert_eq!(order, expected);
     assert_eq!(store.get("/v1/orders/1").await.json(), order);
     assert_eq!(store.get("/v1/orders").await.json()["orders"], json!([order]));
@@ -136,8 +138,8 @@ async fn order_has_label_and_patched_metadata() {
         assert_eq!(problem.errors[0].pointer, place, "{body}");
     }
     store.send(patch(1, &json!({ "status": "paid" }))).await.problem(Code::Malformed, NOT_APPLIED);
-    store.send(patch(9, &json!({ "label": "x" }))).await.problem(Code::NotFound, NOT_APPLIED);
     assert_eq!(store.position(), before);
+    store.send(patch(9, &json!({ "label": "x" }))).await.problem(Code::NotFound, NOT_APPLIED);
 }
 
 #[tokio::test]

@@ -28,6 +28,8 @@ async fn cancel_restores_stock() {
     let cancelled = reply.json();
     let mut expected = placed.clone();
     expected["status"] = json!("cancelled");
+    expected["cancel_refund_cents"] = json!(600);
+    expected["version"] = json!(reply.index());
     expected["cancel_reason"] = json!("sent back");
     expected["cancelled_at"] = cancelled["cancelled_at"].clone();
     assert_eq!(cancelled, expected);
@@ -86,8 +88,6 @@ async fn refused_cancellation_makes_no_log_entry() {
     let before = store.position();
     let long = format!(r#"{{"reason":"{}"}}"#, "x".repeat(201));
     for (request, code) in [
-        (cancel(2), Code::NotFound),
-        (cancel(0), Code::NotFound),
         (request("POST", "/v1/orders/one/cancel"), Code::NotFound),
         (cancel(1).json(r#"{"reason":""}"#), Code::Invalid),
         (cancel(1).json(&long), Code::Invalid),
@@ -102,6 +102,15 @@ async fn refused_cancellation_makes_no_log_entry() {
     }
     let longest = format!(r#"{{"reason":"{}"}}"#, "x".repeat(200));
     assert_eq!(store.send(cancel(1).json(&longest)).await.status, 200);
+}
+
+#[tokio::test]
+async fn key_of_missing_order_cancels_no_later_one() {
+    let store = Store::start().await;
+    store.send(cancel(0)).await.problem(Code::NotFound, NOT_APPLIED);
+    store.send(cancel(1).key("k")).await.problem(Code::NotFound, NOT_APPLIED);
+    assert_eq!(store.send(buy(1, 1)).await.status, 201);
+    store.send(cancel(1).key("k")).await.problem(Code::NotFound, NOT_APPLIED);
 }
 
 #[tokio::test]

@@ -31,7 +31,7 @@ async fn order_shows_amounts_beside_catalog() {
             "id": 1, "total_cents": 690, "catalog_total_cents": 300, "discount_cents": 50,
             "shipping_cents": 490, "tax_cents": 110, "tax_included": true, "status": "placed",
             "metadata": { "gift": "yes" }, "placed_at": order["placed_at"],
-            "index": placed.index(),
+            "index": placed.index(), "version": placed.index(),
             "lines": [{
                 "item": 1, "title": "Title 1", "quantity": 3, "unit_price_cents": 90,
                 "catalog_price_cents": 100, "discount_cents": 20, "total_cents": 250,

@@ -5,7 +5,7 @@ use std::{io::Write, time::Duration};
 use axum::body::{Body, BodyDataStream};
 use futures_util::{StreamExt, future::join_all};
 use http::Request;
-use pygmy_client::api::{Change, header};
+use pygmy_client::api::{ChangeDetails, header};
 use pygmy_http::{
     problem::Code,
     serve::{Limits, serve},
@@ -76,7 +76,7 @@ impl Feed {
     }
 
     /// The next event: its id and its changes.
-    async fn event(&mut self) -> (u64, Vec<Change>) {
+    async fn event(&mut self) -> (u64, Vec<ChangeDetails>) {
         loop {
             let block = self.block().await.expect("the feed has not ended");
             if let Some(data) = block.data {
@@ -87,11 +87,11 @@ impl Feed {
 }
 
 /// The changes after an index, read page by page.
-async fn pages(store: &Store, after: u64, more: &str) -> Vec<Change> {
+async fn pages(store: &Store, after: u64, more: &str) -> Vec<ChangeDetails> {
     let (mut after, mut found) = (after, Vec::new());
     loop {
         let page = store.get(&format!("/v1/changes?after={after}{more}")).await.json();
-        let changes: Vec<Change> = serde_json::from_value(page["changes"].clone()).unwrap();
+        let changes: Vec<ChangeDetails> = serde_json::from_value(page["changes"].clone()).unwrap();
         let next = page["next_after"].as_u64().unwrap();
         if next == after {
             return found;
@@ -114,14 +114,16 @@ async fn feed_sends_one_event_for_each_index() {
     }
     let restocked = store.send(request("POST", "/restock/")).await.index();
     let sold = store.send(buy(1, 1)).await.index();
-    let change = |index, kind: &str, id, what: &str| {
-        let (kind, what) = (kind.to_owned(), what.to_owned());
-        Change { index, kind, id, what }
+    let change = |index: u64, kind: &str, id: u64, what: &str, event: &str| -> ChangeDetails {
+        let row = json!({ "index": index, "kind": kind, "id": id, "what": what, "event": event });
+        serde_json::from_value(row).unwrap()
     };
-    assert_eq!(all.event().await, (restocked, vec![change(restocked, "item", 3, "changed")]));
-    let sale = vec![change(sold, "item", 1, "changed"), change(sold, "order", 1, "created")];
+    let received = change(restocked, "item", 3, "changed", "stock_changed");
+    assert_eq!(all.event().await, (restocked, vec![received]));
+    let placed = change(sold, "order", 1, "created", "placed");
+    let sale = vec![change(sold, "item", 1, "changed", "sold"), placed.clone()];
     assert_eq!(all.event().await, (sold, sale));
-    assert_eq!(orders.event().await, (sold, vec![change(sold, "order", 1, "created")]));
+    assert_eq!(orders.event().await, (sold, vec![placed]));
 }
 
 #[tokio::test]

@@ -22,6 +22,7 @@ async fn item_is_created_replaced_and_read() {
         json!({
             "id": 9, "title": "T", "topic": "C", "price_cents": 250, "stock": 4, "reserved": 0,
             "available": 4, "version": version, "created_at": at, "updated_at": at,
+            "on_hand": 4, "committed": 0,
         })
     );
     let parsed: jiff::Timestamp = at.parse().unwrap();

@@ -3,9 +3,9 @@
 use std::{num::NonZeroU32, time::Duration};
 
 use pygmy_client::api::{
-    AMOUNT_MAX, BATCH_LINES_MAX, BATCH_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDER_LINES_MAX,
-    PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, Problem, QUANTITY_MAX, REFERENCE_BYTES_MAX,
-    TITLE_BYTES_MAX, TOPIC_BYTES_MAX, WriteOutcome,
+    AMOUNT_MAX, BATCH_LINES_MAX, BATCH_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, LINES_MAX,
+    ORDER_LINES_MAX, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, Problem, QUANTITY_MAX,
+    REFERENCE_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX, WriteOutcome,
 };
 use pygmy_http::{
     problem::Code,
@@ -132,10 +132,10 @@ async fn quantities_prices_and_lines() {
     reply.problem(Code::PriceChanged, Some(WriteOutcome::NotApplied));
 
     let lines = |count| vec![json!({ "item": 9, "quantity": 1 }); count];
-    for count in [1, ORDER_LINES_MAX - 1, ORDER_LINES_MAX] {
+    for count in [1, LINES_MAX - 1, LINES_MAX] {
         expect(&store, order_with("lines", lines(count)), None).await;
     }
-    for count in [0, ORDER_LINES_MAX + 1, 5 * ORDER_LINES_MAX] {
+    for count in [0, LINES_MAX + 1, 2 * LINES_MAX] {
         expect(&store, order_with("lines", lines(count)), Some("/lines")).await;
     }
 }

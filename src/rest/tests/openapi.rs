@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use http::header::{ALLOW, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use pygmy_client::api::{
     AMOUNT_MAX, BATCH_ORDERS_MAX, CANCEL_REASON_BYTES_MAX, IDEMPOTENCY_KEY_BYTES_MAX,
-    IMPORT_MAP_BYTES_MAX, LABEL_BYTES_MAX, METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX,
-    METADATA_VALUE_BYTES_MAX, MemberChange, ORDER_LINES_MAX, PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX,
-    QUANTITY_MAX, REFERENCE_BYTES_MAX, RESERVATION_TTL_SECONDS_DEFAULT, RETURNED_UNITS_MAX,
+    IMPORT_MAP_BYTES_MAX, LABEL_BYTES_MAX, LINE_UNITS_MAX, LINES_MAX, METADATA_ENTRIES_MAX,
+    METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX, MemberChange, PAGE_LIMIT_DEFAULT,
+    PAGE_LIMIT_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX, RESERVATION_TTL_SECONDS_DEFAULT,
     SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX, policy_range as range,
 };
 use pygmy_http::{
@@ -17,7 +17,7 @@ use pygmy_http::{
 use serde_json::{Value, json};
 
 use crate::{
-    fixtures::store::{Store, post, request},
+    fixtures::store::{Store, post, put, request},
     handlers::document::DOCUMENT,
 };
 
@@ -83,7 +83,7 @@ fn document_has_the_checked_limits() {
         ("ChangeStock", "delta", "maximum", AMOUNT_MAX),
         ("ChangeStock", "set", "maximum", AMOUNT_MAX),
         ("ChangeStock", "reference", "maxLength", REFERENCE_BYTES_MAX as u64),
-        ("NewOrder", "lines", "maxItems", ORDER_LINES_MAX as u64),
+        ("NewOrder", "lines", "maxItems", LINES_MAX as u64),
         ("NewOrder", "customer", "maxLength", REFERENCE_BYTES_MAX as u64),
         ("NewOrder", "reference", "maxLength", REFERENCE_BYTES_MAX as u64),
         ("NewOrderLine", "quantity", "minimum", 1),
@@ -97,20 +97,20 @@ fn document_has_the_checked_limits() {
         ("NewBatchOrder", "discount_cents", "maximum", AMOUNT_MAX),
         ("NewBatchOrder", "shipping_cents", "maximum", AMOUNT_MAX),
         ("NewBatchOrder", "tax_cents", "maximum", AMOUNT_MAX),
-        ("ConfirmReservation", "lines", "maxItems", ORDER_LINES_MAX as u64),
+        ("ConfirmReservation", "lines", "maxItems", LINES_MAX as u64),
         ("ConfirmReservation", "discount_cents", "maximum", AMOUNT_MAX),
         ("ConfirmReservation", "shipping_cents", "maximum", AMOUNT_MAX),
         ("ConfirmReservation", "tax_cents", "maximum", AMOUNT_MAX),
         ("ConfirmedLine", "unit_price_cents", "maximum", AMOUNT_MAX),
         ("ConfirmedLine", "discount_cents", "maximum", AMOUNT_MAX),
         ("CancelOrder", "reason", "maxLength", CANCEL_REASON_BYTES_MAX as u64),
-        ("NewReservation", "lines", "maxItems", ORDER_LINES_MAX as u64),
+        ("NewReservation", "lines", "maxItems", LINES_MAX as u64),
         ("NewReservation", "ttl_seconds", "minimum", 1),
         ("NewReservation", "ttl_seconds", "default", RESERVATION_TTL_SECONDS_DEFAULT),
         ("NewReservation", "customer", "maxLength", REFERENCE_BYTES_MAX as u64),
         ("NewReservation", "reference", "maxLength", REFERENCE_BYTES_MAX as u64),
         ("NewOrderBatch", "orders", "maxItems", BATCH_ORDERS_MAX as u64),
-        ("NewBatchOrder", "lines", "maxItems", ORDER_LINES_MAX as u64),
+        ("NewBatchOrder", "lines", "maxItems", LINES_MAX as u64),
         ("NewBatchOrder", "customer", "maxLength", REFERENCE_BYTES_MAX as u64),
         ("NewBatchOrder", "reference", "maxLength", REFERENCE_BYTES_MAX as u64),
         ("NewBatchOrder", "idempotency_key", "maxLength", IDEMPOTENCY_KEY_BYTES_MAX as u64),
@@ -124,11 +124,15 @@ fn document_has_the_checked_limits() {
         ("PatchItem", "stock", "maximum", AMOUNT_MAX),
         ("NewOrderLine", "sku", "maxLength", SKU_BYTES_MAX as u64),
         ("PatchOrder", "label", "maxLength", LABEL_BYTES_MAX as u64),
-        ("ReturnOrder", "lines", "maxItems", ORDER_LINES_MAX as u64),
+        ("ReturnOrder", "lines", "maxItems", LINES_MAX as u64),
         ("ReturnOrder", "refund_cents", "maximum", AMOUNT_MAX),
         ("ReturnOrder", "reason", "maxLength", CANCEL_REASON_BYTES_MAX as u64),
         ("ReturnedLine", "quantity", "minimum", 1),
-        ("ReturnedLine", "quantity", "maximum", RETURNED_UNITS_MAX),
+        ("ReturnedLine", "quantity", "maximum", LINE_UNITS_MAX),
+        ("ReturnOrder", "tax_cents", "maximum", AMOUNT_MAX),
+        ("CancelOrder", "refund_cents", "maximum", AMOUNT_MAX),
+        ("ShipOrder", "lines", "maxItems", LINES_MAX as u64),
+        ("ShipOrder", "reference", "maxLength", REFERENCE_BYTES_MAX as u64),
         ("ExtendReservation", "ttl_seconds", "minimum", 1),
         ("ExtendReservation", "ttl_seconds", "default", RESERVATION_TTL_SECONDS_DEFAULT),
         ("MemberChange", "member", "maxLength", MemberChange::MEMBER_BYTES_MAX as u64),
@@ -184,7 +188,9 @@ async fn example_of_each_body_is_accepted() {
         for (method, operation) in item.as_object().unwrap() {
             let Some(content) = operation["requestBody"]["content"].as_object() else { continue };
             let parts = path.split('/').map(|part| match part.trim_matches(['{', '}']) {
-                name if name != part => parameter(path, method, name)["example"].to_string(),
+                name if name != part => {
+                    parameter(path, method, name)["example"].to_string().replace('"', "")
+                }
                 _ => part.to_owned(),
             });
             let path = parts.collect::<Vec<_>>().join("/");
@@ -194,6 +200,11 @@ async fn example_of_each_body_is_accepted() {
                     example => example.to_string(),
                 };
                 let store = Store::start().await;
+                let sku = request("PATCH", "/v1/items/1").json(r#"{"sku":"RR-1"}"#);
+                let policy = json!({ "commit_until_shipped": path.ends_with("/ship") });
+                for first in [sku, put("/v1/policy/stock", &policy)] {
+                    assert_eq!(store.send(first).await.status, 200);
+                }
                 let lines = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
                 for path in ["/v1/orders", "/v1/reservations"] {
                     assert_eq!(store.send(post(path, &lines)).await.status, 201, "{path}");
@@ -210,7 +221,8 @@ async fn example_of_each_body_is_accepted() {
 fn document_suits_generated_clients() {
     let text = DOCUMENT.to_string();
     assert!(!text.contains("uint64"), "generators do not know this format");
-    assert!(text.len() < 200_000, "{} bytes: common parts are shared", text.len());
+    let bytes = text.len() / documented().len();
+    assert!(bytes < 3_500, "{bytes} bytes for each operation: common parts are shared");
     let schemas = &DOCUMENT["components"]["schemas"];
     assert_eq!(schemas["Order"]["properties"]["placed_at"]["format"], "date-time");
     assert_eq!(schemas["Order"]["properties"]["total_cents"]["format"], "int64");

@@ -32,7 +32,7 @@ async fn order_reduces_stock() {
         placed,
         json!({
             "id": 1, "total_cents": 700, "status": "placed", "customer": "ada",
-            "reference": "4711", "placed_at": at, "index": reply.index(),
+            "reference": "4711", "placed_at": at, "index": reply.index(), "version": reply.index(),
             "lines": [
                 { "item": 1, "title": "Title 1", "quantity": 5, "unit_price_cents": 100 },
                 { "item": 2, "title": "Title 2", "quantity": 1, "unit_price_cents": 200 },

@@ -51,7 +51,7 @@ async fn confirmed_reservation_keeps_its_price() {
         json!({
             "id": 1, "lines": lines, "total_cents": 600, "status": "held", "customer": "ada",
             "reference": "cart-1", "created_at": held["created_at"],
-            "expires_at": held["expires_at"], "index": reply.index(),
+            "expires_at": held["expires_at"], "index": reply.index(), "version": reply.index(),
         })
     );
     assert_eq!(millis(&held, "expires_at") - millis(&held, "created_at"), 60_000);
@@ -71,7 +71,7 @@ async fn confirmed_reservation_keeps_its_price() {
         json!({
             "id": 1, "lines": lines, "total_cents": 600, "status": "placed", "customer": "ada",
             "reference": "cart-1", "reservation": 1, "placed_at": order["placed_at"],
-            "index": sold.index(),
+            "index": sold.index(), "version": sold.index(),
         })
     );
     assert_eq!(store.get("/v1/orders/1").await.json(), order);

@@ -17,7 +17,7 @@ use std::{
 use super::{
     Effects,
     idempotency::{find_record, new_record, store_record},
-    orders::{Plan, add_order, plan_order, sell},
+    orders::{Plan, Shortfall, add_order, plan_order, sale_terms},
 };
 use crate::{
     apply_state::ApplyState,
@@ -70,7 +70,7 @@ pub(super) fn place_orders(
         };
         match decision {
             Decision::New(plan) => {
-                for line in &plan.lines {
+                for line in plan.lines.iter().filter(|line| !line.is_untracked) {
                     // Never more than is available, so it cannot overflow.
                     *taken.entry(line.item).or_default() += line.quantity;
                 }
@@ -91,12 +91,17 @@ pub(super) fn place_orders(
     }
     if refused.is_empty() {
         // Nothing is refused from here on.
-        for (item, units) in taken {
-            sell(&mut target.state, index, item, units, effects);
+        let (mut shortfall, sale) = (Shortfall::default(), (index, sale_terms(&target.state)));
+        for units in taken {
+            shortfall.sell(&mut target.state, sale, units, effects, |_| ());
         }
+        // The last orders wait.
+        let waiting = plans.iter().rev().map(|(_, plan)| shortfall.take(&plan.lines));
+        let mut waiting: Vec<_> = waiting.collect();
         let mut records = Vec::with_capacity(plans.len());
         for (one, plan) in plans {
-            let id = add_order(&mut target.state, index, &one.order, plan);
+            let plan = (plan, waiting.pop().flatten());
+            let id = add_order(&mut target.state, index, &one.order, plan, effects);
             if let Some(claim) = one.key {
                 records.push(new_record(target, index, claim, Outcome::Ordered(id)));
             }
@@ -153,6 +158,7 @@ fn decide_by_key(
         | Outcome::PurgeStarted(())
         | Outcome::Level(_)
         | Outcome::Amended(_)
+        | Outcome::OrderChanged(_)
         | Outcome::Erased { .. } => reused,
     })
 }

@@ -1,81 +1,68 @@
-//! Cancellation of an order: the units that were not returned before go back to the stock. The
-//! order's record stays as it is.
+//! Cancellation of an order: its unshipped units go back to the stock, and are refunded. An order
+//! without shipments of its own gives back all units that were not returned before.
 
 use std::sync::Arc;
 
-use super::{Effects, items::update_item};
+use super::{order_change::Changing, restock::Restocked};
 use crate::{
-    catalog::{Item, LedgerRow, StockReason},
-    changes::{ChangeAction, ChangeKind},
-    command::{CancelOrder, Outcome, Rejection, WrongState},
-    ids::{ItemId, LogIndex, OrderId},
-    orders::{Cancellation, OrderStatus},
-    state::State,
+    catalog::StockReason,
+    changes::Event,
+    command::{RefundAmounts, Rejection, WrongState},
+    level::STOCK_AND_MONEY,
+    orders::Cancellation,
 };
 
-pub(super) fn cancel_order(
-    state: &mut State,
-    index: LogIndex,
-    cancel: &CancelOrder,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
-    let order = cancel.order;
-    check_placed(state, order)?;
-    let returned = returned(state, cancel)?;
-    // Nothing is refused from here on.
-    for (item, delta) in returned {
-        state.push_ledger(LedgerRow {
-            item: item.id,
-            delta,
-            reason: StockReason::Cancelled,
-            reference: None,
-            index,
-            at_ms: state.log_time_ms,
-            order: Some(order),
-        });
-        update_item(state, index, item, effects);
+pub(super) fn cancel(
+    changing: &mut Changing<'_>,
+    amounts: RefundAmounts,
+    reason: Option<&str>,
+) -> Result<Event, Rejection> {
+    let Changing { state, sale, amendment, index, is_cancelled, .. } = changing;
+    let (order, index) = (amendment.order, *index);
+    if *is_cancelled {
+        return Err(WrongState::OrderCancelled { order }.into());
     }
-    let cancellation = Arc::new(Cancellation {
+    let progress = sale.progress(amendment);
+    let lines = || progress.iter().enumerate();
+    let keeps_goods = lines().any(|(at, line)| sale.ships(at) && line.shipped > line.returned);
+    if keeps_goods && amendment.open.is_empty() {
+        return Err(WrongState::OrderShipped { order }.into());
+    }
+    let left = sale.left(amendment, false);
+    let share = match keeps_goods {
+        true => sale.share_between(&sale.undone(&progress, false), &sale.undone(&progress, true)),
+        false => left,
+    };
+    let refund = left.refund(amounts, share)?;
+    let mut restocked = Restocked::new(order, sale.sold.index);
+    let mut open = amendment.open.iter().peekable();
+    for (at, line) in lines().filter(|(at, _)| sale.is_tracked(*at)) {
+        let open = open.next_if(|open| open.line as usize == at);
+        let units = sale.cancelled_units(at, line);
+        if units > 0
+            && let Some(item) = restocked.item(state, sale.sold.lines[at].item, units)?
+        {
+            item.allocated -= open.map_or(0, |open| open.allocated);
+            item.waiting -= line.waiting;
+            item.take_back(units).ok_or(Rejection::Overflow)?;
+        }
+    }
+    // Nothing is refused from here on.
+    let refund = Some(refund).filter(|_| state.level >= STOCK_AND_MONEY);
+    let cancellation = Cancellation {
         order,
-        reason: cancel.reason.as_deref().map(Arc::from),
+        // Readers would not see it.
+        reason: reason.filter(|_| !amendment.erased.reasons).map(Arc::from),
         index,
         at_ms: state.log_time_ms,
-    });
-    state.push_cancellation(cancellation.clone());
-    state.push_change(index, ChangeKind::Order, order, ChangeAction::Cancelled);
-    Ok(Outcome::Cancelled(cancellation))
-}
-
-/// Refuses orders that do not exist or are cancelled.
-pub(super) fn check_placed(state: &State, order: OrderId) -> Result<(), Rejection> {
-    match state.order_status(order) {
-        None => Err(Rejection::UnknownOrder { order }),
-        Some(OrderStatus::Cancelled) => Err(WrongState::OrderCancelled { order }.into()),
-        Some(OrderStatus::Placed) => Ok(()),
+        refund,
+        currency: sale.currency(),
+    };
+    state.push_cancellation(Arc::new(cancellation));
+    if refund.is_some() {
+        (amendment.open, amendment.cancel_refund) = (Vec::new(), refund);
+        changing.store();
     }
-}
-
-/// The items with the returned units, and the number of units for each.
-fn returned(state: &State, cancel: &CancelOrder) -> Result<Vec<(Item, i64)>, Rejection> {
-    let amendment = state.amendments.get(&cancel.order);
-    let mut returned: Vec<(Item, i64)> = Vec::with_capacity(cancel.lines.len());
-    for &(id, quantity) in &cancel.lines {
-        let earlier = amendment.map_or(0, |amendment| amendment.returned(id));
-        let units = quantity.saturating_sub(earlier);
-        if units == 0 {
-            continue;
-        }
-        // An order has one line for each item.
-        let Some(mut item) = sold_item(state, id, cancel.placed_index) else { continue };
-        item.take_back(units).ok_or(Rejection::Overflow)?;
-        returned.push((item, i64::try_from(units).map_err(|_| Rejection::Overflow)?));
-    }
-    Ok(returned)
-}
-
-/// An item that was sold at this log index. `None` if it was deleted since, even if a new item has
-/// its number.
-pub(super) fn sold_item(state: &State, id: ItemId, placed_index: LogIndex) -> Option<Item> {
-    let item = state.items.get(&id).filter(|item| item.created_index <= placed_index);
-    item.map(|item| Item::clone(item))
+    restocked.store(changing, StockReason::Cancelled, true);
+    Ok(Event::Cancelled)
 }

@@ -1,38 +1,50 @@
-//! Erasure of a customer's personal data from orders, reservations and idempotency records.
+//! Erasure of personal data from orders, reservations and idempotency records.
 
-use super::{Effects, amend::store_amendment, reservations};
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::{Effects, fetch::Fetched, order_change::put_amendment, reservations};
 use crate::{
-    changes::ChangeAction,
+    changes::{ChangeKind, Event},
     command::{Erase, ErasedOrder, Outcome},
-    ids::LogIndex,
+    erasure::PersonalFields,
+    idempotency::Pool,
+    ids::{LogIndex, OrderId},
+    level::STOCK_AND_MONEY,
+    orders::Cancellation,
     reservations::Reservation,
     state::State,
+    state_hash::{RecordKind, record_hash},
 };
 
 pub(super) fn erase(
     state: &mut State,
     index: LogIndex,
-    erase: &Erase,
+    (erase, fetched): (&Erase, Option<&Fetched>),
     effects: &mut Effects,
 ) -> Outcome {
     let (mut orders, mut reservations) = (0, 0);
+    let cancellations = fetched.map_or(&[][..], |fetched| &fetched.cancellations);
     for one in &erase.orders {
-        orders += u64::from(erase_order(state, index, one, erase, effects));
+        if erase_order(state, index, one, erase.fields, effects) {
+            orders += 1;
+            let cancellation = cancellations.iter().find(|row| row.order == one.order);
+            if let Some(row) = cancellation.filter(|_| !one.before.reasons) {
+                erase_reason(state, row, erase.fields.for_order(one.is_former));
+            }
+        }
     }
     for id in &erase.reservations {
         let found = state.reservations.get(id);
         if let Some(erased) = found.and_then(|found| found.without(erase.fields)) {
             let erased = Reservation { changed: Some(index), ..erased };
-            reservations::put(state, index, erased, ChangeAction::Changed, effects);
+            reservations::put(state, index, erased, Event::Erased, effects);
             reservations += 1;
         }
     }
-    for &row in &erase.keys {
+    for row in erase.keys.iter().copied().chain(later_keys(state, erase)) {
         state.update_key(row, |record| {
-            if let Outcome::Reservation(shown) = &mut record.outcome
-                && let Some(erased) = shown.without(erase.fields)
-            {
-                *shown = erased.into();
+            if let Some(erased) = record.outcome.without(erase.fields) {
+                record.outcome = erased;
             }
         });
         effects.keys.push(row);
@@ -40,27 +52,52 @@ pub(super) fn erase(
     Outcome::Erased { orders, reservations }
 }
 
+/// The idempotency records of changes of the orders that the proposer could not know yet.
+fn later_keys(state: &State, erase: &Erase) -> Vec<u64> {
+    let Some(found_at) = erase.found_at else { return Vec::new() };
+    let own = erase.orders.iter().filter(|one| !one.is_former);
+    let orders: BTreeSet<OrderId> = own.map(|one| one.order).collect();
+    let later = Pool::ALL.into_iter().flat_map(|pool| {
+        let first = state.keys[pool].partition_point(|record| record.index <= found_at);
+        (first..).zip(state.keys[pool].from(first))
+    });
+    let is_theirs =
+        |outcome: &Outcome| outcome.changed_order().is_some_and(|id| orders.contains(&id));
+    later.filter(|(_, record)| is_theirs(&record.outcome)).map(|(number, _)| number).collect()
+}
+
 /// Returns whether the order has changed. It has not if another command was faster.
 fn erase_order(
     state: &mut State,
     index: LogIndex,
     one: &ErasedOrder,
-    erase: &Erase,
+    fields: PersonalFields,
     effects: &mut Effects,
 ) -> bool {
-    let ErasedOrder { order, before, hash_change } = *one;
-    let mut amendment = state.amendment_of(order);
-    let fields = before.with(erase.fields);
-    if state.order_status(order).is_none() || amendment.erased != before || fields == before {
+    let ErasedOrder { order, before, hash_change, is_former } = *one;
+    let current = state.amendment_of(order);
+    // Earlier versions change an order only for a further field, and then erase all of them again.
+    let is_repeatable = state.level >= STOCK_AND_MONEY;
+    let fields = if is_repeatable { fields } else { before.with(fields) };
+    let amendment = current.clone().without(fields, is_former);
+    let is_new = if is_repeatable { amendment != current } else { fields != before };
+    if state.order_status(order).is_none() || current.erased != before || !is_new {
         return false;
     }
-    amendment.erased = fields;
-    if fields.metadata {
-        amendment.metadata = None;
-    }
     state.hash.orders = state.hash.orders.wrapping_add(hash_change);
-    state.clear_order(order, fields);
-    store_amendment(state, index, amendment, effects);
+    state.clear_order(order, amendment.erased);
+    state.push_change(index, ChangeKind::Order, order, Event::Erased);
+    put_amendment(state, index, amendment, effects);
     effects.erased.push(order);
     true
+}
+
+fn erase_reason(state: &mut State, before: &Cancellation, fields: PersonalFields) {
+    let Some(erased) = before.without(fields) else { return };
+    let [new, old] = [&erased, before].map(|row| record_hash(RecordKind::Cancellation, row));
+    state.hash.cancellations = state.hash.cancellations.wrapping_add(new).wrapping_sub(old);
+    let row = state.cancelled.get(&before.order).copied();
+    if let Some(stored) = row.and_then(|row| state.cancellations.get_mut(row)) {
+        *stored = Arc::new(erased);
+    }
 }

@@ -1,28 +1,27 @@
-//! Commands that create, change and delete items, and change their stock.
+//! Commands that create, change and delete items.
 
 use std::sync::Arc;
 
-use super::Effects;
+use super::{
+    Effects,
+    allocation::serve_waiting,
+    stock::{Shortage, StockMove},
+};
 use crate::{
-    catalog::{Item, LedgerRow, StockReason},
-    changes::{ChangeAction, ChangeKind},
+    catalog::{Item, StockReason},
+    changes::{ChangeKind, Event},
     command::{
-        ChangeStock, CreateItem, DeleteItem, ImportOutcome, ImportRefusal, ImportStock, Outcome,
-        PatchItem, Precondition, PutItem, PutItems, PutItemsRow, Rejection, StockChange,
-        WrongState,
+        CreateItem, DeleteItem, ImportOutcome, ImportRefusal, ImportStock, ItemFlags, Outcome,
+        PatchItem, Precondition, PutItem, PutItems, PutItemsRow, Rejection, WrongState,
     },
     ids::{ItemId, LogIndex},
-    level::Level,
+    level::STOCK_AND_MONEY,
     metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch},
     state::State,
 };
 
 /// Refused rows that the outcome of an import lists. Keeps its record small.
 pub const IMPORT_REFUSALS_MAX: usize = 100;
-
-/// The feature level from which a count can find fewer units than are reserved. Members of earlier
-/// versions refuse it, and all members must reach the same outcome.
-const SHORT_COUNT_LEVEL: Level = Level::new(4);
 
 pub(super) fn put(
     state: &mut State,
@@ -39,9 +38,16 @@ pub(super) fn put(
         sku: put.sku.as_deref().map(Some),
         metadata: put.metadata.clone(),
         backorder_limit: put.backorder_limit,
+        flags: put.flags,
     };
     let item = attributes.item(state, index, put.id, before.as_deref());
-    Ok(Outcome::Item(replace(state, index, item, before.as_deref(), put.stock, effects)?))
+    let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
+    Ok(Outcome::Item(replace(state, index, item, before.as_deref(), stock, effects)?))
+}
+
+/// The units on hand that a request sets; see [`PutItem::on_hand`].
+fn changed_stock(stock: Option<u64>, on_hand: Option<u64>, item: &Item) -> Option<u64> {
+    on_hand.filter(|_| stock == Some(item.on_hand())).or(stock)
 }
 
 /// The attributes that a command sets. The item keeps the others: programs of earlier versions
@@ -53,6 +59,7 @@ struct NewAttributes<'a> {
     sku: Option<Option<&'a str>>,
     metadata: Option<Metadata>,
     backorder_limit: Option<u64>,
+    flags: ItemFlags,
 }
 
 impl NewAttributes<'_> {
@@ -76,6 +83,8 @@ impl NewAttributes<'_> {
         if let Some(limit) = self.backorder_limit {
             item.limit_backorders(limit);
         }
+        item.is_inactive = self.flags.is_active.map_or(item.is_inactive, |is_on| !is_on);
+        item.is_untracked = self.flags.is_tracked.map_or(item.is_untracked, |is_on| !is_on);
         item
     }
 }
@@ -86,7 +95,7 @@ fn replace(
     index: LogIndex,
     mut item: Item,
     before: Option<&Item>,
-    stock: Option<u64>,
+    (stock, shortage): (Option<u64>, Shortage),
     effects: &mut Effects,
 ) -> Result<Arc<Item>, Rejection> {
     if let Some(sku) = &item.sku
@@ -95,18 +104,26 @@ fn replace(
     {
         return Err(Rejection::SkuTaken { item: owner, sku: sku.clone() });
     }
-    let (reason, action) = match before {
-        Some(_) => (StockReason::Count, ChangeAction::Changed),
-        None => (StockReason::Received, ChangeAction::Created),
+    let (reason, event) = match before {
+        Some(before) if *before == item && stock.is_some_and(|units| units != item.on_hand()) => {
+            (StockReason::Count, Event::StockChanged)
+        }
+        Some(_) => (StockReason::Count, Event::Edited),
+        None => (StockReason::Received, Event::Created),
     };
     if let Some(stock) = stock {
-        move_stock(state, index, &mut item, StockChange::Set(stock), reason, None)?;
+        StockMove::count(state, &item, stock, shortage, reason)?
+            .apply(state, index, &mut item, effects)?;
     }
     // Nothing is refused from here on.
     if let Some(before) = before.filter(|before| before.price_cents != item.price_cents) {
         state.push_price(before, index, item.price_cents);
     }
-    Ok(store_item(state, index, item, action, effects))
+    let item = update_item(state, index, (item, event), effects);
+    if before.is_none() {
+        skip_used_ids(state);
+    }
+    Ok(item)
 }
 
 pub(super) fn create(
@@ -123,19 +140,35 @@ pub(super) fn create(
         sku: create.sku.as_deref().map(Some),
         metadata: Some(create.metadata.clone()),
         backorder_limit: Some(create.backorder_limit),
+        flags: create.flags,
     };
     let item = attributes.item(state, index, id, None);
-    let item = replace(state, index, item, None, Some(create.stock), effects)?;
-    state.next_item_id = next;
+    let item = replace(state, index, item, None, (Some(create.stock), Shortage::Refused), effects)?;
+    state.next_item_id = state.next_item_id.max(next);
     Ok(Outcome::Item(item))
 }
 
 /// The next number that the store assigns to an item, and the lowest candidate for the one after
 /// it.
 fn free_id(state: &State) -> Result<(ItemId, ItemId), Rejection> {
-    let unused = state.id_runs.next_unused(&state.items, state.next_item_id.max(1));
-    let id = unused.ok_or(Rejection::Overflow)?;
-    Ok((id, id.checked_add(1).ok_or(Rejection::Overflow)?))
+    let mut from = state.next_item_id.max(1);
+    loop {
+        let id = state.id_runs.next_unused(&state.items, from).ok_or(Rejection::Overflow)?;
+        from = id.checked_add(1).ok_or(Rejection::Overflow)?;
+        if !state.deleted.contains(&id) {
+            return Ok((id, from));
+        }
+    }
+}
+
+/// Passes the numbers that clients have used. Each is passed once, so that no refused command
+/// repeats a scan over those of deleted items.
+fn skip_used_ids(state: &mut State) {
+    if state.level >= STOCK_AND_MONEY
+        && let Ok((id, _)) = free_id(state)
+    {
+        state.next_item_id = id;
+    }
 }
 
 pub(super) fn patch(
@@ -153,14 +186,15 @@ pub(super) fn patch(
         sku: patch.sku.as_ref().map(Option::as_deref),
         metadata: patched_metadata(&before.metadata, patch.metadata.as_ref())?,
         backorder_limit: patch.backorder_limit,
+        flags: patch.flags,
     };
     let item = attributes.item(state, index, patch.id, Some(&before));
-    let is_same_stock = patch.stock.is_none_or(|stock| stock == before.stock);
+    let stock = changed_stock(patch.stock, patch.on_hand, &item);
+    let is_same_stock = stock.is_none_or(|stock| stock == before.on_hand());
     match item == *before && is_same_stock {
         true => Ok(Outcome::Item(before)),
-        false => {
-            replace(state, index, item, Some(&before), patch.stock, effects).map(Outcome::Item)
-        }
+        false => replace(state, index, item, Some(&before), (stock, Shortage::Refused), effects)
+            .map(Outcome::Item),
     }
 }
 
@@ -196,12 +230,20 @@ pub(super) fn delete(
     if before.owed > 0 {
         return Err(WrongState::ItemOwed { item: before.id, owed: before.owed }.into());
     }
+    if before.allocated > 0 {
+        return Err(WrongState::ItemCommitted { item: before.id, units: before.allocated }.into());
+    }
     let mut last = Item::clone(&before);
     // The remaining stock gets a ledger row, so that the ledger adds up for each item that has this
     // number over time.
-    move_stock(state, index, &mut last, StockChange::Set(0), StockReason::Deleted, None)?;
+    StockMove::count(state, &last, 0, Shortage::Refused, StockReason::Deleted)?
+        .apply(state, index, &mut last, effects)?;
+    skip_used_ids(state);
+    if state.level >= STOCK_AND_MONEY && before.id >= state.next_item_id {
+        state.put_deleted(before.id);
+    }
     state.remove_item(before.id);
-    state.push_change(index, ChangeKind::Item, before.id, ChangeAction::Deleted);
+    state.push_change(index, ChangeKind::Item, before.id, Event::Deleted);
     effects.items.push((index, before.id));
     Ok(Outcome::Deleted { item: before.id, version: before.version })
 }
@@ -215,7 +257,7 @@ pub(super) fn put_many(
     let mut outcome = ImportOutcome::default();
     for (position, row) in (0u32..).zip(&import.rows) {
         match put_row(state, index, row, import.stock, effects) {
-            Ok(Some(ChangeAction::Created)) => outcome.created += 1,
+            Ok(Some(Event::Created)) => outcome.created += 1,
             Ok(Some(_)) => outcome.replaced += 1,
             Ok(None) => outcome.unchanged += 1,
             Err(reason) => {
@@ -236,7 +278,7 @@ fn put_row(
     row: &PutItemsRow,
     stock: ImportStock,
     effects: &mut Effects,
-) -> Result<Option<ChangeAction>, Rejection> {
+) -> Result<Option<Event>, Rejection> {
     let of_sku = row.sku.as_deref().and_then(|sku| state.skus.get(sku)).copied();
     let (id, next_item_id) = match (row.by_sku, of_sku) {
         (false, _) => (row.id, state.next_item_id),
@@ -257,6 +299,7 @@ fn put_row(
         sku: row.sku.as_deref().map(Some),
         metadata: row.metadata.clone(),
         backorder_limit: row.backorder_limit,
+        flags: row.flags,
     };
     let item = attributes.item(state, index, id, before.as_deref());
     let stock = match (stock, &before) {
@@ -264,117 +307,22 @@ fn put_row(
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,
     };
     let action = match &before {
-        Some(before) if item == **before && stock.is_none_or(|stock| stock == before.stock) => {
+        Some(before) if item == **before && stock.is_none_or(|units| units == item.on_hand()) => {
             return Ok(None);
         }
-        Some(_) => ChangeAction::Changed,
-        None => ChangeAction::Created,
+        Some(_) => Event::Edited,
+        None => Event::Created,
     };
-    replace(state, index, item, before.as_deref(), stock, effects)?;
-    state.next_item_id = next_item_id;
+    let shortage = if state.level >= STOCK_AND_MONEY { Shortage::Owed } else { Shortage::Refused };
+    replace(state, index, item, before.as_deref(), (stock, shortage), effects)?;
+    state.next_item_id = state.next_item_id.max(next_item_id);
     Ok(Some(action))
 }
 
 /// The item with this number, or a rejection.
-fn existing(state: &State, id: ItemId) -> Result<Arc<Item>, Rejection> {
+pub(super) fn existing(state: &State, id: ItemId) -> Result<Arc<Item>, Rejection> {
     let item = state.items.get(&id).cloned();
     item.ok_or(Rejection::UnknownItem { line: 0, item: id })
-}
-
-pub(super) fn change_stock(
-    state: &mut State,
-    index: LogIndex,
-    change: &ChangeStock,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
-    let before = existing(state, change.item)?;
-    check(change.precondition, Some(&before))?;
-    let mut item = Item::clone(&before);
-    // A count is true whatever is reserved. A difference may be a mistake, so it leaves reserved
-    // units alone.
-    let reserved = match change.change {
-        StockChange::Set(_) if state.level >= SHORT_COUNT_LEVEL => {
-            std::mem::take(&mut item.reserved)
-        }
-        StockChange::Set(_) | StockChange::Delta(_) => 0,
-    };
-    let reference = change.reference.as_deref().map(Arc::from);
-    move_stock(state, index, &mut item, change.change, change.reason, reference)?;
-    item.reserve_counted(reserved);
-    Ok(Outcome::Item(update_item(state, index, item, effects)))
-}
-
-pub(super) fn restock(state: &mut State, index: LogIndex, effects: &mut Effects) -> Outcome {
-    let quantity = state.policy.restock_quantity;
-    let sold_out: Vec<ItemId> = state.sold_out.iter().copied().collect();
-    let mut restocked = 0;
-    for id in sold_out {
-        let Some(before) = state.items.get(&id).cloned() else { continue };
-        let mut item = Item::clone(&before);
-        let change = StockChange::Set(quantity);
-        // Skips only an item whose counters would overflow.
-        if move_stock(state, index, &mut item, change, StockReason::Restock, None).is_ok() {
-            update_item(state, index, item, effects);
-            restocked += 1;
-        }
-    }
-    Outcome::Restocked(restocked)
-}
-
-/// Changes the stock of an item that is not stored yet, and adds a ledger row: both or neither.
-fn move_stock(
-    state: &mut State,
-    index: LogIndex,
-    item: &mut Item,
-    change: StockChange,
-    reason: StockReason,
-    reference: Option<Arc<str>>,
-) -> Result<(), Rejection> {
-    let delta = match change {
-        StockChange::Delta(delta) => delta,
-        // Units that are owed stay owed.
-        StockChange::Set(stock) if stock == item.stock => 0,
-        // The stock has no sold units, so those that are owed count as received.
-        StockChange::Set(stock) => {
-            let wide = i128::from(stock) + i128::from(item.owed) - i128::from(item.stock);
-            i64::try_from(wide).map_err(|_| Rejection::Overflow)?
-        }
-    };
-    let units = delta.unsigned_abs();
-    if delta >= 0 {
-        item.receive(units).ok_or(Rejection::Overflow)?;
-    } else {
-        item.write_off(units).ok_or(Rejection::StockTooLow {
-            item: item.id,
-            stock: item.stock,
-            reserved: item.reserved,
-            requested: units,
-        })?;
-    }
-    if delta != 0 {
-        let at_ms = state.log_time_ms;
-        let order = None;
-        state.push_ledger(LedgerRow {
-            item: item.id,
-            delta,
-            reason,
-            reference,
-            index,
-            at_ms,
-            order,
-        });
-    }
-    Ok(())
-}
-
-/// Stores a new version of an existing item.
-pub(super) fn update_item(
-    state: &mut State,
-    index: LogIndex,
-    item: Item,
-    effects: &mut Effects,
-) -> Arc<Item> {
-    store_item(state, index, item, ChangeAction::Changed, effects)
 }
 
 /// Changes the unit counters of an existing item. This is the most frequent change, because every
@@ -382,12 +330,12 @@ pub(super) fn update_item(
 pub(super) fn update_counts(
     state: &mut State,
     index: LogIndex,
-    id: ItemId,
+    (id, event): (ItemId, Event),
     effects: &mut Effects,
     change: impl FnOnce(&mut Item),
 ) {
     effects.items.push((index, id));
-    state.push_change(index, ChangeKind::Item, id, ChangeAction::Changed);
+    state.push_change(index, ChangeKind::Item, id, event);
     let now_ms = state.log_time_ms;
     state.update_item_counts(id, |item| {
         change(item);
@@ -397,24 +345,25 @@ pub(super) fn update_counts(
     });
 }
 
-fn store_item(
+/// Stores a new version of an item. Orders that wait for it get the units that it has gained.
+pub(super) fn update_item(
     state: &mut State,
     index: LogIndex,
-    mut item: Item,
-    action: ChangeAction,
+    (mut item, event): (Item, Event),
     effects: &mut Effects,
 ) -> Arc<Item> {
+    serve_waiting(state, index, &mut item, effects);
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = index;
     item.updated_ms = state.log_time_ms;
     effects.items.push((index, item.id));
-    state.push_change(index, ChangeKind::Item, item.id, action);
+    state.push_change(index, ChangeKind::Item, item.id, event);
     let item = Arc::new(item);
     state.put_item(item.clone());
     item
 }
 
-fn check(precondition: Precondition, item: Option<&Item>) -> Result<(), Rejection> {
+pub(super) fn check(precondition: Precondition, item: Option<&Item>) -> Result<(), Rejection> {
     let current = item.map(|item| item.version);
     let holds = match precondition {
         Precondition::None => true,

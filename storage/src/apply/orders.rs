@@ -2,17 +2,26 @@
 
 use std::sync::Arc;
 
-use super::{Effects, items::update_counts, refused_lines::RefusedLines};
+use super::{
+    Effects, items::update_counts, order_change::put_amendment, refused_lines::RefusedLines,
+};
 use crate::{
-    catalog::Item,
-    changes::{ChangeAction, ChangeKind},
+    amendments::Amendment,
+    catalog::{Item, SaleTerms},
+    changes::{ChangeKind, Event},
     charges::{Charged, ChargedLine, Charges, check_total},
     command::{Outcome, PlaceOrder, PlaceOrderLine, RefusedLine, Rejection},
     ids::{ItemId, LogIndex, OrderId},
-    orders::{Order, OrderLine},
+    level::STOCK_AND_MONEY,
+    orders::{LineSku, Order, OrderLine},
     state::State,
-    texts::title_bytes,
+    texts::{text_bytes, title_bytes},
 };
+
+/// An order with more lines than `SHORT_LINES_MAX` has at most `TEXT_BYTES_MAX` in their titles and
+/// SKUs, as a shorter one has. Otherwise its chunk could exceed the limit of a record.
+const SHORT_LINES_MAX: usize = 100;
+const TEXT_BYTES_MAX: usize = 120_000;
 
 /// The lines of an order for the same item, merged into one.
 struct MergedLine {
@@ -34,6 +43,61 @@ pub(super) struct Plan {
     charged: Option<Box<Charged>>,
 }
 
+/// The units of each item that sales have not found in stock.
+#[derive(Default)]
+pub(super) struct Shortfall(Vec<(ItemId, u64)>);
+
+impl Shortfall {
+    /// Sells units of an item. `release` ends their reservation, if they have one.
+    pub(super) fn sell(
+        &mut self,
+        state: &mut State,
+        (index, terms): (LogIndex, SaleTerms),
+        (id, units): (ItemId, u64),
+        effects: &mut Effects,
+        release: impl FnOnce(&mut Item),
+    ) {
+        update_counts(state, index, (id, Event::Sold), effects, |item| {
+            release(item);
+            let owed = item.sell(units, terms);
+            if owed > 0 && terms.is_queued {
+                self.0.push((id, owed));
+            }
+        });
+    }
+
+    /// Takes the waiting units of each line, beginning with the last one; see
+    /// [`Order::backordered`].
+    pub(super) fn take(&mut self, lines: &[OrderLine]) -> Option<Box<[u64]>> {
+        if self.0.is_empty() {
+            return None;
+        }
+        let mut waiting = vec![0; lines.len()];
+        for (line, waiting) in
+            lines.iter().zip(&mut waiting).rev().filter(|(line, _)| !line.is_untracked)
+        {
+            for (_, owed) in self.0.iter_mut().filter(|(id, _)| *id == line.item) {
+                let units = (*owed).min(line.quantity - *waiting);
+                *waiting += units;
+                *owed -= units;
+            }
+        }
+        waiting.iter().any(|units| *units > 0).then(|| waiting.into())
+    }
+}
+
+/// The terms of the next sale. Back-orders are not refused at the limit of open orders unless the
+/// policy commits stock: they are owed to no known order then.
+pub(super) fn sale_terms(state: &State) -> SaleTerms {
+    let (commits, has_level) = (state.stock_policy.commits, state.level >= STOCK_AND_MONEY);
+    let is_queued = commits || has_level && !is_full(state);
+    SaleTerms { commits, is_queued, spares_reserved: has_level }
+}
+
+fn is_full(state: &State) -> bool {
+    state.open_order_count() >= state.stock_policy.open_order_limit
+}
+
 pub(super) fn place_order(
     state: &mut State,
     index: LogIndex,
@@ -42,10 +106,12 @@ pub(super) fn place_order(
 ) -> Result<Outcome, Rejection> {
     let plan = plan_order(state, order, |_| 0)?;
     // Nothing is refused from here on.
-    for line in &plan.lines {
-        sell(state, index, line.item, line.quantity, effects);
+    let (mut shortfall, sale) = (Shortfall::default(), (index, sale_terms(state)));
+    for line in plan.lines.iter().filter(|line| !line.is_untracked) {
+        shortfall.sell(state, sale, (line.item, line.quantity), effects, |_| ());
     }
-    Ok(Outcome::Ordered(add_order(state, index, order, plan)))
+    let backordered = shortfall.take(&plan.lines);
+    Ok(Outcome::Ordered(add_order(state, index, order, (plan, backordered), effects)))
 }
 
 /// Checks an order: its lines against the stock, and its amounts. `taken` gives the units of an
@@ -55,7 +121,7 @@ pub(super) fn plan_order(
     order: &PlaceOrder,
     taken: impl Fn(ItemId) -> u64,
 ) -> Result<Plan, Rejection> {
-    let plan = plan(state, &order.lines, order.charges.as_ref(), taken)?;
+    let plan = plan(state, (&order.lines, order.separate_lines), order.charges.as_ref(), taken)?;
     let total_cents = plan.charged.as_ref().map_or(plan.total_cents, |charged| charged.total_cents);
     check_total(order.expected_total_cents, total_cents)?;
     Ok(plan)
@@ -64,10 +130,13 @@ pub(super) fn plan_order(
 /// Checks the lines of an order or a reservation against the stock.
 pub(super) fn plan(
     state: &State,
-    lines: &[PlaceOrderLine],
+    lines: (&[PlaceOrderLine], bool),
     charges: Option<&Charges>,
     taken: impl Fn(ItemId) -> u64,
 ) -> Result<Plan, Rejection> {
+    if state.stock_policy.commits && is_full(state) {
+        return Err(Rejection::TooManyOpenOrders { limit: state.stock_policy.open_order_limit });
+    }
     let mut refused = RefusedLines::default();
     let merged = merge_lines(state, lines, charges, &mut refused)?;
     let mut total_cents = 0u64;
@@ -88,25 +157,33 @@ pub(super) fn plan(
     let charged = charges.map(|_| merged.iter().map(|merged| merged.charged).collect());
     let lines: Vec<OrderLine> = merged.into_iter().map(|merged| merged.sum).collect();
     let charged = match (charges, charged) {
-        (Some(charges), Some(charged)) => {
-            Some(Box::new(Charged::new(&lines, charged, charges.order)?))
-        }
+        (Some(charges), Some(charged)) => Some(charge(state, &lines, charged, charges)?),
         _ => None,
     };
+    if lines.len() > SHORT_LINES_MAX && state.level >= STOCK_AND_MONEY {
+        let bytes: usize = lines.iter().map(text_bytes).sum();
+        if bytes > TEXT_BYTES_MAX {
+            return Err(Rejection::LinesTooLong {
+                bytes: bytes as u64,
+                limit: TEXT_BYTES_MAX as u64,
+            });
+        }
+    }
     Ok(Plan { lines, total_cents, charged })
 }
 
-/// Sells units of an item. The plan has checked that they are available.
-pub(super) fn sell(
-    state: &mut State,
-    index: LogIndex,
-    item: ItemId,
-    units: u64,
-    effects: &mut Effects,
-) {
-    update_counts(state, index, item, effects, |item| {
-        item.sell(units).expect("availability was checked in the plan");
-    });
+/// Adds up and checks the amounts of an order.
+pub(super) fn charge(
+    state: &State,
+    sold: &[OrderLine],
+    lines: Vec<ChargedLine>,
+    charges: &Charges,
+) -> Result<Box<Charged>, Rejection> {
+    let charged = Charged::new(sold, lines, charges.order)?;
+    if state.level >= STOCK_AND_MONEY {
+        charged.check_tax(sold)?;
+    }
+    Ok(Box::new(charged))
 }
 
 /// Adds a planned order and returns its number.
@@ -114,7 +191,8 @@ pub(super) fn add_order(
     state: &mut State,
     index: LogIndex,
     order: &PlaceOrder,
-    plan: Plan,
+    (plan, backordered): (Plan, Option<Box<[u64]>>),
+    effects: &mut Effects,
 ) -> OrderId {
     let id = state.order_count() + 1;
     push_order(
@@ -131,20 +209,27 @@ pub(super) fn add_order(
             charged: plan.charged,
             currency: state.policy.currency,
             metadata: order.metadata.clone(),
+            commits: state.stock_policy.commits,
+            backordered,
         },
+        effects,
     );
     id
 }
 
-pub(super) fn push_order(state: &mut State, order: Order) {
-    state.push_change(order.index, ChangeKind::Order, order.id, ChangeAction::Created);
+pub(super) fn push_order(state: &mut State, order: Order, effects: &mut Effects) {
+    state.push_change(order.index, ChangeKind::Order, order.id, Event::Placed);
+    if let Some(amendment) = Amendment::of_sale(&order) {
+        put_amendment(state, order.index, amendment, effects);
+    }
     state.title_bytes = state.title_bytes.wrapping_add(title_bytes(&order.lines));
     state.push_order(Arc::new(order));
 }
 
+/// The lines of an order. Those of the same item are merged, unless they are to stay apart.
 fn merge_lines(
     state: &State,
-    lines: &[PlaceOrderLine],
+    (lines, stay_apart): (&[PlaceOrderLine], bool),
     charges: Option<&Charges>,
     refused: &mut RefusedLines,
 ) -> Result<Vec<MergedLine>, Rejection> {
@@ -157,6 +242,10 @@ fn merge_lines(
             refused.add(state, RefusedLine::UnknownItem { line, item: requested.item })?;
             continue;
         };
+        if item.is_inactive {
+            refused.add(state, RefusedLine::NotForSale { line, item: item.id })?;
+            continue;
+        }
         if let Some(expected_cents) = requested.expected_price_cents
             && expected_cents != item.price_cents
         {
@@ -166,21 +255,29 @@ fn merge_lines(
         }
         let charged = ChargedLine::new(charge, item.price_cents);
         // Orders have few lines (the API limits them), so a linear search is faster than a map.
-        match merged.iter_mut().find(|merged| merged.sum.item == item.id) {
-            Some(MergedLine { sum, charged: before, .. }) => {
+        match merged.iter_mut().rfind(|merged| merged.sum.item == item.id) {
+            Some(MergedLine { sum, charged: before, .. }) if !stay_apart => {
                 let added = before.add(sum.quantity, charged, requested.quantity);
                 added.ok_or(Rejection::Overflow)?;
                 sum.quantity =
                     sum.quantity.checked_add(requested.quantity).ok_or(Rejection::Overflow)?;
             }
-            None => {
+            earlier => {
+                let available = match earlier {
+                    _ if item.is_untracked => u64::MAX,
+                    Some(earlier) => earlier.available.saturating_sub(earlier.sum.quantity),
+                    None => item.sellable(),
+                };
+                let sku = item.sku.as_ref().filter(|_| state.level >= STOCK_AND_MONEY);
                 let sum = OrderLine {
                     item: item.id,
                     title: item.title.clone(),
                     quantity: requested.quantity,
                     unit_price_cents: item.price_cents,
+                    sku: sku.cloned().map(LineSku::from),
+                    is_untracked: item.is_untracked,
                 };
-                merged.push(MergedLine { sum, charged, line, available: item.sellable() });
+                merged.push(MergedLine { sum, charged, line, available });
             }
         }
     }

@@ -4,14 +4,17 @@ use std::sync::Arc;
 
 use super::{
     Effects,
-    items::update_counts,
-    orders::{plan, push_order},
+    items::{update_counts, update_item},
+    order_change::find_line,
+    orders::{self, Shortfall, plan, push_order, sale_terms},
 };
 use crate::{
-    catalog::Item,
-    changes::{ChangeAction, ChangeKind},
+    catalog::{Item, SaleTerms},
+    changes::{ChangeKind, Event},
     charges::{Charged, ChargedLine, LineCharge, check_total},
-    command::{ConfirmCharged, Outcome, Rejection, Reserve, WrongState},
+    command::{
+        ConfirmCharged, LineName, Outcome, Rejection, ReservationChange, Reserve, WrongState,
+    },
     ids::{LogIndex, LogTimeMs, OrderId, ReservationId},
     orders::{Order, OrderLine},
     reservations::{Reservation, ReservationStatus},
@@ -30,10 +33,10 @@ pub(super) fn reserve(
         return Err(Rejection::TooManyReservations { limit });
     }
     let expires_ms = expiry(state, request.ttl_ms)?;
-    let plan = plan(state, &request.lines, None, |_| 0)?;
+    let plan = plan(state, (&request.lines, request.separate_lines), None, |_| 0)?;
     // Nothing is refused from here on.
-    for line in &plan.lines {
-        update_counts(state, index, line.item, effects, |item| {
+    for line in plan.lines.iter().filter(|line| !line.is_untracked) {
+        update_counts(state, index, (line.item, Event::Reserved), effects, |item| {
             item.reserve(line.quantity).expect("availability was checked in the plan");
         });
     }
@@ -53,7 +56,7 @@ pub(super) fn reserve(
         metadata: request.metadata.clone(),
         changed: None,
     };
-    let reservation = put(state, index, reservation, ChangeAction::Created, effects);
+    let reservation = put(state, index, reservation, Event::Reserved, effects);
     Ok(Outcome::Reservation(reservation))
 }
 
@@ -72,6 +75,26 @@ fn expiry(state: &State, ttl_ms: u64) -> Result<LogTimeMs, Rejection> {
     state.log_time_ms.checked_add(ttl_ms.max(1)).ok_or(Rejection::Overflow)
 }
 
+/// Changes a reservation if it has a version.
+pub(super) fn change_if(
+    state: &mut State,
+    index: LogIndex,
+    (id, version, change): (ReservationId, LogIndex, &ReservationChange),
+    effects: &mut Effects,
+) -> Result<Outcome, Rejection> {
+    let current = state.reservations.get(&id).map(|row| row.version());
+    if current.is_some_and(|current| current != version) {
+        return Err(Rejection::VersionMismatch { current });
+    }
+    match change {
+        ReservationChange::Confirm(request) => {
+            confirm_charged(state, index, (id, request), effects)
+        }
+        ReservationChange::Extend { ttl_ms } => extend(state, index, (id, *ttl_ms), effects),
+        ReservationChange::Release => release(state, index, id, effects),
+    }
+}
+
 /// Prolongs a reservation. It never expires earlier than before.
 pub(super) fn extend(
     state: &mut State,
@@ -87,7 +110,7 @@ pub(super) fn extend(
     }
     let changed = Some(index);
     let extended = Reservation { expires_ms, changed, ..Reservation::clone(&held) };
-    let extended = put(state, index, extended, ChangeAction::Changed, effects);
+    let extended = put(state, index, extended, Event::Extended, effects);
     Ok(Outcome::Reservation(extended))
 }
 
@@ -99,23 +122,39 @@ pub(super) fn confirm(
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let held = find_held(state, id)?;
-    Ok(Outcome::Ordered(sell(state, index, &held, None, effects)))
+    Ok(Outcome::Ordered(sell(state, index, &held, Confirmation::default(), effects)))
 }
 
 /// Sells the reserved units for amounts that the shop gives.
 pub(super) fn confirm_charged(
     state: &mut State,
     index: LogIndex,
-    request: &ConfirmCharged,
+    (id, request): (ReservationId, &ConfirmCharged),
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
-    let held = find_held(state, request.id)?;
-    let charged = charge(&held, request)?;
-    Ok(Outcome::Ordered(sell(state, index, &held, charged, effects)))
+    let held = find_held(state, id)?;
+    let confirmation = Confirmation {
+        charged: charge(state, &held, request)?,
+        customer: request.customer.as_deref().map(Arc::from),
+        reference: request.reference.as_deref().map(Arc::from),
+    };
+    Ok(Outcome::Ordered(sell(state, index, &held, confirmation, effects)))
+}
+
+/// The parts of an order that are not those of its reservation.
+#[derive(Default)]
+struct Confirmation {
+    charged: Option<Box<Charged>>,
+    customer: Option<Arc<str>>,
+    reference: Option<Arc<str>>,
 }
 
 /// The amounts that the shop charges for a reservation. `None`: the customer pays its prices.
-fn charge(held: &Reservation, request: &ConfirmCharged) -> Result<Option<Box<Charged>>, Rejection> {
+fn charge(
+    state: &State,
+    held: &Reservation,
+    request: &ConfirmCharged,
+) -> Result<Option<Box<Charged>>, Rejection> {
     let Some(charges) = &request.charges else {
         check_total(request.expected_total_cents, held.total_cents)?;
         return Ok(None);
@@ -123,14 +162,21 @@ fn charge(held: &Reservation, request: &ConfirmCharged) -> Result<Option<Box<Cha
     let reserved =
         |line: &OrderLine| ChargedLine::new(LineCharge::default(), line.unit_price_cents);
     let mut lines: Vec<ChargedLine> = held.lines.iter().map(reserved).collect();
-    for (&item, charge) in request.items.iter().zip(&charges.lines) {
-        let found = held.lines.iter().zip(&mut lines).find(|(line, _)| line.item == item);
-        let (line, charged) = found.ok_or(Rejection::NotReserved { item, reservation: held.id })?;
-        *charged = ChargedLine::new(*charge, line.unit_price_cents);
+    let by_item = request.items.iter().map(|item| LineName::Item(*item));
+    let names = by_item.chain(request.names.iter().cloned());
+    for ((place, name), charge) in (0..).zip(names).zip(&charges.lines) {
+        let items = held.lines.iter().map(|line| line.item);
+        let position = match (find_line(state, items, &held.lines, (place, &name)), name) {
+            (Err(Rejection::UnknownLine { .. }), LineName::Item(item)) => {
+                return Err(Rejection::NotReserved { item, reservation: held.id });
+            }
+            (position, _) => position?,
+        };
+        lines[position] = ChargedLine::new(*charge, held.lines[position].unit_price_cents);
     }
-    let charged = Charged::new(&held.lines, lines, charges.order)?;
+    let charged = orders::charge(state, &held.lines, lines, charges)?;
     check_total(request.expected_total_cents, charged.total_cents)?;
-    Ok(Some(Box::new(charged)))
+    Ok(Some(charged))
 }
 
 /// Turns a reservation into an order, and returns the order's number.
@@ -138,10 +184,16 @@ fn sell(
     state: &mut State,
     index: LogIndex,
     held: &Reservation,
-    charged: Option<Box<Charged>>,
+    Confirmation { charged, customer, reference }: Confirmation,
     effects: &mut Effects,
 ) -> OrderId {
-    settle(state, index, &held.lines, effects, Item::sell_reserved);
+    let mut shortfall = Shortfall::default();
+    let terms = SaleTerms { spares_reserved: false, ..sale_terms(state) };
+    // A back-order that was reserved is sold, even if the limit is lower now.
+    for line in held.lines.iter().filter(|line| !line.is_untracked) {
+        let units = (line.item, line.quantity);
+        shortfall.sell(state, (index, terms), units, effects, |item| release_line(item, line));
+    }
     let order = state.order_count() + 1;
     push_order(
         state,
@@ -149,15 +201,18 @@ fn sell(
             id: order,
             lines: held.lines.clone(),
             total_cents: held.total_cents,
-            customer: held.customer.clone(),
-            reference: held.reference.clone(),
+            customer: customer.or_else(|| held.customer.clone()),
+            reference: reference.or_else(|| held.reference.clone()),
             index,
             placed_ms: state.log_time_ms,
             reservation: Some(held.id),
             charged,
             currency: held.currency,
             metadata: held.metadata.clone(),
+            commits: terms.commits,
+            backordered: shortfall.take(&held.lines),
         },
+        effects,
     );
     finish(state, index, held, ReservationStatus::Confirmed(order), effects);
     order
@@ -171,7 +226,7 @@ pub(super) fn release(
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let held = find_held(state, id)?;
-    settle(state, index, &held.lines, effects, Item::release);
+    free_units(state, index, &held.lines, Event::Released, effects);
     Ok(Outcome::Reservation(finish(state, index, &held, ReservationStatus::Released, effects)))
 }
 
@@ -183,7 +238,7 @@ pub(super) fn expire(state: &mut State, index: LogIndex, effects: &mut Effects) 
         }
         let held = state.reservations.get(&id).cloned();
         let held = held.expect("expiries are derived from the reservations");
-        settle(state, index, &held.lines, effects, Item::release);
+        free_units(state, index, &held.lines, Event::Expired, effects);
         finish(state, index, &held, ReservationStatus::Expired, effects);
     }
 }
@@ -214,20 +269,30 @@ fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservation>, Rejec
     }
 }
 
-/// Ends the reservation of units of each item: `end` releases or sells them.
-fn settle(
+/// Frees the reserved units: for waiting orders first.
+fn free_units(
     state: &mut State,
     index: LogIndex,
     lines: &[OrderLine],
+    event: Event,
     effects: &mut Effects,
-    end: impl Fn(&mut Item, u64) -> Option<()>,
 ) {
-    for line in lines {
-        // The item exists, because an item with reserved units cannot be deleted.
-        update_counts(state, index, line.item, effects, |item| {
-            end(item, line.quantity).expect("the units are reserved while it is held");
-        });
+    // The items exist, because an item with reserved units cannot be deleted.
+    for line in lines.iter().filter(|line| !line.is_untracked) {
+        let Some(owing) = state.items.get(&line.item).filter(|item| item.owed > 0) else {
+            let release = |item: &mut Item| release_line(item, line);
+            update_counts(state, index, (line.item, event), effects, release);
+            continue;
+        };
+        let mut item = Item::clone(owing);
+        release_line(&mut item, line);
+        item.deliver_available();
+        update_item(state, index, (item, event), effects);
     }
+}
+
+fn release_line(item: &mut Item, line: &OrderLine) {
+    item.release(line.quantity).expect("the units are reserved while it is held");
 }
 
 fn finish(
@@ -237,14 +302,14 @@ fn finish(
     status: ReservationStatus,
     effects: &mut Effects,
 ) -> Arc<Reservation> {
-    let action = match status {
-        ReservationStatus::Held => ChangeAction::Changed,
-        ReservationStatus::Confirmed(_) => ChangeAction::Confirmed,
-        ReservationStatus::Released => ChangeAction::Released,
-        ReservationStatus::Expired => ChangeAction::Expired,
+    let event = match status {
+        ReservationStatus::Held => Event::Edited,
+        ReservationStatus::Confirmed(_) => Event::Confirmed,
+        ReservationStatus::Released => Event::Released,
+        ReservationStatus::Expired => Event::Expired,
     };
     let ended = Some((index, state.log_time_ms));
-    put(state, index, Reservation { status, ended, ..held.clone() }, action, effects)
+    put(state, index, Reservation { status, ended, ..held.clone() }, event, effects)
 }
 
 /// Stores a new or changed reservation.
@@ -252,10 +317,10 @@ pub(super) fn put(
     state: &mut State,
     index: LogIndex,
     reservation: Reservation,
-    action: ChangeAction,
+    event: Event,
     effects: &mut Effects,
 ) -> Arc<Reservation> {
-    state.push_change(index, ChangeKind::Reservation, reservation.id, action);
+    state.push_change(index, ChangeKind::Reservation, reservation.id, event);
     effects.reservations.push(reservation.id);
     let reservation = Arc::new(reservation);
     state.put_reservation(reservation.clone());

@@ -1,123 +1,165 @@
-//! Returned units of an order: they go back to the stock or are written off, and the order keeps a
-//! list of its returns.
+//! Returns: units go back to the stock or are written off, and the customer gets a refund. A return
+//! without lines is a refund alone.
 
 use std::sync::Arc;
 
-use super::{
-    Effects,
-    amend::store_amendment,
-    cancel::{check_placed, sold_item},
-    items::update_item,
-};
+use super::{order_change::Changing, restock::Restocked};
 use crate::{
-    amendments::{Amendment, RETURNS_MAX, Return},
-    catalog::{Item, LedgerRow, StockReason},
-    command::{Outcome, Rejection, ReturnUnits},
-    ids::{ItemId, LogIndex},
+    amendments::{LISTED_LINES_MAX, RETURNS_MAX, Return},
+    catalog::StockReason,
+    changes::Event,
+    command::{LineName, RefundAmounts, Rejection, WrongState},
+    fulfillment::OpenLine,
+    ids::ItemId,
+    journal::RefundRow,
+    level::STOCK_AND_MONEY,
+    refunds::Money,
     state::State,
 };
 
-pub(super) fn return_units(
-    state: &mut State,
-    index: LogIndex,
-    request: &ReturnUnits,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
-    let order = request.order;
-    check_placed(state, order)?;
-    let mut amendment = state.amendment_of(order);
-    if amendment.returns.len() >= RETURNS_MAX {
-        return Err(Rejection::TooManyReturns { order });
-    }
-    let lines = merge(&request.lines)?;
-    let refund_cents = refund(request, &amendment, &lines)?;
-    let returned = returned(state, request, &amendment, &lines)?;
-    // Nothing is refused from here on.
-    for (item, units) in returned {
-        let mut row = |delta, reason| {
-            let (reference, at_ms, order) = (None, state.log_time_ms, Some(order));
-            let item = item.id;
-            state.push_ledger(LedgerRow { item, delta, reason, reference, index, at_ms, order });
-        };
-        row(units, StockReason::Returned);
-        if !request.restock {
-            row(-units, StockReason::Damaged);
-        }
-        update_item(state, index, item, effects);
-    }
-    amendment.returns.push(Return {
-        lines,
-        restocked: request.restock,
-        refund_cents,
-        reason: request.reason.as_deref().map(Arc::from),
-        index,
-        at_ms: state.log_time_ms,
-    });
-    Ok(store_amendment(state, index, amendment, effects))
+/// The returned units of an order line.
+struct Returned {
+    /// The first place in the request that names it.
+    place: u32,
+    /// `None` if the order does not have the item.
+    position: Option<usize>,
+    item: ItemId,
+    units: u64,
 }
 
-/// The returned units of each item.
-fn merge(lines: &[(ItemId, u64)]) -> Result<Vec<(ItemId, u64)>, Rejection> {
-    let mut merged: Vec<(ItemId, u64)> = Vec::with_capacity(lines.len());
-    for &(item, units) in lines {
-        match merged.iter_mut().find(|(other, _)| *other == item) {
-            Some((_, sum)) => *sum = sum.checked_add(units).ok_or(Rejection::Overflow)?,
-            None => merged.push((item, units)),
+pub(super) fn take_back(
+    changing: &mut Changing<'_>,
+    named: &[(LineName, u64)],
+    restock: bool,
+    amounts: RefundAmounts,
+    reason: Option<&str>,
+) -> Result<Event, Rejection> {
+    let (order, is_cancelled) = (changing.amendment.order, changing.is_cancelled);
+    let has_books = changing.state.level >= STOCK_AND_MONEY;
+    // After a cancellation, the customer has only the units of shipments.
+    if is_cancelled && !(has_books && named.is_empty()) && changing.amendment.shipments.is_empty() {
+        return Err(WrongState::OrderCancelled { order }.into());
+    }
+    let listed: usize = changing.amendment.returns.iter().map(|one| one.lines.len()).sum();
+    let lines = merge(changing, named);
+    let count = lines.as_ref().map_or(0, Vec::len);
+    if changing.amendment.returns.len() >= RETURNS_MAX || listed + count > LISTED_LINES_MAX {
+        return Err(Rejection::TooManyReturns { order });
+    }
+    let lines = lines?;
+    let refund = refund(changing, &lines, amounts)?;
+    let (restocked, not_restocked) = move_units(changing, &lines, restock)?;
+    // Nothing is refused from here on.
+    let positions = lines.iter().filter_map(|line| u32::try_from(line.position?).ok());
+    let one = Return {
+        lines: lines.iter().map(|line| (line.item, line.units)).collect(),
+        restocked: restock,
+        refund_cents: refund.cents,
+        reason: reason.map(Arc::from),
+        index: changing.index,
+        at_ms: changing.state.log_time_ms,
+        positions: positions.filter(|_| has_books).collect(),
+        tax_cents: has_books.then_some(refund.tax_cents),
+        not_restocked: if has_books && restock { not_restocked } else { Vec::new() },
+    };
+    if has_books {
+        let number = u32::try_from(changing.amendment.returns.len() + 1).expect("it is limited");
+        changing.state.push_refund(RefundRow::of(order, number, &one, changing.sale.currency()));
+    }
+    changing.amendment.returns.push(one);
+    changing.store();
+    restocked.store(changing, StockReason::Returned, restock);
+    Ok(if lines.is_empty() { Event::Refunded } else { Event::Returned })
+}
+
+/// The units of each line that a request names.
+fn merge(changing: &Changing<'_>, named: &[(LineName, u64)]) -> Result<Vec<Returned>, Rejection> {
+    let mut merged: Vec<Returned> = Vec::with_capacity(named.len());
+    for (place, (name, units)) in (0u32..).zip(named) {
+        let (position, item) = match (changing.find_line(place, name), name) {
+            (Ok(position), _) => (Some(position), changing.sale.sold.lines[position].item),
+            // It is refused as a line without units.
+            (Err(Rejection::UnknownLine { .. }), LineName::Item(item)) => (None, *item),
+            (Err(refusal), _) => return Err(refusal),
+        };
+        match merged.iter_mut().find(|line| (line.position, line.item) == (position, item)) {
+            Some(line) => line.units = line.units.checked_add(*units).ok_or(Rejection::Overflow)?,
+            None => merged.push(Returned { place, position, item, units: *units }),
         }
     }
     Ok(merged)
 }
 
-/// The refunded amount: that of the request, or the one that follows from the sale.
+/// The refund: that of the request, or the one that follows from the sale.
 fn refund(
-    request: &ReturnUnits,
-    amendment: &Amendment,
-    lines: &[(ItemId, u64)],
-) -> Result<u64, Rejection> {
-    let sold = &request.sold;
-    let left_cents = sold.paid_cents.saturating_sub(amendment.refunded_cents());
-    if let Some(refund_cents) = request.refund_cents {
-        return match refund_cents <= left_cents {
-            true => Ok(refund_cents),
-            false => Err(Rejection::RefundTooHigh { refund_cents, left_cents }),
-        };
+    Changing { sale, amendment, is_cancelled, .. }: &Changing<'_>,
+    lines: &[Returned],
+    amounts: RefundAmounts,
+) -> Result<Money, Rejection> {
+    let before = sale.undone(&sale.progress(amendment), *is_cancelled);
+    let mut after = before.clone();
+    for line in lines {
+        if let Some(position) = line.position {
+            after[position] = after[position].saturating_add(line.units);
+        }
     }
-    let before = sold.refund_cents(|item| amendment.returned(item));
-    let after = sold.refund_cents(|item| {
-        let units = lines.iter().find(|(id, _)| *id == item).map_or(0, |(_, units)| *units);
-        amendment.returned(item).saturating_add(units)
-    });
-    // The shop may have refunded more before.
-    Ok(after.saturating_sub(before).min(left_cents))
+    sale.left(amendment, *is_cancelled).refund(amounts, sale.share_between(&before, &after))
 }
 
-/// The items after the return, and the number of units for each. An item that was deleted since the
-/// sale gets none.
-fn returned(
-    state: &State,
-    request: &ReturnUnits,
-    amendment: &Amendment,
-    lines: &[(ItemId, u64)],
-) -> Result<Vec<(Item, i64)>, Rejection> {
-    let mut returned = Vec::with_capacity(lines.len());
-    for &(id, units) in lines {
-        let refuse = |left| Rejection::NotReturnable {
-            order: request.order,
+/// Takes the units from the order. Returns the items after that, and the numbers of those that
+/// cannot get them.
+fn move_units(
+    Changing { state, sale, amendment, .. }: &mut Changing<'_>,
+    lines: &[Returned],
+    restock: bool,
+) -> Result<(Restocked, Vec<ItemId>), Rejection> {
+    let (order, progress) = (amendment.order, sale.progress(amendment));
+    let (mut restocked, mut missing) = (Restocked::new(order, sale.sold.index), Vec::new());
+    for &Returned { place, position, item: id, units } in lines {
+        let refuse = |left| Rejection::LineNotReturnable {
+            line: place,
+            order,
             item: id,
             requested: units,
             left,
         };
-        let left = request.sold.quantity(id).saturating_sub(amendment.returned(id));
-        if units > left {
-            return Err(refuse(left));
+        let at = position.ok_or_else(|| refuse(0))?;
+        let line = progress[at];
+        let sent = if sale.ships(at) { line.shipped } else { sale.sold.lines[at].quantity };
+        let left = sent.saturating_sub(line.returned);
+        // An order without shipments can give up units that wait. They cannot be damaged.
+        let delivered = if sale.ships(at) { left } else { left.saturating_sub(line.waiting) };
+        let given_up = units.saturating_sub(delivered);
+        if units > left || given_up > 0 && !restock {
+            return Err(refuse(if units > left { left } else { delivered }));
         }
-        let Some(mut item) = sold_item(state, id, request.sold.index) else { continue };
-        match request.restock {
+        let item = if sale.is_tracked(at) { restocked.item(state, id, units)? } else { None };
+        let Some(item) = item else {
+            missing.push(id);
+            continue;
+        };
+        item.waiting -= given_up;
+        match restock {
             true => item.take_back(units).ok_or(Rejection::Overflow)?,
-            // Units that were never delivered cannot be damaged.
             false => item.write_off_sold(units).ok_or_else(|| refuse(item.delivered()))?,
         }
-        returned.push((item, i64::try_from(units).map_err(|_| Rejection::Overflow)?));
+        if let Some(open) = amendment.open.iter_mut().find(|open| open.line as usize == at) {
+            open.waiting -= given_up;
+        }
     }
-    Ok(returned)
+    amendment.open.retain(OpenLine::is_open);
+    Ok((restocked, missing))
+}
+
+/// Adds the returns from before the journal to it. All amendments are still in memory.
+pub(super) fn open_journal(state: &mut State) {
+    let mut rows = Vec::new();
+    for amendment in state.amendments.range(..) {
+        let numbered = (1..).zip(&amendment.returns);
+        rows.extend(
+            numbered.map(|(number, one)| RefundRow::of(amendment.order, number, one, None)),
+        );
+    }
+    rows.sort_unstable_by_key(|row| row.index);
+    rows.into_iter().for_each(|row| state.push_refund(row));
 }

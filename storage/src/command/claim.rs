@@ -72,6 +72,10 @@ fn requested_part(command: &Command) -> Vec<u8> {
             let sold = Sold::default();
             codec::encode(&Command::ReturnUnits(ReturnUnits { sold, ..returned.clone() }))
         }
+        // A retry after an upgrade has the fingerprint of its first attempt.
+        Command::ChangeOrder(change) => {
+            codec::encode(change.for_earlier_level(None).as_ref().unwrap_or(command))
+        }
         _ => codec::encode(command),
     }
 }

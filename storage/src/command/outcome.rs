@@ -5,8 +5,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    amendments::RETURNS_MAX,
+    amendments::{LISTED_LINES_MAX, RETURNS_MAX},
     catalog::Item,
+    fulfillment::SHIPMENTS_MAX,
+    full_order::Revision,
     ids::{ItemId, LogIndex, OrderId, ReservationId},
     level::{Added, Level},
     metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX},
@@ -76,6 +78,8 @@ pub enum Outcome {
     TokenChanged(#[serde(with = "Added::<4>")] ()),
     /// A purge of erased data was started.
     PurgeStarted(#[serde(with = "Added::<8>")] ()),
+    /// The order was changed, and has this revision.
+    OrderChanged(#[serde(with = "Added::<8>")] Arc<Revision>),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of
@@ -211,19 +215,20 @@ pub enum Rejection {
     /// A precondition does not hold.
     #[error("the precondition does not hold: {}", describe_version(*.current))]
     VersionMismatch {
-        /// The current version of the item or of the policy; `None` if it does not exist.
+        /// The current version of the object; `None` if it does not exist.
         current: Option<LogIndex>,
     },
     /// The stock would fall below the reserved units, or below zero.
     #[error(
-        "item {item} has {stock} units, {reserved} of them reserved: cannot remove {requested}"
+        "item {item} has {stock} units, {reserved} of them reserved or sold: cannot remove \
+         {requested}"
     )]
     StockTooLow {
         /// The item's number.
         item: ItemId,
-        /// Units in stock.
+        /// Units on hand.
         stock: u64,
-        /// Reserved units.
+        /// Reserved and allocated units.
         reserved: u64,
         /// Units that the command would remove.
         requested: u64,
@@ -356,7 +361,10 @@ pub enum Rejection {
         left_cents: u64,
     },
     /// The order has the most returns that an order can have.
-    #[error("order {order} already has {RETURNS_MAX} returns, which is the limit")]
+    #[error(
+        "the returns of order {order} are at their limit of {RETURNS_MAX}, or of \
+         {LISTED_LINES_MAX} lines"
+    )]
     TooManyReturns {
         /// The order's number.
         #[serde(with = "Added::<4>")]
@@ -372,6 +380,88 @@ pub enum Rejection {
         /// See [`KeyClaim::since`](super::KeyClaim::since).
         #[serde(with = "Added::<7>")]
         since: LogIndex,
+    },
+    /// The item is inactive.
+    #[error("item {item} is not for sale")]
+    NotForSale {
+        /// Position of the line in the request, from 0.
+        #[serde(with = "Added::<8>")]
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+    },
+    /// The order or the reservation has no line of this name.
+    #[error("line {line} of the request names nothing that was ordered")]
+    UnknownLine {
+        /// Position of the line in the request, from 0.
+        #[serde(with = "Added::<8>")]
+        line: u32,
+    },
+    /// A request names an item that has several lines.
+    #[error("item {item} is in several lines")]
+    AmbiguousLine {
+        /// Position of the line in the request, from 0.
+        #[serde(with = "Added::<8>")]
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+    },
+    /// Like [`NotReturnable`](Self::NotReturnable), for a [`ChangeOrder`](super::ChangeOrder).
+    #[error("order {order} has {left} units of item {item} left to return, not {requested}")]
+    LineNotReturnable {
+        /// Position of the line in the request, from 0.
+        #[serde(with = "Added::<8>")]
+        line: u32,
+        /// The order's number.
+        order: OrderId,
+        /// The item's number.
+        item: ItemId,
+        /// Returned units.
+        requested: u64,
+        /// Units that can be returned.
+        left: u64,
+    },
+    /// More units are shipped than an order has on the shelf.
+    #[error("item {item}: {requested} to ship, {ready} ready, {waiting} waiting for stock")]
+    NotShippable {
+        /// Position of the line in the request; `None` if the request has no lines.
+        #[serde(with = "Added::<8>")]
+        line: Option<u32>,
+        /// The item's number.
+        item: ItemId,
+        /// Units to ship.
+        requested: u64,
+        /// Unshipped units on the shelf.
+        ready: u64,
+        /// Units that wait for stock.
+        waiting: u64,
+    },
+    /// A tax exceeds the amount that it is a part of.
+    #[error("{}", describe_tax(*.item, *.tax_cents, *.amount_cents))]
+    TaxTooHigh {
+        /// The item of the order line; `None` for the tax of an order or a refund.
+        #[serde(with = "Added::<8>")]
+        item: Option<ItemId>,
+        /// The tax.
+        tax_cents: u64,
+        /// The highest possible one.
+        amount_cents: u64,
+    },
+    /// The titles and SKUs of an order are too long for its chunk of the history.
+    #[error("the titles and SKUs of the lines have {bytes} bytes; at most {limit} are allowed")]
+    LinesTooLong {
+        /// Their bytes together.
+        #[serde(with = "Added::<8>")]
+        bytes: u64,
+        /// The limit.
+        limit: u64,
+    },
+    /// The number of open orders has reached the limit of the policy.
+    #[error("the limit of {limit} orders with unshipped units is reached")]
+    TooManyOpenOrders {
+        /// The limit.
+        #[serde(with = "Added::<8>")]
+        limit: u64,
     },
 }
 
@@ -415,12 +505,21 @@ pub enum RefusedLine {
         /// The current price.
         current_cents: u64,
     },
+    /// The item is inactive.
+    NotForSale {
+        /// Position of the line, from 0.
+        #[serde(with = "Added::<8>")]
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+    },
 }
 
 impl From<RefusedLine> for Rejection {
     fn from(refused: RefusedLine) -> Self {
         match refused {
             RefusedLine::UnknownItem { line, item } => Self::UnknownItem { line, item },
+            RefusedLine::NotForSale { line, item } => Self::NotForSale { line, item },
             RefusedLine::OutOfStock { line, item, requested, available } => {
                 Self::OutOfStock { line, item, requested, available }
             }
@@ -452,6 +551,11 @@ fn describe_version(current: Option<LogIndex>) -> String {
 fn describe_discount(item: Option<ItemId>, discount_cents: u64, amount_cents: u64) -> String {
     let what = item.map_or_else(|| "the order".to_owned(), |item| format!("item {item}"));
     format!("the discount on {what} is {discount_cents} cents, of only {amount_cents} cents")
+}
+
+fn describe_tax(item: Option<ItemId>, tax_cents: u64, amount_cents: u64) -> String {
+    let what = item.map(|item| format!(" on item {item}")).unwrap_or_default();
+    format!("the tax{what} is {tax_cents} cents; at most {amount_cents} cents are possible")
 }
 
 fn describe_status(status: ReservationStatus) -> String {
@@ -492,5 +596,43 @@ pub enum WrongState {
         item: ItemId,
         /// Sold units that were not received.
         owed: u64,
+    },
+    /// The catalog has items, whose prices other decimals would give a new meaning.
+    #[error(
+        "cannot change the decimals of the currency from {current} to {wanted}: the prices of the \
+         items in the catalog would get a new meaning"
+    )]
+    DecimalsInUse {
+        /// The decimals of the store.
+        #[serde(with = "Added::<8>")]
+        current: u8,
+        /// The requested decimals.
+        wanted: u8,
+    },
+    /// Sold units of the item are on the shelf.
+    #[error("{units} units of item {item} are sold and not shipped yet")]
+    ItemCommitted {
+        /// The item's number.
+        #[serde(with = "Added::<8>")]
+        item: ItemId,
+        /// Sold units on the shelf.
+        units: u64,
+    },
+    /// The order has no unshipped units.
+    #[error("all units of order {order} have left the shelf")]
+    OrderShipped {
+        /// The order's number.
+        #[serde(with = "Added::<8>")]
+        order: OrderId,
+    },
+    /// The order has the most shipments that leave units unshipped.
+    #[error(
+        "the shipments of order {order} are at their limit of {SHIPMENTS_MAX}, or of \
+         {LISTED_LINES_MAX} lines"
+    )]
+    TooManyShipments {
+        /// The order's number.
+        #[serde(with = "Added::<8>")]
+        order: OrderId,
     },
 }

@@ -175,7 +175,7 @@ fn commands_with_sku_have_golden_bytes() {
 #[test]
 fn commands_with_amounts_need_level_4() {
     let charges = Charges {
-        lines: vec![LineCharge { unit_price_cents: Some(5), discount_cents: 1 }],
+        lines: vec![LineCharge { unit_price_cents: Some(5), discount_cents: 1, tax_cents: None }],
         order: OrderCharge { shipping_cents: 490, ..OrderCharge::default() },
     };
     let order = PlaceOrder { charges: Some(charges.clone()), ..PlaceOrder::default() };
@@ -185,6 +185,9 @@ fn commands_with_amounts_need_level_4() {
         items: vec![7],
         charges: Some(charges),
         expected_total_cents: Some(494),
+        customer: None,
+        names: Vec::new(),
+        reference: None,
     };
     let currency = Currency::parse("EUR");
     for command in [
@@ -200,6 +203,18 @@ fn commands_with_amounts_need_level_4() {
         assert_eq!(bytes[0], 4, "{proposal:?}");
         assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
     }
+}
+
+#[test]
+fn currency_with_decimals_has_golden_bytes() {
+    for (decimals, golden) in [(2, "04000015014a5059"), (0, "08000015014a505901")] {
+        let currency = Currency::parse("JPY").unwrap().with_decimals(decimals);
+        let proposal = Proposal { stamp_ms: 0, key: None, command: Command::SetCurrency(currency) };
+        assert_eq!(hex(&proposal.encode()), golden);
+        assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
+    }
+    let refusal = WrongState::DecimalsInUse { current: 2, wanted: 3 };
+    assert_eq!(hex(&crate::codec::encode(&refusal)), "04020308");
 }
 
 /// Commands with fields that feature level 4 added.
@@ -235,9 +250,20 @@ fn commands_after_sale_have_golden_bytes() {
     let amend = AmendOrder { order: 3, label, ..AmendOrder::default() };
     let lines = vec![(7, 2)];
     let returned = ReturnUnits { order: 3, lines, restock: true, ..ReturnUnits::default() };
-    let erased = ErasedOrder { order: 3, before: PersonalFields::default(), hash_change: 5 };
+    let erased = ErasedOrder {
+        order: 3,
+        before: PersonalFields::default(),
+        hash_change: 5,
+        is_former: false,
+    };
     let fields = PersonalFields { customer: true, ..PersonalFields::default() };
-    let erase = Erase { fields, orders: vec![erased], reservations: vec![1], keys: Vec::new() };
+    let erase = Erase {
+        fields,
+        orders: vec![erased],
+        reservations: vec![1],
+        keys: Vec::new(),
+        found_at: None,
+    };
     let cases = [
         (Command::AmendOrder(amend), "04000016030101014c0000"),
         (Command::ReturnUnits(returned), "040000170301070201000000000000"),
@@ -250,6 +276,54 @@ fn commands_after_sale_have_golden_bytes() {
         assert_eq!(hex(&bytes), golden, "{proposal:?}");
         assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
     }
+}
+
+#[test]
+fn commands_of_stock_and_money_have_golden_bytes() {
+    let text = || Some("t".to_owned());
+    let names = [LineName::Item(7), LineName::Sku("S".into()), LineName::Position(1)];
+    let lines = || names.clone().map(|name| (name, 2)).into();
+    let refund = RefundAmounts::new(Some(9), Some(1));
+    let (label, metadata, customer) = (Some(text()), None, Some(None));
+    let change = |change| Command::ChangeOrder(ChangeOrder::new(3, Some(5), change));
+    let held = |change| Command::ChangeReservationIf { id: 3, version: 5, change };
+    let count = ChangeStock {
+        item: 0,
+        change: StockChange::Set(4),
+        reason: crate::catalog::StockReason::Correction,
+        reference: None,
+        precondition: Precondition::None,
+    };
+    let commands = [
+        change(OrderChange::Patch { label, metadata, customer, reference: Some(text()) }),
+        change(OrderChange::Cancel { refund, reason: text() }),
+        change(OrderChange::Return { lines: lines(), restock: true, refund, reason: text() }),
+        change(OrderChange::Ship { lines: lines(), reference: text() }),
+        held(ReservationChange::Confirm(Box::default())),
+        held(ReservationChange::Extend { ttl_ms: 9 }),
+        held(ReservationChange::Release),
+        Command::ChangeStockOfSku { sku: "S".into(), change: count },
+        Command::SetStockPolicy(StockPolicy { commits: true, open_order_limit: 9 }),
+    ];
+    let encoded = commands.map(|command| {
+        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
+        hex(&proposal.encode())
+    });
+    assert_eq!(
+        encoded,
+        [
+            "0800001c030105000101017400010001010174",
+            "0800001c0301050101090101010174",
+            "0800001c0301050203000702010153020201020101090101010174",
+            "0800001c030105030300070201015302020102010174",
+            "0800001d03050000000000000000",
+            "0800001d03050109",
+            "0800001d030502",
+            "0800001e0153000104040000",
+            "0800001f0109"
+        ]
+    );
 }
 
 /// A retry may read the order from another view. Then the facts of the sale are still the same, but

@@ -226,8 +226,9 @@ impl Listing {
 
     /// Whether an item matches the filters for availability.
     pub(super) fn matches_stock(&self, item: &Item) -> bool {
-        self.in_stock.is_none_or(|wanted| (item.available() > 0) == wanted)
-            && self.available_below.is_none_or(|units| item.available() < units)
+        let available = if item.is_untracked { u64::MAX } else { item.available() };
+        self.in_stock.is_none_or(|wanted| (available > 0) == wanted)
+            && self.available_below.is_none_or(|units| available < units)
     }
 }
 

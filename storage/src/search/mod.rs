@@ -12,6 +12,7 @@ mod fold;
 mod index;
 mod listing;
 mod lookup;
+mod narrowed;
 mod page;
 mod segment;
 mod segment_scan;

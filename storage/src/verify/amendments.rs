@@ -1,101 +1,217 @@
-//! Checks amendments of orders: against the orders, the ledger and the changes.
+//! Checks what has happened to orders since their sale: each unit and each cent is accounted for.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+use std::sync::Arc;
+
+use super::{
+    Check, Derived, Findings,
+    history::{each_row, is_of_current_item},
 };
-
-use super::{Check, Derived, Findings};
 use crate::{
-    amendments::{Amendment, Return},
-    catalog::{LedgerRow, StockReason},
-    ids::ItemId,
-    orders::Order,
+    amendments::Amendment,
+    archive::{self, AmendmentReader, PageSummary},
+    error::Result,
+    full_order::FullOrder,
+    journal::{EntryKind, RefundRow},
+    level::STOCK_AND_MONEY,
+    orders::{Order, UsedFields},
     query::View,
+    refunds::{Money, Sale},
     state_hash::{RecordKind, record_hash},
 };
 
-pub(super) fn check_amendments(view: &View, derived: &mut Derived) -> Check {
-    let mut findings = Findings::new();
-    let state = &view.state;
-    let complete_after = state.changes.complete_after();
-    let mut labels: BTreeMap<&str, BTreeSet<u64>> = BTreeMap::new();
-    let mut erased = BTreeMap::new();
-    for (id, row) in &state.amendments {
-        findings.expect(row.order == *id && (1..=state.order_count()).contains(id), || {
-            format!("the amendment of order {id} belongs to order {}", row.order)
+/// The checks of each order with its amendment, during the scan over the orders.
+pub(super) struct OrderChecks<'a> {
+    view: &'a View,
+    amendments: AmendmentReader<'a>,
+    findings: Findings,
+    fields: UsedFields,
+    /// The numbers of orders with an amendment, and with erased data.
+    amended: u64,
+    erased: usize,
+}
+
+impl<'a> OrderChecks<'a> {
+    pub(super) fn new(view: &'a View) -> Self {
+        let (amendments, findings) = (AmendmentReader::new(view), Findings::new());
+        Self { view, amendments, findings, fields: UsedFields::default(), amended: 0, erased: 0 }
+    }
+
+    pub(super) fn check(&mut self, order: &Arc<Order>, derived: &mut Derived) -> Result<()> {
+        let (id, amendment) = (order.id, self.amendments.get(order.id)?);
+        let cancellation = derived.cancellations.remove(&id);
+        let row = FullOrder { order: Arc::clone(order), amendment, cancellation };
+        self.fields.add(order);
+        self.check_money(&row, derived);
+        if let Some(amendment) = &row.amendment {
+            self.check_amendment(&row, amendment, derived);
+        }
+        let is_changed = row.amendment.is_some() || row.cancellation.is_some();
+        if is_changed || order.commits {
+            self.check_units(&row, derived);
+        }
+        Ok(())
+    }
+
+    fn check_amendment(&mut self, row: &FullOrder, amendment: &Amendment, derived: &mut Derived) {
+        let (state, id, index) = (&self.view.state, row.order.id, amendment.index);
+        self.amended += 1;
+        self.erased += usize::from(amendment.erased.any());
+        self.fields.amend(amendment);
+        let erased = state.erased.get(&id).copied().unwrap_or_default();
+        self.findings.expect(erased == amendment.erased, || {
+            format!("the list of erased data does not match the amendment of order {id}")
         });
-        if let Some(label) = &row.label {
-            labels.entry(label).or_default().insert(id.saturating_sub(1));
-        }
-        if row.erased.any() {
-            erased.insert(*id, row.erased);
-        }
-        let reported = derived.changes.amended.remove(id);
-        findings.expect(reported == (row.index > complete_after).then_some(row.index), || {
-            format!("order {id} changed at {}, the change history has {reported:?}", row.index)
+        // The sale and the cancellation are reported as such.
+        let reported = derived.changes.amended.remove(&id);
+        let is_cancellation = row.cancellation.as_ref().is_some_and(|one| one.index == index);
+        let is_right = match index == row.order.index || is_cancellation {
+            true => reported.is_none_or(|reported| reported < index),
+            false => reported == (index > state.changes.complete_after()).then_some(index),
+        };
+        self.findings.expect(is_right, || {
+            format!("order {id} changed at {index}, the change history has {reported:?}")
         });
-        if let Some(order) = derived.returned.get(id) {
-            findings.expect(is_possible(order, row), || {
-                format!("the returns of order {id} do not match it: {:?}", row.returns)
-            });
-        }
-        let hash = record_hash(RecordKind::Amendment, row);
+        let hash = record_hash(RecordKind::Amendment, amendment);
         derived.hash.amendments = derived.hash.amendments.wrapping_add(hash);
     }
-    for order in derived.changes.amended.keys() {
-        findings.expect(false, || format!("only the change history has a change of order {order}"));
+
+    /// Each unit of a line waits, is on the shelf, was shipped, or was cancelled.
+    fn check_units(&mut self, row: &FullOrder, derived: &mut Derived) {
+        let (order, id, sale) = (&row.order, row.order.id, Sale::of(&row.order));
+        let amendment = row.amendment.as_deref().cloned().unwrap_or_default();
+        let mut expect_row = |item, index, is_written_off, units: u64| {
+            let is_needed = is_of_current_item(self.view, item, order.index);
+            let key = (id, item, index, is_written_off);
+            derived.ledger_rows.entry(key).or_insert((0, is_needed)).0 += i128::from(units);
+        };
+        let mut open = amendment.open.iter().peekable();
+        for (at, (line, progress)) in order.lines.iter().zip(sale.progress(&amendment)).enumerate()
+        {
+            let open = open.next_if(|open| (open.line as usize, open.item) == (at, line.item));
+            let allocated = open.map_or(0, |open| open.allocated);
+            let cancelled = row.cancellation.as_ref().filter(|_| !line.is_untracked);
+            let freed = cancelled.map_or(0, |_| sale.cancelled_units(at, &progress));
+            if let Some(cancellation) = cancelled.filter(|_| freed > 0) {
+                expect_row(line.item, cancellation.index, false, freed);
+            }
+            let sum = |units: &[u64]| units.iter().copied().map(u128::from).sum::<u128>();
+            let (sold, unshipped) = (sum(&[line.quantity]), sum(&[allocated, progress.waiting]));
+            let is_right = match sale.ships(at) {
+                true => {
+                    unshipped + sum(&[progress.shipped, freed]) == sold
+                        && progress.returned <= progress.shipped
+                }
+                false => {
+                    unshipped + sum(&[progress.returned, freed]) <= sold
+                        && (allocated, progress.shipped) == (0, 0)
+                }
+            };
+            self.findings.expect(is_right, || {
+                format!("line {at} of order {id} has {sold} units, but {progress:?} and {open:?}")
+            });
+            let tally = derived.tallies.entry(line.item).or_default();
+            tally.allocated += i128::from(allocated);
+            tally.waiting += i128::from(progress.waiting);
+        }
+        let is_later = row.cancellation.as_ref().is_none_or(|one| one.index > order.index);
+        self.findings.expect(open.next().is_none() && is_later, || {
+            format!("the changes of order {id} do not match it: {row:?}")
+        });
+        for one in &amendment.returns {
+            for (place, &(item, units)) in one.lines.iter().enumerate() {
+                let line = match one.positions.get(place) {
+                    Some(at) => order.lines.get(*at as usize).filter(|line| line.item == item),
+                    None => order.lines.iter().find(|line| line.item == item),
+                };
+                self.findings.expect(line.is_some(), || {
+                    format!("the returns of order {id} do not match it: {one:?}")
+                });
+                if line.is_some_and(|line| !line.is_untracked) {
+                    expect_row(item, one.index, false, units);
+                    if !one.restocked {
+                        expect_row(item, one.index, true, units);
+                    }
+                }
+            }
+        }
     }
-    let listed = state.labels.iter().map(|(label, rows)| (&**label, rows));
-    let is_listed = labels.len() == state.labels.len()
-        && listed
-            .zip(&labels)
-            .all(|((one, listed), (other, rows))| one == *other && listed.iter().eq(rows));
-    findings.expect(is_listed, || "the list of labels does not match the amendments".to_owned());
-    findings.expect(state.erased.iter().eq(erased.iter()), || {
-        "the list of erased data does not match the amendments".to_owned()
-    });
-    findings.into_check("amendments: returned units", format!("{} orders", state.amendments.len()))
+
+    /// No more is refunded than was paid.
+    fn check_money(&mut self, row: &FullOrder, derived: &mut Derived) {
+        let (id, mut balance) = (row.order.id, [0; 2]);
+        book(&mut balance, EntryKind::Sale, row.order.paid());
+        for (number, one) in (1..).zip(row.returns()) {
+            book(&mut balance, EntryKind::Return(number), row.refund_of(one));
+            derived
+                .refund_rows
+                .insert(one.index, RefundRow::of(id, number, one, row.order.currency));
+        }
+        book(&mut balance, EntryKind::Cancellation, row.cancel_refund().unwrap_or_default());
+        let recorded = row.amendment.as_ref().and_then(|amendment| amendment.cancel_refund);
+        let is_recorded = recorded == row.cancellation.as_ref().and_then(|one| one.refund);
+        self.findings.expect(balance.iter().all(|cents| *cents >= 0) && is_recorded, || {
+            format!("the refunds of order {id} leave {balance:?} of its payment and its tax")
+        });
+        derived.balance = [0, 1].map(|at| derived.balance[at] + balance[at]);
+    }
+
+    pub(super) fn finish(mut self, derived: &Derived) -> Result<Check> {
+        let (view, findings) = (self.view, &mut self.findings);
+        let state = &view.state;
+        for order in derived.changes.amended.keys() {
+            findings
+                .expect(false, || format!("only the change history has a change of order {order}"));
+        }
+        findings.expect(state.order_fields.include(self.fields), || {
+            format!("the orders have {:?}, the state has {:?}", self.fields, state.order_fields)
+        });
+        findings
+            .expect(state.amendments.is_consistent() && self.erased == state.erased.len(), || {
+                "the lists of orders do not match the amendments".to_owned()
+            });
+        for page in view.history.archive_pages().map(|key| key.number()) {
+            let Some((record, summary)) = view.history.archive_record(page)? else { continue };
+            let rows = archive::decode(page, &record)?;
+            let is_right = rows.iter().all(|row| row.open.is_empty());
+            findings.expect(is_right && PageSummary::of(&rows) == *summary, || {
+                format!("page {page} of the archive has open orders, or a wrong summary")
+            });
+        }
+        let counted = format!("{} orders, {} open", self.amended, state.open_order_count());
+        Ok(self.findings.into_check("amendments: returned units", counted))
+    }
 }
 
-/// Whether an order can have these returns.
-fn is_possible(order: &Order, amendment: &Amendment) -> bool {
-    let sold = |item: ItemId| order.lines.iter().any(|line| line.item == item);
-    let mut lines = amendment.returns.iter().flat_map(|one| &one.lines);
-    lines.all(|(item, _)| sold(*item))
-        && order.lines.iter().all(|line| amendment.returned(line.item) <= line.quantity)
-        && amendment.refunded_cents() <= order.paid_cents()
+/// Adds a payment to a balance and to that of its tax, or subtracts a refund.
+fn book(balance: &mut [i128; 2], kind: EntryKind, money: Money) {
+    let sign = if kind == EntryKind::Sale { 1 } else { -1 };
+    balance[0] += sign * i128::from(money.cents);
+    balance[1] += sign * i128::from(money.tax_cents);
 }
 
-/// The units that a ledger row for an order must add: those that were left at the cancellation, or
-/// those of a return. `None` if the order has neither at this log index.
-pub(super) fn expected_delta(view: &View, derived: &Derived, row: &LedgerRow) -> Option<i128> {
-    let order = row.order?;
-    let amendment = view.state.amendments.get(&order);
-    if row.reason == StockReason::Cancelled {
-        let cancellation = derived.cancellations.get(&order)?;
-        let lines = &derived.cancelled.get(&order)?.lines;
-        let sold = lines.iter().find(|line| line.item == row.item)?.quantity;
-        let returned = amendment.map_or(0, |amendment| amendment.returned(row.item));
-        let left = i128::from(sold) - i128::from(returned);
-        return (cancellation.index == row.index).then_some(left);
+/// The journal has each return once, and the same balance as the orders.
+pub(super) fn check_refunds(view: &View, derived: &mut Derived) -> Result<Check> {
+    let mut findings = Findings::new();
+    let read = |number| view.history.refund_chunk(number);
+    each_row(&view.state.refunds, read, |row| {
+        let expected = derived.refund_rows.pop_first().map(|(_, row)| row);
+        findings.expect(expected.as_ref() == Some(row), || {
+            format!("the journal has {row:?}, the orders have {expected:?}")
+        });
+        let hash = record_hash(RecordKind::Refund, row);
+        derived.hash.refunds = derived.hash.refunds.wrapping_add(hash);
+        Ok(())
+    })?;
+    let (mut rows, mut balance) = (0u64, [0; 2]);
+    if view.state.level >= STOCK_AND_MONEY && findings.mismatches.is_empty() {
+        let mut journal = view.journal(0..u64::MAX, None)?;
+        while let Some(entry) = journal.read()? {
+            book(&mut balance, entry.kind, entry.money);
+            rows += 1;
+        }
+        findings.expect(balance == derived.balance && derived.refund_rows.is_empty(), || {
+            format!("amount and tax add up to {balance:?}, the orders have {:?}", derived.balance)
+        });
     }
-    let found = amendment?.returns.iter().find(|one| one.index == row.index)?;
-    let (_, units) = found.lines.iter().find(|(item, _)| *item == row.item)?;
-    match row.reason {
-        StockReason::Returned => Some(i128::from(*units)),
-        StockReason::Damaged if !found.restocked => Some(-i128::from(*units)),
-        _ => None,
-    }
-}
-
-/// The ledger rows that the returns of an order must have: for each the item and the return, and
-/// whether the units were written off.
-pub(super) fn expected_rows(
-    amendment: &Arc<Amendment>,
-) -> impl Iterator<Item = (ItemId, &Return, bool)> {
-    amendment.returns.iter().flat_map(|one| {
-        let written_off = [false, true].into_iter().take(if one.restocked { 1 } else { 2 });
-        written_off.flat_map(move |off| one.lines.iter().map(move |(item, _)| (*item, one, off)))
-    })
+    Ok(findings.into_check("journal: paid = kept + refunded", format!("{rows} rows")))
 }

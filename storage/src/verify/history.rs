@@ -1,19 +1,16 @@
 //! Checks that read the whole history: changes, cancellations, orders and ledger rows.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 use super::{
-    Check, Derived, Findings, ReportedChanges,
-    amendments::{expected_delta, expected_rows},
-    charged_total_of, total_of,
+    Check, Derived, Findings, ReportedChanges, amendments::OrderChecks, charged_total_of, total_of,
 };
 use crate::{
     catalog::{LedgerRow, StockReason},
     changes::{Change, ChangeAction, ChangeKind},
     chunk_index::{Indexed, Summaries},
     error::{Error, Result},
-    ids::{ItemId, LogIndex, OrderId},
-    orders::{OrderLine, UsedFields},
+    ids::{ItemId, LogIndex},
     query::View,
     sequence::{CHUNK_ROWS, Chunk, Sequence, SharedChunk},
     state_hash::{RecordKind, record_hash},
@@ -21,16 +18,15 @@ use crate::{
 
 /// Calls `add` for every row of a history that is never pruned: first the packed rows, then those
 /// in memory.
-fn each_row<T>(
+pub(super) fn each_row<T>(
     sequence: &Sequence<Arc<T>>,
     mut chunk: impl FnMut(u64) -> Result<SharedChunk<T>>,
-    mut add: impl FnMut(&Arc<T>),
+    mut add: impl FnMut(&Arc<T>) -> Result<()>,
 ) -> Result<()> {
     for number in 0..sequence.base() / CHUNK_ROWS {
-        chunk(number)?.rows.iter().for_each(&mut add);
+        chunk(number)?.rows.iter().try_for_each(&mut add)?;
     }
-    sequence.from(0).for_each(add);
-    Ok(())
+    sequence.from(0).try_for_each(add)
 }
 
 pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check> {
@@ -41,7 +37,7 @@ pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check>
     let mut add = |change: &Change| {
         findings.expect(change.index >= index, || format!("{change:?} is out of order"));
         index = change.index;
-        let hash = record_hash(RecordKind::Change, change);
+        let hash = change.hash();
         derived.hash.changes = derived.hash.changes.wrapping_add(hash);
         match sums.last_mut() {
             Some(sum) if count % CHUNK_ROWS != 0 => *sum = sum.wrapping_add(hash),
@@ -92,7 +88,7 @@ pub(super) fn check_cancellations(view: &View, derived: &mut Derived) -> Result<
     let state = &view.state;
     let complete_after = state.changes.complete_after();
     let (mut rows, mut index) = (0, 0);
-    let read = |number| view.history.cancellation_chunk(number).map(Arc::new);
+    let read = |number| view.cancelled_chunk(number);
     each_row(&state.cancellations, read, |cancellation| {
         let order = cancellation.order;
         findings.expect(cancellation.index >= index, || {
@@ -112,6 +108,7 @@ pub(super) fn check_cancellations(view: &View, derived: &mut Derived) -> Result<
         let hash = record_hash(RecordKind::Cancellation, cancellation);
         derived.hash.cancellations = derived.hash.cancellations.wrapping_add(hash);
         rows += 1;
+        Ok(())
     })?;
     findings.expect(rows == state.cancellations.next(), || {
         format!("{rows} cancellations found, {} expected", state.cancellations.next())
@@ -130,6 +127,7 @@ pub(super) fn check_cancellations(view: &View, derived: &mut Derived) -> Result<
 pub(super) fn check_orders(
     view: &View,
     derived: &mut Derived,
+    amended: &mut OrderChecks<'_>,
     summary_findings: &mut Findings,
 ) -> Result<Check> {
     let mut findings = Findings::new();
@@ -137,7 +135,6 @@ pub(super) fn check_orders(
     let complete_after = state.changes.complete_after();
     let mut reported = std::mem::take(&mut derived.changes.placed).into_iter();
     let (mut expected, mut index) = (0, 0);
-    let mut fields = UsedFields::default();
     let summaries = view.history.index().orders();
     each_row(
         &state.orders,
@@ -157,6 +154,9 @@ pub(super) fn check_orders(
             let total = total_of(&order.lines);
             for line in &order.lines {
                 findings.expect(line.quantity > 0, || format!("order {id} has an empty line"));
+                if line.is_untracked {
+                    continue;
+                }
                 let tally = derived.tallies.entry(line.item).or_default();
                 tally.left -= i128::from(line.quantity);
                 if is_of_current_item(view, line.item, index) {
@@ -175,28 +175,22 @@ pub(super) fn check_orders(
                     format!("the amounts of order {id} add up to {total:?}: {charged:?}")
                 });
             }
-            fields.add(order);
             if index > complete_after {
                 let reported = reported.next();
                 findings.expect(reported == Some((id, index)), || {
                     format!("order {id} was placed at {index}, the change history has {reported:?}")
                 });
             }
-            if let Some(cancellation) = derived.cancellations.get(&id) {
-                findings.expect(cancellation.index > index, || {
-                    format!("order {id} was cancelled before it was placed")
-                });
-                derived.cancelled.insert(id, order.clone());
-            }
-            if state.amendments.get(&id).is_some_and(|row| !row.returns.is_empty()) {
-                derived.returned.insert(id, order.clone());
-            }
             if let Some(reservation) = order.reservation {
-                let twice = derived.confirmed.insert(reservation, order.clone()).is_some();
-                findings.expect(!twice, || format!("reservation {reservation} was sold twice"));
+                let is_first = derived.confirmed.insert(reservation);
+                findings.expect(is_first, || format!("reservation {reservation} was sold twice"));
+                if state.reservations.contains_key(&reservation) {
+                    derived.sold_as.insert(reservation, order.clone());
+                }
             }
             derived.hash.orders =
                 derived.hash.orders.wrapping_add(record_hash(RecordKind::Order, order));
+            amended.check(order, derived)
         },
     )?;
     findings.expect(expected == state.orders.next(), || {
@@ -204,18 +198,14 @@ pub(super) fn check_orders(
     });
     findings
         .expect(reported.next().is_none(), || "the change history has further orders".to_owned());
-    state.amendments.values().for_each(|amendment| fields.amend(amendment));
-    findings.expect(state.order_fields.include(fields), || {
-        format!("the orders have {fields:?}, the state has {:?}", state.order_fields)
-    });
-    for order in derived.cancellations.keys().filter(|id| !derived.cancelled.contains_key(id)) {
+    for order in derived.cancellations.keys() {
         findings.expect(false, || format!("order {order} is cancelled, but does not exist"));
     }
     Ok(findings.into_check("orders: dense, totals", format!("{expected} orders")))
 }
 
 /// Whether a log index is not before the creation of the current item with this number.
-fn is_of_current_item(view: &View, item: ItemId, index: LogIndex) -> bool {
+pub(super) fn is_of_current_item(view: &View, item: ItemId, index: LogIndex) -> bool {
     view.item(item).is_some_and(|item| item.created_index <= index)
 }
 
@@ -226,9 +216,6 @@ pub(super) fn check_ledger(
 ) -> Result<Check> {
     let mut findings = Findings::new();
     let mut rows = 0;
-    // The rows of cancelled and returned units, and whether they were written off. Each must occur
-    // once.
-    let mut returned: BTreeSet<(OrderId, ItemId, LogIndex, bool)> = BTreeSet::new();
     let summaries = view.history.index().ledger();
     let read = |number| {
         let chunk = view.history.ledger_chunk(number)?;
@@ -253,42 +240,21 @@ pub(super) fn check_ledger(
             format!("the row {row:?} has no order")
         });
         if let Some(order) = row.order {
-            let right = expected_delta(view, derived, row) == Some(delta);
-            let first = returned.insert((order, row.item, row.index, delta < 0));
-            findings.expect(right && first, || format!("the row {row:?} does not match its order"));
+            let expected = derived.ledger_rows.remove(&(order, row.item, row.index, delta < 0));
+            let is_right = expected.is_some_and(|(units, _)| units == delta.abs());
+            findings.expect(is_right, || format!("the row {row:?} does not match its order"));
         }
         derived.hash.ledger =
             derived.hash.ledger.wrapping_add(record_hash(RecordKind::Ledger, row));
+        Ok(())
     })?;
     findings.expect(rows == view.state.ledger.next(), || {
         format!("{rows} rows found, {} expected", view.state.ledger.next())
     });
-    for (id, order) in &derived.cancelled {
-        let Some(cancellation) = derived.cancellations.get(id) else { continue };
-        let amendment = view.state.amendments.get(id);
-        let is_left = |line: &&OrderLine| {
-            amendment.is_none_or(|amendment| amendment.returned(line.item) < line.quantity)
-                && is_of_current_item(view, line.item, order.index)
-        };
-        for line in order.lines.iter().filter(is_left) {
-            let row = (*id, line.item, cancellation.index, false);
-            findings.expect(returned.contains(&row), || {
-                format!(
-                    "order {id} is cancelled, but the units of item {} were not returned",
-                    line.item
-                )
-            });
-        }
-    }
-    for (id, order) in &derived.returned {
-        let Some(amendment) = view.state.amendments.get(id) else { continue };
-        for (item, one, written_off) in expected_rows(amendment) {
-            let row = (*id, item, one.index, written_off);
-            let is_right = returned.contains(&row) || !is_of_current_item(view, item, order.index);
-            findings.expect(is_right, || {
-                format!("the ledger lacks the return of item {item} of order {id}: {one:?}")
-            });
-        }
+    for ((order, item, index, _), (units, is_needed)) in &derived.ledger_rows {
+        findings.expect(!is_needed, || {
+            format!("the ledger lacks {units} units of item {item} from order {order} at {index}")
+        });
     }
     Ok(findings.into_check("ledger: complete", format!("{rows} rows")))
 }

@@ -9,7 +9,7 @@ use pygmy_storage::{
     level::Level,
 };
 
-use super::{Machine, batch, batch_outcome, cancel, order, put, reserve};
+use super::{Machine, at, batch, batch_outcome, cancel, order, put, reserve, stock_policy};
 
 /// A machine with item 1: 3 units in stock, and 4 more may be sold.
 fn machine() -> Machine {
@@ -95,6 +95,26 @@ fn cancelled_units_go_to_other_backorders() {
     let cancelled = cancel(&m.view(), 1, None);
     m.run(cancelled);
     assert_eq!(counts(&m), [3, 0, 0, 3]);
+}
+
+#[test]
+fn later_backorder_leaves_reserved_units() {
+    let waiting = |m: &Machine, id| m.view().full_order(id).unwrap().unwrap().progress()[0].waiting;
+    for is_confirmed in [true, false] {
+        let mut m = machine();
+        m.run(Command::RaiseLevel(Level::LATEST));
+        m.run(stock_policy(true));
+        m.run(reserve(&[(1, 3)], 1000));
+        m.run(order(&[(1, 2)]));
+        assert_eq!((counts(&m), waiting(&m, 1)), ([3, 2, 2, 3], 2));
+        if is_confirmed {
+            m.run(Command::ConfirmReservation { id: 1 });
+            assert_eq!((counts(&m), waiting(&m, 1), waiting(&m, 2)), ([0, 2, 5, 3], 2, 0));
+        } else {
+            m.apply(&at(5000, Command::Tick));
+            assert_eq!((counts(&m), waiting(&m, 1)), ([1, 0, 2, 3], 0));
+        }
+    }
 }
 
 #[test]

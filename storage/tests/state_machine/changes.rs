@@ -73,7 +73,8 @@ fn every_change_has_its_log_index() {
         (12, Item, 2, Deleted),
         (13, Policy, 0, Changed),
     ];
-    let expected = expected.map(|(index, kind, id, action)| Change { index, kind, id, action });
+    let expected =
+        expected.map(|(index, kind, id, action)| Change { index, kind, id, action, event: None });
     for limit in [1, 2, 5, 100] {
         assert_eq!(follow(&m, 0, limit), expected, "limit {limit}");
     }

@@ -3,7 +3,8 @@
 use pygmy_storage::{
     charges::{Charges, LineCharge, OrderCharge},
     command::{
-        BatchOrder, Command, ConfirmCharged, Outcome, PlaceOrder, PlaceOrders, Policy, Rejection,
+        BatchOrder, Command, ConfirmCharged, DeleteItem, Outcome, PlaceOrder, PlaceOrders, Policy,
+        Precondition, Rejection, WrongState,
     },
     currency::Currency,
     metadata::Metadata,
@@ -13,7 +14,7 @@ use pygmy_storage::{
 use super::{Machine, batch_outcome, order, plain_order, put, reserve};
 
 fn line(unit_price_cents: Option<u64>, discount_cents: u64) -> LineCharge {
-    LineCharge { unit_price_cents, discount_cents }
+    LineCharge { unit_price_cents, discount_cents, tax_cents: None }
 }
 
 /// Shipping of 490 cents, and 300 cents of tax that the prices include.
@@ -117,6 +118,9 @@ fn reservation_is_confirmed_for_given_amounts() {
             items: vec![item],
             charges: Some(Charges { lines: vec![line(Some(600), 50)], order: SHIPPED }),
             expected_total_cents,
+            customer: None,
+            names: Vec::new(),
+            reference: None,
         })
     };
     let unknown = Rejection::NotReserved { item: 3, reservation: 1 };
@@ -154,5 +158,32 @@ fn order_keeps_currency_of_its_time() {
         (1..=5).map(|id| m.view().order(id).unwrap().unwrap().currency).collect();
     assert_eq!(currencies, [None, lev, eur, lev, None]);
     assert_eq!(m.state().order_fields(), UsedFields { currency: true, ..UsedFields::default() });
+    m.assert_consistent();
+}
+
+#[test]
+fn decimals_change_only_without_items() {
+    let mut m = Machine::memory();
+    let whole = |code| Currency::parse(code).unwrap().with_decimals(0);
+    let (yen, won) = (whole("JPY"), whole("KRW"));
+    let refused =
+        |current, wanted| Outcome::Rejected(WrongState::DecimalsInUse { current, wanted }.into());
+    m.run(put(1, 500, 10));
+    m.run(order(&[(1, 1)]));
+    assert_eq!(m.run(Command::SetCurrency(yen)), refused(2, 0));
+    let policy = Policy { currency: yen, price_history: 7, ..Policy::default() };
+    assert_eq!(m.run(Command::SetPolicy(policy)), refused(2, 0));
+    assert_eq!(*m.state().policy(), Policy::default());
+
+    m.run(Command::DeleteItem(DeleteItem { id: 1, precondition: Precondition::None }));
+    assert_eq!(m.run(Command::SetCurrency(yen)), Outcome::PolicySet);
+    m.run(put(1, 500, 10));
+    m.run(order(&[(1, 1)]));
+    assert_eq!(m.run(Command::SetCurrency(None)), refused(0, 2));
+    assert_eq!(m.run(Command::SetPolicy(Policy::default())), Outcome::PolicySet);
+    assert_eq!(m.run(Command::SetCurrency(won)), Outcome::PolicySet);
+    let currencies = [1, 2].map(|id| m.view().order(id).unwrap().unwrap().currency);
+    assert_eq!(currencies, [None, yen]);
+    assert!(m.state().order_fields().currency_decimals);
     m.assert_consistent();
 }

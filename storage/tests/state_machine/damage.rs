@@ -134,7 +134,7 @@ impl Engine for Interrupted {
 fn rewrite_waits_for_read_of_chunk() {
     let (mut m, volume) = with_packed_orders();
     let packed = m.store.checkpoint(m.apply_state.state(), &m.dirty, &mut || ()).unwrap();
-    let all = PersonalFields { customer: true, reference: true, metadata: true };
+    let all = PersonalFields { customer: true, reference: true, metadata: true, reasons: false };
     let (erase, _) = m.view().plan_erasure("customer 0", all, None).unwrap();
     m.run(Command::Erase(erase));
 

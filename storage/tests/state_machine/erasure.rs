@@ -10,7 +10,8 @@ use pygmy_storage::{
 
 use super::{Machine, keyed, plain_order, put, reserve};
 
-const ALL: PersonalFields = PersonalFields { customer: true, reference: true, metadata: true };
+const ALL: PersonalFields =
+    PersonalFields { customer: true, reference: true, metadata: true, reasons: false };
 
 /// With this number of orders, four chunks have left memory.
 const ORDERS: u64 = 8300;

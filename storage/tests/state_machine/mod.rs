@@ -1,6 +1,7 @@
 //! Tests of the state machine with its store: every command, random histories, restarts and
 //! snapshots.
 
+mod archive;
 mod backorders;
 mod batches;
 mod changes;
@@ -18,6 +19,7 @@ mod random_commands;
 mod recovery;
 mod reservations;
 mod returns;
+mod shop_model;
 mod titles;
 
 use std::sync::Arc;
@@ -32,10 +34,14 @@ use pygmy_storage::{
         Applied, BatchOrder, BatchOutcome, CancelOrder, Command, KeyClaim, Outcome, PlaceOrder,
         PlaceOrderLine, PlaceOrders, Precondition, Proposal, PutItem, Reserve,
     },
+    fulfillment::StockPolicy,
     history::History,
+    journal::Entry,
+    level::Level,
     query::View,
-    state::State,
-    store::{Origin, StateStore},
+    sequence::CHUNK_ROWS,
+    state::{RECENT_ORDERS, State},
+    store::{self, Origin, StateStore},
     verify,
     volume::{MemoryVolume, Volume},
 };
@@ -66,6 +72,43 @@ impl Machine {
 
     fn memory() -> Self {
         Self::open(Arc::new(MemoryVolume::new())).0
+    }
+
+    /// A store in memory, at the highest feature level.
+    fn latest() -> Self {
+        let mut m = Self::memory();
+        m.run(Command::RaiseLevel(Level::LATEST));
+        m
+    }
+
+    /// The same store after a checkpoint and a start.
+    fn restarted(mut self) -> Self {
+        self.checkpoint();
+        let (volume, before) = (self.volume.clone(), fingerprint(&self));
+        drop(self);
+        let m = Self::open(volume).0;
+        assert_eq!(fingerprint(&m), before);
+        m
+    }
+
+    fn install_own_snapshot(&mut self) {
+        let (file, _) = store::build_snapshot(&*self.volume, &self.view(), &mut || ()).unwrap();
+        self.install(&file);
+    }
+
+    /// Makes all orders so far leave memory, by selling a free item without a stock.
+    fn age_orders(&mut self) {
+        const FILLER: u64 = 1000;
+        let Command::PutItem(mut item) = put(FILLER, 0, 0) else { unreachable!() };
+        (item.stock, item.flags.is_tracked) = (None, Some(false));
+        self.run(Command::PutItem(item));
+        let policy = self.state().stock_policy();
+        self.run(stock_policy(false));
+        for _ in 0..RECENT_ORDERS + CHUNK_ROWS {
+            assert!(matches!(self.run(order(&[(FILLER, 1)])), Outcome::Ordered(_)));
+        }
+        self.run(Command::SetStockPolicy(policy));
+        self.checkpoint();
     }
 
     fn state(&self) -> &State {
@@ -171,6 +214,18 @@ fn reserve(lines: &[(u64, u64)], ttl_ms: u64) -> Command {
 fn cancel(view: &View, id: u64, reason: Option<&str>) -> Command {
     let order = view.order(id).unwrap().unwrap();
     Command::CancelOrder(CancelOrder::of(&order, reason.map(str::to_owned)))
+}
+
+fn stock_policy(commits: bool) -> Command {
+    let mut policy = StockPolicy::default();
+    policy.commits = commits;
+    Command::SetStockPolicy(policy)
+}
+
+/// The rows of the journal from a log time on.
+fn journal(view: &View, from_ms: u64) -> Vec<Entry> {
+    let mut reader = view.journal(from_ms..u64::MAX, None).unwrap();
+    std::iter::from_fn(|| reader.read().unwrap()).collect()
 }
 
 fn at(stamp_ms: u64, command: Command) -> Proposal {

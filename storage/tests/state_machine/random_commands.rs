@@ -9,13 +9,15 @@ use pygmy_storage::{
     changes::Changes,
     charges::{Charges, LineCharge, OrderCharge},
     command::{
-        AbsentFields, AmendOrder, ChangeStock, Command, ConfirmCharged, CreateItem, DeleteItem,
-        ImportStock, KeyClaim, Outcome, PatchItem, PlaceOrder, PlaceOrders, Policy, Precondition,
-        Proposal, PutItem, PutItems, PutItemsRow, Rejection, Reserve, ReturnUnits, StockChange,
+        AbsentFields, AmendOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged, CreateItem,
+        DeleteItem, ImportStock, ItemFlags, KeyClaim, LineName, OrderChange, Outcome, PatchItem,
+        PlaceOrder, PlaceOrders, Policy, Precondition, Proposal, PutItem, PutItems, PutItemsRow,
+        RefundAmounts, Rejection, ReservationChange, Reserve, ReturnUnits, StockChange,
     },
     currency::Currency,
     erasure::PersonalFields,
-    level::Level,
+    fulfillment::StockPolicy,
+    level::{Level, STOCK_AND_MONEY},
     metadata::{Metadata, MetadataPatch},
     orders::Order,
     query::{OrderFilter, View},
@@ -54,7 +56,7 @@ enum Event {
 }
 
 /// Number of values for the kind of a command.
-pub(super) const KINDS: u8 = 30;
+pub(super) const KINDS: u8 = 40;
 
 /// The kind that sets a policy.
 pub(super) const SETS_POLICY: u8 = 19;
@@ -76,6 +78,10 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
     };
     let sku = (other % 3 < 2).then(|| format!("SKU {}", units % 3));
     let metadata: Metadata = [(format!("key {}", units % 3), "value")].into_iter().collect();
+    // A leader refuses these below their level.
+    let is_latest = m.state().level() >= STOCK_AND_MONEY;
+    let flag = |every: u64| (is_latest && other % every == 0).then_some(units > 2);
+    let flags = ItemFlags::new(flag(7), flag(9));
     let row = |id, price_cents, stock| PutItemsRow {
         id,
         title: format!("Title {other}"),
@@ -87,6 +93,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         metadata: (other % 4 == 0).then(|| metadata.clone()),
         backorder_limit: (other % 7 == 0).then_some(units),
         absent: AbsentFields { title: other % 5 == 0, topic: other % 6 == 0, price: other == 9 },
+        flags,
     };
     let state = m.state();
     match step.kind {
@@ -105,6 +112,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             sku,
             metadata,
             backorder_limit: other % 4,
+            flags,
         }),
         3 => Command::PatchItem(PatchItem {
             id: item,
@@ -119,6 +127,8 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             }),
             backorder_limit: (other % 5 == 0).then_some(units % 3),
             stock: (other % 6 == 0).then_some(units),
+            flags,
+            on_hand: None,
         }),
         4 => Command::DeleteItem(DeleteItem { id: item, precondition }),
         5 => Command::PutItems(PutItems {
@@ -177,10 +187,12 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             currency: None,
         }),
         20 => Command::ReserveNodeId { at_least: other },
-        21 if units == 1 => Command::RaiseLevel(Level::LATEST),
+        30.. if !is_latest && units < 3 => Command::RaiseLevel(Level::LATEST),
+        30.. if is_latest => latest_command(m, step),
         21 if units == 2 => Command::Purge(()),
         22 => Command::PlaceOrder(PlaceOrder {
             charges: Some(charges(other, units)),
+            separate_lines: is_latest && units > 3,
             customer: Some(some_customer(other)),
             metadata,
             ..plain_order(&[(item, units), (other, 1), (item, 1)])
@@ -190,8 +202,15 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             items: vec![item],
             charges: (units % 3 > 0).then(|| charges(other, units)),
             expected_total_cents: (units % 4 == 0).then_some(other),
+            customer: None,
+            names: Vec::new(),
+            reference: None,
         }),
-        24 => Command::SetCurrency(Currency::parse("EUR").filter(|_| units % 2 == 0)),
+        24 => Command::SetCurrency(match units % 4 {
+            0 | 2 => Currency::parse("EUR"),
+            1 => Currency::parse("JPY").and_then(|yen| yen.with_decimals(0)),
+            _ => None,
+        }),
         25 if state.order_count() > 0 => {
             let order = some_order(m, other);
             let label = (units % 2 == 0).then(|| format!("label {}", other % 2));
@@ -218,7 +237,12 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         27 => Command::ExtendReservation { id: some_reservation(m, other), ttl_ms: units * 60 },
         28 => {
             let (reference, metadata) = (units % 2 == 0, units % 3 == 0);
-            let fields = PersonalFields { customer: true, reference, metadata };
+            let fields = PersonalFields {
+                customer: true,
+                reference,
+                metadata,
+                reasons: is_latest && other % 3 == 0,
+            };
             let planned = m.view().plan_erasure(&some_customer(other), fields, None);
             Command::Erase(planned.unwrap().0)
         }
@@ -233,10 +257,56 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
     }
 }
 
+/// A command that needs the level of committed stock.
+fn latest_command(m: &Machine, Step { kind, item, units, other, .. }: Step) -> Command {
+    let order = (m.state().order_count() + 1).saturating_sub(other % 5);
+    let lines = match other % 4 {
+        0 => Vec::new(),
+        1 => vec![(LineName::Item(item), 1)],
+        2 => vec![(LineName::Sku(format!("SKU {}", units % 3)), 1)],
+        _ => vec![(LineName::Position(0), units % 2 + 1)],
+    };
+    let refund = RefundAmounts::new((units > 3).then_some(other), (units == 5).then_some(1));
+    let reason = Some("why".to_owned());
+    let change = match kind {
+        30 | 31 => {
+            let mut policy = StockPolicy::default();
+            (policy.commits, policy.open_order_limit) = (units > 1, other + 1);
+            return Command::SetStockPolicy(policy);
+        }
+        32 => {
+            let id = some_reservation(m, other);
+            let version = m.view().reservation(id).map_or(0, |row| row.version()) + units / 5;
+            let confirm =
+                ConfirmCharged { customer: Some(some_customer(item)), ..Default::default() };
+            let change = ReservationChange::Confirm(Box::new(confirm));
+            return Command::ChangeReservationIf { id, version, change };
+        }
+        33 => {
+            let Some(row) = m.view().full_order(order).unwrap() else { return Command::Tick };
+            let fields =
+                PersonalFields { customer: true, reference: true, metadata: true, reasons: true };
+            return Command::Erase(m.view().plan_order_erasure(&row, fields));
+        }
+        34 | 35 => OrderChange::Ship { lines, reference: Some("parcel".to_owned()) },
+        36 => OrderChange::Cancel { refund, reason },
+        37 | 38 => OrderChange::Return { lines, restock: item % 2 == 0, refund, reason },
+        _ => {
+            let customer = Some((units > 1).then(|| some_customer(item)));
+            OrderChange::Patch { label: None, metadata: None, customer, reference: Some(reason) }
+        }
+    };
+    Command::ChangeOrder(ChangeOrder::new(order, None, change))
+}
+
 /// Amounts for an order. With some of them a discount is too high.
 fn charges(price_cents: u64, units: u64) -> Charges {
     Charges {
-        lines: vec![LineCharge { unit_price_cents: Some(price_cents), discount_cents: units * 2 }],
+        lines: vec![LineCharge {
+            unit_price_cents: Some(price_cents),
+            discount_cents: units * 2,
+            tax_cents: None,
+        }],
         order: OrderCharge {
             discount_cents: price_cents,
             shipping_cents: 5,
@@ -287,7 +357,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
             event,
         },
     );
-    prop::collection::vec(step, 1..120)
+    prop::collection::vec(step, 1..160)
 }
 
 /// Checks the invariants that clients rely on, with data from reads.
@@ -298,7 +368,7 @@ fn assert_invariants(m: &Machine) {
         let Some(reservation) = view.reservation(id) else { continue };
         if reservation.ended.is_none() {
             assert!(reservation.expires_ms > view.state.log_time_ms(), "{reservation:?}");
-            for line in &reservation.lines {
+            for line in reservation.lines.iter().filter(|line| !line.is_untracked) {
                 *held.entry(line.item).or_default() += line.quantity;
             }
         }

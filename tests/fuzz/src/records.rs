@@ -50,7 +50,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let items: Vec<Arc<Item>> = view.items(None, None, 10).rows;
     let spans = vec![PriceSpan { price_cents: 1, from_ms: 2, index: 3 }];
     let prices = vec![(1, Arc::new(PriceHistory { spans }))];
-    seeds.push(seed(2, &ItemPage { items, prices }));
+    seeds.push(seed(2, &ItemPage { items, prices, deleted: Vec::new() }));
     let orders = (1..=view.state.order_count())
         .map(|id| view.order(id).expect("the order is in memory").expect("the order exists"));
     let orders = Chunk { first: 0, rows: orders.collect() };

@@ -74,7 +74,8 @@ impl Sample {
         run(Command::ConfirmReservation { id: 1 });
         run(Command::ReleaseReservation { id: 2 });
         run(Command::SetCurrency(Currency::parse("EUR")));
-        let amounts = LineCharge { unit_price_cents: Some(900), discount_cents: 10 };
+        let amounts =
+            LineCharge { unit_price_cents: Some(900), discount_cents: 10, tax_cents: None };
         let charges = Charges { lines: vec![amounts; 2], order: OrderCharge::default() };
         let metadata = [("gift", "yes")].into_iter().collect();
         run(Command::PlaceOrder(PlaceOrder { charges: Some(charges), metadata, ..order(1) }));
@@ -83,7 +84,8 @@ impl Sample {
         let lines = vec![(1, 1)];
         run(Command::ReturnUnits(ReturnUnits { order: 3, lines, sold, ..ReturnUnits::default() }));
         run(Command::ExtendReservation { id: 3, ttl_ms: 90_000 });
-        let fields = PersonalFields { customer: true, reference: true, metadata: true };
+        let fields =
+            PersonalFields { customer: true, reference: true, metadata: true, reasons: false };
         let state = run(Command::Tick);
         let view = View { state, history: history.clone() };
         let (erase, _) = view.plan_erasure("ada", fields, None).expect("the orders are in memory");

@@ -8,7 +8,7 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use pygmy_client::api::OrderPage;
+use pygmy_client::api::OrderDetailsPage;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -128,7 +128,7 @@ impl Outcomes {
             let url = format!("{store}/v1/orders?limit=1000{cursor}");
             let reply = http.get(&url).await;
             assert_eq!(reply.status, 200, "{reply:?}");
-            let page: OrderPage = serde_json::from_str(&reply.body).unwrap();
+            let page: OrderDetailsPage = serde_json::from_str(&reply.body).unwrap();
             for order in page.orders {
                 let Some(reference) = order.reference.clone() else { continue };
                 let other = found.insert(reference.clone(), serde_json::to_value(order).unwrap());

@@ -43,7 +43,8 @@ fn main() -> ExitCode {
     match (args.first().map(String::as_str), rounds) {
         (Some("buy"), Some(rounds)) => buy(rounds),
         (Some("batch"), Some(rounds)) => batch(rounds),
-        (Some("checkout"), Some(rounds)) => checkout(Store::new(), rounds),
+        (Some("checkout"), Some(rounds)) => checkout(false, rounds),
+        (Some("commit"), Some(rounds)) => checkout(true, rounds),
         (Some("append"), Some(rounds)) => append(rounds),
         (Some("lookup"), Some(rounds)) => lookup(rounds),
         (Some("scaling"), None) => scaling::run(),
@@ -133,9 +134,14 @@ fn batch(rounds: u64) {
     std::mem::forget(store);
 }
 
-/// Reserves three items with SKUs and confirms the reservation, both with keys, at the newest level.
-fn checkout(mut store: Store, rounds: u64) {
+/// Reserves three items with SKUs and confirms the reservation, both with keys. If the store
+/// `commits`, the orders stay open.
+fn checkout(commits: bool, rounds: u64) {
+    let mut store = Store::new();
     store.apply(&encode(Command::RaiseLevel(Level::LATEST)));
+    if commits {
+        store.apply(&encode(scaling::fixture::commit_stock()));
+    }
     for id in 1..=ITEMS {
         let sku = Some(Some(format!("SKU-{id:06}")));
         store.apply(&encode(Command::PatchItem(PatchItem { id, sku, ..PatchItem::default() })));

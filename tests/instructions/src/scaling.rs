@@ -5,7 +5,7 @@
 //! small state and then for the large one: valgrind writes its count at these calls.
 
 mod cases;
-mod fixture;
+pub(crate) mod fixture;
 
 use std::{hint::black_box, os::unix::process::parent_id};
 

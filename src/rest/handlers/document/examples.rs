@@ -9,6 +9,7 @@ pub(super) fn path_parameter(operation_id: &str, name: &Value) -> Value {
         // A new item, so that a click replaces none.
         ("put_item", "id") => json!(1000),
         ("revoke_token", _) => json!("example"),
+        (_, "sku") => json!("RR-1"),
         (_, "topic") => json!("Misc"),
         ("ui_file", "file") => json!("style.css"),
         (_, "file") => json!("swagger-ui.css"),
@@ -27,7 +28,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         // Without the stock, because programs that are written after this example would undo sales.
         "put_item" => json!({ "title": "Raft in Rhymes", "topic": "Misc", "price_cents": 1250 }),
         "patch_item" => json!({ "price_cents": 1495 }),
-        "change_stock" => json!({ "delta": 20, "reason": "received" }),
+        "change_stock" | "change_stock_of_sku" => json!({ "delta": 20, "reason": "received" }),
         "import_items" if media_type == "text/csv" => {
             json!("id,title,topic,price_cents,stock\n1000,Raft in Rhymes,Misc,1250,40\n")
         }
@@ -49,6 +50,9 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         "patch_order" => json!({ "label": "shipped" }),
         "return_order" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true }),
         "cancel_order" => json!({ "reason": "sent back" }),
+        "ship_order" => json!({ "reference": "parcel-4711" }),
+        "erase_order" => json!({ "reference": true }),
+        "put_stock_policy" => json!({ "commit_until_shipped": false }),
         "erase_customer" => json!({ "customer": "ada" }),
         "reserve" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "ttl_seconds": 900 }),
         "confirm_reservation" => json!({ "shipping_cents": 490 }),
@@ -59,7 +63,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
             "reservation_limit": 100_000, "reservation_history": 100_000,
             "reservation_ttl_max_s": 86_400,
         }),
-        "put_currency" => json!({ "currency": "EUR" }),
+        "put_currency" | "put_money" => json!({ "currency": "EUR" }),
         "set_maintenance" => json!({ "on": false }),
         "create_token" => json!({ "name": "example", "scopes": ["read"] }),
         "raise_level" => json!({}),

@@ -30,14 +30,19 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::command::PutItemsRow;
+use pygmy_storage::currency::Currency;
 use tokio::sync::mpsc;
 
 pub use self::read::{ParsedItems, parse_items};
 pub use self::rows::parse as parse_row;
 use self::write::{Progress, Writer};
 use crate::{
-    authentication::recheck, errors::not_applied, extract::Params, node_api::Api, openapi,
-    render::json_reply,
+    authentication::recheck,
+    errors::not_applied,
+    extract::Params,
+    node_api::Api,
+    openapi,
+    render::{currency_decimals, json_reply},
 };
 
 /// The maximum number of rows in an entry.
@@ -89,8 +94,9 @@ impl Problems {
     tag = "files",
     summary = "Creates or replaces items from a file",
     description = "CSV with a header line (`id,title,topic,price_cents,stock,sku,metadata,\
-        backorder_limit` in any order; those from `stock` on are optional) or NDJSON with these \
-        fields on each line. A column `price` has amounts such as 19.99, in place of \
+        backorder_limit,active,track_stock` in any order; those from `stock` on are optional) or \
+        NDJSON with these fields on each line. `stock` has the units on hand, and can be named \
+        `on_hand`. A column `price` has amounts such as 19.99, in place of \
         `price_cents`. Tables of spreadsheets are accepted with any separator, encoding and mark \
         before decimals, also as xlsx or packed with gzip, and so are the product exports of \
         WooCommerce and Shopify. A row without an `id` applies to the item with its `sku`, or \
@@ -127,7 +133,7 @@ async fn run(
 ) -> Result<Response, Response> {
     let began = Instant::now();
     let refuse = |error: ApiError| not_applied(error).into_response();
-    let options = parameters::options(api, headers, params).map_err(refuse)?;
+    let mut options = parameters::options(api, headers, params).map_err(refuse)?;
     let key = write_key(headers).map_err(refuse)?.expect("a node generates the key of an import");
     let terms = api.key_terms(headers).map_err(refuse)?;
     let timeout = api.timeout(headers).map_err(refuse)?;
@@ -135,10 +141,11 @@ async fn run(
         let detail = "This node is at its limit of concurrent imports. Retry later.";
         return Err(refuse(ApiError::new(Code::Overloaded, detail)));
     };
-    let dry_run = match options.dry_run {
-        true => Some(api.read(Freshness::Linearizable).await.map_err(refuse)?),
-        false => None,
-    };
+    // A stale replica could miss a change of the decimals, and would misread every price.
+    let current = api.read_until(Freshness::Linearizable, began + timeout).await.map_err(refuse)?;
+    let currency = current.view.state.policy().currency;
+    options.table.currency_decimals = Currency::decimals_of(currency);
+    let dry_run = options.dry_run.then_some(current);
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);
     let stock = options.stock;
@@ -178,6 +185,7 @@ async fn run(
     (report.repeated, report.repeated_items) = (file.repeats.count, file.repeats.first);
     report.notes = file.notes;
     report.preview = file.preview;
+    report.currency_decimals = currency_decimals(currency);
     let mut response = json_reply(StatusCode::OK, &report);
     if let Some(dry_run) = &dry_run {
         return Ok(dry_run.with_headers(response));

@@ -64,8 +64,8 @@ pub(super) fn options(
     if length.is_some_and(|length: u64| length > bytes_max) {
         return Err(too_large(bytes_max));
     }
-    let row_bytes_max = IMPORT_ROW_BYTES_MAX;
-    let table = pygmy_table::Options { is_json, encoding, decimal, map, bytes_max, row_bytes_max };
+    let plain = pygmy_table::Options::new(is_json, bytes_max, IMPORT_ROW_BYTES_MAX);
+    let table = pygmy_table::Options { encoding, decimal, map, ..plain };
     Ok(Options { table, stock, dry_run })
 }
 

@@ -3,7 +3,7 @@
 use pygmy_client::api::{FieldError, ItemFileRow, RowProblem};
 use pygmy_storage::{
     catalog::Item,
-    command::{AbsentFields, PutItemsRow},
+    command::{AbsentFields, ItemFlags, PutItemsRow},
 };
 use pygmy_table::{Content, Fault, ItemValues, Reader, Row};
 
@@ -34,7 +34,7 @@ fn json_values(json: &[u8], line: u64) -> Result<ItemValues, Fault> {
 /// Checks the values. A number or a SKU is required. Without a column for the title, the topic or
 /// the price, the row changes an existing item, which keeps its own.
 fn check(values: &ItemValues, file: &Reader) -> Result<(), Fault> {
-    let ItemValues { id, sku, title, topic, price_cents, stock, metadata, backorder_limit } =
+    let ItemValues { id, sku, title, topic, price_cents, stock, metadata, backorder_limit, .. } =
         values;
     let mut validator =
         validate_item(title.as_deref(), topic.as_deref(), *price_cents, *stock, sku.as_deref());
@@ -53,8 +53,18 @@ fn check(values: &ItemValues, file: &Reader) -> Result<(), Fault> {
 
 /// The row of a log entry.
 pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
-    let ItemValues { id, sku, title, topic, price_cents, stock, metadata, backorder_limit } =
-        values;
+    let ItemValues {
+        id,
+        sku,
+        title,
+        topic,
+        price_cents,
+        stock,
+        metadata,
+        backorder_limit,
+        active,
+        track_stock,
+    } = values;
     let absent = AbsentFields {
         title: title.is_none(),
         topic: topic.is_none(),
@@ -71,6 +81,7 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
         metadata: metadata.map(|metadata| metadata.into_iter().collect()),
         backorder_limit,
         absent,
+        flags: ItemFlags::new(active, track_stock),
     }
 }
 
@@ -83,4 +94,6 @@ pub(super) fn is_same(row: &PutItemsRow, item: &Item) -> bool {
         && (row.sku.is_none() || row.sku.as_deref() == item.sku.as_deref())
         && row.metadata.as_ref().is_none_or(|metadata| *metadata == item.metadata)
         && row.backorder_limit.is_none_or(|limit| limit == item.backorder_limit.unwrap_or(0))
+        && row.flags.is_active != Some(item.is_inactive)
+        && row.flags.is_tracked != Some(item.is_untracked)
 }

@@ -18,6 +18,7 @@ use pygmy_storage::{
         Command, ImportOutcome, ImportStock, KeyClaim, Outcome, PutItems, PutItemsRow, Rejection,
     },
     ids::LogIndex,
+    level::STOCK_AND_MONEY,
     query::View,
 };
 use tokio::{sync::mpsc, time::Instant};
@@ -300,7 +301,7 @@ fn keeps_stock(view: &View, row: &PutItemsRow) -> bool {
         Some(sku) if row.by_sku => view.item_with_sku(sku),
         Some(_) | None => view.item(row.id).filter(|_| !row.by_sku),
     };
-    row.stock.is_some_and(|stock| item.is_some_and(|item| item.stock != stock))
+    row.stock.is_some_and(|stock| item.is_some_and(|item| item.on_hand() != stock))
 }
 
 enum Prediction {
@@ -331,10 +332,12 @@ fn prediction(view: &View, row: &PutItemsRow, mode: ImportStock) -> Prediction {
             }
         };
     };
-    let stock = row.stock.filter(|stock| mode == ImportStock::Set && *stock != item.stock);
+    let stock = row.stock.filter(|stock| mode == ImportStock::Set && *stock != item.on_hand());
     match stock {
-        // With back-orders, more units can be reserved than there are.
-        Some(stock) if stock < item.reserved.min(item.stock) => {
+        // With back-orders, more units can be reserved than there are. Later levels take the count.
+        Some(stock)
+            if stock < item.reserved.min(item.stock) && view.state.level() < STOCK_AND_MONEY =>
+        {
             Prediction::Refused("stock", format!("{} units are reserved", item.reserved))
         }
         None if is_same(row, item) => Prediction::Unchanged,

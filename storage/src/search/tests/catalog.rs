@@ -140,6 +140,8 @@ impl Store {
                 title: item.title.clone(),
                 quantity: item.reserved,
                 unit_price_cents: item.price_cents,
+                is_untracked: false,
+                sku: None,
             };
             self.state.put_reservation(Arc::new(Reservation {
                 id: item.id,

@@ -3,12 +3,14 @@
 use pygmy_storage::{
     catalog::StockReason,
     command::{
-        AbsentFields, BatchOrder, CancelOrder, ChangeStock, Command, ConfirmCharged, CreateItem,
-        DeleteItem, ImportStock, KeyClaim, PatchItem, PlaceOrderOfBatch, PlaceOrders, Policy,
-        Precondition, PutItem, PutItems, PutItemsRow, ReturnUnits, StockChange,
+        AbsentFields, BatchOrder, CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged,
+        CreateItem, DeleteItem, ImportStock, KeyClaim, OrderChange, PatchItem, PlaceOrderOfBatch,
+        PlaceOrders, Policy, Precondition, PutItem, PutItems, PutItemsRow, ReservationChange,
+        ReturnUnits, StockChange,
     },
     currency::Currency,
     erasure::PersonalFields,
+    fulfillment::StockPolicy,
     level::Level,
     query::View,
     refunds::Sold,
@@ -60,9 +62,15 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
     let take_sku = PatchItem { sku: Some(taken()), ..reprice(OPEN, 5) };
     let extend = |id| C::ExtendReservation { id, ttl_ms: 2 * TTL_MS };
     let delete = |id| C::DeleteItem(DeleteItem { id, precondition: Precondition::None });
-    let fields = PersonalFields { customer: true, reference: true, metadata: true };
+    let fields = PersonalFields { customer: true, reference: true, metadata: true, reasons: false };
     let (erase, _) = view.plan_erasure(&format!("customer {OPEN}"), fields, None).unwrap();
     let revoke = || C::ChangeToken(TokenChange::Revoke("shop".to_owned()));
+    let change = |order, change| C::ChangeOrder(ChangeOrder::new(order, None, change));
+    let ship = || OrderChange::Ship { lines: Vec::new(), reference: None };
+    let release_if =
+        |version| C::ChangeReservationIf { id: OPEN, version, change: ReservationChange::Release };
+    let count =
+        |item| C::ChangeStockOfSku { sku: sku(item), change: stock(0, StockChange::Set(1)) };
     by_command! {
         PlaceOrder => [
             accepted("placed", buy(1)),
@@ -100,6 +108,8 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         ChangeStock => [
             accepted("received", change_stock(OPEN, StockChange::Delta(5))),
             accepted("counted", change_stock(OPEN, StockChange::Set(0))),
+            accepted("serving", change_stock(OPEN, StockChange::Delta(5)))
+                .after(change_stock(OPEN, StockChange::Set(0))),
             refused("too-low", change_stock(OPEN, StockChange::Delta(-5_000))),
         ],
         Restock => [
@@ -115,9 +125,19 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("unknown-order", label(UNKNOWN, "shipped")),
         ],
         ReturnUnits => [
-            accepted("returned", give_back(view, 1)),
+            accepted("returned", give_back(view, 1)).after(change(OPEN, ship())),
             refused("too-many", give_back(view, UNKNOWN)),
         ],
+        ChangeOrder => [
+            accepted("shipped", change(OPEN, ship())),
+            refused("cancelled-before", change(ENDED, ship())),
+        ],
+        ChangeReservationIf => [
+            accepted("released", release_if(view.reservation(OPEN).unwrap().version())),
+            refused("version", release_if(UNKNOWN)),
+        ],
+        ChangeStockOfSku => [accepted("counted", count(OPEN)), refused("unknown", count(UNKNOWN))],
+        SetStockPolicy => [accepted("set", C::SetStockPolicy(StockPolicy::default()))],
         Erase => [accepted("erased", C::Erase(erase))],
         Reserve => [
             accepted("held", reserve(OPEN, 1, TTL_MS)),
@@ -184,8 +204,12 @@ fn import(first: u64, is_price_list: bool) -> Command {
 }
 
 fn change_stock(item: u64, change: StockChange) -> Command {
+    Command::ChangeStock(stock(item, change))
+}
+
+fn stock(item: u64, change: StockChange) -> ChangeStock {
     let (reason, precondition) = (StockReason::Count, Precondition::None);
-    Command::ChangeStock(ChangeStock { item, change, reason, reference: None, precondition })
+    ChangeStock { item, change, reason, reference: None, precondition }
 }
 
 fn cancel(view: &View, id: u64) -> Command {

@@ -12,6 +12,7 @@ use pygmy_storage::{
         Policy, Proposal, PutItem, Reserve,
     },
     engine::MemoryEngine,
+    fulfillment::StockPolicy,
     history::History,
     level::Level,
     query::View,
@@ -52,14 +53,21 @@ pub(super) fn reprice(id: u64, price_cents: u64) -> PatchItem {
     PatchItem { id, price_cents: Some(price_cents), ..PatchItem::default() }
 }
 
+/// Lets sold units stay on hand until they are shipped.
+pub(crate) fn commit_stock() -> Command {
+    let mut policy = StockPolicy::default();
+    policy.commits = true;
+    Command::SetStockPolicy(policy)
+}
+
 pub(super) fn label(order: u64, label: &str) -> Command {
     let label = Some(Some(label.to_owned()));
     Command::AmendOrder(AmendOrder { order, label, ..AmendOrder::default() })
 }
 
 /// A state with the items, orders and reservations from 1 to `size`, where order and reservation
-/// `n` have item `n`. Those with an odd number have a price history and a label, and are held.
-/// Those with an even number are cancelled and released.
+/// `n` have item `n`. Those with an odd number have a price history and a label, and are open and
+/// held. Those with an even number are cancelled and released.
 pub(super) fn view(size: u64) -> View {
     let (mut target, mut index) = (ApplyState::default(), 0);
     let mut run = |command: Command| {
@@ -72,6 +80,7 @@ pub(super) fn view(size: u64) -> View {
     };
     run(Command::RaiseLevel(Level::LATEST));
     run(Command::SetPolicy(Policy::default()));
+    run(commit_stock());
     for n in 1..=size {
         run(Command::PutItem(put(n)));
         let placed_index = run(Command::PlaceOrder(order(n, 2)));

@@ -1,0 +1,76 @@
+//! Requests for the journal.
+
+use reqwest::Method;
+
+use super::{Parts, Request};
+use crate::api::{JournalDays, JournalPage};
+
+/// A period of the journal, and a page of it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct JournalFilter {
+    /// Rows from this time or date on, like `2026-12-18`.
+    pub from: Option<String>,
+    /// Rows before this time or date.
+    pub to: Option<String>,
+    /// The time zone of dates, like `Europe/Berlin`. By default UTC.
+    pub time_zone: Option<String>,
+    /// The most rows or days of the page.
+    pub limit: Option<usize>,
+    /// The `next_cursor` of the previous page.
+    pub cursor: Option<String>,
+}
+
+impl Parts {
+    fn journal(self, filter: &JournalFilter) -> Self {
+        self.query("from", filter.from.as_ref())
+            .query("to", filter.to.as_ref())
+            .query("time_zone", filter.time_zone.as_ref())
+            .query("limit", filter.limit)
+            .query("cursor", filter.cursor.as_ref())
+    }
+}
+
+/// Reads a page of the journal.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct ListJournal<'a> {
+    filter: &'a JournalFilter,
+}
+
+impl<'a> ListJournal<'a> {
+    /// A request for the rows of a period.
+    pub fn new(filter: &'a JournalFilter) -> Self {
+        Self { filter }
+    }
+}
+
+impl Request for ListJournal<'_> {
+    type Reply = JournalPage;
+
+    fn into_parts(self) -> Parts {
+        Parts::new(Method::GET, &["journal"]).journal(self.filter)
+    }
+}
+
+/// Reads a page of the sums of the journal by day.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct ListJournalDays<'a> {
+    filter: &'a JournalFilter,
+}
+
+impl<'a> ListJournalDays<'a> {
+    /// A request for the days of a period.
+    pub fn new(filter: &'a JournalFilter) -> Self {
+        Self { filter }
+    }
+}
+
+impl Request for ListJournalDays<'_> {
+    type Reply = JournalDays;
+
+    fn into_parts(self) -> Parts {
+        Parts::new(Method::GET, &["journal", "days"]).journal(self.filter)
+    }
+}

@@ -1,0 +1,171 @@
+//! `GET /v1/export`: all items, all orders or the journal at one log index, streamed.
+//!
+//! A running export holds one view. Each chunk is rendered after the client has taken the previous
+//! one.
+
+mod items;
+mod journal;
+mod orders;
+mod row_writer;
+
+use std::sync::Arc;
+
+use axum::{
+    body::Body,
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use bytes::Bytes;
+use futures_util::stream;
+use http::{
+    HeaderMap, HeaderValue,
+    header::{CONTENT_DISPOSITION, CONTENT_TYPE},
+};
+use pygmy_client::api::Consistency;
+use pygmy_http::problem::{ApiError, Code};
+use pygmy_storage::{
+    currency::Currency,
+    ids::LogTimeMs,
+    query::{OrderFilter, View},
+};
+use pygmy_table::{DecimalMark, TableWriter};
+use tokio::sync::OwnedSemaphorePermit;
+
+pub use self::items::write_items;
+use self::{
+    items::Items,
+    journal::Journal,
+    orders::Orders,
+    row_writer::{Format, RowWriter},
+};
+use crate::{blocking::read_blocking, extract::Params, node_api::Api, openapi};
+
+/// The rows of an exported collection. Its functions may wait for the disk.
+trait Source: Send {
+    /// Chooses the columns, and writes the header.
+    fn begin(&mut self, view: &View, out: &mut RowWriter);
+
+    /// Writes the rows of the next chunk. Returns whether more may follow.
+    fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool>;
+}
+
+/// Takes the parameters that select the rows of the collection with this name.
+fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
+    if what == "items" {
+        for name in ["from", "to", "time_zone"] {
+            if params.form_field(name).is_some() {
+                params.refuse(name, "selects orders or the journal; add what=orders");
+            }
+        }
+        return Box::new(Items::default());
+    }
+    let zone = params.time_zone();
+    let (from_ms, to_ms) = (params.time_in("from", &zone), params.time_in("to", &zone));
+    match what {
+        "orders" => Box::new(Orders::new(OrderFilter { from_ms, to_ms, ..OrderFilter::default() })),
+        _ => Box::new(Journal::new(from_ms.unwrap_or(0)..to_ms.unwrap_or(LogTimeMs::MAX), zone)),
+    }
+}
+
+/// `GET /v1/export`
+#[utoipa::path(
+    get,
+    path = "/v1/export",
+    operation_id = "export",
+    tag = "files",
+    summary = "Exports all items, all orders or the journal at one index",
+    description = "Streamed. CSV has a header line, and for orders one line for each order line. \
+        `total_cents` repeats the total of the order on each of its lines; `line_total_cents` and \
+        `refunded_cents` can be added up. A truncated reply is incomplete. Exported items can be \
+        imported. `for=spreadsheet` returns a table for reading, in which each amount of an order \
+        stands on its first line only, and a cancelled order has only its refund. The journal has \
+        each payment and refund with its sign, and its `date` in `time_zone`.",
+    params(openapi::Export, openapi::Read),
+    responses(
+        (status = 200, description = "The file", content(
+            (String = "text/csv"), (String = "application/x-ndjson"),
+        )),
+        openapi::WrongStateErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn export(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    let format = match params.choice("format", &["csv", "ndjson"]) {
+        "ndjson" => Format::Ndjson,
+        _ => Format::Csv,
+    };
+    let what = params.choice("what", &["items", "orders", "journal"]);
+    let source = source(what, &mut params);
+    let decimal = DecimalMark::parse(params.choice("decimal", &DecimalMark::NAMES));
+    let is_for_spreadsheet = params.choice("for", &["exchange", "spreadsheet"]) == "spreadsheet";
+    if is_for_spreadsheet && format == Format::Ndjson {
+        params.refuse("for", "is spreadsheet, which needs format=csv");
+    }
+    if !is_for_spreadsheet && decimal == Some(DecimalMark::Comma) {
+        params.refuse("decimal", "is comma, which needs for=spreadsheet");
+    }
+    params.finish()?;
+    let mut table = match decimal.filter(|_| is_for_spreadsheet) {
+        Some(decimal) => TableWriter::for_spreadsheet(decimal),
+        None => TableWriter::exact(),
+    };
+    let Ok(permit) = Arc::clone(&api.exports).try_acquire_owned() else {
+        let detail = "This node is at its limit of concurrent exports. Retry later.";
+        return Err(ApiError::new(Code::Overloaded, detail));
+    };
+    let reply = api.read(freshness).await?;
+    let view = Arc::clone(&reply.view);
+    match what {
+        "journal" => api.require_stock_and_money(Some(&view))?,
+        "items" => table.set_currency_decimals(Currency::decimals_of(view.state.policy().currency)),
+        _ => {}
+    }
+    let export = Export { view, source, format, table, has_begun: false, _permit: permit };
+    let chunks = stream::try_unfold(Some(export), async |export| {
+        let Some(export) = export else { return Ok(None) };
+        let chunk = read_blocking(move || export.next_chunk()).await;
+        // After an error the client sees a truncated reply, and the log has the reason.
+        chunk.map(Some).map_err(|error| std::io::Error::other(error.to_problem().detail))
+    });
+    let mut response = reply.with_headers(Body::from_stream(chunks).into_response());
+    let (kind, ending) = match format {
+        Format::Csv => ("text/csv; charset=utf-8", "csv"),
+        Format::Ndjson => ("application/x-ndjson", "ndjson"),
+    };
+    let disposition = format!("attachment; filename=\"{what}.{ending}\"");
+    let disposition = HeaderValue::from_str(&disposition).expect("an ASCII name");
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(kind));
+    response.headers_mut().insert(CONTENT_DISPOSITION, disposition);
+    Ok(response)
+}
+
+/// The remaining part of an export.
+struct Export {
+    view: Arc<View>,
+    source: Box<dyn Source>,
+    format: Format,
+    table: TableWriter,
+    has_begun: bool,
+    _permit: OwnedSemaphorePermit,
+}
+
+impl Export {
+    /// Renders the next chunk. Returns it with the remaining part. May wait for the disk.
+    fn next_chunk(mut self) -> pygmy_storage::Result<(Bytes, Option<Self>)> {
+        let mut out = RowWriter::new(self.format);
+        if !std::mem::replace(&mut self.has_begun, true) {
+            self.source.begin(&self.view, &mut out);
+        }
+        let has_more = self.source.write_rows(&self.view, &mut out)?;
+        let chunk = match self.format {
+            Format::Csv => self.table.write(out.finish()),
+            Format::Ndjson => out.finish(),
+        };
+        Ok((chunk, has_more.then_some(self)))
+    }
+}

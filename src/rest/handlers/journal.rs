@@ -1,0 +1,183 @@
+//! `/v1/journal`: all payments and refunds by their own dates, and their sums by day.
+
+use std::ops::Range;
+
+use axum::{extract::State, response::Response};
+use http::HeaderMap;
+use jiff::{Timestamp, civil::Date, tz::TimeZone};
+use pygmy_client::api::{self, Consistency};
+use pygmy_http::problem::ApiError;
+use pygmy_storage::{
+    ids::LogTimeMs,
+    journal::{Entry, EntryKind, Position},
+    query::View,
+};
+
+use crate::{blocking::read_blocking, extract::Params, node_api::Api, openapi, render};
+
+/// After this many rows, a page of days ends with the day that it has reached.
+const SUMMED_ROWS_MAX: usize = 500_000;
+
+/// The parameters of a page.
+struct PageQuery {
+    period_ms: Range<LogTimeMs>,
+    zone: TimeZone,
+    position: Option<Position>,
+    limit: usize,
+}
+
+/// Answers a request with the page that `read` makes.
+async fn answer<T: serde::Serialize + Send + 'static>(
+    api: &Api,
+    headers: &HeaderMap,
+    mut params: Params,
+    read: fn(&View, PageQuery) -> pygmy_storage::Result<T>,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(headers, Consistency::Linearizable);
+    let (zone, limit) = (params.time_zone(), params.limit());
+    let from_ms = params.time_in("from", &zone).unwrap_or(0);
+    let period_ms = from_ms..params.time_in("to", &zone).unwrap_or(LogTimeMs::MAX);
+    let position = params.form_field("cursor").and_then(|text| {
+        let position = parse_cursor(&text);
+        if position.is_none() {
+            params.refuse("cursor", "is not a cursor of this listing");
+        }
+        position
+    });
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    api.require_stock_and_money(Some(&reply.view))?;
+    let (view, query) = (reply.view.clone(), PageQuery { period_ms, zone, position, limit });
+    Ok(reply.json(&read_blocking(move || read(&view, query)).await?))
+}
+
+fn cursor([sales, returns, cancellations]: Position) -> String {
+    format!("j{sales:x}-{returns:x}-{cancellations:x}")
+}
+
+fn parse_cursor(text: &str) -> Option<Position> {
+    let mut parts = text.strip_prefix('j')?.split('-').map(|hex| u64::from_str_radix(hex, 16).ok());
+    Some([parts.next()??, parts.next()??, parts.next()??]).filter(|found| cursor(*found) == text)
+}
+
+/// A row of the journal.
+pub(super) fn row(entry: &Entry) -> api::JournalRow {
+    let sign = if entry.kind == EntryKind::Sale { 1 } else { -1 };
+    let mut row = api::JournalRow::default();
+    (row.id, row.kind) = (entry.kind.id(entry.order), entry.kind.as_str().to_owned());
+    (row.at, row.order, row.index) = (render::time(entry.at_ms), entry.order, entry.index);
+    row.amount_cents = sign * i128::from(entry.money.cents);
+    row.tax_cents = sign * i128::from(entry.money.tax_cents);
+    row.currency = entry.currency.map(|currency| currency.as_str().to_owned());
+    row.currency_decimals = render::currency_decimals(entry.currency);
+    row
+}
+
+/// The date of a log time in a time zone.
+pub(super) fn date(at_ms: LogTimeMs, zone: &TimeZone) -> Date {
+    let time = i64::try_from(at_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    zone.to_datetime(time.unwrap_or(Timestamp::MAX)).date()
+}
+
+/// `GET /v1/journal`
+#[utoipa::path(
+    get,
+    path = "/v1/journal",
+    operation_id = "list_journal",
+    tag = "orders",
+    summary = "Lists all sales, returns, refunds and cancellations, oldest first",
+    description = "Each has its own date and amount. Rows are only added, so the sums of a past \
+        period never change.",
+    params(openapi::Period, openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::JournalPage),
+        openapi::WrongStateErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn list(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+) -> Result<Response, ApiError> {
+    answer(&api, &headers, params, |view, query| {
+        let mut journal = view.journal(query.period_ms, query.position)?;
+        let (mut page, mut position) = (api::JournalPage::default(), journal.position());
+        while let Some(entry) = journal.read()? {
+            if page.rows.len() == query.limit {
+                page.next_cursor = Some(cursor(position));
+                break;
+            }
+            page.rows.push(row(&entry));
+            position = journal.position();
+        }
+        Ok(page)
+    })
+    .await
+}
+
+/// `GET /v1/journal/days`
+#[utoipa::path(
+    get,
+    path = "/v1/journal/days",
+    operation_id = "list_journal_days",
+    tag = "orders",
+    summary = "Adds up the journal by day and currency",
+    description = "`limit` counts days. A page of busy days may have fewer, and still a next one.",
+    params(openapi::Period, openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::JournalDays),
+        openapi::WrongStateErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn days(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+) -> Result<Response, ApiError> {
+    answer(&api, &headers, params, sum_days).await
+}
+
+fn sum_days(view: &View, query: PageQuery) -> pygmy_storage::Result<api::JournalDays> {
+    let mut journal = view.journal(query.period_ms, query.position)?;
+    let (mut page, mut position) = (api::JournalDays::default(), journal.position());
+    let (mut today, mut days, mut rows) = (None, 0, 0);
+    // The currencies of the current day, each with the place of its sums.
+    let mut places = Vec::new();
+    while let Some(entry) = journal.read()? {
+        let date = date(entry.at_ms, &query.zone);
+        if today < Some(date) {
+            if days == query.limit || rows >= SUMMED_ROWS_MAX {
+                page.next_cursor = Some(cursor(position));
+                break;
+            }
+            (today, days) = (Some(date), days + 1);
+            places.clear();
+        }
+        let known = places.iter().find(|(currency, _)| *currency == entry.currency);
+        let place = known.map_or(page.days.len(), |(_, place)| *place);
+        if place == page.days.len() {
+            let (mut day, first) = (api::JournalDay::default(), row(&entry));
+            day.date = today.unwrap_or(date).to_string();
+            (day.currency, day.currency_decimals) = (first.currency, first.currency_decimals);
+            places.push((entry.currency, place));
+            page.days.push(day);
+        }
+        add(&mut page.days[place], &entry);
+        (position, rows) = (journal.position(), rows + 1);
+    }
+    Ok(page)
+}
+
+fn add(day: &mut api::JournalDay, entry: &Entry) {
+    let (sign, count, sum) = match entry.kind {
+        EntryKind::Sale => (1, &mut day.sales, &mut day.sales_cents),
+        _ => (-1, &mut day.refunds, &mut day.refunds_cents),
+    };
+    let cents = sign * i128::from(entry.money.cents);
+    *count += 1;
+    *sum += cents;
+    day.amount_cents += cents;
+    day.tax_cents += sign * i128::from(entry.money.tax_cents);
+}

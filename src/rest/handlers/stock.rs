@@ -1,0 +1,284 @@
+//! The stock of an item, its ledger, and the stock policy.
+
+use axum::{extract::State, response::Response};
+use http::{HeaderMap, StatusCode};
+use pygmy_client::api::{
+    self, AMOUNT_MAX, Consistency, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, policy_range,
+};
+use pygmy_http::problem::{ApiError, Code};
+use pygmy_storage::{
+    catalog::StockReason,
+    command::{ChangeStock, Command, Outcome, Precondition, StockChange},
+    fulfillment::StockPolicy,
+    query::View,
+};
+
+use super::items::{changed_reply, no_such_item};
+use crate::{
+    blocking::read_blocking,
+    errors,
+    extract::{self, Id, Json, Params, PathText, parse_write},
+    node_api::Api,
+    openapi,
+    render::{self, json_reply, with_write_headers},
+    validation::Validator,
+};
+
+/// `POST /v1/items/{id}/stock`
+#[utoipa::path(
+    post,
+    path = "/v1/items/{id}/stock",
+    operation_id = "change_stock",
+    tag = "items",
+    summary = "Changes the stock of an item",
+    description = "Send either `delta`, the units to add or remove, or `set`, the units on hand \
+        after a count. `received` and `returned` need a positive delta, `damaged` a negative one; \
+        `set` needs `count` or `correction`. A delta cannot remove reserved or committed units. A \
+        count can be lower: then the missing units are `backordered`. Arriving units serve the \
+        oldest orders that wait for them. Without `commit_until_shipped` in the stock policy, do \
+        not count units that are sold and still on the shelf: they would be sold again.",
+    params(
+        ("id" = u64, Path, description = "The item number"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
+    request_body = api::ChangeStock,
+    responses(
+        (status = 200, description = "Changed", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::ConflictErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn change(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::ChangeStock>, ApiError>,
+) -> Result<Response, ApiError> {
+    let version = |view: &View| view.item(id).map(|item| item.version);
+    let precondition = api.precondition(&headers, false, version).await;
+    let change = parse_write(|| to_command(id, params, body, precondition))?;
+    let reply = api.write(&headers, Command::ChangeStock(change)).await?;
+    Ok(changed_reply(&api, &reply))
+}
+
+/// `POST /v1/skus/{sku}/stock`
+#[utoipa::path(
+    post,
+    path = "/v1/skus/{sku}/stock",
+    operation_id = "change_stock_of_sku",
+    tag = "items",
+    summary = "Changes the stock of the item with a SKU",
+    description = "Like `POST /v1/items/{id}/stock`.",
+    params(("sku" = String, Path, description = "The SKU"), openapi::IfMatch, openapi::Write),
+    request_body = api::ChangeStock,
+    responses(
+        (status = 200, description = "Changed", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::ConflictErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn change_of_sku(
+    State(api): State<Api>,
+    PathText(sku): PathText,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::ChangeStock>, ApiError>,
+) -> Result<Response, ApiError> {
+    let version = |view: &View| view.item_with_sku(&sku).map(|item| item.version);
+    let precondition = api.precondition(&headers, false, version).await;
+    let change = parse_write(|| match sku.len() <= SKU_BYTES_MAX {
+        true => to_command(0, params, body, precondition),
+        false => {
+            let detail = format!("No item has this SKU: a SKU has at most {SKU_BYTES_MAX} bytes.");
+            Err(ApiError::new(Code::NotFound, detail))
+        }
+    })?;
+    let reply = api.write(&headers, Command::ChangeStockOfSku { sku, change }).await?;
+    Ok(changed_reply(&api, &reply))
+}
+
+fn to_command(
+    item: u64,
+    params: Params,
+    body: Result<Json<api::ChangeStock>, ApiError>,
+    precondition: Result<Precondition, ApiError>,
+) -> Result<ChangeStock, ApiError> {
+    params.finish()?;
+    let Json(body) = body?;
+    let (change, reason) = check_change(&body)?;
+    Ok(ChangeStock { item, change, reason, reference: body.reference, precondition: precondition? })
+}
+
+/// Checks a change of stock: its reason, and whether the reason allows this kind of change.
+fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason), ApiError> {
+    let mut validator = Validator::default();
+    let reason = StockReason::parse(&change.reason);
+    validator.check(
+        reason.is_some(),
+        "/reason",
+        "must be one of received, count, damaged, returned, correction",
+    );
+    if let Some(reference) = &change.reference {
+        validator.check_text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
+    }
+    let kind = match (change.delta, change.set) {
+        (Some(delta), None) => {
+            validator.check(delta != 0, "/delta", "must not be 0");
+            let detail = format_args!("must be from -{AMOUNT_MAX} to {AMOUNT_MAX}");
+            validator.check(delta.unsigned_abs() <= AMOUNT_MAX, "/delta", detail);
+            let sign_fits = match reason {
+                Some(StockReason::Received | StockReason::Returned) => delta > 0,
+                Some(StockReason::Damaged) => delta < 0,
+                Some(
+                    StockReason::Count
+                    | StockReason::Correction
+                    | StockReason::Restock
+                    | StockReason::Deleted
+                    | StockReason::Cancelled,
+                )
+                | None => true,
+            };
+            validator.check(sign_fits, "/delta", "has the wrong sign for this reason");
+            StockChange::Delta(delta)
+        }
+        (None, Some(set)) => {
+            let detail = format_args!("must be at most {AMOUNT_MAX}");
+            validator.check(set <= AMOUNT_MAX, "/set", detail);
+            let allows_set =
+                matches!(reason, Some(StockReason::Count | StockReason::Correction) | None);
+            validator.check(
+                allows_set,
+                "/reason",
+                "must be count or correction for a change with set",
+            );
+            StockChange::Set(set)
+        }
+        (Some(_), Some(_)) | (None, None) => {
+            validator.check(false, "", "must have either delta or set");
+            StockChange::Delta(0)
+        }
+    };
+    validator.finish()?;
+    // An unknown reason was refused above.
+    Ok((kind, reason.unwrap_or(StockReason::Correction)))
+}
+
+/// `GET /v1/items/{id}/ledger`
+#[utoipa::path(
+    get,
+    path = "/v1/items/{id}/ledger",
+    operation_id = "get_item_ledger",
+    tag = "items",
+    summary = "Lists the stock movements of an item, newest first; also of a deleted item",
+    params(("id" = u64, Path, description = "The item number"), openapi::Page, openapi::Read),
+    responses(
+        (status = 200, description = "A page", body = api::LedgerPage),
+        openapi::NotFoundErrors,
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn ledger(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    let (limit, before) = (params.limit(), params.ledger_cursor());
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    let view = reply.view.clone();
+    let page = read_blocking(move || view.ledger(id, before, limit)).await?;
+    let has_no_rows = page.rows.is_empty() && page.next.is_none() && before.is_none();
+    if has_no_rows && reply.view.item(id).is_none() {
+        return Ok(reply.error(no_such_item(id)));
+    }
+    let rows = page.rows.iter().map(render::movement).collect();
+    let next_cursor = page.next.map(extract::ledger_cursor);
+    Ok(reply.json(&api::LedgerPage { rows, next_cursor }))
+}
+
+/// `GET /v1/policy/stock`
+#[utoipa::path(
+    get,
+    path = "/v1/policy/stock",
+    operation_id = "get_stock_policy",
+    tag = "cluster",
+    summary = "Returns when sold units leave the shelf",
+    params(openapi::Read),
+    responses(
+        (status = 200, description = "The current stock policy", body = api::StockPolicy),
+        openapi::ReadErrors,
+    ),
+)]
+pub(super) async fn get_policy(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+) -> Result<Response, ApiError> {
+    let freshness = params.freshness(&headers, Consistency::Linearizable);
+    params.finish()?;
+    let reply = api.read(freshness).await?;
+    Ok(reply.json(&shown(reply.view.state.stock_policy())))
+}
+
+/// `PUT /v1/policy/stock`
+#[utoipa::path(
+    put,
+    path = "/v1/policy/stock",
+    operation_id = "put_stock_policy",
+    tag = "cluster",
+    summary = "Sets when the units of new orders leave the shelf",
+    description = "Existing orders keep the policy of their sale. Also possible during \
+        maintenance.",
+    params(openapi::Write),
+    request_body = api::StockPolicy,
+    responses(
+        (status = 200, description = "The current stock policy", body = api::StockPolicy),
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn put_policy(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::StockPolicy>, ApiError>,
+) -> Result<Response, ApiError> {
+    let policy = parse_write(|| {
+        params.finish()?;
+        let Json(wanted) = body?;
+        let mut policy = StockPolicy::default();
+        policy.commits = wanted.commit_until_shipped;
+        policy.open_order_limit = wanted.open_order_limit.unwrap_or(policy.open_order_limit);
+        let (mut validator, range) = (Validator::default(), policy_range::OPEN_ORDER_LIMIT);
+        let detail = format_args!("must be from {} to {}", range.start(), range.end());
+        validator.check(range.contains(&policy.open_order_limit), "/open_order_limit", detail);
+        validator.finish()?;
+        Ok(policy)
+    })?;
+    let reply = api.write(&headers, Command::SetStockPolicy(policy)).await?;
+    Ok(match &reply.applied.outcome {
+        Outcome::PolicySet => {
+            with_write_headers(&reply, json_reply(StatusCode::OK, &shown(policy)))
+        }
+        _ => errors::refused(&reply),
+    })
+}
+
+fn shown(policy: StockPolicy) -> api::StockPolicy {
+    let mut shown = api::StockPolicy::new(policy.commits);
+    shown.open_order_limit = Some(policy.open_order_limit);
+    shown
+}

@@ -1,0 +1,89 @@
+//! Reads the records of old orders that a command needs, before it has any effect.
+//!
+//! No outcome depends on which records are in memory: each replica has the same ones in its engine.
+//! A replica that cannot read them applies nothing more.
+
+use std::sync::Arc;
+
+use crate::{
+    archive::page_of,
+    command::{Command, Erase},
+    error::{Error, Result},
+    history::History,
+    ids::OrderId,
+    level::STOCK_AND_MONEY,
+    orders::{Cancellation, Order},
+    query::OrderLocation,
+    sequence::CHUNK_ROWS,
+    state::State,
+};
+
+/// The records that a command needs besides the amendments, which are in the state afterwards.
+#[derive(Default)]
+pub(super) struct Fetched {
+    /// The order that it changes.
+    pub(super) order: Option<Arc<Order>>,
+    /// The cancellations of the orders that it names, as they are stored.
+    pub(super) cancellations: Vec<Arc<Cancellation>>,
+}
+
+/// Below the level [`STOCK_AND_MONEY`], commands carry the facts of the sale, and all amendments
+/// are in memory.
+pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetched>> {
+    let order = match command {
+        _ if state.level < STOCK_AND_MONEY => return Ok(None),
+        Command::ChangeOrder(change) => change.order,
+        Command::CancelOrder(cancel) => cancel.order,
+        Command::AmendOrder(amend) => amend.order,
+        Command::ReturnUnits(request) => request.order,
+        Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
+        _ => return Ok(None),
+    };
+    let sale = match state.find_order(order) {
+        OrderLocation::Missing => return Ok(None),
+        OrderLocation::InMemory(sale) => Some(sale),
+        packed @ OrderLocation::InHistory { .. } => packed.load(&*history(state)?)?,
+    };
+    fetch_amendments(state, [order])?;
+    // A cancellation from before the level has left no amendment, but gives the order's version.
+    let has_refund = state.amendments.get(order).is_some_and(|row| row.cancel_refund.is_some());
+    let cancellation = if has_refund { None } else { cancellation(state, order)? };
+    Ok(Some(Fetched { order: sale, cancellations: cancellation.into_iter().collect() }))
+}
+
+fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
+    let orders = || erase.orders.iter().map(|one| one.order);
+    fetch_amendments(state, orders())?;
+    let with_reasons = orders().filter(|_| erase.fields.reasons);
+    let cancellations = with_reasons.filter_map(|order| cancellation(state, order).transpose());
+    Ok(Fetched { order: None, cancellations: cancellations.collect::<Result<_>>()? })
+}
+
+fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>) -> Result<()> {
+    let mut page = (u64::MAX, Vec::new());
+    for order in orders {
+        if state.has_in_memory(order) {
+            continue;
+        }
+        if page.0 != page_of(order) {
+            page = (page_of(order), history(state)?.archive_page(page_of(order))?);
+        }
+        if let Some(row) = page.1.iter().find(|row| row.order == order) {
+            state.undo.add(Arc::clone(row));
+            state.amendments.insert(Arc::clone(row));
+        }
+    }
+    Ok(())
+}
+
+fn cancellation(state: &State, order: OrderId) -> Result<Option<Arc<Cancellation>>> {
+    let Some(&row) = state.cancelled.get(&order) else { return Ok(None) };
+    match state.cancellations.get(row) {
+        Some(cancellation) => Ok(Some(Arc::clone(cancellation))),
+        None => history(state)?.cancellation_chunk(row / CHUNK_ROWS)?.row(row).cloned().map(Some),
+    }
+}
+
+fn history(state: &State) -> Result<Arc<History>> {
+    state.history.upgrade().ok_or(Error::Gone { what: "the history" })
+}

@@ -1,0 +1,70 @@
+//! The items that get sold units back, by a cancellation or a return.
+
+use std::collections::BTreeMap;
+
+use super::{items::update_item, order_change::Changing};
+use crate::{
+    catalog::{Item, LedgerRow, StockReason},
+    changes::Event,
+    command::Rejection,
+    ids::{ItemId, LogIndex, OrderId},
+    state::State,
+};
+
+/// Changed copies of the items of an order. Nothing is stored before all lines are accepted.
+pub(super) struct Restocked {
+    order: OrderId,
+    placed_index: LogIndex,
+    /// Each item with its units, in the order of the lines.
+    items: Vec<(Item, i64)>,
+    places: BTreeMap<ItemId, usize>,
+}
+
+impl Restocked {
+    pub(super) fn new(order: OrderId, placed_index: LogIndex) -> Self {
+        Self { order, placed_index, items: Vec::new(), places: BTreeMap::new() }
+    }
+
+    /// Counts units for an item, and returns its copy. `None` if it was deleted since the sale,
+    /// even if a new item has its number.
+    pub(super) fn item(
+        &mut self,
+        state: &State,
+        id: ItemId,
+        units: u64,
+    ) -> Result<Option<&mut Item>, Rejection> {
+        let sold = state.items.get(&id).filter(|item| item.created_index <= self.placed_index);
+        let Some(sold) = sold else { return Ok(None) };
+        let place = *self.places.entry(id).or_insert_with(|| {
+            self.items.push((Item::clone(sold), 0));
+            self.items.len() - 1
+        });
+        let (item, sum) = &mut self.items[place];
+        *sum = sum.checked_add_unsigned(units).ok_or(Rejection::Overflow)?;
+        Ok(Some(item))
+    }
+
+    /// Stores the items and their ledger rows. Units that are not `sellable` are written off.
+    pub(super) fn store(self, changing: &mut Changing<'_>, reason: StockReason, is_sellable: bool) {
+        let Changing { state, index, effects, .. } = changing;
+        let (index, at_ms, order) = (*index, state.log_time_ms, Some(self.order));
+        let event =
+            if reason == StockReason::Cancelled { Event::Cancelled } else { Event::Returned };
+        for (item, units) in self.items {
+            let rows = [(units, reason), (-units, StockReason::Damaged)];
+            for (delta, reason) in rows.into_iter().take(if is_sellable { 1 } else { 2 }) {
+                let (item, reference) = (item.id, None);
+                state.push_ledger(LedgerRow {
+                    item,
+                    delta,
+                    reason,
+                    reference,
+                    index,
+                    at_ms,
+                    order,
+                });
+            }
+            update_item(state, index, (item, event), effects);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! Changes of the units on hand other than by orders: arrivals, counts, losses and restocks.
+
+use std::sync::Arc;
+
+use super::{
+    Effects,
+    allocation::withdraw,
+    items::{check, existing, update_item},
+};
+use crate::{
+    catalog::{Item, LedgerRow, StockReason},
+    changes::Event,
+    command::{ChangeStock, Outcome, Rejection, StockChange},
+    ids::{ItemId, LogIndex},
+    level::{Level, STOCK_AND_MONEY},
+    state::State,
+};
+
+/// The feature level from which a count can find fewer units than are reserved. Members of earlier
+/// versions refuse it, and all members must reach the same outcome.
+const SHORT_COUNT_LEVEL: Level = Level::new(4);
+
+/// What happens if a change removes reserved or allocated units.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shortage {
+    /// The change is refused, because it may be a mistake.
+    Refused,
+    /// They become back-orders, because a count is true whatever is promised.
+    Owed,
+}
+
+/// A change of the units on hand, with its ledger row.
+pub(super) struct StockMove {
+    delta: i64,
+    shortage: Shortage,
+    reason: StockReason,
+    reference: Option<Arc<str>>,
+}
+
+impl StockMove {
+    /// The change after which an item has these units on hand.
+    pub(super) fn count(
+        state: &State,
+        item: &Item,
+        on_hand: u64,
+        shortage: Shortage,
+        reason: StockReason,
+    ) -> Result<Self, Rejection> {
+        let mut delta = i128::from(on_hand) - i128::from(item.on_hand());
+        // An automatic restock delivers the sold units, too. Earlier versions take that for granted
+        // in any count that changes the stock.
+        if reason == StockReason::Restock {
+            delta += i128::from(item.allocated);
+        }
+        if delta != 0 && (reason == StockReason::Restock || state.level < STOCK_AND_MONEY) {
+            delta += i128::from(item.owed);
+        }
+        let delta = i64::try_from(delta).map_err(|_| Rejection::Overflow)?;
+        Ok(Self { delta, shortage, reason, reference: None })
+    }
+
+    /// Changes an item that is not stored yet, and adds the ledger row: both or neither.
+    pub(super) fn apply(
+        self,
+        state: &mut State,
+        index: LogIndex,
+        item: &mut Item,
+        effects: &mut Effects,
+    ) -> Result<(), Rejection> {
+        let Self { delta, shortage, reason, reference } = self;
+        let units = delta.unsigned_abs();
+        let is_count = shortage == Shortage::Owed;
+        let reserved = if is_count { std::mem::take(&mut item.reserved) } else { 0 };
+        if delta >= 0 {
+            item.receive(units).ok_or(Rejection::Overflow)?;
+        } else {
+            // Unsold units are missing first.
+            let sold = if is_count { units.saturating_sub(item.stock) } else { 0 };
+            item.write_off(units - sold).ok_or(Rejection::StockTooLow {
+                item: item.id,
+                stock: item.on_hand(),
+                reserved: item.reserved.saturating_add(item.allocated),
+                requested: units,
+            })?;
+            if sold > 0 {
+                withdraw(state, index, item, sold, effects);
+            }
+        }
+        if is_count {
+            item.reserve_counted(reserved);
+        }
+        if delta != 0 {
+            let (item, at_ms, order) = (item.id, state.log_time_ms, None);
+            state.push_ledger(LedgerRow { item, delta, reason, reference, index, at_ms, order });
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn change(
+    state: &mut State,
+    index: LogIndex,
+    (id, request): (ItemId, &ChangeStock),
+    effects: &mut Effects,
+) -> Result<Outcome, Rejection> {
+    let mut item = Arc::unwrap_or_clone(existing(state, id)?);
+    check(request.precondition, Some(&item))?;
+    let (reason, reference) = (request.reason, request.reference.as_deref().map(Arc::from));
+    let change = match request.change {
+        StockChange::Delta(delta) => {
+            StockMove { delta, shortage: Shortage::Refused, reason, reference }
+        }
+        StockChange::Set(units) => {
+            let is_true = state.level >= SHORT_COUNT_LEVEL;
+            let shortage = if is_true { Shortage::Owed } else { Shortage::Refused };
+            StockMove { reference, ..StockMove::count(state, &item, units, shortage, reason)? }
+        }
+    };
+    change.apply(state, index, &mut item, effects)?;
+    Ok(Outcome::Item(update_item(state, index, (item, Event::StockChanged), effects)))
+}
+
+pub(super) fn restock(state: &mut State, index: LogIndex, effects: &mut Effects) -> Outcome {
+    let quantity = state.policy.restock_quantity;
+    let mut restocked = 0;
+    for id in state.sold_out.clone() {
+        let Ok(mut item) = existing(state, id).map(Arc::unwrap_or_clone) else { continue };
+        let change =
+            StockMove::count(state, &item, quantity, Shortage::Refused, StockReason::Restock);
+        // Skips only an item whose counters would overflow.
+        if change.and_then(|change| change.apply(state, index, &mut item, effects)).is_ok() {
+            update_item(state, index, (item, Event::StockChanged), effects);
+            restocked += 1;
+        }
+    }
+    Outcome::Restocked(restocked)
+}
