@@ -58,7 +58,7 @@ pub(crate) struct SimCluster {
     versions: Chance,
     slots: Vec<Mutex<Slot>>,
     /// The injected fault that the oracle must detect.
-    fault: Fault,
+    pub(crate) fault: Fault,
 }
 
 /// Why a request to a node has no answer.
@@ -201,7 +201,9 @@ impl SimCluster {
         if end == End::PowerCut {
             let kept = |unsynced: usize| match self.fault {
                 Fault::LyingDisk => 0,
-                Fault::None | Fault::ForgottenDisk => self.chance.index(unsynced + 1),
+                Fault::None | Fault::ForgottenDisk | Fault::CarelessClerk => {
+                    self.chance.index(unsynced + 1)
+                }
             };
             volume.power_cut(kept);
         }

@@ -16,6 +16,7 @@ mod oracle;
 mod profile;
 mod runtime;
 mod scripts;
+mod shop;
 mod slot;
 mod trace;
 
@@ -40,12 +41,13 @@ use crate::{
     oracle::{ObservedOutcome, Purchase},
     profile::Profile,
     runtime::{Chance, Runtime, lock, right_time_ms},
+    shop::Clerk,
     slot::host,
     trace::Run,
 };
 
 /// The default number of seeds.
-const SEEDS: u64 = 20;
+const SEEDS: u64 = 28;
 /// The duration of the fault injection, in virtual time.
 const FAULTS_DURATION: Duration = Duration::from_secs(8);
 /// The largest error of log time at the end of a run.
@@ -53,7 +55,7 @@ const TIME_ERROR_MAX_MS: u64 = 1000;
 /// The longest run, in virtual time.
 const RUN_MAX: Duration = Duration::from_secs(300);
 
-/// A fault that breaks the assumptions of Raft. The oracle must detect its effects.
+/// A fault that breaks the assumptions of Raft or of the clients. The oracle must detect it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fault {
     None,
@@ -61,6 +63,8 @@ pub(crate) enum Fault {
     LyingDisk,
     /// A crashed node restarts with its old id and an empty log.
     ForgottenDisk,
+    /// Changes of orders lose their keys and their conditions.
+    CarelessClerk,
 }
 
 fn run(seed: u64, fault: Fault) -> Run {
@@ -102,6 +106,11 @@ async fn run_scenario(cluster: Arc<SimCluster>) {
             until,
         )));
     }
+    let requests = Arc::new(Mutex::default());
+    for n in 1..=2 {
+        let clerk = Clerk::new(cluster.clone(), format!("clerk{n}"), requests.clone());
+        clients.push(cluster.scope.spawn(clerk.work(until)));
+    }
     // The trace contains the panics of clients.
     for client in clients {
         let _ = client.await;
@@ -118,10 +127,13 @@ async fn run_scenario(cluster: Arc<SimCluster>) {
     if !raise_level(&cluster).await || !check_log_time(&cluster).await {
         return;
     }
+    let mut requests = std::mem::take(&mut *lock(&requests));
+    shop::resolve(&cluster, &mut requests).await;
     if let Some(views) = settle(&cluster).await {
         cluster.oracle.check_replicas(&views);
         let bought: Vec<Purchase> = lock(&ledger.bought).iter().map(|(p, ..)| p.clone()).collect();
         cluster.oracle.check_orders(&views[0].1, &bought, &lock(&ledger.delivered));
+        shop::check(&cluster, &views[0].1, &requests);
     }
     cluster.oracle.check_real_time();
 }
@@ -341,6 +353,15 @@ fn invariants_hold_for_all_seeds() {
         "voters removed or demoted",
         "drains and their ends",
         "old copies",
+        "stock policy",
+        "shipment",
+        "return",
+        "refund",
+        "cancellation",
+        "conditional change of a reservation",
+        "count",
+        "purge",
+        "requests of clerks resolved",
     ] {
         let least = match event {
             // A quarter of the seeds has two versions.
@@ -377,6 +398,15 @@ fn oracle_detects_lying_disk() {
 fn oracle_detects_lost_log() {
     let (failed, counts) = run_all(&[1, 2, 3, 4, 5, 6], Fault::ForgottenDisk);
     assert!(!failed.is_empty(), "not detected: {counts:#?}");
+}
+
+#[test]
+fn oracle_detects_repeated_and_stale_changes() {
+    let (failed, _) = run_all(&[1, 2, 3], Fault::CarelessClerk);
+    let found: Vec<&String> = failed.iter().flat_map(|(_, run)| &run.violations).collect();
+    for check in ["wrong replay", "wrong journal", "wrong shipments", "with a stale version"] {
+        assert!(found.iter().any(|one| one.contains(check)), "{check}: not detected: {found:#?}");
+    }
 }
 
 /// Needs the feature `sabotage`. `PYGMY_SABOTAGE` names the known bug that is put back.

@@ -108,7 +108,15 @@ impl Nemesis {
                 self.later(300, 3000, move |cluster| cluster.set_free_bytes(slot, None));
             }
             Kind::DamagedSnapshot => {
-                self.damage_snapshot(slot).or_else(|| self.damage_snapshot(other));
+                let nemesis = Self { cluster, until: self.until };
+                // Most of the time, no snapshot is older than the checkpoint of its node.
+                self.spawn(async move {
+                    while nemesis.cluster.trace.is_before(nemesis.until)
+                        && [slot, other].iter().all(|at| nemesis.damage_snapshot(*at).is_none())
+                    {
+                        Runtime::sleep(Duration::from_millis(200)).await;
+                    }
+                });
             }
             Kind::Transfer => {
                 let Some(leader) = cluster.leader() else { return };

@@ -21,6 +21,7 @@ use pygmy_storage::{
 use crate::{
     network::{SimNode, leader_in},
     runtime::{Sim, lock},
+    shop,
     trace::Trace,
 };
 
@@ -222,9 +223,11 @@ impl Oracle {
 
     /// Compares the orders in the store with the replies that the clients got.
     pub(crate) fn check_orders(&self, view: &View, bought: &[Purchase], delivered: &[Delivery]) {
-        let Ok(page) = view.orders(&OrderFilter::default(), None, usize::MAX >> 1) else {
+        let Ok(mut page) = view.orders(&OrderFilter::default(), None, usize::MAX >> 1) else {
             return self.trace.violation("the orders cannot be read");
         };
+        // The orders of the clerks have their own check.
+        page.rows.retain(|order| order.lines[0].item != shop::ITEM);
         let mut found: BTreeMap<&str, Vec<&Order>> = BTreeMap::new();
         for order in &page.rows {
             found.entry(order.reference.as_deref().unwrap_or_default()).or_default().push(order);
