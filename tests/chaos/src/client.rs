@@ -119,7 +119,8 @@ impl Client {
         self.send(node, Method::DELETE, path, Some(key), Bytes::new()).await
     }
 
-    async fn send(
+    /// Sends a request to one node, with a JSON body if it is a write.
+    pub async fn send(
         &mut self,
         node: usize,
         method: Method,

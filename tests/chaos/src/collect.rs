@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use futures_util::future::join_all;
-use pygmy_client::api::{Item, ReservationPage};
+use pygmy_client::api::{Item, ReservationPage, policy_range};
 use rand::{SeedableRng, seq::index};
 use rand_chacha::ChaCha8Rng;
 use tokio::time::{Instant, sleep};
@@ -57,6 +57,21 @@ pub async fn load_items(cluster: &Cluster, count: u32, stock: u64) -> Result<Vec
         });
     }
     Ok(items)
+}
+
+/// Switches `commit_until_shipped` on. Most orders stay open, so their limit is the highest.
+pub async fn commit_until_shipped(cluster: &Cluster) -> Result<()> {
+    let mut client = cluster.client(REQUEST_TIMEOUT);
+    let limit = policy_range::OPEN_ORDER_LIMIT.end();
+    let body = format!("{{\"commit_until_shipped\":true,\"open_order_limit\":{limit}}}");
+    let deadline = Instant::now() + LOAD_TIMEOUT;
+    loop {
+        match client.put(0, "/v1/policy/stock", "policy", body.clone()).await {
+            Ok(reply) if reply.status == 200 => return Ok(()),
+            _ if Instant::now() < deadline => sleep(Duration::from_millis(100)).await,
+            failed => bail!("cannot set the stock policy: {failed:?}"),
+        }
+    }
 }
 
 /// Creates or replaces an item.

@@ -15,7 +15,9 @@ use std::fmt;
 
 pub use self::{
     changes::{Feed, ReservationEnd},
-    final_state::{FinalItem, FinalOrder, FinalReservation, Movement, MovementKind, Replica},
+    final_state::{
+        FinalItem, FinalOrder, FinalReservation, Movement, MovementKind, Payment, Replica,
+    },
     follow_up::{FollowUp, FollowUpReply, Status},
     key::{Key, Series},
     reads::{Found, Level, OrderRead, Read},
@@ -70,11 +72,13 @@ pub struct History {
     pub through_facades: bool,
     /// The wall clock at the start of the run. `None` for a store without log time.
     pub started_ms: Option<LogTimeMs>,
+    /// Whether sold units stay committed until they are shipped.
+    pub commits: bool,
     /// The items that were created.
     pub items: Vec<InitialItem>,
     /// All attempts of purchases and reservations.
     pub attempts: Vec<Attempt>,
-    /// All attempts of cancellations, confirmations and releases.
+    /// All attempts of cancellations, shipments, refunds, confirmations and releases.
     pub follow_ups: Vec<FollowUp>,
     /// All changes of stock.
     pub stock_changes: Vec<StockChange>,
@@ -86,6 +90,10 @@ pub struct History {
     pub replicas: Vec<Replica>,
     /// The ledgers of all items on the first replica.
     pub movements: Vec<Movement>,
+    /// The shipments on the first replica: the order number and the log index of each.
+    pub shipments: Vec<(u64, LogIndex)>,
+    /// The journal of the first replica. `None` for a store that may not have one.
+    pub journal: Option<Vec<Payment>>,
     /// The change feeds that subscribers received during the load.
     pub feeds: Vec<Feed>,
     /// The ends of reservations in the change history of the first replica.

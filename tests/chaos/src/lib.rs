@@ -6,7 +6,8 @@
 //!   [`history`].
 //! - [`faults`]: planned from a seed, and injected.
 //! - [`check`]: finds violations in a history. It starts no process and sends no request.
-//! - [`run`], [`failover`], [`mod@bench`], [`upgrade`]: the subcommands; [`report`]: their output.
+//! - [`run`], [`failover`], [`mod@bench`], [`upgrade`], [`fill`]: the subcommands; [`report`]:
+//!   their output.
 //! - [`collect`]: reads the data of the replicas; [`gaps`]: the times without a confirmed write.
 //!
 //! The checks use the REST API alone: no check reads a node's files.
@@ -18,6 +19,7 @@ pub mod cluster;
 pub mod collect;
 pub mod failover;
 pub mod faults;
+pub mod fill;
 pub mod gaps;
 pub mod history;
 pub mod load;

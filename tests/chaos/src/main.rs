@@ -3,7 +3,7 @@
 //! 0: no violation. 1: a violation. 2: the run proves nothing. 3: an error prevented the run. With
 //! `--expect-violation`, 0 means a violation and 1 means none.
 
-use std::{path::PathBuf, process::ExitCode, time::Duration};
+use std::{net::SocketAddr, path::PathBuf, process::ExitCode, time::Duration};
 
 use anyhow::{Context, Result};
 use clap::{Args, Parser, Subcommand};
@@ -12,6 +12,7 @@ use pygmy_chaos::{
     cluster::{ClusterSpec, Storage},
     failover::failover,
     faults::FaultKind,
+    fill::fill,
     gaps::median,
     history::NodeIndex,
     load::{LoadSpec, Retry},
@@ -43,6 +44,21 @@ enum Command {
     /// Upgrade a cluster of an older build member by member, under load through facades of both
     /// builds
     Upgrade(UpgradeArgs),
+    /// Fill a running store with orders that are placed, labelled and shipped
+    Fill(FillArgs),
+}
+
+#[derive(Debug, Args)]
+struct FillArgs {
+    /// Address of the API of a node, best the leader
+    #[arg(long, value_name = "IP:PORT")]
+    node: SocketAddr,
+    /// Number of orders to add
+    #[arg(long)]
+    orders: u64,
+    /// Number of clients, each with one request at a time
+    #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    clients: u32,
 }
 
 #[derive(Debug, Args)]
@@ -80,7 +96,8 @@ struct ChaosArgs {
     /// Duration of the load
     #[arg(long, default_value_t = 60)]
     seconds: u64,
-    /// Repeat the plan of the run with this seed; by default the seed is random
+    /// Repeat the plan of the run with this seed; by default the seed is random. An odd seed
+    /// switches `commit_until_shipped` on
     #[arg(long)]
     seed: Option<u64>,
     /// Faults to inject, each at least once
@@ -218,6 +235,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Some(Command::Failover(args)) => measure_failover(args).await,
         Some(Command::Bench(args)) => measure(args).await,
         Some(Command::Upgrade(args)) => upgrade_cluster(args).await,
+        Some(Command::Fill(args)) => fill(args.node, args.orders, args.clients).await.map(|()| 0),
     }
 }
 
@@ -249,6 +267,7 @@ async fn chaos(mut args: ChaosArgs) -> Result<u8> {
         length: Duration::from_secs(args.seconds),
         seed,
         faults: args.faults,
+        has_journal: true,
     };
     println!("seed {seed}");
     let outcome = run(&spec).await?;

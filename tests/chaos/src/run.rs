@@ -65,9 +65,16 @@ pub struct RunSpec {
     pub seed: u64,
     /// The kinds of faults. Each must occur.
     pub faults: Vec<FaultKind>,
+    /// Whether the store has shipments, refunds and the journal: feature level 8.
+    pub has_journal: bool,
 }
 
 impl RunSpec {
+    /// Whether the run switches `commit_until_shipped` on, and ships orders.
+    pub fn commits(&self) -> bool {
+        self.has_journal && self.seed % 2 == 1
+    }
+
     /// The time in which the rate before faults is measured.
     fn warm_up(&self) -> Duration {
         (self.length / 6).clamp(Duration::from_secs(2), Duration::from_secs(5))
@@ -142,9 +149,16 @@ async fn run_on(
 ) -> Result<Outcome> {
     let clock = Clock::start();
     let items = collect::load_items(cluster, spec.items, spec.stock).await?;
+    if spec.commits() {
+        collect::commit_until_shipped(cluster).await?;
+        println!("commit_until_shipped is on");
+    }
     collect::await_same_index(cluster).await?;
 
     let mut load = Load::start(cluster.apis(), spec.load, &items, clock);
+    if spec.has_journal {
+        load.add_shippers(cluster.apis(), spec.commits(), spec.seed);
+    }
     if let Some(lossy) = cluster.lossy_facade() {
         load.add_facade(lossy.facade().address(), spec.seed);
     }
@@ -184,6 +198,8 @@ async fn run_on(
 
     let mut history = History {
         started_ms: Some(clock.started_ms()),
+        commits: spec.commits(),
+        journal: spec.has_journal.then(Vec::new),
         items,
         attempts: records.attempts,
         follow_ups: records.follow_ups,
@@ -281,6 +297,11 @@ fn voids(
         }
     }
     voids.extend(missing_outcomes(counts));
+    for (kind, is_sent) in [(Kind::Refund, spec.has_journal), (Kind::Ship, spec.commits())] {
+        if is_sent && !counts.contains_key(&(kind, "done")) {
+            voids.push(format!("no {} was done", kind.as_str()));
+        }
+    }
     if exhausted {
         voids.push("the limit on operations ended the load early: raise --ops-max".into());
     }

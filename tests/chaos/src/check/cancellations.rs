@@ -22,6 +22,7 @@ pub(super) fn check(
     actions: &[Action],
     orders: &[FinalOrder],
     cancelled_at: &BTreeMap<u64, LogIndex>,
+    shipped_at: &BTreeMap<u64, LogIndex>,
 ) -> Check {
     let mut check = Check::new("an order is cancelled once, and only on request");
     let cancelled: BTreeMap<u64, bool> = orders.iter().map(|o| (o.id, o.cancelled)).collect();
@@ -35,6 +36,9 @@ pub(super) fn check(
                 is_cancelled == Some(true)
                     && cancelled_at == Some(index)
                     && confirmed.insert(action.target)
+            }
+            Outcome::Ended { index, status: Status::Shipped } => {
+                shipped_at.get(&action.target).is_some_and(|at| *at < index)
             }
             Outcome::Ended { index, status } => {
                 status == Status::Cancelled && cancelled_at.is_some_and(|at| at < index)

@@ -1,5 +1,5 @@
-//! Combines the attempts of each cancellation, confirmation and release, and checks replies about
-//! missing orders and reservations.
+//! Combines the attempts of each follow-up, and checks replies about missing orders and
+//! reservations.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::history::{
     FinalOrder, FinalReservation, FollowUp, FollowUpReply, Key, LogIndex, Moment, Series, Status,
 };
 
-/// All attempts of one cancellation, confirmation or release.
+/// All attempts of one follow-up.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Action {
     pub(super) key: Key,
@@ -34,7 +34,7 @@ impl Action {
 pub(super) enum Outcome {
     /// It was applied.
     Done { index: LogIndex, order: Option<u64> },
-    /// It was refused, because the order was cancelled or the reservation ended before.
+    /// It was refused, because the order was cancelled or shipped, or the reservation ended before.
     Ended { index: LogIndex, status: Status },
     /// It was applied, but no reply has the index.
     Applied,
@@ -101,7 +101,8 @@ pub(super) fn missing(
         reservations.iter().map(|r| (r.id, r.index)).collect();
     for attempt in attempts {
         let FollowUpReply::Missing { index } = attempt.reply else { continue };
-        let existing = if attempt.key.series == Series::Cancel { &orders } else { &reservations };
+        let is_reservation = matches!(attempt.key.series, Series::Confirm | Series::Release);
+        let existing = if is_reservation { &reservations } else { &orders };
         let created = existing.get(&attempt.target).copied();
         check.expect(created.is_none_or(|created| created > index), || {
             format!("{attempt:?}, but it exists since index {created:?}")

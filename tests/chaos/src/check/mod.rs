@@ -13,6 +13,7 @@ mod cancellations;
 mod feeds;
 mod follow_ups;
 mod idempotency;
+mod journal;
 mod ledger;
 mod model;
 mod monotonic;
@@ -22,6 +23,7 @@ mod reads;
 mod real_time;
 mod replicas;
 mod reservations;
+mod shipments;
 mod stock_balance;
 #[cfg(test)]
 mod tests;
@@ -81,6 +83,7 @@ pub fn check(history: &History) -> Vec<Check> {
     let orders = first.map_or(&[][..], |replica| &replica.orders);
     let reservations = first.map_or(&[][..], |replica| &replica.reservations);
     let cancelled_at = cancellations::indexes(history);
+    let shipped_at = history.shipments.iter().copied().collect();
     let (ended_at, ends_complete) = reservations::end_indexes(history, reservations);
     let (model, never_negative) = model::Model::new(history, orders, reservations);
     let (once, contents) = orders::check(&purchases, orders, reservations, &history.items);
@@ -90,7 +93,10 @@ pub fn check(history: &History) -> Vec<Check> {
         contents,
         orders::numbered(orders, reservations),
         same_result,
-        cancellations::check(&actions, orders, &cancelled_at),
+        cancellations::check(&actions, orders, &cancelled_at, &shipped_at),
+        shipments::check(history, &actions, &cancelled_at, &shipped_at),
+        shipments::committed(&history.replicas, &model),
+        journal::check(history, &actions, orders, &cancelled_at),
         reservations::ended_as_confirmed(&actions, reservations, &ended_at),
         follow_ups::missing(&history.follow_ups, orders, reservations),
         reservations::became_orders(reservations, orders),

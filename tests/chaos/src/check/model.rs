@@ -11,10 +11,12 @@ use crate::history::{
 /// The state of an item from one log index until its next change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct ItemState {
-    /// Units in stock, including reserved ones. Negative if the store oversold.
+    /// Unsold units in stock, including reserved ones. Negative if the store oversold.
     pub(super) stock: i64,
     /// Reserved units.
     pub(super) reserved: i64,
+    /// Sold units that are not shipped.
+    pub(super) committed: i64,
     /// Log index of the change.
     pub(super) version: LogIndex,
 }
@@ -51,6 +53,7 @@ impl Model {
             let mut state = ItemState {
                 stock: i64::try_from(item.stock).unwrap_or(i64::MAX),
                 reserved: 0,
+                committed: 0,
                 version: item.index,
             };
             states.push(state);
@@ -58,6 +61,7 @@ impl Model {
                 state = ItemState {
                     stock: state.stock + change.stock,
                     reserved: state.reserved + change.reserved,
+                    committed: state.committed + change.committed,
                     version: change.index,
                 };
                 check.expect(0 <= state.reserved && state.reserved <= state.stock, || {
@@ -83,6 +87,7 @@ struct Change {
     index: LogIndex,
     stock: i64,
     reserved: i64,
+    committed: i64,
 }
 
 fn changes(
@@ -91,24 +96,29 @@ fn changes(
     reservations: &[FinalReservation],
 ) -> Vec<(InitialItem, Vec<Change>)> {
     let mut changes: BTreeMap<ItemId, Vec<Change>> = BTreeMap::new();
-    let mut add = |item, index, stock, reserved| {
-        changes.entry(item).or_default().push(Change { index, stock, reserved });
+    let mut add = |item, index, stock, reserved, committed| {
+        changes.entry(item).or_default().push(Change { index, stock, reserved, committed });
     };
     for change in &history.stock_changes {
         if let StockOutcome::Applied { index, .. } = change.outcome {
-            add(change.item, index, change.delta, 0);
+            add(change.item, index, change.delta, 0, 0);
         }
     }
+    let commits = i64::from(history.commits);
+    let shipped_at: BTreeMap<u64, LogIndex> = history.shipments.iter().copied().collect();
     for order in orders {
         for line in order.lines.as_slice() {
             let units = i64::from(line.quantity);
             let reserved = if order.reservation.is_some() { -units } else { 0 };
-            add(line.item, order.index, -units, reserved);
+            add(line.item, order.index, -units, reserved, commits * units);
+            if let Some(index) = shipped_at.get(&order.id) {
+                add(line.item, *index, 0, 0, -units);
+            }
         }
     }
     for movement in &history.movements {
         if let MovementKind::Cancelled(_) = movement.kind {
-            add(movement.item, movement.index, movement.delta, 0);
+            add(movement.item, movement.index, movement.delta, 0, -commits * movement.delta);
         }
     }
     // The units of a confirmed reservation are no longer reserved from its order on, see above.
@@ -118,9 +128,9 @@ fn changes(
     for reservation in reservations {
         for line in reservation.lines.as_slice() {
             let units = i64::from(line.quantity);
-            add(line.item, reservation.index, 0, units);
+            add(line.item, reservation.index, 0, units, 0);
             if let Some(index) = released.get(&reservation.id) {
-                add(line.item, *index, 0, -units);
+                add(line.item, *index, 0, -units, 0);
             }
         }
     }

@@ -17,6 +17,7 @@ pub(super) fn match_model(history: &History, model: &Model) -> Check {
         let matches = state.is_some_and(|state| {
             u64::try_from(state.stock) == Ok(read.stock)
                 && u64::try_from(state.reserved) == Ok(read.reserved)
+                && u64::try_from(state.committed) == Ok(read.committed)
                 && state.version == read.version
         });
         check.expect(matches, || format!("{read:?}, but the state was {state:?}"));

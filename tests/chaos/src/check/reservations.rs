@@ -56,7 +56,9 @@ pub(super) fn ended_as_confirmed(
         let wanted = match action.key.series {
             Series::Confirm => Status::Confirmed,
             Series::Release => Status::Released,
-            Series::Cancel | Series::Buy | Series::Reserve => continue,
+            Series::Cancel | Series::Ship | Series::Refund | Series::Buy | Series::Reserve => {
+                continue;
+            }
         };
         let reservation = by_id.get(&action.target);
         let found = reservation.and_then(|reservation| reservation.status);
@@ -82,7 +84,9 @@ pub(super) fn ended_as_confirmed(
         let series = match reservation.status {
             Some(Status::Confirmed) => Series::Confirm,
             Some(Status::Released) => Series::Release,
-            Some(Status::Held | Status::Expired | Status::Cancelled) | None => continue,
+            Some(Status::Held | Status::Expired | Status::Cancelled | Status::Shipped) | None => {
+                continue;
+            }
         };
         let is_requested = requested.contains(&(reservation.id, series));
         check.expect(is_requested, || format!("ended without a request: {reservation:?}"));
@@ -152,7 +156,7 @@ pub(super) fn expire_on_time(reservations: &[FinalReservation]) -> Check {
             Some(Status::Confirmed | Status::Released) => {
                 ended.is_some_and(|ended| ended < reservation.expires_ms)
             }
-            Some(Status::Held | Status::Cancelled) | None => false,
+            Some(Status::Held | Status::Cancelled | Status::Shipped) | None => false,
         };
         let has_duration = reservation.key.is_none_or(|key| {
             reservation.expires_ms - reservation.created_ms == i64::from(hold_seconds(key)) * 1000

@@ -5,6 +5,7 @@ mod orders;
 mod reads;
 mod replicas;
 mod reservations;
+mod shipments;
 mod stock;
 
 use pygmy_client::api::{HashAt, Verification};
@@ -13,8 +14,8 @@ use super::check;
 use crate::history::{
     Attempt, BuyReply, Feed, FinalItem, FinalOrder, FinalReservation, FollowUp, FollowUpReply,
     Found, History, InitialItem, Key, Level, Line, Lines, LogTimeMs, Moment, Movement,
-    MovementKind, NodeIndex, OrderRead, Read, Replica, ReservationEnd, Series, Span, Status,
-    StockChange, StockOutcome,
+    MovementKind, NodeIndex, OrderRead, Payment, Read, Replica, ReservationEnd, Series, Span,
+    Status, StockChange, StockOutcome,
 };
 
 // The names of the checks.
@@ -24,6 +25,9 @@ const CONTENTS: &str = "every order has the requested and confirmed contents";
 const NUMBERS: &str = "order numbers have no gaps and follow the log";
 const SAME_RESULT: &str = "every attempt with a key returns the same result";
 const CANCELLED: &str = "an order is cancelled once, and only on request";
+const SHIPPED: &str = "an order is shipped once, on request, and never also cancelled";
+const COMMITTED: &str = "per item: committed = sold - shipped - cancelled";
+const JOURNAL: &str = "the journal has every payment once";
 const ENDED: &str = "a reservation ends once, as confirmed to the client";
 const MISSING: &str = "only missing orders and reservations are reported as missing";
 const BECAME_ORDERS: &str = "only confirmed reservations become an order, each of them one";
@@ -78,7 +82,7 @@ fn sold(order: u64, index: u64, total_cents: u64) -> BuyReply {
 /// A read of item 1.
 fn read(level: Level, node: usize, span: Span, index: u64, stock: u64, version: u64) -> Read {
     let node = NodeIndex::new(node);
-    Read { client: 9, node, level, item: 1, span, index, stock, reserved: 0, version }
+    Read { client: 9, node, level, item: 1, span, index, stock, reserved: 0, committed: 0, version }
 }
 
 fn orders() -> Vec<FinalOrder> {
@@ -121,8 +125,8 @@ fn replica(name: &str, index: u64) -> Replica {
         name: name.to_owned(),
         orders: orders(),
         items: vec![
-            FinalItem { id: 1, stock: 3, reserved: 0 },
-            FinalItem { id: 2, stock: 8, reserved: 0 },
+            FinalItem { id: 1, stock: 3, reserved: 0, committed: 0 },
+            FinalItem { id: 2, stock: 8, reserved: 0, committed: 0 },
         ],
         reservations: Vec::new(),
         verification: Ok(Verification {
@@ -298,7 +302,8 @@ fn with_replicas(change: impl Fn(&mut Replica)) -> History {
 #[test]
 fn correct_history_passes_all_checks() {
     assert_eq!(failed(&history()), [""; 0]);
-    for check in check(&history_with_follow_ups()) {
+    assert_eq!(failed(&history_with_follow_ups()), [""; 0]);
+    for check in check(&shipments::history_with_shipments()) {
         assert_eq!(check.violations, 0, "{check:?}");
         assert!(check.examined > 0 || check.name == INTERFACE, "{check:?}");
     }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use pygmy_client::api::{
-    ChangePage, Item, ItemPage, LedgerPage, LedgerRow, Order, OrderPage, Reservation,
-    ReservationPage, Verification,
+    ChangePage, ItemDetails, ItemDetailsPage, JournalPage, LedgerPage, LedgerRow, Order,
+    OrderDetailsPage, OrderPage, Reservation, ReservationPage, Verification,
 };
 use serde::de::DeserializeOwned;
 use tokio::time::sleep;
@@ -16,7 +16,7 @@ use crate::{
     cluster::Cluster,
     history::{
         FinalItem, FinalOrder, FinalReservation, History, ItemId, LogTimeMs, Movement,
-        MovementKind, Replica, ReservationEnd, Status,
+        MovementKind, Payment, Replica, ReservationEnd, Series, Status,
     },
     protocol::{key_of, lines_of},
 };
@@ -53,7 +53,45 @@ pub async fn read_replicas(cluster: &Cluster, history: &mut History) -> Vec<Stri
     if let Err(error) = read_reservation_ends(cluster, history).await {
         problems.push(format!("changes: {error:#}"));
     }
+    if history.journal.is_some()
+        && let Err(error) = read_books(cluster, history).await
+    {
+        problems.push(format!("journal and shipments: {error:#}"));
+    }
     problems
+}
+
+async fn read_books(cluster: &Cluster, history: &mut History) -> Result<()> {
+    let mut client = cluster.client(REQUEST_TIMEOUT);
+    let mut cursor: Option<String> = None;
+    loop {
+        let path = page("journal", "linearizable", cursor.as_deref());
+        let page: JournalPage = get(&mut client, 0, &path).await?;
+        history.journal.get_or_insert_default().extend(page.rows.iter().map(|row| {
+            let cause = match row.kind.as_str() {
+                "sale" => Some(Series::Buy),
+                "refund" => Some(Series::Refund),
+                "cancellation" => Some(Series::Cancel),
+                _ => None,
+            };
+            Payment { order: row.order, index: row.index, cause, cents: row.amount_cents }
+        }));
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    loop {
+        let path = page("orders", "linearizable", cursor.as_deref());
+        let page: OrderDetailsPage = get(&mut client, 0, &path).await?;
+        for order in &page.orders {
+            history.shipments.extend(order.shipments.iter().map(|one| (order.id, one.index)));
+        }
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            return Ok(());
+        }
+    }
 }
 
 async fn read_replica(
@@ -86,7 +124,7 @@ async fn read_replica(
     }
     loop {
         let path = page("items", consistency, cursor.as_deref());
-        let page: ItemPage = get(&mut client, node, &path).await?;
+        let page: ItemDetailsPage = get(&mut client, node, &path).await?;
         replica.items.extend(page.items.iter().map(final_item));
         cursor = page.next_cursor;
         if cursor.is_none() {
@@ -160,12 +198,15 @@ fn final_order(order: &Order) -> FinalOrder {
     }
 }
 
-fn final_item(item: &Item) -> FinalItem {
+fn final_item(item: &ItemDetails) -> FinalItem {
+    let committed = item.committed.unwrap_or(0);
     FinalItem {
         // The load creates no item with such a number, so the checks fail on it.
         id: ItemId::try_from(item.id).unwrap_or(ItemId::MAX),
-        stock: item.stock,
+        // A negative result becomes a huge one, on which the checks fail.
+        stock: item.stock.wrapping_sub(committed),
         reserved: item.reserved,
+        committed,
     }
 }
 

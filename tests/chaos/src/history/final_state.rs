@@ -3,7 +3,7 @@
 
 use pygmy_client::api::Verification;
 
-use super::{ItemId, Key, Lines, LogIndex, LogTimeMs, Status};
+use super::{ItemId, Key, Lines, LogIndex, LogTimeMs, Series, Status};
 
 /// The contents of one replica.
 #[derive(Debug, Clone)]
@@ -44,10 +44,25 @@ pub struct FinalOrder {
 pub struct FinalItem {
     /// The item number.
     pub id: ItemId,
-    /// Units in stock, including reserved ones.
+    /// Unsold units in stock, including reserved ones.
     pub stock: u64,
     /// Reserved units.
     pub reserved: u64,
+    /// Sold units that are not shipped.
+    pub committed: u64,
+}
+
+/// A row of the journal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Payment {
+    /// The order number.
+    pub order: u64,
+    /// Log index of the payment.
+    pub index: LogIndex,
+    /// The write that causes such a row: `Buy`, `Refund` or `Cancel`. `None` for any other row.
+    pub cause: Option<Series>,
+    /// The amount; negative for a refund.
+    pub cents: i128,
 }
 
 /// A reservation.

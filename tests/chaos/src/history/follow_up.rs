@@ -1,8 +1,9 @@
-//! Follow-ups: cancellations of orders, confirmations and releases of reservations.
+//! Follow-ups: cancellations, shipments and refunds of orders, confirmations and releases of
+//! reservations.
 
 use super::{Key, LogIndex, NodeIndex, Span};
 
-/// The status of a reservation, or that of a cancelled order.
+/// The status of a reservation, or that of a cancelled or shipped order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Status {
     /// The reservation holds its units.
@@ -15,6 +16,8 @@ pub enum Status {
     Expired,
     /// The order was cancelled.
     Cancelled,
+    /// The order was shipped.
+    Shipped,
 }
 
 impl Status {
@@ -26,6 +29,7 @@ impl Status {
             "released" => Self::Released,
             "expired" => Self::Expired,
             "cancelled" => Self::Cancelled,
+            "shipped" => Self::Shipped,
             _ => return None,
         })
     }
@@ -53,12 +57,12 @@ pub enum FollowUpReply {
     Done {
         /// Log index of the write.
         index: LogIndex,
-        /// The cancelled order, or the order that the reservation became.
+        /// The changed order, or the order that the reservation became.
         order: Option<u64>,
         /// Whether the reply is marked as a replay.
         replayed: bool,
     },
-    /// Refused, because the order was cancelled or the reservation ended before.
+    /// Refused, because the order was cancelled or shipped, or the reservation ended before.
     Ended {
         /// Log index of the refusal.
         index: LogIndex,

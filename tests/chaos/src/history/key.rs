@@ -11,6 +11,10 @@ pub enum Series {
     Reserve,
     /// Cancels an order.
     Cancel,
+    /// Ships all units of an order.
+    Ship,
+    /// Refunds a cent of an order, without goods.
+    Refund,
     /// Confirms a reservation.
     Confirm,
     /// Releases a reservation.
@@ -18,13 +22,23 @@ pub enum Series {
 }
 
 impl Series {
-    const ALL: [Self; 5] = [Self::Buy, Self::Reserve, Self::Cancel, Self::Confirm, Self::Release];
+    const ALL: [Self; 7] = [
+        Self::Buy,
+        Self::Reserve,
+        Self::Cancel,
+        Self::Ship,
+        Self::Refund,
+        Self::Confirm,
+        Self::Release,
+    ];
 
     fn letter(self) -> char {
         match self {
             Self::Buy => 'b',
             Self::Reserve => 'r',
             Self::Cancel => 'c',
+            Self::Ship => 'h',
+            Self::Refund => 'm',
             Self::Confirm => 'f',
             Self::Release => 'l',
         }

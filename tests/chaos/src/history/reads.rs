@@ -28,10 +28,12 @@ pub struct Read {
     pub span: Span,
     /// The log index that the reply reflects.
     pub index: LogIndex,
-    /// Units in stock, including reserved ones.
+    /// Unsold units in stock, including reserved ones.
     pub stock: u64,
     /// Reserved units.
     pub reserved: u64,
+    /// Sold units that are not shipped.
+    pub committed: u64,
     /// Log index of the item's last change.
     pub version: LogIndex,
 }

@@ -153,6 +153,11 @@ pub(crate) async fn send_follow_up(
             let body = format!("{{\"reason\":\"{key}\"}}");
             client.post(node, &format!("/v1/orders/{of}/cancel"), &text, body).await
         }
+        Series::Ship => client.post(node, &format!("/v1/orders/{of}/ship"), &text, "").await,
+        Series::Refund => {
+            let body = r#"{"refund_cents":1}"#;
+            client.post(node, &format!("/v1/orders/{of}/return"), &text, body).await
+        }
         Series::Confirm => {
             client.post(node, &format!("/v1/reservations/{of}/confirm"), &text, "").await
         }

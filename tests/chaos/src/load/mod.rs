@@ -13,6 +13,7 @@ mod node_selector;
 mod reader;
 mod reserver;
 mod retries;
+mod shipper;
 mod subscriber;
 mod supplier;
 
@@ -54,6 +55,8 @@ const BUYERS_PER_CANCELLER: u32 = 16;
 const BUYERS_PER_BATCHER: u32 = 16;
 /// The number of clients of a facade.
 const FACADE_BUYERS: u32 = 8;
+/// The number of clients that ship and refund.
+const SHIPPERS: u32 = 4;
 /// The number of subscribers of the change feed.
 const SUBSCRIBERS: usize = 2;
 
@@ -151,7 +154,7 @@ fn units(lines: Lines) -> u64 {
 pub struct Records {
     /// Purchases and reservations.
     pub attempts: Vec<Attempt>,
-    /// Cancellations, confirmations and releases.
+    /// Cancellations, shipments, refunds, confirmations and releases.
     pub follow_ups: Vec<FollowUp>,
     /// Changes of stock.
     pub stock_changes: Vec<StockChange>,
@@ -284,6 +287,21 @@ impl Load {
             let buyer =
                 facade_buyer::FacadeBuyer { id, shared: Rc::clone(&self.shared), client, rng };
             self.buyers.push(tokio::task::spawn_local(buyer.run()));
+        }
+    }
+
+    /// Adds clients that refund orders, and that ship them if `ships`. They need feature level 8.
+    pub fn add_shippers(&mut self, targets: &Arc<[SocketAddr]>, ships: bool, seed: u64) {
+        // They cancel, too. The cancellers are numbered by their places.
+        let first = u32::try_from(self.cancellers.len()).expect("there are few cancellers");
+        for id in first..first + SHIPPERS {
+            let mut rng = ChaCha8Rng::seed_from_u64(seed);
+            rng.set_stream(u64::MAX / 2 - u64::from(id));
+            let clients =
+                [(); 2].map(|()| Client::new(Arc::clone(targets), Duration::from_secs(2)));
+            let sender = follow_ups::FollowUps::new(id, Rc::clone(&self.shared), clients, rng);
+            let shipper = shipper::run(Rc::clone(&self.shared), sender, ships);
+            self.cancellers.push(tokio::task::spawn_local(shipper));
         }
     }
 

@@ -148,8 +148,19 @@ impl Reader {
 
     fn record(&mut self, node: usize, level: Level, span: Span, index: LogIndex, seen: ItemSeen) {
         let (client, node) = (self.id, NodeIndex::new(node));
-        let ItemSeen { id: item, stock, reserved, version } = seen;
-        self.reads.push(Read { client, node, level, item, span, index, stock, reserved, version });
+        let ItemSeen { id: item, stock, reserved, committed, version } = seen;
+        self.reads.push(Read {
+            client,
+            node,
+            level,
+            item,
+            span,
+            index,
+            stock,
+            reserved,
+            committed,
+            version,
+        });
     }
 }
 

@@ -1,6 +1,6 @@
-//! Replies to cancellations, confirmations and releases.
+//! Replies to cancellations, shipments, refunds, confirmations and releases.
 
-use pygmy_client::api::{Order, Problem, Reservation, WriteOutcome};
+use pygmy_client::api::{Order, OrderDetails, Problem, Reservation, WriteOutcome};
 
 use super::{Inspector, Kind, brief};
 use crate::{
@@ -25,6 +25,7 @@ impl Inspector {
         match reply.status {
             200 | 201 => self.done(reply, key, target),
             409 => self.ended(reply, key),
+            422 if key.series == Series::Refund => self.ended(reply, key),
             404 => {
                 self.problem_document(kind, reply, &key);
                 self.tally(kind, "missing");
@@ -53,11 +54,16 @@ impl Inspector {
     fn ended(&mut self, reply: &Reply, key: Key) -> FollowUpReply {
         let kind = Kind::from(key.series);
         self.problem_document(kind, reply, &key);
-        let problem = reply.json::<Problem>().ok().filter(|p| p.code == "wrong_state");
+        let is_refund = key.series == Series::Refund;
+        let code = if is_refund { "invalid" } else { "wrong_state" };
+        let problem = reply.json::<Problem>().ok().filter(|p| p.code == code);
         if problem.as_ref().is_some_and(|p| p.outcome != Some(WriteOutcome::NotApplied)) {
             self.violations.add("refusal without outcome not_applied", || brief(&key, reply));
         }
-        let status = problem.and_then(|problem| Status::parse(&problem.state?));
+        // Refunds of a cent exceed the payment only after a cancellation.
+        let status = problem.and_then(|problem| {
+            if is_refund { Some(Status::Cancelled) } else { Status::parse(&problem.state?) }
+        });
         let (Some(status), Some(index)) = (status, reply.index) else {
             self.violations.add("refusal without details", || brief(&key, reply));
             return FollowUpReply::Unknown;
@@ -75,6 +81,15 @@ fn result(reply: &Reply, series: Series, target: u64) -> Option<(LogIndex, Optio
             let order = reply.json::<Order>().ok()?;
             let is_cancelled = order.status == "cancelled" && order.cancelled_at.is_some();
             (order.id == target && is_cancelled).then_some((reply.index?, Some(order.id)))
+        }
+        (Series::Ship | Series::Refund, 200) => {
+            let order = reply.json::<OrderDetails>().ok()?;
+            // A replay, too, ends with the write's own effect.
+            let index = match series {
+                Series::Ship => order.shipments.last()?.index,
+                _ => order.returns.last()?.index,
+            };
+            (order.id == target && reply.index == Some(index)).then_some((index, Some(order.id)))
         }
         (Series::Confirm, 201) => {
             let order = reply.json::<Order>().ok()?;

@@ -13,6 +13,10 @@ pub enum Kind {
     Reserve,
     /// `POST /v1/orders/{id}/cancel`.
     Cancel,
+    /// `POST /v1/orders/{id}/ship`.
+    Ship,
+    /// `POST /v1/orders/{id}/return` without lines.
+    Refund,
     /// `POST /v1/reservations/{id}/confirm`.
     Confirm,
     /// `DELETE /v1/reservations/{id}`.
@@ -41,6 +45,8 @@ impl Kind {
             Self::Batch => "batch",
             Self::Reserve => "reservation",
             Self::Cancel => "cancellation",
+            Self::Ship => "shipment",
+            Self::Refund => "refund",
             Self::Confirm => "confirmation",
             Self::Release => "release",
             Self::KeyReuse => "key reuse",
@@ -59,6 +65,8 @@ impl Kind {
             | Self::Batch
             | Self::Reserve
             | Self::Cancel
+            | Self::Ship
+            | Self::Refund
             | Self::Confirm
             | Self::Release
             | Self::KeyReuse
@@ -78,6 +86,8 @@ impl From<Series> for Kind {
             Series::Buy => Self::Buy,
             Series::Reserve => Self::Reserve,
             Series::Cancel => Self::Cancel,
+            Series::Ship => Self::Ship,
+            Series::Refund => Self::Refund,
             Series::Confirm => Self::Confirm,
             Series::Release => Self::Release,
         }

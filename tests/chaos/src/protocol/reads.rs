@@ -1,6 +1,6 @@
 //! Replies to reads of items and orders.
 
-use pygmy_client::api::{Item, ItemPage, Order};
+use pygmy_client::api::{ItemDetails, ItemDetailsPage, Order};
 
 use super::{Inspector, Kind, brief, key_of, lines_of};
 use crate::{
@@ -13,10 +13,12 @@ use crate::{
 pub struct ItemSeen {
     /// The item number.
     pub id: ItemId,
-    /// Units in stock, including reserved ones.
+    /// Unsold units in stock, including reserved ones.
     pub stock: u64,
     /// Reserved units.
     pub reserved: u64,
+    /// Sold units that are not shipped.
+    pub committed: u64,
     /// Log index of the last change.
     pub version: LogIndex,
 }
@@ -60,7 +62,7 @@ impl Inspector {
             return None;
         }
         self.staleness(reply, level, None);
-        let Ok(page) = reply.json::<ItemPage>() else {
+        let Ok(page) = reply.json::<ItemDetailsPage>() else {
             self.violations.add("listing that cannot be decoded", || brief(&"listing", reply));
             return None;
         };
@@ -100,17 +102,20 @@ impl Inspector {
 
     /// Decodes a reply that shows this item.
     pub(super) fn item(&mut self, reply: &Reply, id: ItemId) -> Option<ItemSeen> {
-        let item = reply.json::<Item>().ok().filter(|item| item.id == u64::from(id))?;
+        let item = reply.json::<ItemDetails>().ok().filter(|item| item.id == u64::from(id))?;
         self.checked_item(&item)
     }
 
-    fn checked_item(&mut self, item: &Item) -> Option<ItemSeen> {
+    fn checked_item(&mut self, item: &ItemDetails) -> Option<ItemSeen> {
         let id = ItemId::try_from(item.id).ok()?;
-        if item.stock.checked_sub(item.reserved) != Some(item.available) {
+        // The `stock` of a reply includes the committed units.
+        let committed = item.committed.unwrap_or(0);
+        let unsold = item.stock.checked_sub(committed);
+        if unsold.and_then(|unsold| unsold.checked_sub(item.reserved)) != Some(item.available) {
             self.violations.add("available is not stock - reserved", || format!("{item:?}"));
         }
-        let (stock, reserved, version) = (item.stock, item.reserved, item.version);
-        Some(ItemSeen { id, stock, reserved, version })
+        let (stock, reserved, version) = (unsold?, item.reserved, item.version);
+        Some(ItemSeen { id, stock, reserved, committed, version })
     }
 
     fn staleness(&mut self, reply: &Reply, level: Level, max_ms: Option<u64>) {

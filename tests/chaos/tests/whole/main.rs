@@ -53,6 +53,7 @@ async fn chaos(store: &FakeStore, seconds: u64, faults: &[FaultKind]) -> Outcome
         length: Duration::from_secs(seconds),
         seed: 7,
         faults: faults.to_vec(),
+        has_journal: false,
     };
     run(&spec).await.unwrap()
 }

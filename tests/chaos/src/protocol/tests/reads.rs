@@ -16,11 +16,20 @@ fn read(
 
 #[test]
 fn item_read_is_interpreted() {
-    let seen = ItemSeen { id: 3, stock: 7, reserved: 0, version: 10 };
+    let seen = ItemSeen { id: 3, stock: 7, reserved: 0, committed: 0, version: 10 };
     assert_eq!(read(&reply(200, &item(7)), Level::Stale, Some(5)), (Some((10, seen)), vec![]));
     // The error of a read has no outcome.
     let no_leader = problem(503, "no_leader", None);
     assert_eq!(read(&reply(503, &no_leader), Level::Linearizable, None), (None, vec![]));
+}
+
+#[test]
+fn stock_includes_committed_units() {
+    let item = |available| with(item(7), json!({"committed": 2, "available": available}));
+    let seen = ItemSeen { id: 3, stock: 5, reserved: 0, committed: 2, version: 10 };
+    assert_eq!(read(&reply(200, &item(5)), Level::Stale, None), (Some((10, seen)), vec![]));
+    let rules = read(&reply(200, &item(7)), Level::Stale, None).1;
+    assert_eq!(rules, ["available is not stock - reserved"]);
 }
 
 #[test]
