@@ -1,31 +1,45 @@
 #!/usr/bin/env bash
-# Measures a store with many orders: its speed compared with an empty store, its start, its size,
-# and the catch-up of a follower that was offline.
+# Measures a store with many orders: the growth of its memory, its speed compared with an empty
+# store, its start, its size, and the catch-up of a follower that was offline.
 #
 #   scripts/endurance.sh                       ten million orders, a lag of a million entries
 #   ORDERS=200000 ENTRIES=50000 FILL_SECONDS=10 scripts/endurance.sh     a quick run
+#   GROWTH_ONLY=1 scripts/endurance.sh         only the growth of the memory
+#   NODES=1 scripts/endurance.sh               the same on a single node, in a temporary directory
 #
-# It uses the cluster of this checkout, and runs `make cluster-reset` at the start and at the end.
-# It prints each result immediately.
+# With three nodes it uses the cluster of this checkout, and runs `make cluster-reset` at the start
+# and at the end. It prints each result immediately. BIN_DIR names a directory with the programs,
+# and skips the build.
 #
-# First, it fills the store with single orders at full load, which takes a quarter of an hour or
-# longer. Meanwhile, it measures the effect of snapshots, purges and backups, and shows the term,
-# which changes with each election. The speed of a machine can change within an hour, so compared
-# values come from interleaved runs, or from different seconds of one run.
+# First, it fills the store with orders that are placed with `commit_until_shipped`, labelled and
+# shipped. It exits with 1 if a node grows by more than GROWTH_MAX_MB from FIRST_ORDERS (a tenth) to
+# ORDERS. Then it measures the effect of snapshots, purges and backups on single orders, and shows
+# the term, which changes with each election. The speed of a machine can change within an hour, so
+# compared values come from interleaved runs, or from different seconds of one run.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 ORDERS=${ORDERS:-10000000}
+FIRST_ORDERS=${FIRST_ORDERS:-$((ORDERS / 10))}
+GROWTH_MAX_MB=${GROWTH_MAX_MB:-100}
+NODES=${NODES:-3}
 ENTRIES=${ENTRIES:-1000000}
 FILL_SECONDS=${FILL_SECONDS:-300}
 RUNS=${RUNS:-3}
 URL=http://127.0.0.1:8101
-BIN="${CARGO_TARGET_DIR:-target}/release/pygmy"
-cargo build --release --package pygmy --package pygmy-baselines --bin pygmy --bin pygmy-baselines
+if [[ $NODES != [13] ]] || ((FIRST_ORDERS < 1 || FIRST_ORDERS >= ORDERS)); then
+    echo "cannot run: NODES must be 1 or 3, and FIRST_ORDERS from 1 to ORDERS - 1" >&2
+    exit 2
+fi
+BIN="${BIN_DIR:-${CARGO_TARGET_DIR:-target}/release}/pygmy"
+if [[ -z ${BIN_DIR:-} ]]; then
+    cargo build --release --bins --package pygmy --package pygmy-baselines --package pygmy-chaos
+fi
 export PYGMY_BIN="$BIN" # Without it, cluster.sh builds the program at every start.
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+single= # The process id of the single node.
+trap '[[ -z $single ]] || { kill "$single" && wait "$single"; } || true; rm -rf "$work"' EXIT
 
 say() { printf '%(%H:%M:%S)T  %s\n' -1 "$*"; }
 
@@ -50,7 +64,9 @@ orders() { "$BIN" buy 1000000001 --json --url "$URL" | grep -o '"id": *[0-9]*' |
 seconds_since() { awk -v from="$1" -v to="$(date +%s.%N)" 'BEGIN { printf "%.1f", to - from }'; }
 
 disk() { du -sm run/node1/data | cut -f1; }
-memory() { awk '/^VmRSS/ { printf "%d", $2 / 1024 }' "/proc/$(<run/node1/pid)/status"; }
+
+# memory NODE: prints its resident memory in MB.
+memory() { awk '/^VmRSS/ { printf "%d", $2 / 1024 }' "/proc/${single:-$(<"run/$1/pid")}/status"; }
 
 # start_of NODE: kills the node, starts it, and prints the seconds until it is ready.
 start_of() {
@@ -142,17 +158,56 @@ summary() {
         }' "$work/seconds"
 }
 
-scripts/cluster.sh reset >/dev/null
-scripts/cluster.sh up >/dev/null
-bench --mix buy --seconds 1 >/dev/null # Creates the items.
+# fill FROM TO: adds the orders between these sizes, and requires that the keys are at their limit.
+fill() {
+    local from=$SECONDS leader
+    leader=$("$BIN" cluster status --json --url "$URL" | grep -o '"leader": *"node[1-3]' || echo 1)
+    "${BIN%/*}/pygmy-chaos" fill --node "127.0.0.1:810${leader: -1}" --orders $(($2 - $1))
+    say "$2 orders are placed, labelled and shipped after $((SECONDS - from)) s; term $(term)"
+    # Meanwhile the followers catch up, and the last checkpoint is written.
+    sleep 10
+    if [[ $("$BIN" cluster status --json --url "$URL") != *key_limit* ]]; then
+        say "cannot compare the memory: the cluster status has no warning about key_limit"
+        exit 2
+    fi
+}
 
-say "placing $ORDERS single orders with 64 clients; term $(term)"
-count=$(orders)
-while ((count < ORDERS)); do
-    bench --mix buy --seconds "$FILL_SECONDS" --no-prepare | seconds >"$work/fill"
-    count=$(orders)
-    say "$count orders, term $(term), $(summary "$work/fill"); $(around_snapshots "$work/fill")"
+if ((NODES == 1)); then
+    "$BIN" serve --single --data "$work/data" --listen "${URL#http://}" &>"$work/log" &
+    single=$!
+    nodes=(node1)
+else
+    scripts/cluster.sh reset >/dev/null
+    scripts/cluster.sh up >/dev/null
+    nodes=(node1 node2 node3)
+fi
+# Keys and changes grow up to their limits, a million each by default. An order has three keys and
+# more changes, so both limits are reached at the first size.
+limit=$((FIRST_ORDERS < 1000000 ? FIRST_ORDERS : 1000000))
+"$BIN" policy set "key_limit=$limit" "change_history=$limit" --url "$URL" >/dev/null
+
+declare -A first_mb
+status=0
+fill 0 "$FIRST_ORDERS"
+for node in "${nodes[@]}"; do first_mb[$node]=$(memory "$node"); done
+fill "$FIRST_ORDERS" "$ORDERS"
+for node in "${nodes[@]}"; do
+    growth=$(($(memory "$node") - first_mb[$node]))
+    verdict=ok
+    ((growth <= GROWTH_MAX_MB)) || verdict=FAILED status=1
+    say "$verdict: $node has grown by $growth MB from ${first_mb[$node]} MB;" \
+        "at most $GROWTH_MAX_MB MB are allowed"
 done
+((NODES > 1)) || exit "$status"
+if [[ -n ${GROWTH_ONLY:-} ]]; then
+    scripts/cluster.sh reset >/dev/null
+    exit "$status"
+fi
+
+bench --mix buy --seconds 1 >/dev/null # Creates the items.
+bench --mix buy --seconds "$FILL_SECONDS" --no-prepare | seconds >"$work/fill"
+count=$(orders)
+say "$count orders, term $(term), $(summary "$work/fill"); $(around_snapshots "$work/fill")"
 
 # Create backups under load, with pauses of the same length for comparison.
 bench --mix buy --seconds "$FILL_SECONDS" --no-prepare | seconds >"$work/fill" &
@@ -185,7 +240,7 @@ for ((run = 0; run < RUNS; run++)); do
     scripts/cluster.sh up >/dev/null
     say "with $count orders: $full orders/s, empty: $empty, ratio $(ratio "$full" "$empty")"
 done
-say "a node uses $(disk) MB on disk and $(memory) MB of memory"
+say "a node uses $(disk) MB on disk and $(memory node1) MB of memory"
 say "a killed follower is ready again after $(start_of node2) s"
 
 scripts/cluster.sh kill node3 >/dev/null
@@ -226,3 +281,5 @@ say "orders/s with two nodes: $before; during the catch-up of node3: $catching_u
 cut -d' ' -f2 "$work/during" | tr '\n' ' '
 echo
 scripts/cluster.sh reset >/dev/null
+((status == 0)) || say "FAILED: a node has grown by more than $GROWTH_MAX_MB MB"
+exit "$status"
