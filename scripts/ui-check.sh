@@ -49,5 +49,5 @@ while read -r word rest; do
     esac
 done < <(node scripts/ui/scenario.mjs "$URL" "$browser" "$WORK" "$@")
 all_alive
-[[ -n $passed ]] || die "failed; $WORK/failure.png shows the page"
+[[ -n $passed ]] || die "failed; $WORK/failure.png and failure-phone.png show the pages"
 say "passed in $SECONDS s"

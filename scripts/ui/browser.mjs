@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -15,6 +16,7 @@ const axe = require("axe-core");
 /** Only a failing check waits this long. */
 const TIMEOUT_MS = 60_000;
 const DESKTOP = { width: 1180, height: 800 };
+const PHONE = { width: 390, height: 780 };
 const NARROW = { width: 320, height: 700 };
 
 export const browser = await chromium.launch({
@@ -24,8 +26,13 @@ export const browser = await chromium.launch({
 /** Errors of scripts, and violations of the content security policy, in any window. */
 export const faults = [];
 
-export async function newWindow() {
-  const page = await browser.newPage({ viewport: DESKTOP, locale: "en-GB", timezoneId: "UTC" });
+async function newWindow(options) {
+  const page = await browser.newPage({
+    viewport: DESKTOP,
+    locale: "en-GB",
+    timezoneId: "UTC",
+    ...options,
+  });
   page.setDefaultTimeout(TIMEOUT_MS);
   page.on("pageerror", (error) => faults.push(error.stack));
   page.on("console", (message) => {
@@ -35,6 +42,10 @@ export async function newWindow() {
   });
   return page;
 }
+
+export const page = await newWindow();
+export const second = await newWindow();
+export const phone = await newWindow({ viewport: PHONE, hasTouch: true, timezoneId: "Asia/Tokyo" });
 
 export async function until(what, condition) {
   const deadline = Date.now() + TIMEOUT_MS;
@@ -60,6 +71,8 @@ export async function api(method, path, body) {
 export const open = (page, path) => page.goto(`${origin}/ui/#${path}`);
 export const see = (page, selector, hasText) =>
   page.locator(selector, { hasText }).first().waitFor();
+export const stat = (page, name, value) =>
+  see(page, ".stats > div", new RegExp(`^${name}${value}$`));
 export const press = (scope, name) => scope.getByRole("button", { name }).first().press("Enter");
 
 /**
@@ -73,19 +86,53 @@ export async function settle(page, expected) {
       if (results.some((result) => result.textContent.includes(expected))) return true;
       const isRetry = (button) => /^(Retry safely|(Check|Import) again)$/.test(button.textContent);
       [...document.querySelectorAll("button")].find(isRetry)?.click();
-      document.querySelector("dialog[open]:has(.note) .primary")?.click();
+      document.querySelector("[role=alert]:has(.note) + .row .primary")?.click();
       return false;
     }, expected),
   );
+}
+
+/** Fills in fields by their labels. */
+export async function fill(scope, values) {
+  for (const [label, value] of Object.entries(values)) await scope.getByLabel(label).fill(value);
+}
+
+/** Types a code and Enter as a scanner does. The keys have fixed times, also on a busy machine. */
+export async function scan(page, code) {
+  const session = await page.context().newCDPSession(page);
+  let timestamp = Date.now() / 1000;
+  for (const key of [...code, "Enter"]) {
+    const isEnter = key === "Enter";
+    const event = { key, windowsVirtualKeyCode: isEnter ? 13 : 0, timestamp: (timestamp += 0.001) };
+    const text = isEnter ? "\r" : key;
+    await session.send("Input.dispatchKeyEvent", { type: "keyDown", text, ...event });
+    await session.send("Input.dispatchKeyEvent", { type: "keyUp", ...event });
+  }
+  await session.detach();
 }
 
 /** Opens the form of a write, fills in fields by their labels, and sends it. */
 export async function act(page, name, values, expected) {
   await press(page, name);
   const dialog = page.locator("dialog[open]");
-  for (const [label, value] of Object.entries(values)) await dialog.getByLabel(label).fill(value);
+  await fill(dialog, values);
   await dialog.locator(".primary").press("Enter");
   await settle(page, expected);
+}
+
+/** The store gets the requests to this address, and the page gets no reply. */
+export const loseReplies = (page, address) =>
+  page.route(address, async (route) => {
+    await until(address, async () => (await route.fetch()).ok());
+    await route.abort();
+  });
+
+export async function download(page, name) {
+  const [file] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("link", { name }).press("Enter"),
+  ]);
+  return (await file.failure()) ? "" : readFileSync(await file.path(), "latin1");
 }
 
 export async function drop(page, name, bytes) {
@@ -118,12 +165,13 @@ export async function audit(page) {
     assert.deepEqual(found, []);
   };
   await expectNone({});
+  const viewport = page.viewportSize();
   await page.emulateMedia({ colorScheme: "dark" });
   await page.setViewportSize(NARROW);
   await expectNone({ runOnly: ["color-contrast", "scrollable-region-focusable"] });
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), NARROW.width);
   await page.emulateMedia({ colorScheme: "light" });
-  await page.setViewportSize(DESKTOP);
+  await page.setViewportSize(viewport);
 }
 
 export async function picture(page, name, colorScheme = "light") {

@@ -51,7 +51,7 @@ async function request(path, { secret = token?.secret, read = readJson, ...optio
   let response, body;
   try {
     response = await fetch(path, { cache: "no-store", ...options, headers });
-    body = await (response.ok ? read : readJson)(response);
+    if (response.status !== 204) body = await (response.ok ? read : readJson)(response);
   } catch {
     throw new Problem({});
   }
@@ -95,6 +95,10 @@ export async function find(path, signal) {
 /** The currency of the catalog, with its decimals. Nodes of earlier versions have none. */
 export const getMoney = async (signal) =>
   (await find("/v1/policy/money", signal)) ?? get("/v1/policy/currency", {}, signal);
+
+/** Whether sold units stay on hand until they are shipped. */
+export const hasShipments = async (signal) =>
+  (await find("/v1/policy/stock", signal))?.commit_until_shipped ?? false;
 
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {

@@ -1,13 +1,13 @@
 // The live list of items with its search and topics, which the shop and the stock page share.
 
-import { get, getMoney, list, url } from "./api.js";
-import { badge, button, empty, field, filters, h, patch, select, valuesOf } from "./dom.js";
+import { get, getMoney } from "./api.js";
+import { badge, empty, field, filters, h, patch, select, valuesOf } from "./dom.js";
 import { count, number, storeCurrency } from "./format.js";
-import { follow } from "./live.js";
+import { listing } from "./listing.js";
+import { openItem } from "./scanner.js";
+import { findItems } from "./search.js";
 
 const PAGE_ITEMS = 48;
-/** Further topics are found by the search. */
-const TOPICS_MAX = 40;
 const LOW_STOCK = 10;
 const SORTS = { "": "Number", title: "Title", price: "Lowest price", "-price": "Highest price" };
 const LEVELS = { "": "Any", [LOW_STOCK]: `Below ${LOW_STOCK}`, 1: "Sold out" };
@@ -19,66 +19,50 @@ export function availability({ available, active, track_stock }) {
   return badge(`${number(available)} available`, available < LOW_STOCK ? "warn" : "good");
 }
 
+/** The chosen topic stays an option without items, or the filter would be invisible. */
+function topicSelect(topics, chosen) {
+  const options = new Map([["", "All"]]);
+  for (const { topic, items } of topics) options.set(topic, `${topic} (${number(items)})`);
+  if (chosen && !options.has(chosen)) options.set(chosen, `${chosen} (0)`);
+  return select("Topic", "topic", options, chosen);
+}
+
 /** `render` gets the items, the currency and all topics. The filters are kept in the address. */
-export function catalog(path, { query, signal }, render) {
-  let topic = query.get("topic") ?? "";
-  let wanted = PAGE_ITEMS;
+export function catalog(context, render) {
+  const { query } = context;
+  const topic = topicSelect([], query.get("topic"));
   const form = filters(
-    search,
-    field("Search", "q", { type: "search", placeholder: "Title or topic", value: query.get("q") }),
+    () => restart(valuesOf(form)),
+    field("Search", "q", {
+      type: "search",
+      placeholder: "Title, topic, SKU or number",
+      value: query.get("q"),
+      onkeydown,
+    }),
+    topic,
     select("Available", "available_below", LEVELS, query.get("available_below")),
     select("Sort by", "sort", SORTS, query.get("sort")),
   );
-  const chips = h("div.row.chips", { role: "group", "aria-label": "Topics" });
   const results = h("div.stack");
   const summary = h("p.muted", { role: "status" });
-  const parameters = () => ({ ...valuesOf(form), topic });
 
-  function search() {
-    wanted = PAGE_ITEMS;
-    history.replaceState(null, "", url(`#${path}`, parameters()));
-    refresh();
+  function onkeydown({ key, target }) {
+    if (key !== "Enter") return;
+    // The next code of a scanner replaces this one.
+    target.select();
+    openItem(target.value.trim(), { isQuiet: true });
   }
 
-  function showMore() {
-    wanted += PAGE_ITEMS;
-    refresh();
-  }
-
-  function chip({ topic: name, items }) {
-    const onclick = () => {
-      topic = name;
-      search();
-    };
-    return h(
-      "button",
-      { key: name, onclick, "aria-pressed": String(name === topic) },
-      name || "All",
-      " ",
-      h("small", number(items)),
-    );
-  }
-
-  const refresh = follow(signal, async (signal) => {
+  const restart = listing(context, PAGE_ITEMS, async (wanted, more, signal) => {
     const [{ rows, hasMore }, { topics }, currency] = await Promise.all([
-      list("/v1/items", "items", parameters(), wanted, signal),
+      findItems(valuesOf(form), wanted, signal),
       get("/v1/topics", {}, signal),
       getMoney(signal).then(storeCurrency),
     ]);
-    const items = topics.reduce((sum, { items }) => sum + items, 0);
-    const hidden = topics.length - TOPICS_MAX;
-    patch(
-      chips,
-      [{ topic: "", items }, ...topics.slice(0, TOPICS_MAX)].map(chip),
-      hidden > 0 && h("span.muted", `The search finds ${count(hidden, "more topic")}.`),
-    );
-    const reason = items ? "No item matches." : "No items yet. Import a file on the Stock page.";
-    patch(
-      results,
-      rows.length ? render(rows, currency, topics) : empty(reason),
-      hasMore && button("Show more", showMore),
-    );
+    patch(topic.control, [...topicSelect(topics, topic.control.value).control.options]);
+    const reason = topics.length ? "No item matches." : "No items yet. Add some on the Stock page.";
+    patch(results, rows.length ? render(rows, currency, topics) : empty(reason), hasMore && more);
     patch(summary, `${count(rows.length, "item")} shown`);
   });
-  return [form, chips, results, summary];
+  return [form, results, summary];
 }

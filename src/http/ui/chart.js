@@ -1,4 +1,4 @@
-// A line chart over time. Only the lines are stretched; the labels are HTML and keep their size.
+// Line and bar charts over time. Only the shapes are stretched; the labels are HTML and keep their size.
 
 import { empty, h } from "./dom.js";
 import { time } from "./format.js";
@@ -30,15 +30,63 @@ function describe({ name, points }, format) {
   return `${name}: between ${low} and ${high}, last ${last}.`;
 }
 
+/** The axis for `values`: its ticks, and the height of a value, from 0 at the top to 100. */
+function axisOf(values) {
+  const ticks = ticksOf(values);
+  const y = (value) => ((100 * (ticks[0] - value)) / (ticks[0] - ticks.at(-1))).toFixed(2);
+  return { ticks, y };
+}
+
+/** The grid and the labels around `shapes`. `times` are spread over the width. */
+const frame = ({ label, axis: { ticks, y }, format, shapes, times, legend }) =>
+  h(
+    "div.chart",
+    { role: "img", "aria-label": label },
+    h(
+      "div.values",
+      ticks.map((tick) => h("span", format(tick))),
+    ),
+    h(
+      "svg",
+      { viewBox: "0 0 100 100", preserveAspectRatio: "none" },
+      ticks.map((tick) => h("path.grid", { d: `M0 ${y(tick)}H100` })),
+      shapes,
+    ),
+    h(
+      "div.times",
+      times.map((text) => h("span", text)),
+    ),
+    legend && h("div.row.legend", legend),
+  );
+
+/** A bar for each point: a pair of its name and a value that is not negative. */
+export function bars(name, points, format) {
+  const axis = axisOf(points.map(([, value]) => value));
+  const width = 100 / points.length;
+  const text = ([at, value]) => `${at}: ${format(value)}`;
+  const bar = (point, place) => {
+    const d = `M${(place + 0.15) * width} 100V${axis.y(point[1])}h${0.7 * width}V100Z`;
+    return h("path.bar", { d }, h("title", text(point)));
+  };
+  const highest = points.reduce((best, point) => (point[1] > best[1] ? point : best));
+  return frame({
+    label: `${name}: highest on ${text(highest)}.`,
+    axis,
+    format,
+    shapes: h("g.series0", points.map(bar)),
+    times: [points[0][0], points.at(-1)[0]],
+  });
+}
+
 /** A series has a `name` and `points`: pairs of a time in milliseconds and a value, in order. */
 export function chart(series, { format, isStepped, gapMs = Infinity }) {
   const all = series.flatMap(({ points }) => points);
   if (!all.length) return empty("No values yet.");
   const times = all.map(([at]) => at);
   const [from, to] = [Math.min(...times), Math.max(...times)];
-  const ticks = ticksOf(all.map(([, value]) => value));
+  const axis = axisOf(all.map(([, value]) => value));
+  const { y } = axis;
   const x = (at) => ((100 * (at - from)) / (to - from || 1)).toFixed(2);
-  const y = (value) => ((100 * (ticks[0] - value)) / (ticks[0] - ticks.at(-1))).toFixed(2);
   const segment = ([at, value]) => (isStepped ? `H${x(at)}V${y(value)}` : `L${x(at)} ${y(value)}`);
 
   function draw(run) {
@@ -50,22 +98,15 @@ export function chart(series, { format, isStepped, gapMs = Infinity }) {
     ];
   }
 
-  const label = series.map((one) => describe(one, format)).join(" ");
   const legend = series.map(({ name }, place) => h(`span.series${place}`, `● ${name}`));
-  return h(
-    "div.chart",
-    { role: "img", "aria-label": label },
-    h(
-      "div.values",
-      ticks.map((tick) => h("span", format(tick))),
+  return frame({
+    label: series.map((one) => describe(one, format)).join(" "),
+    axis,
+    format,
+    shapes: series.map(({ points }, place) =>
+      h(`g.series${place}`, runsOf(points, gapMs).map(draw)),
     ),
-    h(
-      "svg",
-      { viewBox: "0 0 100 100", preserveAspectRatio: "none" },
-      ticks.map((tick) => h("path.grid", { d: `M0 ${y(tick)}H100` })),
-      series.map(({ points }, place) => h(`g.series${place}`, runsOf(points, gapMs).map(draw))),
-    ),
-    h("div.times", h("span", time(from)), h("span", time(to))),
-    series.length > 1 && h("div.row.legend", legend),
-  );
+    times: [time(from), time(to)],
+    legend: series.length > 1 && legend,
+  });
 }

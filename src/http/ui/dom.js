@@ -1,6 +1,6 @@
 // Builds and updates elements. Strings always become text nodes, never markup.
 
-const SVG_TAGS = new Set(["svg", "g", "circle", "line", "path", "text"]);
+const SVG_TAGS = new Set(["svg", "g", "circle", "line", "path", "text", "title"]);
 
 const isShown = (value) => value !== null && value !== undefined && value !== false;
 const nodes = (children) =>
@@ -66,6 +66,7 @@ export const card = (title, ...children) =>
 export const badge = (text, tone = "plain") => h(`span.badge.${tone}`, text);
 export const empty = (text) => h("p.empty", text);
 export const link = (path, text) => h("a", { href: `#${path}` }, text);
+export const linkButton = (path, text) => h("a.button", { href: `#${path}` }, text);
 
 /** `about` tells a screen reader which row the button belongs to. */
 export function button(text, onclick, { about, primary } = {}) {
@@ -83,11 +84,12 @@ export const field = (label, name, attributes) =>
 export const checkbox = (label, name, checked) =>
   h("label.check", h("input", { type: "checkbox", name, checked }), label);
 
-/** `options` has the text of each value. */
+/** `options` has the text of each value. Only a `Map` keeps the order of numeric values. */
 export function select(label, name, options, chosen) {
   const option = ([value, text]) =>
-    h("option", { value, selected: value === (chosen ?? "") }, text);
-  return h("label.field", label, h("select", { name }, Object.entries(options).map(option)));
+    h("option", { key: value, value, selected: value === (chosen ?? "") }, text);
+  const entries = options instanceof Map ? [...options] : Object.entries(options);
+  return h("label.field", label, h("select", { name }, entries.map(option)));
 }
 
 export const valuesOf = (form) => Object.fromEntries(new FormData(form));

@@ -39,14 +39,23 @@ export function amountInput(currency) {
   return {
     inputmode: "decimal",
     pattern: `\\d{1,${12 - decimals}}${decimals ? `([.,]\\d{1,${decimals}})?` : ""}`,
-    title: `An amount such as ${(1250 / 10 ** decimals).toFixed(decimals)}`,
+    title: `An amount such as ${fromCents(1250, currency)}`,
   };
 }
 
+/** Undefined for an empty input. */
 export function toCents(amount, currency) {
+  if (!amount) return undefined;
   const [whole, part = ""] = amount.split(/[.,]/);
   return Number(whole + part.padEnd(decimalsOf(currency), "0"));
 }
+
+/** The value of an input. */
+export const fromCents = (cents, currency) =>
+  (cents / 10 ** decimalsOf(currency)).toFixed(decimalsOf(currency));
+
+export const day = (date) =>
+  format(Intl.DateTimeFormat, { weekday: "short", day: "numeric", month: "short" }, date);
 
 /** The time of day, with the date unless it is today. */
 export function time(value) {

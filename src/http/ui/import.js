@@ -18,6 +18,41 @@ const PROBLEM_COLUMNS = [
   ["Problem", (row) => row.detail, "wide"],
 ];
 
+/** The fields that a column can feed, by their names in `map`. */
+const FIELDS = {
+  "": "Left out",
+  id: "Number",
+  sku: "SKU",
+  title: "Title",
+  topic: "Topic",
+  price: "Price",
+  price_cents: "Price in cents",
+  stock: "Stock",
+  backorder_limit: "Back-order limit",
+  active: "For sale",
+  track_stock: "Has stock",
+  metadata: "Metadata",
+};
+const nameOf = (field) => FIELDS[field] ?? field;
+
+function changeColumns(report) {
+  const isPrice = (row) => row.field === "price_cents";
+  const value = (name) => (row) => {
+    const value = row[name] ?? null;
+    if (value === null) return null;
+    if (isPrice(row)) return money(value, report);
+    return typeof value === "object" ? JSON.stringify(value) : String(value);
+  };
+  return [
+    ["Line", (row) => row.line],
+    ["SKU", (row) => row.sku],
+    ["Item", (row) => row.title, "wide"],
+    ["Field", (row) => nameOf(isPrice(row) ? "price" : row.field)],
+    ["Old", value("old"), "right"],
+    ["New", value("new"), "right"],
+  ];
+}
+
 function describe(report) {
   const section = (title, rows, columns) =>
     rows?.length > 0 && [h("h3", title), table(title, rows, columns)];
@@ -25,6 +60,9 @@ function describe(report) {
     ...(report.notes ?? []),
     report.stock_kept && `The stock of ${count(report.stock_kept, "existing item")} is kept.`,
     report.repeated && `${count(report.repeated, "repeated row")}: the last one for an item wins.`,
+    report.fields_without_column?.length &&
+      `No column for: ${report.fields_without_column.map(nameOf).join(", ")}.`,
+    report.changes_left_out && `Not listed: ${count(report.changes_left_out, "change")}.`,
     report.problems_left_out && `Not listed: ${count(report.problems_left_out, "refused row")}.`,
   ];
   return [
@@ -34,10 +72,61 @@ function describe(report) {
       Unchanged: number(report.unchanged),
       Refused: number(report.refused),
     }),
+    section("Changes", report.changes, changeColumns(report)),
     section("First rows", report.preview, rowColumns(report)),
     section("Refused rows", report.problems, PROBLEM_COLUMNS),
     notes.filter(Boolean).map((note) => h("p.muted", note)),
   ];
+}
+
+/** A select for the field of each column. `map` has the choices, which `onchange` follows. */
+function columnChooser(onchange) {
+  const element = h("fieldset.mapping", { hidden: true });
+  const chosen = new Map();
+  let shown = [];
+
+  const fieldOf = ({ name, field }) => chosen.get(name) ?? field ?? "";
+
+  function choose({ name }, field) {
+    // A field has one column, and both kinds of prices are one field.
+    const isRival = (other) => fieldOf(other).replace("_cents", "") === field.replace("_cents", "");
+    if (field) for (const rival of shown.filter(isRival)) chosen.set(rival.name, "");
+    chosen.set(name, field);
+    onchange();
+  }
+
+  /** Answers the question of the store about the columns that it cannot place. */
+  function leaveOutOthers() {
+    for (const column of shown) if (!fieldOf(column)) chosen.set(column.name, "");
+    onchange();
+  }
+
+  function show(columns) {
+    const named = columns.filter(({ name }) => name);
+    const isSameFile =
+      JSON.stringify(named.map(({ name }) => name)) ===
+      JSON.stringify(shown.map(({ name }) => name));
+    shown = named;
+    element.hidden = !named.length;
+    // The selects are kept, because one of them has the focus.
+    if (!isSameFile) {
+      const selects = named.map(({ name }) => select(name, name, FIELDS));
+      element.replaceChildren(h("legend", "Columns of the file"), ...selects);
+    }
+    named.forEach((column, place) => {
+      const input = element.elements[place];
+      input.value = fieldOf(column);
+      input.onchange = () => choose(column, input.value);
+    });
+  }
+
+  function reset() {
+    chosen.clear();
+    show([]);
+  }
+
+  const map = () => [...chosen].map((pair) => pair.join("=")).join();
+  return { element, show, reset, map, leaveOutOthers };
 }
 
 /** Calls `choose` with a file that is dropped anywhere on the page. */
@@ -73,12 +162,13 @@ export function importer(signal) {
   const options = h(
     "form.filters",
     { onchange: check, onsubmit: () => false },
-    field("Columns with other names (map)", "map", { placeholder: "Artikel=title,Notes=" }),
     select("Stock in the file", "stock", { new: "For new items", set: "For all items" }),
     select("Decimal mark", "decimal", { "": "Detect", point: "Point", comma: "Comma" }),
     field("Encoding", "encoding", { placeholder: "Detect" }),
   );
-  const preview = h("section.card", { hidden: true }, title, options, status, details);
+  const columns = columnChooser(check);
+  const settings = h("div.stack", columns.element, options);
+  const preview = h("section.card", { hidden: true }, title, settings, status, details);
 
   function show(tone, message, report, action) {
     patch(status, h(`p.note.${tone}`, message));
@@ -89,10 +179,11 @@ export function importer(signal) {
   }
 
   function choose(chosen) {
-    // The options are inert during an import, whose result must not be replaced.
-    if (!chosen || options.inert) return;
+    // The settings are inert during an import, whose result must not be replaced.
+    if (!chosen || settings.inert) return;
     file = chosen;
     options.reset();
+    columns.reset();
     patch(title, file.name);
     preview.hidden = false;
     title.focus();
@@ -101,22 +192,28 @@ export function importer(signal) {
 
   async function check() {
     const own = ++checks;
-    const parameters = valuesOf(options);
+    const parameters = { ...valuesOf(options), map: columns.map() };
     show("plain", "Checking the file…");
     try {
       const report = await prepareImport(file, { ...parameters, dry_run: true })();
+      if (own !== checks) return;
+      columns.show(report.columns ?? []);
       const rows = report.rows - report.refused;
       const send = prepareImport(file, parameters);
       const start =
         rows > 0 && button(`Import ${count(rows, "row")}`, () => store(send), { primary: true });
-      if (own === checks) show("plain", "This is a preview. Nothing is stored yet.", report, start);
+      show("plain", "This is a preview. Nothing is stored yet.", report, start);
     } catch (problem) {
-      if (own === checks) show("bad", problem.message, null, button("Check again", check));
+      if (own !== checks) return;
+      if (!problem.columns) return show("bad", problem.message, null, button("Check again", check));
+      columns.show(problem.columns);
+      const message = [h("strong", "Choose the columns above. "), problem.message];
+      show("warn", message, null, button("Use these columns", columns.leaveOutOthers));
     }
   }
 
   async function store(send) {
-    options.inert = true;
+    settings.inert = true;
     title.focus();
     show("plain", "Importing…");
     try {
@@ -135,7 +232,7 @@ export function importer(signal) {
         show("warn", `${problem.message} ${outcome}`, null, again);
       }
     }
-    options.inert = preview.hidden = false;
+    settings.inert = preview.hidden = false;
   }
 
   return { chooser: card("Import", dropZone(choose, signal)), preview };

@@ -1,10 +1,12 @@
 // One item: its stock, reservations, ledger and prices.
 
 import { find, get, getMoney, list } from "./api.js";
+import { availability } from "./catalog.js";
 import { chart } from "./chart.js";
 import { button, card, facts, h, heading, link, patch, stats, table } from "./dom.js";
 import { money, number, signed, storeCurrency, time } from "./format.js";
-import { follow } from "./live.js";
+import { itemActions } from "./item-actions.js";
+import { listing } from "./listing.js";
 import { reservationsOf, reserve } from "./reservations.js";
 import { buy } from "./shop.js";
 import { stockActions } from "./stock.js";
@@ -42,16 +44,12 @@ const ledgerTable = (rows) =>
     ["Stock", (row) => ("balance" in row ? number(row.balance) : null), "right"],
   ]);
 
-export function page({ id, signal }) {
+export function page(context) {
+  const { id } = context;
   const view = h("div.stack");
   const path = `/v1/items/${id}`;
-  let wanted = PAGE_ROWS;
-  const showMore = () => {
-    wanted += PAGE_ROWS;
-    refresh();
-  };
 
-  const refresh = follow(signal, async (signal) => {
+  listing(context, PAGE_ROWS, async (wanted, more, signal) => {
     const item = await find(path, signal);
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
     const [ledger, history, currency, reservations] = await Promise.all([
@@ -62,6 +60,8 @@ export function page({ id, signal }) {
     ]);
     const rows = withBalance(item, ledger.rows);
     const amount = (cents) => money(cents, currency);
+    const ifKnown = (cents) => (Number.isInteger(cents) ? amount(cents) : null);
+    const isForSale = item.active !== false;
     const balances = rows
       .filter((row) => "balance" in row)
       .map((row) => [row.at, row.balance])
@@ -71,28 +71,33 @@ export function page({ id, signal }) {
       view,
       heading(
         item.title,
-        [item.topic, `Item ${id}`, item.sku].filter(Boolean).join(" · "),
-        can("order") && button("Reserve", () => reserve(item)),
-        can("order") && button("Buy", () => buy(item, currency), { primary: true }),
+        [
+          [item.topic, `Item ${id}`, item.sku].filter(Boolean).join(" · "),
+          !isForSale && [" ", availability(item)],
+        ],
+        itemActions(item, currency),
+        isForSale &&
+          can("order") && [
+            button("Reserve", () => reserve(item, currency)),
+            button("Buy", () => buy(item, currency), { primary: true }),
+          ],
       ),
       stats({
         Price: amount(item.price_cents),
-        "Lowest in 30 days": amount(history.lowest_30_days_cents),
+        ...("lowest_before_reduction_cents" in history
+          ? { "Lowest before the reduction": ifKnown(history.lowest_before_reduction_cents) }
+          : { "Lowest in 30 days": ifKnown(history.lowest_30_days_cents) }),
         "In stock": number(item.stock),
         Reserved: number(item.reserved),
         Committed: item.committed || undefined,
         Available: number(item.available),
         Backordered: item.backordered,
       }),
+      can("stock") && h("div.row", stockActions(item, currency)),
       h("div.columns", steps("Stock", balances, number), steps("Price", prices, amount)),
       reservations,
       item.metadata && card("Metadata", facts(item.metadata)),
-      card(
-        "Ledger",
-        h("div.row", stockActions(item, currency)),
-        ledgerTable(rows),
-        ledger.hasMore && button("Show more", showMore),
-      ),
+      card("Ledger", ledgerTable(rows), ledger.hasMore && more),
     );
   });
   return view;

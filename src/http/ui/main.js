@@ -2,6 +2,7 @@
 
 import { button, h, heading, patch } from "./dom.js";
 import { showConnection } from "./live.js";
+import "./scanner.js";
 import { setToken, token } from "./token.js";
 
 /** The pattern of the path, the module, and the entry of the navigation. */
@@ -9,8 +10,11 @@ const ROUTES = [
   [/^(?:\/|\/shop)?$/, "./shop.js", "Shop"],
   [/^\/items\/(\d+)$/, "./item.js", "Shop"],
   [/^\/orders$/, "./orders.js", "Orders"],
+  [/^\/orders\/new$/, "./new-order.js", "Orders"],
   [/^\/orders\/(\d+)$/, "./order.js", "Orders"],
   [/^\/stock$/, "./stock.js", "Stock"],
+  [/^\/files$/, "./files.js", "Stock"],
+  [/^\/sales$/, "./sales.js", "Sales"],
   [/^\/cluster$/, "./cluster.js", "Cluster"],
   [/^\/numbers$/, "./numbers.js", "Numbers"],
 ];
@@ -19,11 +23,22 @@ const SIGN_IN = [/^/, "./sign-in.js", "Sign in"];
 let needsToken = false;
 /** Ends the requests and listeners of the current page. */
 let current;
+/** For each entry of the browser's history, the state that its page keeps for the back button. */
+const memories = new Map();
+let memory = {};
+
+function switchMemory() {
+  memory.scroll = scrollY;
+  if (!history.state) history.replaceState(Math.random(), "");
+  memory = memories.get(history.state) ?? {};
+  memories.set(history.state, memory);
+}
 
 async function show() {
   current?.abort();
   current = new AbortController();
   const { signal } = current;
+  switchMemory();
   const [path, query] = location.hash.slice(1).split("?");
   const route = needsToken ? SIGN_IN : ROUTES.find(([pattern]) => pattern.test(path));
   const [pattern, file, section] = route ?? [];
@@ -41,7 +56,8 @@ async function show() {
   showConnection(null);
   const failure = file ? "It could not be loaded. Reload to try again." : "It does not exist.";
   const contents =
-    module?.page({ id, query: new URLSearchParams(query), signal }) ?? heading("No page", failure);
+    module?.page({ id, query: new URLSearchParams(query), memory, signal }) ??
+    heading("No page", failure);
   document.querySelector("#page").replaceChildren(h("div.stack", contents));
 }
 
@@ -51,6 +67,8 @@ async function navigate() {
   scrollTo(0, 0);
 }
 
+// The browser would scroll before the rows are loaded.
+history.scrollRestoration = "manual";
 addEventListener("hashchange", navigate);
 document.addEventListener("token", () => {
   // A late refusal must not empty the form.

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 25] = files![
+static FILES: [File; 35] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -61,14 +61,24 @@ static FILES: [File; 25] = files![
     "token.js",
     "sign-in.js",
     "download.js",
+    "calendar.js",
+    "listing.js",
+    "search.js",
+    "scanner.js",
     "catalog.js",
     "shop.js",
     "item.js",
+    "item-actions.js",
     "reservations.js",
     "orders.js",
     "order.js",
+    "order-actions.js",
+    "new-order.js",
+    "sales.js",
     "stock.js",
+    "files.js",
     "import.js",
+    "export.js",
     "cluster.js",
     "cluster-map.js",
     "numbers.js",

@@ -1,27 +1,14 @@
-// One order with its history, and its cancellation and returns.
+// One order with its lines, amounts and history.
 
-import { find, prepare } from "./api.js";
-import { ask, units } from "./dialog.js";
-import {
-  badge,
-  button,
-  card,
-  checkbox,
-  facts,
-  field,
-  h,
-  heading,
-  link,
-  patch,
-  table,
-} from "./dom.js";
+import { find, hasShipments } from "./api.js";
+import { badge, card, facts, h, heading, link, patch, table } from "./dom.js";
 import { money, number, time } from "./format.js";
 import { follow } from "./live.js";
-import { can } from "./token.js";
+import { orderActions, returnButton } from "./order-actions.js";
 
 const kept = (line) => line.quantity - (line.returned ?? 0);
 
-export function status(order) {
+function state(order) {
   if (order.status === "cancelled") return badge("Cancelled", "bad");
   if (order.fulfillment === "waiting") return badge("Waiting for stock", "warn");
   if (order.fulfillment === "ready") return badge("Ready to ship", "good");
@@ -31,41 +18,13 @@ export function status(order) {
   return badge(order.fulfillment === "shipped" ? "Shipped" : "Placed", "good");
 }
 
-function cancel({ id }) {
-  ask({
-    action: "Cancel order",
-    subject: `number ${id}`,
-    hint: "Its unshipped units return to the stock. This cannot be undone.",
-    fields: field("Reason (optional)", "reason"),
-    request: (values) => prepare("POST", `/v1/orders/${id}/cancel`, values),
-    done: () => `Order ${id} is cancelled.`,
-  });
-}
+export const status = (order) => [state(order), order.imported && [" ", badge("Imported")]];
 
-function returnUnits(order, line) {
-  // Stores below feature level 8 know no positions, and have each item in one line.
-  const isRepeated = order.lines.some((other) => other !== line && other.item === line.item);
-  const name = isRepeated ? { line: order.lines.indexOf(line) } : { item: BigInt(line.item) };
-  ask({
-    action: "Return",
-    subject: line.title,
-    hint: "The store records the refund, and does not pay it.",
-    fields: [
-      units("Quantity", "quantity", { max: kept(line) }),
-      field("Reason (optional)", "reason"),
-      checkbox("Put the units back into the stock", "restock", true),
-    ],
-    request: ({ quantity, reason, restock }) =>
-      prepare("POST", `/v1/orders/${order.id}/return`, {
-        lines: [{ ...name, quantity: Number(quantity) }],
-        restock: Boolean(restock),
-        reason,
-      }),
-    done: ({ refunded_cents = 0, ...order }) =>
-      `The return is recorded: refund ${money(order.returns.at(-1).refund_cents, order)}. ` +
-      `All refunds of the order: ${money(refunded_cents, order)}.`,
-  });
-}
+/** An imported line has the item 0 if the catalog lacks its item. */
+const name = ({ item, title, sku }) => [
+  item === 0 ? title : link(`/items/${item}`, title),
+  sku && h("p.muted", sku),
+];
 
 function timeline(order) {
   const event = (at, title, ...details) =>
@@ -76,8 +35,8 @@ function timeline(order) {
       h("span.muted", time(at)),
       h("p", details.filter(Boolean).join(" · ")),
     );
-  const describe = ({ item, quantity }) =>
-    `${quantity} × ${order.lines.find((line) => line.item === item).title}`;
+  const describe = ({ line, item, quantity }) =>
+    `${quantity} × ${(order.lines[line] ?? order.lines.find((one) => one.item === item)).title}`;
   const refund = (cents) => cents !== undefined && `refund ${money(cents, order)}`;
   const shipments = (order.shipments ?? []).map((one) => [
     one.shipped_at,
@@ -105,27 +64,18 @@ function timeline(order) {
   );
 }
 
-function render(order) {
+function render(order, hasShipments) {
   const amount = (cents) => money(cents, order);
   const unlessZero = (cents) => (cents ? amount(cents) : null);
   const total = (line) => line.total_cents ?? BigInt(line.quantity) * BigInt(line.unit_price_cents);
-  const canChange = order.status === "placed" && can("order");
-  const action = (line) =>
-    canChange &&
-    kept(line) > 0 &&
-    button("Return", () => returnUnits(order, line), { about: line.title });
   const ifUsed = (name, key) =>
     order.lines.some((line) => line[key]) ? [[name, (line) => line[key], "right"]] : [];
   return [
-    heading(
-      `Order ${order.id}`,
-      status(order),
-      canChange && button("Cancel order", () => cancel(order)),
-    ),
+    heading(`Order ${order.id}`, status(order), orderActions(order, hasShipments)),
     card(
       "Lines",
       table("Lines", order.lines, [
-        ["Item", (line) => link(`/items/${line.item}`, line.title), "wide"],
+        ["Item", name, "wide"],
         ["Quantity", (line) => number(line.quantity), "right"],
         ...ifUsed("Waiting", "backordered"),
         ...ifUsed("Shipped", "shipped"),
@@ -133,7 +83,7 @@ function render(order) {
         ["Price", (line) => amount(line.unit_price_cents), "right"],
         ["Discount", (line) => unlessZero(line.discount_cents), "right"],
         ["Total", (line) => amount(total(line)), "right"],
-        ["Actions", action, "right"],
+        ["Actions", (line) => returnButton(order, line, hasShipments), "actions"],
       ]),
     ),
     h(
@@ -162,7 +112,8 @@ export function page({ id, signal }) {
   const view = h("div.stack");
   follow(signal, async (signal) => {
     const order = await find(`/v1/orders/${id}`, signal);
-    patch(view, order ? render(order) : heading(`Order ${id}`, "This order does not exist."));
+    if (!order) return patch(view, heading(`Order ${id}`, "This order does not exist."));
+    patch(view, render(order, order.fulfillment === "waiting" && (await hasShipments(signal))));
   });
   return view;
 }

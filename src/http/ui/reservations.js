@@ -4,24 +4,26 @@ import { list, prepare } from "./api.js";
 import { ask, units } from "./dialog.js";
 import { button, card, h, table } from "./dom.js";
 import { money, number, time } from "./format.js";
-import { placed, saleBody, saleFields } from "./shop.js";
+import { placed, sale, saleFields } from "./shop.js";
 import { can } from "./token.js";
 
 /** The API cannot list reservations by item, so the page searches this many. */
 const SEARCHED_MAX = 1000;
 const SHOWN_MAX = 50;
 
-export function reserve(item) {
+export function reserve(item, currency) {
+  const { hint, body, explain } = sale(item, currency);
   ask({
     action: "Reserve",
     subject: item.title,
-    hint: "The units are held until they are sold or released, or the time is over.",
+    hint: [hint, ". The units are held until they are sold or released, or the time is over."],
     fields: [saleFields(), units("Minutes", "minutes", { value: 15 })],
     request: (values) =>
       prepare("POST", "/v1/reservations", {
-        ...saleBody(item, values),
+        ...body(values),
         ttl_seconds: values.minutes * 60,
       }),
+    explain,
     done: ({ id, expires_at }) => `Reservation ${id} is held until ${time(expires_at)}.`,
   });
 }
@@ -74,7 +76,7 @@ export async function reservationsOf(item, signal) {
       ["Customer", (row) => row.customer],
       ["Expires", (row) => time(row.expires_at)],
       ["Units", (row) => number(quantity(row)), "right"],
-      ["Actions", actions, "right"],
+      ["Actions", actions, "actions"],
     ]),
     others > 0 && h("p.muted", `Units in further reservations: ${number(others)}`),
   );

@@ -16,14 +16,25 @@ export const saleFields = () => [
   field("Reference (optional)", "reference"),
 ];
 
-/** The store refuses the sale if the price is no longer the one that was shown. */
-export function saleBody(item, { quantity, customer, reference }) {
-  const line = {
-    item: BigInt(item.id),
-    quantity: Number(quantity),
-    expected_price_cents: item.price_cents,
-  };
-  return { lines: [line], customer, reference };
+/**
+ * The parts of a form that sells an item. The store refuses the sale if the price is no longer the
+ * one that was shown, and the form then offers the new one.
+ */
+export function sale(item, currency) {
+  let price = item.price_cents;
+  const each = () => `${money(price, currency)} each`;
+  const hint = h("span", each());
+  function body({ quantity, customer, reference }) {
+    const line = { item: BigInt(item.id), quantity: Number(quantity), expected_price_cents: price };
+    return { lines: [line], customer, reference };
+  }
+  function explain({ code, price_cents }) {
+    if (code !== "price_changed") return null;
+    price = price_cents;
+    hint.textContent = each();
+    return `The price has changed to ${each()}. Send the form again to accept it.`;
+  }
+  return { hint, body, explain };
 }
 
 export const placed = (order) => [
@@ -32,12 +43,14 @@ export const placed = (order) => [
 ];
 
 export function buy(item, currency) {
+  const { hint, body, explain } = sale(item, currency);
   ask({
     action: "Buy",
     subject: item.title,
-    hint: `${money(item.price_cents, currency)} each`,
+    hint,
     fields: saleFields(),
-    request: (values) => prepare("POST", "/v1/orders", saleBody(item, values)),
+    request: (values) => prepare("POST", "/v1/orders", body(values)),
+    explain,
     done: placed,
   });
 }
@@ -62,8 +75,5 @@ export function page(context) {
       "ul.tiles",
       items.map((item) => tile(item, currency, topics)),
     );
-  return [
-    heading("Shop", "The catalog, with live prices and stock."),
-    catalog("/shop", context, tiles),
-  ];
+  return [heading("Shop", "The catalog, with live prices and stock."), catalog(context, tiles)];
 }

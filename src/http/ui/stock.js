@@ -1,55 +1,17 @@
-// The stock page: deliveries, counts, write-offs, prices, import and export.
+// The stock page: deliveries, counts, write-offs and prices.
 
-import { get, prepare, url } from "./api.js";
+import { get, hasShipments, prepare } from "./api.js";
 import { availability, catalog } from "./catalog.js";
-import { ask, units } from "./dialog.js";
-import {
-  button,
-  card,
-  field,
-  filters,
-  h,
-  heading,
-  link,
-  patch,
-  select,
-  table,
-  valuesOf,
-} from "./dom.js";
-import { downloadLink } from "./download.js";
-import { amountInput, count, money, number, toCents } from "./format.js";
-import { importer } from "./import.js";
+import { amount, ask, askAfter, units } from "./dialog.js";
+import { badge, button, field, h, heading, link, linkButton, table } from "./dom.js";
+import { count, money, number, toCents } from "./format.js";
+import { createItem } from "./item-actions.js";
 import { can } from "./token.js";
 
 const MOVEMENTS = [
-  {
-    action: "Receive",
-    label: "Received units",
-    min: 1,
-    body: (n) => ({ delta: n, reason: "received" }),
-  },
-  {
-    action: "Count",
-    label: "Counted units",
-    min: 0,
-    body: (n) => ({ set: n, reason: "count" }),
-    isCount: true,
-  },
-  {
-    action: "Write off",
-    label: "Damaged units",
-    min: 1,
-    body: (n) => ({ delta: -n, reason: "damaged" }),
-  },
+  { action: "Receive", label: "Received units", sign: 1, reason: "received" },
+  { action: "Write off", label: "Damaged units", sign: -1, reason: "damaged" },
 ];
-
-/** The forms of an export, with their parameters. */
-const EXPORTS = {
-  "Spreadsheet (1.50)": { format: "csv", for: "spreadsheet" },
-  "Spreadsheet (1,50)": { format: "csv", for: "spreadsheet", decimal: "comma" },
-  "Exact CSV": { format: "csv" },
-  NDJSON: { format: "ndjson" },
-};
 
 function describeStock({ stock, reserved, committed, backordered }) {
   const parts = [
@@ -61,26 +23,51 @@ function describeStock({ stock, reserved, committed, backordered }) {
   return parts.filter(Boolean).join(", ");
 }
 
-const COUNT_HINT = ". If the item changes meanwhile, the count is refused: open this form again.";
+const referenceField = () => field("Reference (optional)", "reference");
+const inStock = ({ title, stock }) => `“${title}” has ${count(stock, "unit")} in stock.`;
 
-async function move(shown, { action, label, min, body, isCount }) {
-  const path = `/v1/items/${shown.id}`;
-  // A count would undo a sale after its version. The page may lag behind, so it is read again.
-  const item = isCount ? await get(path).catch(() => shown) : shown;
-  const version = isCount ? item.version : undefined;
-  if (isCount && document.querySelector("dialog[open]")) return;
+function move(item, { action, label, sign, reason }) {
   ask({
     action,
     subject: item.title,
-    hint: describeStock(item) + (isCount ? COUNT_HINT : ""),
-    fields: [
-      units(label, "quantity", { min, value: null }),
-      field("Reference (optional)", "reference"),
-    ],
+    hint: describeStock(item),
+    fields: [units(label, "quantity", { value: null }), referenceField()],
     request: ({ quantity, reference }) =>
-      prepare("POST", `${path}/stock`, { ...body(Number(quantity)), reference }, version),
-    done: ({ title, stock }) => `“${title}” has ${count(stock, "unit")} in stock.`,
+      prepare("POST", `/v1/items/${item.id}/stock`, { delta: sign * quantity, reason, reference }),
+    done: inStock,
   });
+}
+
+/** A count holds for one version of the item: on a later one it would undo a sale. */
+async function countForm({ id }) {
+  const path = `/v1/items/${id}`;
+  // The page may lag behind, so the item is read again.
+  let [item, includesSold] = await Promise.all([get(path), hasShipments()]);
+  const state = h("span", describeStock(item));
+  const counted = units("Counted units", "quantity", { min: 0, value: null });
+  const rule = includesSold ? "Include" : "Leave out";
+
+  async function explain({ code }) {
+    if (code !== "version_mismatch") return null;
+    item = await get(path).catch(() => item);
+    state.textContent = describeStock(item);
+    counted.control.value = "";
+    counted.control.focus();
+    return `The item has changed while you counted: now ${state.textContent}. Count it again.`;
+  }
+
+  return {
+    action: "Count",
+    subject: item.title,
+    hint: [state, `. ${rule} sold units that are still on the shelf.`],
+    fields: [counted, referenceField()],
+    request: ({ quantity, reference }) => {
+      const body = { set: Number(quantity), reason: "count", reference };
+      return prepare("POST", `${path}/stock`, body, item.version);
+    },
+    explain,
+    done: inStock,
+  };
 }
 
 function setPrice(item, currency) {
@@ -88,7 +75,7 @@ function setPrice(item, currency) {
     action: "Set price",
     subject: item.title,
     hint: `It costs ${money(item.price_cents, currency)} now.`,
-    fields: field("New price", "price", { required: true, ...amountInput(currency) }),
+    fields: amount("New price", "price", currency, { required: true }),
     request: ({ price }) =>
       prepare("PATCH", `/v1/items/${item.id}`, { price_cents: toCents(price, currency) }),
     done: ({ title, price_cents }) => `“${title}” costs ${money(price_cents, currency)}.`,
@@ -100,42 +87,39 @@ export function stockActions(item, currency) {
   const about = item.title;
   return [
     MOVEMENTS.map((movement) => button(movement.action, () => move(item, movement), { about })),
+    button("Count", () => askAfter(countForm(item)), { about }),
     button("Set price", () => setPrice(item, currency), { about }),
   ];
 }
 
-function exporter() {
-  const names = Object.fromEntries(Object.keys(EXPORTS).map((name) => [name, name]));
-  const links = h("div.row");
-  const download = (what) => {
-    const href = url("/v1/export", { what, ...EXPORTS[valuesOf(form).kind] });
-    return downloadLink(`Export ${what}`, href);
-  };
-  const update = () => patch(links, download("items"), download("orders"));
-  const form = filters(update, select("Format", "kind", names));
-  update();
-  return card("Export", form, links);
-}
+const name = (item) => [
+  link(`/items/${item.id}`, item.title),
+  h("p.muted", [`Item ${item.id}`, item.sku].filter(Boolean).join(" · ")),
+];
+const state = (item) => [
+  availability(item),
+  item.backordered && [" ", badge(`${number(item.backordered)} back-ordered`, "warn")],
+];
 
 const render = (items, currency) =>
   h(
     "div.card",
     table("Items", items, [
-      ["Item", (item) => link(`/items/${item.id}`, item.title), "wide"],
+      ["Item", name, "wide"],
       ["Price", (item) => money(item.price_cents, currency), "right"],
       ["Stock", (item) => number(item.stock), "right"],
-      ["Reserved", (item) => number(item.reserved), "right"],
-      ["Status", availability],
-      ["Actions", (item) => h("div.row.end", stockActions(item, currency)), "right"],
+      ["Reserved", (item) => (item.reserved ? number(item.reserved) : null), "right"],
+      ["Status", state],
+      ["Actions", (item) => h("div.row.end", stockActions(item, currency)), "actions"],
     ]),
   );
 
-export function page(context) {
-  const { chooser, preview } = can("stock") ? importer(context.signal) : {};
-  return [
-    heading("Stock", "Deliveries, counts, prices and files."),
-    h("div.columns", chooser, exporter()),
-    preview,
-    catalog("/stock", context, render),
-  ];
-}
+export const page = (context) => [
+  heading(
+    "Stock",
+    "Items, deliveries, counts and prices.",
+    linkButton("/files", "Import and export"),
+    can("stock") && button("New item", createItem, { primary: true }),
+  ),
+  catalog(context, render),
+];

@@ -6,6 +6,7 @@ import { button, h, patch } from "./dom.js";
 const notices = document.querySelector("#notices");
 /** The writes in flight or with an unknown outcome. Their keys exist only in this page. */
 const unsettled = new Set();
+const clearSuccess = () => notices.querySelector(".good")?.remove();
 
 addEventListener("beforeunload", (event) => {
   if (unsettled.size) event.preventDefault();
@@ -13,10 +14,13 @@ addEventListener("beforeunload", (event) => {
 
 /**
  * `attempt.send` is from `prepare`, `attempt.name` names the write, and `attempt.done` describes
- * its reply. Returns the text of a refusal, which the caller shows.
+ * its reply. Returns the text of a refusal, which the caller shows: that of the store, unless the
+ * optional `attempt.explain` returns one for the problem.
  */
 export async function write(attempt) {
   unsettled.add(attempt);
+  // An earlier success could be taken for the outcome of this write.
+  clearSuccess();
   try {
     notify("good", attempt.done(await attempt.send()));
     document.dispatchEvent(new Event("written"));
@@ -25,7 +29,7 @@ export async function write(attempt) {
       notify("good", `${attempt.name}: done. ${problem.message}`);
     } else if (problem.outcome === "not_applied") {
       unsettled.delete(attempt);
-      return `${problem.message} Nothing was changed.`;
+      return `${(await attempt.explain?.(problem)) || problem.message} Nothing was changed.`;
     } else if (problem.code === KEY_FORGOTTEN) {
       const advice = "Check whether it has happened before you enter it again.";
       notify("warn", `${attempt.name}: the store no longer knows the outcome. ${advice}`);
@@ -67,7 +71,7 @@ function offerRetry(attempt, problem) {
 
 /** Replaces the last success. Other notices stay until they are dismissed. */
 export function notify(tone, message) {
-  notices.querySelector(".good")?.remove();
+  clearSuccess();
   const notice = h(
     `div.notice.${tone}`,
     h("p", message),
@@ -76,4 +80,4 @@ export function notify(tone, message) {
   notices.append(notice);
 }
 
-addEventListener("hashchange", () => notices.querySelector(".good")?.remove());
+addEventListener("hashchange", clearSuccess);

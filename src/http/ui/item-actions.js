@@ -1,0 +1,107 @@
+// The forms that create, edit, deactivate and delete an item.
+
+import { get, getMoney, prepare } from "./api.js";
+import { amount, ask, askAfter, units } from "./dialog.js";
+import { button, checkbox, field, h, link } from "./dom.js";
+import { storeCurrency, toCents } from "./format.js";
+import { can } from "./token.js";
+
+const named = (item) => link(`/items/${item.id}`, item.title);
+
+const fieldsOf = (item, currency, topics = []) => [
+  field("Title", "title", { required: true, value: item.title }),
+  field("Topic", "topic", { required: true, value: item.topic, list: "topics" }),
+  h(
+    "datalist",
+    { id: "topics" },
+    topics.map(({ topic }) => h("option", { value: topic })),
+  ),
+  field("SKU (optional)", "sku", { value: item.sku }),
+  h(
+    "div.pair",
+    amount("Price", "price", currency, { required: true, cents: item.price_cents }),
+    item.id === undefined && units("Units in stock", "stock", { min: 0, value: 0 }),
+    units("Back-order limit", "limit", { min: 0, value: item.backorder_limit ?? 0 }),
+  ),
+  checkbox("Orders take units from the stock", "tracks", item.track_stock !== false),
+];
+
+/** An item that is read leaves out the fields that have these values. */
+const DEFAULTS = { sku: null, backorder_limit: 0, track_stock: true };
+
+/** The fields that differ from `item`. Sending others would undo a concurrent change of them. */
+function changes(item, { title, topic, sku, price, limit, tracks }, currency) {
+  const before = { ...DEFAULTS, ...item };
+  const after = {
+    title,
+    topic,
+    sku: sku ?? null,
+    price_cents: toCents(price, currency),
+    backorder_limit: Number(limit),
+    track_stock: Boolean(tracks),
+  };
+  const isChanged = ([name, value]) => value !== before[name];
+  return Object.fromEntries(Object.entries(after).filter(isChanged));
+}
+
+async function creationForm() {
+  const [money, { topics }] = await Promise.all([getMoney(), get("/v1/topics")]);
+  const currency = storeCurrency(money);
+  return {
+    action: "Create",
+    subject: "new item",
+    fields: fieldsOf({}, currency, topics),
+    request: (values) =>
+      prepare("POST", "/v1/items", {
+        ...changes({}, values, currency),
+        stock: Number(values.stock),
+      }),
+    done: (item) => [named(item), ` is created, as item ${item.id}.`],
+  };
+}
+
+export const createItem = () => askAfter(creationForm());
+
+function edit(item, currency) {
+  ask({
+    action: "Edit",
+    submitText: "Save",
+    subject: item.title,
+    fields: fieldsOf(item, currency),
+    request: (values) => prepare("PATCH", `/v1/items/${item.id}`, changes(item, values, currency)),
+    done: ({ title }) => `“${title}” is saved.`,
+  });
+}
+
+function setActive(item, action, active) {
+  ask({
+    action,
+    subject: item.title,
+    hint: active
+      ? "It can be ordered again."
+      : "New orders are refused. Its stock stays, and its orders can be shipped and returned.",
+    request: () => prepare("PATCH", `/v1/items/${item.id}`, { active }),
+    done: ({ title }) => `“${title}” is ${active ? "" : "not "}for sale.`,
+  });
+}
+
+function remove(item) {
+  ask({
+    action: "Delete",
+    subject: item.title,
+    hint: "Its orders keep their copy of title, SKU and price. This cannot be undone.",
+    request: () => prepare("DELETE", `/v1/items/${item.id}`),
+    done: () => `“${item.title}” is deleted.`,
+  });
+}
+
+export function itemActions(item, currency) {
+  if (!can("stock")) return null;
+  const isInactive = item.active === false;
+  const action = isInactive ? "Activate" : "Deactivate";
+  return [
+    button("Edit", () => edit(item, currency)),
+    button(action, () => setActive(item, action, isInactive)),
+    isInactive && button("Delete", () => remove(item)),
+  ];
+}
