@@ -1,6 +1,6 @@
 //! `pygmy changes`: lists past changes, or prints new ones with `--follow`.
 
-use std::io;
+use std::{io, ops::Range};
 
 use futures_util::StreamExt;
 
@@ -9,6 +9,9 @@ use crate::{
     api::{ChangeDetails, ChangeDetailsPage, PAGE_LIMIT_MAX},
     client::{ChangeQuery, Client, ClientError},
 };
+
+/// The factor by which the search for the last changes reaches further back.
+const RANGE_GROWTH: u64 = 8;
 
 pub(super) async fn changes(args: Changes) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
@@ -77,27 +80,46 @@ async fn last_changes(
     end: u64,
 ) -> Result<ChangeDetailsPage, ClientError> {
     let rows = query.limit.unwrap_or(PAGE_LIMIT_MAX);
-    // Nearly every log index has a change.
-    let mut after = end.saturating_sub(rows as u64);
+    // Nearly every log index has a change. Refused writes and those of other kinds have none, so
+    // the range grows until it has enough.
+    let mut indexes = rows as u64;
+    loop {
+        let start = end.saturating_sub(indexes);
+        let (page, is_pruned) = last_in_range(client, &query, start..end, rows).await?;
+        if page.changes.len() == rows || start == 0 || is_pruned {
+            return Ok(page);
+        }
+        indexes = indexes.saturating_mul(RANGE_GROWTH);
+    }
+}
+
+/// The last `rows` changes after the start of a range of log indexes, and whether the store has
+/// pruned a part of it.
+async fn last_in_range(
+    client: &Client,
+    query: &ChangeQuery,
+    Range { start: mut after, end }: Range<u64>,
+    rows: usize,
+) -> Result<(ChangeDetailsPage, bool), ClientError> {
     let mut changes = Vec::new();
+    let mut is_pruned = false;
     while after < end {
         let limit = Some(PAGE_LIMIT_MAX);
         let next = ChangeQuery { after: Some(after), limit, kinds: query.kinds.clone() };
         match client.changes_details(&next).await {
             Ok(page) if page.next_after > after => {
                 changes.extend(page.changes);
+                changes.drain(..changes.len().saturating_sub(rows));
                 after = page.next_after;
             }
             Ok(_) => break,
-            // The store retains fewer changes.
             Err(ClientError::Refused(problem)) if problem.oldest_after > Some(after) => {
-                after = problem.oldest_after.unwrap_or(end);
+                (after, is_pruned) = (problem.oldest_after.unwrap_or(end), true);
             }
             Err(error) => return Err(error),
         }
     }
-    changes.drain(..changes.len().saturating_sub(rows));
     let mut page = ChangeDetailsPage::default();
     (page.changes, page.next_after) = (changes, after);
-    Ok(page)
+    Ok((page, is_pruned))
 }

@@ -21,6 +21,7 @@ mod layout;
 mod load;
 mod local;
 mod members;
+mod named_items;
 mod pending_write;
 mod policy;
 mod printable;

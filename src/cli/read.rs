@@ -1,20 +1,21 @@
 //! Subcommands that read.
 
-use std::collections::BTreeSet;
-
 use pygmy_table::amount;
 
 use super::{
     CommandError, CommandOutput, Exit, amounts,
-    args::{Item, Items, Ledger, Orders, Page, ReadNumber, Reading, Reservations, Search},
-    show,
+    args::{
+        Item, ItemName, Items, Ledger, Orders, Page, ReadItem, ReadNumber, Reading, Reservations,
+        Search,
+    },
+    named_items, show,
 };
 use crate::{
     api::{Consistency, ItemDetailsPage},
     client::{
-        ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery, ReservationFilter,
-        ReservationQuery, SearchReply,
-        request::{GetItems, GetOrder, GetReservation, ListOrders, ListReservations},
+        ClientError, ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery,
+        ReservationFilter, ReservationQuery, SearchReply,
+        request::{GetOrder, GetReservation, ListOrders, ListReservations},
     },
 };
 
@@ -28,18 +29,36 @@ pub(super) async fn search(args: Search) -> Result<CommandOutput, CommandError> 
     }
     // Like the legacy API, this needs no leader.
     let client = client.with_consistency(Consistency::Session);
-    let items = client.items_of_topic(&args.topic).await?;
+    let mut items = client.items_of_topic(&args.topic).await?;
+    let mut note = None;
+    if items.is_empty() {
+        let query = ItemQuery { q: Some(args.topic.clone()), ..ItemQuery::default() };
+        let page = match client.items_details(&ItemFilter::from(query)).await {
+            // A topic can have more words than a search.
+            Err(ClientError::Refused(problem)) if problem.status == 400 => {
+                ItemDetailsPage::default()
+            }
+            page => page?,
+        };
+        note =
+            page.next_cursor.map(|_| "There are more titles; `pygmy items --q` lists all.".into());
+        items = page.items;
+    }
     if items.is_empty() {
         let note =
             format!("There are no titles under {:?}; `pygmy topics` lists all topics.", args.topic);
         return Ok(CommandOutput { text: String::new(), note: Some(note), exit: Exit::No });
     }
     let rows = items.into_iter().map(|item| vec![item.id.to_string(), item.title]);
-    Ok(CommandOutput::ok(show::table(&["#item", "title"], rows)))
+    Ok(CommandOutput { text: show::table(&["#item", "title"], rows), note, exit: Exit::Ok })
 }
 
-pub(super) async fn lookup(args: ReadNumber) -> Result<CommandOutput, CommandError> {
-    let found = args.reading.remote.client()?.lookup(args.number).await?;
+pub(super) async fn lookup(args: ReadItem) -> Result<CommandOutput, CommandError> {
+    let client = args.reading.remote.client()?;
+    let found = match named_items::find(&client, &args.item).await? {
+        Some(number) => client.lookup(number).await?,
+        None => None,
+    };
     let exit = if found.is_some() { Exit::Ok } else { Exit::No };
     match found {
         // As in the legacy API, a missing item is an object without fields.
@@ -47,7 +66,7 @@ pub(super) async fn lookup(args: ReadNumber) -> Result<CommandOutput, CommandErr
         Some(item) if args.reading.json => Ok(CommandOutput::json(&item, exit)),
         None => Ok(CommandOutput {
             text: String::new(),
-            note: Some(format!("There is no item {}; `pygmy items` lists all.", args.number)),
+            note: Some(named_items::missing(&[args.item])),
             exit,
         }),
         Some(item) => Ok(CommandOutput::ok(show::table(
@@ -81,19 +100,16 @@ pub(super) async fn items(args: Items) -> Result<CommandOutput, CommandError> {
 }
 
 pub(super) async fn item(args: Item) -> Result<CommandOutput, CommandError> {
-    let Item { numbers, sku: skus, reading } = args;
+    let Item { items: mut names, sku: skus, reading } = args;
+    names.extend(skus.into_iter().map(ItemName::Sku));
     let client = reading.remote.client()?;
-    let page = match numbers[..] {
-        [number] => ItemDetailsPage::new(vec![client.item_details(number).await?], None),
-        [] => client.execute(GetItems::with_skus(&skus)).await?,
-        _ => client.execute(GetItems::with_ids(numbers.iter().copied())).await?,
+    let page = match names[..] {
+        [ItemName::Number(number)] => {
+            ItemDetailsPage::new(vec![client.item_details(number).await?], None)
+        }
+        _ => named_items::read(&client, &names).await?,
     };
-    let ids: BTreeSet<_> = page.items.iter().map(|item| &item.id).collect();
-    let known: BTreeSet<_> = page.items.iter().filter_map(|item| item.sku.as_ref()).collect();
-    let missing = numbers.iter().filter(|number| !ids.contains(number)).map(u64::to_string);
-    let missing: Vec<_> =
-        missing.chain(skus.iter().filter(|sku| !known.contains(sku)).cloned()).collect();
-    let mut output = match (reading.json, numbers.len() + skus.len(), page.items.first()) {
+    let mut output = match (reading.json, names.len(), page.items.first()) {
         (true, 2.., _) => CommandOutput::json(&page, Exit::Ok),
         (_, _, None) => CommandOutput::ok(""),
         (true, _, Some(item)) => CommandOutput::json(item, Exit::Ok),
@@ -101,9 +117,9 @@ pub(super) async fn item(args: Item) -> Result<CommandOutput, CommandError> {
             CommandOutput::ok(show::whole_items(&page.items, amounts::decimals(&client).await?))
         }
     };
-    if !missing.is_empty() {
-        let note = format!("There is no item {}; `pygmy items` lists all.", missing.join(", "));
-        (output.note, output.exit) = (Some(note), Exit::No);
+    names.retain(|name| named_items::number_in(&page, name).is_none());
+    if !names.is_empty() {
+        (output.note, output.exit) = (Some(named_items::missing(&names)), Exit::No);
     }
     Ok(output)
 }
@@ -119,8 +135,13 @@ pub(super) async fn topics(args: Reading) -> Result<CommandOutput, CommandError>
 
 pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> {
     let Page { limit, cursor } = args.page;
+    let (item, sku) = match args.item {
+        Some(ItemName::Number(number)) => (Some(number), None),
+        Some(ItemName::Sku(sku)) => (None, Some(sku)),
+        None => (None, args.sku),
+    };
     let query = OrderQuery {
-        item: args.item,
+        item,
         customer: args.customer,
         status: args.status,
         from: args.from,
@@ -130,7 +151,7 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
     };
     let mut filter = OrderFilter::from(query);
     (filter.reference, filter.label) = (args.reference, args.label);
-    (filter.newest_first, filter.sku) = (args.newest, args.sku);
+    (filter.newest_first, filter.sku) = (args.newest, sku);
     let fulfillment = args.ready.then_some("ready").or(args.waiting.then_some("waiting"));
     filter.fulfillment = fulfillment.map(str::to_owned);
     let page = args.reading.remote.client()?.execute(ListOrders::new(&filter)).await?;
@@ -144,7 +165,8 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
 pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> {
     let Page { limit, cursor } = args.page;
     let query = LedgerQuery { limit: Some(limit.into()), cursor };
-    let page = args.reading.remote.client()?.ledger(args.number, &query).await?;
+    let client = args.reading.remote.client()?;
+    let page = client.ledger(named_items::number(&client, &args.item).await?, &query).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }
@@ -152,9 +174,9 @@ pub(super) async fn ledger(args: Ledger) -> Result<CommandOutput, CommandError> 
     Ok(CommandOutput { text: show::ledger(&page.rows), note, exit: Exit::Ok })
 }
 
-pub(super) async fn prices(args: ReadNumber) -> Result<CommandOutput, CommandError> {
+pub(super) async fn prices(args: ReadItem) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
-    let prices = client.prices_details(args.number).await?;
+    let prices = client.prices_details(named_items::number(&client, &args.item).await?).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&prices, Exit::Ok));
     }

@@ -3,10 +3,10 @@
 use super::{
     CommandError, CommandOutput, Exit, amounts,
     args::{
-        Buy, Conditional, Confirm, CreateItem, DeleteItem, Extend, OptionalFields, PatchItem,
-        PutItem, Release, Reserve, Stock,
+        Buy, Conditional, Confirm, CreateItem, DeleteItem, Extend, ItemName, OptionalFields,
+        PatchItem, PutItem, Release, Reserve, Stock,
     },
-    charges,
+    charges, named_items,
     pending_write::PendingWrite,
     show,
 };
@@ -21,13 +21,13 @@ use crate::{
 pub(super) async fn buy(mut args: Buy) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
     let by_sku = args.sku.map(|sku| api::NewOrderLineBody::of_sku(sku, 1));
-    let lines = args.lines.into_iter().map(api::NewOrderLineBody::from).chain(by_sku);
+    let lines = args.lines.into_iter().chain(by_sku);
     let mut order = api::NewOrderBody::new(lines);
     let is_single = order.lines.len() == 1;
     match &mut order.lines[..] {
         [line] if line.quantity == 1 => line.quantity = args.quantity,
         _ if args.quantity == 1 => {}
-        _ => return Err(CommandError::usage("--quantity is for one item number; write 5:2 7:3")),
+        _ => return Err(CommandError::usage("--quantity is for one item; write 5:2 7:3")),
     }
     if let Some(price) = args.price {
         if !is_single {
@@ -48,7 +48,7 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
     let write = PendingWrite::new(&args.writing)?;
     let is_single = args.lines.len() + args.sku.len() == 1;
     let by_sku = args.sku.into_iter().map(|sku| api::NewOrderLineBody::of_sku(sku, 1));
-    let lines = args.lines.into_iter().map(api::NewOrderLineBody::from).chain(by_sku);
+    let lines = args.lines.into_iter().chain(by_sku);
     let mut wanted = api::NewReservationBody::new(lines).ttl_seconds(args.ttl);
     (wanted.customer, wanted.reference) = (args.customer, args.reference);
     wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
@@ -147,6 +147,11 @@ fn optional_fields(args: OptionalFields) -> (Option<api::Metadata>, Option<u64>)
 }
 
 pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
+    if args.delta.is_some_and(i64::is_negative) && args.reason == "received" {
+        return Err(CommandError::usage(
+            "a negative --delta needs its reason; add --reason damaged or --reason correction",
+        ));
+    }
     let write = PendingWrite::new(&args.writing)?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let decimals = amounts::decimals_if(!args.writing.reading.json, &write.client).await?;
@@ -156,12 +161,14 @@ pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
         reason: args.reason,
         reference: args.reference,
     };
-    let item = if let Some(number) = args.number {
-        let changed = write.client.change_stock_details(number, &change, condition, &write.key);
-        write.finish(changed.await)?
-    } else {
-        let sku = args.sku.unwrap_or_default();
-        write.execute_if(args.if_version, request::ChangeStockOfSku::new(&sku, &change)).await?
+    let item = match args.item.unwrap_or_else(|| ItemName::Sku(args.sku.unwrap_or_default())) {
+        ItemName::Number(number) => {
+            let changed = write.client.change_stock_details(number, &change, condition, &write.key);
+            write.finish(changed.await)?
+        }
+        ItemName::Sku(sku) => {
+            write.execute_if(args.if_version, request::ChangeStockOfSku::new(&sku, &change)).await?
+        }
     };
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
@@ -190,20 +197,24 @@ pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, Command
     patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
     patch.backorder_limit = args.backorder_limit.map(Some);
     (patch.active, patch.track_stock) = (args.switches.active, args.switches.track_stock);
-    let item = write.finish(
-        write.client.patch_item_details(args.number, &patch, condition, &write.key).await,
-    )?;
+    let number = named_items::number(&write.client, &args.item).await?;
+    let item = write
+        .finish(write.client.patch_item_details(number, &patch, condition, &write.key).await)
+        .map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
 pub(super) async fn delete_item(args: DeleteItem) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
-    write.finish(write.client.delete_item_with_key(args.number, condition, &write.key).await)?;
+    let number = named_items::number(&write.client, &args.item).await?;
+    write
+        .finish(write.client.delete_item_with_key(number, condition, &write.key).await)
+        .map_err(|error| named_items::retry_by_number(error, &args.item, number))?;
     if args.writing.reading.json {
-        return Ok(CommandOutput::json(&serde_json::json!({ "deleted": args.number }), Exit::Ok));
+        return Ok(CommandOutput::json(&serde_json::json!({ "deleted": number }), Exit::Ok));
     }
-    Ok(CommandOutput::ok(format!("Item {} is deleted.", args.number)))
+    Ok(CommandOutput::ok(format!("Item {number} is deleted.")))
 }
 
 fn show_item(item: &api::ItemDetails, decimals: u8, json: bool) -> CommandOutput {

@@ -110,6 +110,26 @@ async fn batches_are_replayed_by_every_node() {
 }
 
 #[tokio::test]
+async fn order_batch_command_continues_large_table() {
+    let cluster = Cluster::start(Spec::three()).await;
+    let (url, file) = (cluster.facade(""), cluster.directory().join("orders.csv"));
+    let table = |last: u64| format!("item,quantity\n{}2,{last}\n", "1,1\n".repeat(1_000));
+    let line = ["order-batch", file.to_str().unwrap(), "--key", "mine", "--json", "--url", &url];
+    fs::write(&file, table(0)).unwrap();
+    let stopped = pygmy(&line).await;
+    assert_eq!(stopped.status.code(), Some(4), "{stopped:?}");
+    let message = String::from_utf8(stopped.stderr).unwrap();
+    assert!(message.contains("the first 1000 orders"), "{message}");
+    let (_, since) = message.trim_end().split_once("--key mine --since ").expect(&message);
+    fs::write(&file, table(1)).unwrap();
+    let continued = pygmy(&[&line[..], &["--since", since]].concat()).await;
+    assert_eq!(continued.status.code(), Some(0), "{:?}", String::from_utf8(continued.stderr));
+    let reply: Value = serde_json::from_slice(&continued.stdout).unwrap();
+    let [replayed, new] = [999, 1_000].map(|place| &reply["results"][place]);
+    assert_eq!((&replayed["replayed"], &new["order"]["id"]), (&json!(true), &json!(1_001)));
+}
+
+#[tokio::test]
 async fn order_batch_command_places_file() {
     let cluster = Cluster::start(Spec::three()).await;
     let (url, file) = (cluster.facade(""), cluster.directory().join("orders.jsonl"));

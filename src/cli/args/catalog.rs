@@ -6,7 +6,11 @@ use clap::{Args, builder::BoolishValueParser, value_parser};
 use pygmy_storage::search::Sort;
 use pygmy_table::DecimalMark;
 
-use super::{Page, Reading, Remote, Writing, orders::parse_local_time};
+use super::{
+    Page, Reading, Remote, Writing,
+    item_name::{ITEM_HELP, ItemName},
+    orders::parse_local_time,
+};
 use crate::api::AMOUNT_MAX;
 use crate::cli::amounts::TypedAmount;
 
@@ -26,7 +30,7 @@ const FORMATS: [&str; 2] = ["csv", "ndjson"];
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Search {
-    /// The topic
+    /// The topic, or words of a title
     pub(in crate::cli) topic: String,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
@@ -65,9 +69,9 @@ pub(in crate::cli) struct Items {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Item {
-    /// Numbers of the items
-    #[arg(value_name = "NUMBER", required_unless_present = "sku", conflicts_with = "sku")]
-    pub(in crate::cli) numbers: Vec<u64>,
+    #[arg(value_name = "ITEM", help = ITEM_HELP)]
+    #[arg(required_unless_present = "sku", conflicts_with = "sku")]
+    pub(in crate::cli) items: Vec<ItemName>,
     /// SKU of an item, in place of its number. Can be repeated
     #[arg(long)]
     pub(in crate::cli) sku: Vec<String>,
@@ -76,9 +80,17 @@ pub(in crate::cli) struct Item {
 }
 
 #[derive(Debug, Args)]
+pub(in crate::cli) struct ReadItem {
+    #[arg(help = ITEM_HELP)]
+    pub(in crate::cli) item: ItemName,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+#[derive(Debug, Args)]
 pub(in crate::cli) struct Ledger {
-    /// Number of the item
-    pub(in crate::cli) number: u64,
+    #[arg(help = ITEM_HELP)]
+    pub(in crate::cli) item: ItemName,
     #[command(flatten)]
     pub(in crate::cli) page: Page,
     #[command(flatten)]
@@ -165,9 +177,8 @@ pub(super) fn parse_entry_change(text: &str) -> Result<(String, Option<String>),
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Stock {
-    /// Number of the item
-    #[arg(required_unless_present = "sku", conflicts_with = "sku")]
-    pub(in crate::cli) number: Option<u64>,
+    #[arg(help = ITEM_HELP, required_unless_present = "sku", conflicts_with = "sku")]
+    pub(in crate::cli) item: Option<ItemName>,
     /// SKU of the item, in place of its number
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
@@ -232,8 +243,8 @@ pub(in crate::cli) struct CreateItem {
     ]
 )]
 pub(in crate::cli) struct PatchItem {
-    /// Number of the item
-    pub(in crate::cli) number: u64,
+    #[arg(help = ITEM_HELP)]
+    pub(in crate::cli) item: ItemName,
     /// The new title
     #[arg(long)]
     pub(in crate::cli) title: Option<String>,
@@ -263,8 +274,8 @@ pub(in crate::cli) struct PatchItem {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct DeleteItem {
-    /// Number of the item
-    pub(in crate::cli) number: u64,
+    #[arg(help = ITEM_HELP)]
+    pub(in crate::cli) item: ItemName,
     /// Only change the item if it has this version
     #[arg(long, value_name = "VERSION")]
     pub(in crate::cli) if_version: Option<u64>,

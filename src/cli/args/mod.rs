@@ -1,6 +1,7 @@
 //! The subcommands, their arguments and their help.
 
 mod catalog;
+mod item_name;
 mod join;
 mod local;
 mod operate;
@@ -19,8 +20,9 @@ use clap::{
 pub(super) use self::{
     catalog::{
         CreateItem, DeleteItem, Export, FileForm, Import, Item, Items, Ledger, Load,
-        OptionalFields, PatchItem, PutItem, Search, Stock,
+        OptionalFields, PatchItem, PutItem, ReadItem, Search, Stock,
     },
+    item_name::ItemName,
     join::{JoinCommand, NewMember, StartMember, UpdateMember},
     local::{Down, Local, LocalProcess, PROFILES, Up},
     operate::{
@@ -105,17 +107,18 @@ The first start writes the configuration files. A later one starts the missing p
   pygmy shop
   printf '2\\n5\\n' | pygmy shop --url http://127.0.0.1:8101")]
     Shop(Remote),
-    /// List the titles of a topic
+    /// List the titles of a topic, or else those with these words
     #[command(after_help = "Example:
   pygmy search DistributedSystems")]
     Search(Search),
     /// Show an item in the format of the legacy API
     #[command(after_help = "Example:
   pygmy lookup 5 --json")]
-    Lookup(ReadNumber),
+    Lookup(ReadItem),
     /// Buy items
     #[command(after_help = "Examples:
   pygmy buy 5
+  pygmy buy 5:2 7 sku:RR-1:3
   pygmy buy 5 --quantity 2 --customer ada --key order-4711-try-1
   pygmy buy 5 --price 8.99 --shipping 4.90 --included-tax 2.21
   pygmy buy 5:2 5 --separate-lines --line-price 1=0 --line-tax 0=1.40
@@ -124,9 +127,12 @@ If the command is repeated with the same key, the order is still placed only onc
     /// Place a batch of orders
     #[command(after_help = "Examples:
   pygmy order-batch orders.jsonl
+  pygmy order-batch orders.csv
   pygmy order-batch orders.json --atomic --key batch-4711
   echo '{\"lines\":[{\"item\":5,\"quantity\":1}]}' | pygmy order-batch -
 The file contains one order per line or an array of orders, in the format of POST /v1/orders/batch.
+A CSV file has the columns item or sku, and optionally quantity, customer and reference; rows with
+the same reference are one order. Without --atomic, a large file is sent in several requests.
 Exits with 1 if an order was not placed.")]
     OrderBatch(OrderBatch),
     /// List or search items
@@ -138,7 +144,7 @@ Exits with 1 if an order was not placed.")]
     #[command(after_help = "Examples:
   pygmy item 5 --json
   pygmy item 5 6 7
-  pygmy item --sku RR-1 --sku RR-2
+  pygmy item sku:RR-1 sku:RR-2
 Several items are read at one point in time; --json prints them as `pygmy items` does.
 Exits with 1 if one of them does not exist.")]
     Item(Item),
@@ -166,7 +172,7 @@ Exits with 1 if one of them does not exist.")]
     /// Ship units of an order: they leave the shelf
     #[command(after_help = "Examples:
   pygmy ship 1 --reference DE-4711
-  pygmy ship 1 5:2 --sku RR-1 --line 3:2
+  pygmy ship 1 5:2 sku:RR-1 --line 3:2
 Without lines it ships all that is left. The order must have been placed after
 `pygmy policy set commit_until_shipped=true`. Exits with 1 if the units wait for stock.")]
     Ship(Ship),
@@ -190,7 +196,7 @@ Exits with 1 if the order is already cancelled, or completely shipped.")]
     /// Record units that a customer has returned
     #[command(after_help = "Examples:
   pygmy return 1 5
-  pygmy return 1 --sku RR-1:2 --line 3
+  pygmy return 1 sku:RR-1:2 --line 3
   pygmy return 1 5:2 7 --damaged --refund 5.00 --reason 'torn cover'
 An order can have several returns. Exits with 1 if more units are returned than were sold.")]
     Return(Return),
@@ -217,7 +223,7 @@ The customer is always erased. Lines, amounts and times stay.")]
     /// Reserve units for a limited time, until they are sold or released
     #[command(after_help = "Examples:
   pygmy reserve 5
-  pygmy reserve 5:2 7 --ttl 600 --customer ada
+  pygmy reserve 5:2 7 sku:RR-1 --ttl 600 --customer ada
 Reserves all units or none. Other customers cannot buy them until the reservation ends.")]
     Reserve(Reserve),
     /// Confirm a reservation: sell its units
@@ -263,7 +269,7 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
     /// Change the stock of an item
     #[command(after_help = "Examples:
   pygmy stock 5 --delta 20
-  pygmy stock --sku RR-1 --delta -1 --reason damaged
+  pygmy stock sku:RR-1 --delta -1 --reason damaged
   pygmy stock 5 --set 50 --reason count --reference inventory-7")]
     Stock(Stock),
     /// Create an item; the store assigns its number
@@ -285,7 +291,7 @@ Exits with 1 if the item does not exist, or if units of it are reserved.")]
     /// Show the price history of an item, and its lowest price of the last 30 days
     #[command(after_help = "Example:
   pygmy prices 5")]
-    Prices(ReadNumber),
+    Prices(ReadItem),
     /// Show or change the policy: settings that all replicas share
     Policy(Policy),
     /// Start or end maintenance: the cluster refuses writes and still answers reads

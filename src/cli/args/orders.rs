@@ -1,6 +1,6 @@
 //! Arguments for orders and reservations.
 
-use std::{path::PathBuf, str::FromStr};
+use std::path::PathBuf;
 
 use clap::{Args, value_parser};
 use pygmy_rest::timestamp;
@@ -9,18 +9,18 @@ use pygmy_storage::{orders::OrderStatus, reservations::ReservationStatus};
 use super::{
     Page, Reading, Writing,
     catalog::{parse_entry, parse_entry_change},
+    item_name::{
+        ItemName, LINES_HELP, parse_line, parse_position_units, parse_sku_units, parse_units,
+    },
 };
-use crate::api::{
-    LINE_UNITS_MAX, LineUnits, NewOrderLine, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT,
-};
+use crate::api::{LineUnits, NewOrderLineBody, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT};
 use crate::cli::amounts::TypedAmount;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Buy {
-    /// Item numbers, with a number of units other than 1 after a colon: 5:2
-    #[arg(value_name = "ITEM[:QUANTITY]", value_parser = parse_line)]
+    #[arg(value_name = "ITEM[:QUANTITY]", help = LINES_HELP, value_parser = parse_line)]
     #[arg(required_unless_present = "sku", conflicts_with = "sku")]
-    pub(in crate::cli) lines: Vec<NewOrderLine>,
+    pub(in crate::cli) lines: Vec<NewOrderLineBody>,
     /// SKU of the item, in place of its number
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
@@ -121,8 +121,8 @@ pub(in crate::cli) struct Confirm {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct OrderBatch {
-    /// File with the orders as JSON; - for standard input
-    #[arg(value_name = "ORDERS.json")]
+    /// File with the orders as JSON or CSV; - for standard input
+    #[arg(value_name = "FILE")]
     pub(in crate::cli) orders: PathBuf,
     /// Place all orders or none
     #[arg(long)]
@@ -177,14 +177,13 @@ pub(in crate::cli) struct PatchOrder {
 /// Units of lines of an order.
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Units {
-    /// Item numbers, with a number of units other than 1 after a colon: 5:2
-    #[arg(value_name = "ITEM[:QUANTITY]", value_parser = parse_item_units)]
+    #[arg(value_name = "ITEM[:QUANTITY]", help = LINES_HELP, value_parser = parse_units)]
     items: Vec<LineUnits>,
     /// The line with this SKU; one that ends like :2 needs its quantity. Can be repeated
     #[arg(long, value_name = "SKU[:QUANTITY]", value_parser = parse_sku_units)]
     sku: Vec<LineUnits>,
     /// The line at this position, from 0. Can be repeated
-    #[arg(long, value_name = "LINE[:QUANTITY]", value_parser = parse_line_units)]
+    #[arg(long, value_name = "LINE[:QUANTITY]", value_parser = parse_position_units)]
     line: Vec<LineUnits>,
 }
 
@@ -192,28 +191,6 @@ impl Units {
     pub(in crate::cli) fn into_lines(self) -> impl Iterator<Item = LineUnits> {
         self.items.into_iter().chain(self.sku).chain(self.line)
     }
-}
-
-/// Splits `NAME` or `NAME:2`.
-fn parse_units<T: FromStr>(text: &str) -> Result<(T, u64), String> {
-    let counted = text.rsplit_once(':').and_then(|(name, units)| Some((name, units.parse().ok()?)));
-    let (name, units) = counted.unwrap_or((text, 1));
-    match name.parse() {
-        Ok(name) if (1..=LINE_UNITS_MAX).contains(&units) => Ok((name, units)),
-        _ => Err(format!("write it like 5 or 5:2, with 1 to {LINE_UNITS_MAX} units")),
-    }
-}
-
-fn parse_item_units(text: &str) -> Result<LineUnits, String> {
-    parse_units(text).map(|(item, units)| LineUnits::of_item(item, units))
-}
-
-fn parse_sku_units(text: &str) -> Result<LineUnits, String> {
-    parse_units::<String>(text).map(|(sku, units)| LineUnits::of_sku(sku, units))
-}
-
-fn parse_line_units(text: &str) -> Result<LineUnits, String> {
-    parse_units(text).map(|(line, units)| LineUnits::of_line(line, units))
 }
 
 #[derive(Debug, Args)]
@@ -351,13 +328,13 @@ pub(in crate::cli) struct Extend {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Reserve {
-    /// Item numbers, with a number of units other than 1 after a colon: 5:2
     #[arg(
         value_name = "ITEM[:QUANTITY]",
+        help = LINES_HELP,
         required_unless_present = "sku",
         value_parser = parse_line
     )]
-    pub(in crate::cli) lines: Vec<NewOrderLine>,
+    pub(in crate::cli) lines: Vec<NewOrderLineBody>,
     /// One unit of the item with this SKU. Can be repeated
     #[arg(long)]
     pub(in crate::cli) sku: Vec<String>,
@@ -385,22 +362,11 @@ pub(in crate::cli) struct Reserve {
     pub(in crate::cli) writing: Writing,
 }
 
-/// Parses `5` or `5:2`.
-fn parse_line(text: &str) -> Result<NewOrderLine, String> {
-    let (item, quantity) = text.split_once(':').unwrap_or((text, "1"));
-    match (item.parse(), quantity.parse()) {
-        (Ok(item), Ok(quantity)) if (1..=QUANTITY_MAX).contains(&quantity) => {
-            Ok(NewOrderLine { item, quantity, expected_price_cents: None })
-        }
-        _ => Err(format!("write it like 5 or 5:2, with 1 to {QUANTITY_MAX} units")),
-    }
-}
-
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Orders {
-    /// Only orders with a line of this item
-    #[arg(long, value_name = "NUMBER")]
-    pub(in crate::cli) item: Option<u64>,
+    /// Only orders with a line of this item: 5 or sku:RR-1
+    #[arg(long)]
+    pub(in crate::cli) item: Option<ItemName>,
     /// Only orders with a line of the item that has this SKU
     #[arg(long, conflicts_with = "item")]
     pub(in crate::cli) sku: Option<String>,

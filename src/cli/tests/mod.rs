@@ -3,6 +3,7 @@
 mod backup;
 mod decimals;
 mod files;
+mod item_names;
 mod load;
 mod operate;
 mod shop;
@@ -249,6 +250,9 @@ async fn negative_replies_exit_with_1() {
             false,
             json!({"item": 5, "line": 0, "requested": 2, "available": 1}),
         ),
+        "GET /v1/items?q=Nothing" => {
+            MockReply::json(200, json!({"items": [], "next_cursor": null}))
+        }
         "PUT /v1/items/8" => {
             MockReply::problem(412, "version_mismatch", Some("not_applied"), false)
         }

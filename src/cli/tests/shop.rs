@@ -484,6 +484,21 @@ async fn changes_without_position_are_the_last_ones() {
 }
 
 #[tokio::test]
+async fn last_changes_are_found_before_refused_writes() {
+    let mock = Mock::start(|seen| {
+        let (_, after) = seen.line.split_once("after=").unwrap_or(("", "90&"));
+        let after: u64 = after.split('&').next().unwrap().parse().unwrap();
+        let row = |index| json!({"index": index, "kind": "item", "id": 2, "what": "changed"});
+        let changes: Vec<_> = (after + 1..=53).map(row).collect();
+        MockReply::json(200, json!({"changes": changes, "next_after": 90}))
+    })
+    .await;
+    let ran = pygmy(&mock.url, &["changes", "--limit", "3"]).await;
+    let indexes = ran.out.split_whitespace().filter(|word| word.starts_with('5'));
+    assert_eq!(indexes.collect::<Vec<_>>(), ["51", "52", "53"]);
+}
+
+#[tokio::test]
 async fn second_cancel_exits_with_1() {
     let mock = Mock::start(|seen| match seen.line.as_str() {
         "POST /v1/orders/1/cancel" => {

@@ -1,0 +1,154 @@
+//! Reads the orders of a batch from JSON or CSV.
+
+use std::collections::{HashMap, hash_map::Entry};
+
+use pygmy_rest::parse_json_in_file;
+use pygmy_table::{Content, Options};
+
+use crate::{api::NewBatchOrderBody, cli::args::ItemName};
+
+/// Maximum size of a file.
+pub(super) const FILE_BYTES_MAX: u64 = 64 << 20;
+
+const COLUMNS: [&str; 5] = ["item", "sku", "quantity", "customer", "reference"];
+
+pub(super) fn parse(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
+    let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file).trim_ascii_start();
+    let is_table = text.first().is_some_and(|byte| byte.is_ascii_alphabetic() || *byte == b'"');
+    let orders = if is_table { parse_table(file)? } else { parse_json(file)? };
+    if orders.is_empty() {
+        return Err("the file has no orders; write one per line, for example \
+                    {\"lines\":[{\"item\":5,\"quantity\":1}]}"
+            .into());
+    }
+    Ok(orders)
+}
+
+/// Parses an array of orders, or one order per line.
+fn parse_json(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
+    // The store checks the lengths of orders.
+    let options = Options::new(true, FILE_BYTES_MAX, usize::MAX - 1);
+    let mut reader = pygmy_table::open(file, options).map_err(|refusal| refusal.detail)?;
+    let mut orders = Vec::new();
+    while let Some(row) = reader.next().map_err(|refusal| refusal.detail)? {
+        let Ok(Content::Json(order)) = row.content else {
+            return Err("the file is a workbook; save it as CSV".into());
+        };
+        let order = parse_json_in_file(&order, row.line).map_err(|error| {
+            let place = if error.pointer.is_empty() { "" } else { ": " };
+            format!("line {}: {}{place}{}", row.line, error.pointer, error.detail)
+        })?;
+        orders.push(order);
+    }
+    Ok(orders)
+}
+
+/// Parses a table with a row for each line. Rows with the same reference are one order.
+fn parse_table(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
+    let separator = file.iter().copied().find(|byte| b",;\t".contains(byte)).unwrap_or(b',');
+    let mut reader =
+        csv::ReaderBuilder::new().delimiter(separator).trim(csv::Trim::All).from_reader(file);
+    let header = reader.headers().map_err(|error| error.to_string())?;
+    let header: Vec<_> = header.iter().map(str::to_lowercase).collect();
+    for (place, name) in header.iter().enumerate() {
+        if !COLUMNS.contains(&name.as_str()) || header[..place].contains(name) {
+            let known = COLUMNS.join(", ");
+            return Err(format!("the column {name:?} is unknown or repeated; use {known}"));
+        }
+    }
+    let mut orders: Vec<NewBatchOrderBody> = Vec::new();
+    let mut by_reference = HashMap::new();
+    for row in reader.records() {
+        let row = row.map_err(|error| error.to_string())?;
+        let cell = |name: &str| {
+            let place = header.iter().position(|column| column == name)?;
+            row.get(place).filter(|text| !text.is_empty())
+        };
+        let line = row.position().map_or(0, csv::Position::line);
+        let order = order_of_row(cell).map_err(|what| format!("line {line}: {what}"))?;
+        let first = order.reference.clone().and_then(|text| match by_reference.entry(text) {
+            Entry::Occupied(known) => Some(*known.get()),
+            Entry::Vacant(new) => {
+                new.insert(orders.len());
+                None
+            }
+        });
+        match first.map(|place| &mut orders[place]) {
+            None => orders.push(order),
+            Some(first) if order.customer.is_none() || order.customer == first.customer => {
+                first.lines.extend(order.lines);
+            }
+            Some(_) => {
+                return Err(format!(
+                    "line {line}: the first row with this reference has another customer; give \
+                     each order its own reference"
+                ));
+            }
+        }
+    }
+    Ok(orders)
+}
+
+/// An order with one line. `cell` returns the text in a column, unless it is empty.
+fn order_of_row<'a>(cell: impl Fn(&str) -> Option<&'a str>) -> Result<NewBatchOrderBody, String> {
+    let item = match (cell("item"), cell("sku")) {
+        (Some(item), None) => item.parse()?,
+        (None, Some(sku)) => ItemName::Sku(sku.to_owned()),
+        _ => return Err("name the item in one of the columns item and sku".into()),
+    };
+    let quantity = cell("quantity").unwrap_or("1");
+    let quantity =
+        quantity.parse().map_err(|_| format!("the quantity {quantity:?} is not a whole number"))?;
+    let mut order = NewBatchOrderBody::default();
+    order.lines.push(item.into_line(quantity));
+    order.customer = cell("customer").map(str::to_owned);
+    order.reference = cell("reference").map(str::to_owned);
+    Ok(order)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn orders_are_parsed_from_lines_or_array() {
+        let line = r#"{"lines":[{"item":5,"quantity":1}],"idempotency_key":"k"}"#;
+        let lines = parse(format!("{line}\n\n{line}\n").as_bytes()).expect("two lines");
+        for text in [format!(" [{line},\n{line}]"), format!("\u{feff}{line}\r\n{line}")] {
+            assert_eq!(parse(text.as_bytes()).expect("two orders"), lines, "{text}");
+        }
+        assert_eq!((lines.len(), lines[0].idempotency_key.as_deref()), (2, Some("k")));
+        for (text, place) in [
+            (format!("{line}\n{{}}"), "line 2"),
+            (format!("{line} {line}"), "line 1"),
+            (r#"{"lines":[],"color":"red"}"#.to_owned(), "color"),
+            ("[[[5,1]]]".to_owned(), "an object"),
+            ("item,price\n5,1".to_owned(), "\"price\" is unknown"),
+            ("item,item\n5,6".to_owned(), "repeated"),
+            ("item,sku\n5,\n5,RR-1".to_owned(), "line 3: name the item"),
+            ("item,quantity\n5,1.5".to_owned(), "line 2: the quantity"),
+            ("item,customer,reference\n5,ada,a\n6,lin,a".to_owned(), "line 3: the first row"),
+            (" \n".to_owned(), "no orders"),
+            ("[]".to_owned(), "no orders"),
+        ] {
+            let error = parse(text.as_bytes()).expect_err(&text);
+            assert!(error.contains(place), "{text}: {error}");
+        }
+    }
+
+    #[test]
+    fn rows_with_one_reference_are_one_order() {
+        let table = "\u{feff}Item;sku;quantity;customer;reference\r\n\
+                     5;;2;ada;web-1\r\nsku:RR-1;;;;\r\n;0042;3;;web-1\r\n6;;;;\r\n";
+        let orders = parse(table.as_bytes()).expect("a table");
+        let lines = [json!({"item": 5, "quantity": 2}), json!({"sku": "0042", "quantity": 3})];
+        let expected = json!([
+            {"lines": lines, "customer": "ada", "reference": "web-1"},
+            {"lines": [{"sku": "RR-1", "quantity": 1}]},
+            {"lines": [{"item": 6, "quantity": 1}]},
+        ]);
+        assert_eq!(json!(orders), expected);
+    }
+}
