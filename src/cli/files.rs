@@ -16,11 +16,10 @@ use tokio::sync::{Semaphore, mpsc};
 use super::{
     CommandError, CommandOutput, Exit,
     args::{Export, FileForm, Import, parse_time},
+    import_report::{notes, summary, with_flags},
     pending_write::PendingWrite,
-    show,
 };
 use crate::{
-    api,
     client::{ClientError, ExportFile, Exported, Failure, FileFormat, ImportFile, ImportOptions},
     partial_file::{Partial, cannot},
 };
@@ -67,7 +66,8 @@ pub(super) async fn import(args: Import) -> Result<CommandOutput, CommandError> 
     });
     let result = write.client.import_file(chunks, &options, &write.key).await;
     progress.finish_and_clear();
-    let result = finish(&write, result)?;
+    let result = finish(&write, result)
+        .map_err(|error| CommandError { message: with_flags(&error.message), ..error })?;
     let exit = if result.refused == 0 { Exit::Ok } else { Exit::No };
     if args.writing.reading.json {
         return Ok(CommandOutput::json(&result, exit));
@@ -88,49 +88,6 @@ fn finish<T>(write: &PendingWrite, result: Result<T, ClientError>) -> Result<T, 
 fn style() -> ProgressStyle {
     let template = "{wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta}";
     ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
-}
-
-/// The counts, and in a dry run the first rows as they would be stored.
-fn summary(result: &api::ImportReport) -> String {
-    let api::ImportReport { rows, created, replaced, unchanged, refused, .. } = result;
-    let would = if result.dry_run { "would be " } else { "" };
-    let mut text = format!(
-        "{rows} rows: {created} {would}created, {replaced} {would}replaced, {unchanged} unchanged, \
-         {refused} {would}refused"
-    );
-    if !result.preview.is_empty() {
-        text += &format!("\n{}", show::preview(&result.preview, result.currency_decimals));
-    }
-    text
-}
-
-/// How the file was read, what was left as it is, and a table of the refused rows.
-fn notes(result: &api::ImportReport) -> Option<String> {
-    let mut notes = result.notes.clone();
-    if result.stock_kept > 0 {
-        notes.push(format!(
-            "The stock of {} items differs from the file and was left as it is. --stock set takes \
-             it from the file.",
-            result.stock_kept
-        ));
-    }
-    if result.repeated > 0 {
-        notes.push(format!(
-            "{} rows are for items that the file has already ({}). The last row counts.",
-            result.repeated,
-            result.repeated_items.join(", ")
-        ));
-    }
-    if !result.problems.is_empty() {
-        let rows = result.problems.iter().map(|problem| {
-            vec![problem.line.to_string(), problem.pointer.clone(), problem.detail.clone()]
-        });
-        notes.push(show::table(&["#line", "field", "problem"], rows));
-    }
-    if result.problems_left_out > 0 {
-        notes.push(format!("and {} more rows", result.problems_left_out));
-    }
-    (!notes.is_empty()).then(|| notes.join("\n"))
 }
 
 fn format(name: &str) -> FileFormat {
@@ -287,7 +244,13 @@ impl Output {
                 return Ok(Self { stream, file: None });
             }
             // A link stays, and the file that it leads to is replaced.
-            Ok(_) => Partial::create(&path.canonicalize().map_err(cannot_write)?, "export")?,
+            Ok(old) => {
+                let target = path.canonicalize().map_err(cannot_write)?;
+                let file = Partial::create_private(&target, "export")?;
+                // File systems without modes refuse it.
+                let _ = file.out.set_permissions(old.permissions());
+                file
+            }
             Err(_) => Partial::create(path, "export")?,
         };
         let stream = Box::new(file.out.try_clone().map_err(cannot_write)?);

@@ -26,6 +26,7 @@ use super::{
     CommandError, CommandOutput, Exit, amounts,
     args::{FileForm, Load},
     files,
+    import_report::with_flags,
 };
 use crate::{
     api::{IMPORT_ROW_BYTES_MAX, PutItemBody, RowProblem},
@@ -95,11 +96,13 @@ pub(super) async fn load(args: Load) -> Result<CommandOutput, CommandError> {
 
 /// Checks the file, and creates the items that do not exist.
 pub(super) async fn store(
-    file: CatalogFile,
+    mut file: CatalogFile,
     client: &Client,
     json: bool,
 ) -> Result<CommandOutput, CommandError> {
-    let catalog = check(&file, amounts::decimals(client).await?)?;
+    let money = amounts::currency(client).await?;
+    file.options.currency = money.currency;
+    let catalog = check(&file, money.decimals.unwrap_or(DECIMALS_DEFAULT))?;
     let Catalog { total, notes, .. } = &catalog;
     let progress = ProgressBar::new(*total as u64);
     let mut counts = Counts::default();
@@ -190,7 +193,9 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
     if has_more_problems {
         messages.push(format!("{shown}: and more; fix these first"));
     }
-    messages.extend(notes.as_ref().err().map(|refusal| format!("{shown}: {}", refusal.detail)));
+    messages.extend(
+        notes.as_ref().err().map(|refusal| format!("{shown}: {}", with_flags(&refusal.detail))),
+    );
     if !messages.is_empty() {
         return Err(CommandError::usage(format!("no item was loaded:\n{}", messages.join("\n"))));
     }

@@ -15,6 +15,7 @@ mod changes;
 mod charges;
 mod erase;
 mod files;
+mod import_report;
 mod join;
 mod journal;
 mod layout;

@@ -14,7 +14,7 @@ use http::{
     header::{CONTENT_TYPE, HeaderValue, RETRY_AFTER},
 };
 use pygmy_client::{
-    api::{FieldError, LineProblem, Problem, ProblemDetails, WriteOutcome, header},
+    api::{FieldError, ImportColumn, LineProblem, Problem, ProblemDetails, WriteOutcome, header},
     attempts,
 };
 
@@ -286,6 +286,7 @@ struct Fields {
     oldest_after: Option<u64>,
     index: Option<u64>,
     errors: Vec<FieldError>,
+    columns: Vec<ImportColumn>,
     retry_after_s: Option<u64>,
     allow: Option<HeaderValue>,
 }
@@ -310,6 +311,7 @@ impl ApiError {
             oldest_after: None,
             index: None,
             errors: Vec::new(),
+            columns: Vec::new(),
             retry_after_s: None,
             allow: None,
         }))
@@ -422,6 +424,13 @@ impl ApiError {
         self
     }
 
+    /// Sets the columns of a table whose header is unclear.
+    #[must_use]
+    pub fn columns(mut self, columns: Vec<ImportColumn>) -> Self {
+        self.0.columns = columns;
+        self
+    }
+
     /// Sets the time for `Retry-After`, rounded up to whole seconds.
     #[must_use]
     pub fn retry_after(mut self, after: Duration) -> Self {
@@ -457,7 +466,10 @@ impl ApiError {
 
     /// The problem document with all fields.
     pub fn to_details(&self) -> ProblemDetails {
-        ProblemDetails::new(self.to_problem(), self.0.price_cents, self.0.lines.clone())
+        let mut details =
+            ProblemDetails::new(self.to_problem(), self.0.price_cents, self.0.lines.clone());
+        details.columns.clone_from(&self.0.columns);
+        details
     }
 
     /// The problem document. `instance` is the id of the current request, if there is one.

@@ -18,8 +18,8 @@ pub(super) enum Kind {
     Text,
     /// A number of a workbook, written with a decimal point.
     Number,
-    /// A number that the workbook may show with zeros before it.
-    PaddedNumber,
+    /// A number that the workbook shows in another form, such as `ART-0042`, or has rounded.
+    FormattedNumber,
     /// A value of a workbook that is neither text nor number, such as a date. It has the remedy.
     Other(&'static str),
 }

@@ -68,8 +68,8 @@ pub(crate) struct Value<'a> {
     pub(crate) decimal: Option<DecimalMark>,
     /// The decimals of the currency.
     pub(crate) currency_decimals: u8,
-    /// Whether a workbook may show it with zeros before it.
-    pub(crate) is_padded: bool,
+    /// Whether it is a number that a workbook shows in another form, or has rounded.
+    pub(crate) is_formatted: bool,
 }
 
 type Write = fn(&ItemFileRow) -> Cow<'_, str>;
@@ -324,10 +324,10 @@ fn sku(value: Value<'_>) -> Result<Option<String>, String> {
              text, and enter it again"
         ));
     }
-    if value.is_padded {
+    if value.is_formatted {
         return Err(format!(
-            "{text} is a number that the workbook may show with zeros before it; save the sheet \
-             as \"CSV UTF-8\", which has it as it is shown"
+            "{text} is a number that the workbook shows in another form, or has rounded; format \
+             the column as text and enter it again, or save the sheet as \"CSV UTF-8\""
         ));
     }
     Ok(Some(one_line(value)?).filter(|sku| !sku.is_empty()))
@@ -367,7 +367,7 @@ mod tests {
         let (columns, mut values) = (ItemColumns::without(&[]), ItemValues::default());
         for (name, text) in columns.names().zip(columns.cells(&item)) {
             let value =
-                Value { text: &text, decimal: None, currency_decimals: 2, is_padded: false };
+                Value { text: &text, decimal: None, currency_decimals: 2, is_formatted: false };
             (Field::parse(name).unwrap().column().read)(value, &mut values).unwrap();
         }
         assert_eq!(values, item.into());

@@ -17,15 +17,18 @@
 pub mod amount;
 mod cells;
 mod columns;
+mod currency;
 mod encoding;
 mod fields;
 mod header;
 mod input;
 mod json;
 mod lines;
+mod marks;
 mod number;
-mod products;
+mod profiles;
 mod rows;
+mod survey;
 #[cfg(test)]
 mod tests;
 mod write;
@@ -35,7 +38,7 @@ use std::{cmp::Reverse, iter, mem};
 
 use bytes::Bytes;
 use encoding_rs::Encoding;
-use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
+use pygmy_client::api::{IMPORT_MAP_BYTES_MAX, ImportColumn};
 
 pub use self::{
     columns::ColumnMap,
@@ -50,7 +53,8 @@ use self::{
     input::Input,
     json::{Layout, ValueSplitter},
     lines::{LineSplitter, Record},
-    rows::{RowReader, Survey},
+    profiles::Origin,
+    rows::RowReader,
 };
 
 /// The sample of a file whose length is unknown. A client may wait for the effect of its first rows
@@ -70,7 +74,7 @@ const OLD_WORKBOOK_MAGIC: &[u8] = b"\xd0\xcf\x11\xe0";
 /// The characters of a file that a message shows.
 const START_CHARS: usize = 40;
 /// The most names in a message.
-const NAMES_MAX: usize = 40;
+const NAMES_MAX: usize = 200;
 /// The most characters of a name in a message.
 const NAME_CHARS_MAX: usize = 60;
 
@@ -83,6 +87,8 @@ pub struct Options {
     pub decimal: Option<DecimalMark>,
     /// The decimals of the currency in which amounts are read.
     pub currency_decimals: u8,
+    /// The code of that currency, if the store has one.
+    pub currency: Option<String>,
     pub map: ColumnMap,
     /// The most bytes of an unpacked file.
     pub bytes_max: u64,
@@ -100,6 +106,7 @@ impl Options {
             encoding: None,
             decimal: None,
             currency_decimals,
+            currency: None,
             map,
             bytes_max,
             row_bytes_max,
@@ -113,15 +120,17 @@ pub struct Refusal {
     /// Whether a limit was exceeded.
     pub is_too_large: bool,
     pub detail: String,
+    /// If the header is unclear: its columns, with the fields that are clear.
+    pub columns: Vec<ImportColumn>,
 }
 
 impl Refusal {
     fn malformed(detail: impl Into<String>) -> Self {
-        Self { is_too_large: false, detail: detail.into() }
+        Self { is_too_large: false, detail: detail.into(), columns: Vec::new() }
     }
 
     fn too_large(detail: impl Into<String>) -> Self {
-        Self { is_too_large: true, detail: detail.into() }
+        Self { is_too_large: true, ..Self::malformed(detail) }
     }
 }
 
@@ -152,6 +161,15 @@ pub struct Row {
     /// The number of its first line, or of the row in a workbook, from 1.
     pub line: u64,
     pub content: Result<Content, Fault>,
+}
+
+/// How the header of a file was read. JSON has no columns.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct HeaderReport {
+    /// The name of the program whose file it is.
+    pub source: &'static str,
+    pub columns: Vec<ImportColumn>,
+    pub fields_without_column: Vec<String>,
 }
 
 /// The result of one step of a [`Reader`].
@@ -381,7 +399,12 @@ impl Reader {
         let found = header::find(text, &options.map, options.row_bytes_max);
         let header = match found {
             Ok(Some(header)) => header,
-            Ok(None) if options.is_json => return Ok(()),
+            Ok(None) if options.is_json => {
+                return Err(Refusal::malformed(
+                    "The file is empty. A JSON object stands on each line, or all stand in an \
+                     array.",
+                ));
+            }
             Ok(None) => {
                 return Err(Refusal::malformed(
                     "The file is empty. The first line names the columns, for example \
@@ -408,12 +431,12 @@ impl Reader {
         self.separator = header.separator;
         self.skipped = header.position + 1;
         let source = || Source::of_table(header.separator, options.row_bytes_max);
-        let mut survey = Survey::new(options.currency_decimals);
+        let mut rows = RowReader::new(header.columns, options)?;
         for record in source().into_records(text, self.is_ended) {
             if self.surveyed >= self.skipped
                 && let Ok(cells) = cells::parse(&record, header.separator)
             {
-                survey.note(record.line, &cells, &header.columns)?;
+                rows.survey(record.line, &cells)?;
             }
             self.surveyed += 1;
         }
@@ -424,7 +447,7 @@ impl Reader {
                 header.line
             ));
         }
-        self.use_columns(header.columns, survey, options);
+        self.rows = Some(rows);
         Ok(())
     }
 
@@ -462,14 +485,14 @@ impl Reader {
                 "The names of the columns are in row {line}. The rows above were left out."
             ));
         }
-        let mut survey = Survey::new(options.currency_decimals);
+        let mut reader = RowReader::new(columns, options)?;
         for (line, cells) in workbook.rows(rows.clone()) {
-            survey.note(line, &cells, &columns)?;
+            reader.survey(line, &cells)?;
         }
-        let mut reader = Self {
+        Ok(Self {
             surveyed: 0,
             source: Source::Sheet(workbook, rows),
-            rows: None,
+            rows: Some(reader),
             separator: b',',
             currency_decimals: options.currency_decimals,
             skipped: 0,
@@ -479,17 +502,7 @@ impl Reader {
             is_ended: true,
             work: 0,
             notes,
-        };
-        reader.use_columns(columns, survey, options);
-        Ok(reader)
-    }
-
-    fn use_columns(&mut self, columns: Columns, survey: Survey, options: &Options) {
-        let left_out = columns.left_out();
-        if !left_out.is_empty() {
-            self.notes.push(format!("These columns were left out: {}.", listed(&left_out)));
-        }
-        self.rows = Some(RowReader::new(columns, survey, options.decimal));
+        })
     }
 
     /// Takes the next chunk.
@@ -520,8 +533,12 @@ impl Reader {
     pub fn step(&mut self) -> Result<Step, Refusal> {
         loop {
             let step = self.take_row()?;
-            if !matches!(step, Step::Exhausted) || !self.feed()? {
+            if !matches!(step, Step::Exhausted) {
                 return Ok(step);
+            }
+            if !self.feed()? {
+                let rows = self.rows.as_mut().filter(|_| self.is_ended);
+                return Ok(rows.and_then(RowReader::finish).map_or(step, Step::Row));
             }
         }
     }
@@ -593,8 +610,9 @@ impl Reader {
                     (record.line, if is_cut { read.map(may_be_cut) } else { read })
                 }
             };
-            if let Some(read) = read {
-                return Ok(Step::Row(Row { line, content: read.map(Content::Item) }));
+            let row = read.map(|read| Row { line, content: read.map(Content::Item) });
+            if let Some(row) = row.and_then(|row| self.rows.as_mut()?.add_up(row)) {
+                return Ok(Step::Row(row));
             }
         }
     }
@@ -612,7 +630,17 @@ impl Reader {
 
     /// Whether the numbers of the rows are those of another shop.
     pub fn has_foreign_numbers(&self) -> bool {
-        self.rows.as_ref().is_some_and(RowReader::has_foreign_numbers)
+        self.rows.as_ref().is_some_and(|rows| rows.columns().profile.origin == Origin::Shop)
+    }
+
+    /// Where the file comes from, and what its columns feed.
+    pub fn header(&self) -> HeaderReport {
+        let columns = self.rows.as_ref().map(RowReader::columns);
+        HeaderReport {
+            source: columns.map_or(&profiles::PYGMY, |columns| columns.profile).name,
+            columns: columns.map(Columns::reported).unwrap_or_default(),
+            fields_without_column: columns.map(Columns::fields_without_column).unwrap_or_default(),
+        }
     }
 }
 

@@ -6,15 +6,8 @@
 
 use std::borrow::Cow;
 
-use crate::amount::limited;
+use crate::{amount::limited, currency};
 
-/// Currencies that may stand before or after an amount, in lower case.
-const CURRENCIES: [&str; 53] = [
-    "€", "$", "£", "¥", "₺", "₹", "zł", "kč", "krw", "kr.", "kr", "fr.", "euro", "eur", "usd",
-    "us$", "gbp", "chf", "sek", "nok", "dkk", "pln", "czk", "huf", "ron", "bgn", "try", "cad",
-    "aud", "nzd", "jpy", "cny", "inr", "brl", "mxn", "zar", "sgd", "hkd", "ils", "ft", "￥", "円",
-    "₩", "₫", "isk", "clp", "vnd", "kwd", "kd", "bhd", "omr", "jod", "tnd",
-];
 /// Marks that replace the decimals of a whole amount, as in `12,-`.
 const NO_DECIMALS: [&str; 6] = [",-", ".-", ",–", ".–", ",—", ".—"];
 /// The longest text that is read as a number.
@@ -221,20 +214,24 @@ fn to_ascii(text: &str) -> Cow<'_, str> {
 
 /// Removes a currency before or after the number.
 fn without_currency(text: Cow<'_, str>) -> (Cow<'_, str>, bool) {
-    let is_number = |c: char| c.is_ascii_digit() || matches!(c, '.' | ',');
-    if text.starts_with(is_number) && text.ends_with(is_number) {
+    if is_bare(&text) {
         return (text, false);
     }
-    let lower = text.to_lowercase();
-    let mut rest = lower.trim();
-    for currency in CURRENCIES {
-        if let Some(number) = rest.strip_prefix(currency).or_else(|| rest.strip_suffix(currency)) {
-            rest = number.trim();
-            break;
-        }
-    }
+    let rest = currency::split_amount(&text).map_or(&*text, |(number, _)| number);
     let rest = NO_DECIMALS.iter().find_map(|mark| rest.strip_suffix(mark)).unwrap_or(rest);
-    (rest.trim().to_owned().into(), rest.len() < lower.trim().len())
+    (rest.trim().to_owned().into(), rest.len() < text.len())
+}
+
+/// Whether nothing stands before or after a number.
+fn is_bare(text: &str) -> bool {
+    let is_number = |c: char| c.is_ascii_digit() || matches!(c, '.' | ',');
+    text.starts_with(is_number) && text.ends_with(|c: char| c.is_ascii_digit())
+}
+
+/// The codes that the currency before or after an amount can mean.
+pub(super) fn currency(text: &str) -> Option<&'static str> {
+    let has_currency = !is_bare(text) && Written::parse(text).is_ok();
+    has_currency.then(|| Some(currency::split_amount(&to_ascii(text))?.1))?
 }
 
 /// Whether a text looks like an amount rather than like a whole number: it has a currency, or a
@@ -261,7 +258,7 @@ pub(super) fn is_ambiguous(text: &str) -> bool {
 }
 
 /// Why a text with a minus sign is refused, if the rest of it is a number.
-fn below_zero(text: &str) -> Option<String> {
+pub(super) fn below_zero(text: &str) -> Option<String> {
     let rest = text.trim().strip_prefix(['-', '\u{2212}'])?;
     Written::parse(rest).is_ok().then(|| format!("{text:?} is less than 0"))
 }
@@ -297,7 +294,11 @@ fn scaled(
     if part.len() > power + places {
         return Err(match places {
             0 => format!("{:?} is not a whole number", written.number),
-            _ => format!("{:?} has more than {places} decimal places", written.number),
+            _ => format!(
+                "{:?} has more than {places} decimal places; round it, in a spreadsheet with the \
+                 function ROUND",
+                written.number
+            ),
         });
     }
     let digits = format!("{whole}{part:0<width$}", width = power + places);

@@ -1,119 +1,112 @@
 //! Turns the cells of a row into the values of an item.
 
 use crate::{
-    Fault, ItemValues, Refusal, amount,
+    Content, Fault, ItemValues, Options, Refusal, Row,
     cells::{Cell, Kind},
-    columns::{Columns, Use},
+    columns::Columns,
+    currency,
     fields::{Field, Form, Value},
-    number::{self, DecimalMark, DecimalMarks},
-    products::{ProductRow, Products, Role},
-    short,
+    marks::unmarked,
+    number::{self, DecimalMark},
+    profiles::{self, Origin, Products, Remark, Role, SourceRow},
+    survey::Survey,
 };
 
-/// The longest whole number that a spreadsheet shows without an exponent.
-const SHOWN_DIGITS_MAX: usize = 11;
+/// The topic of an item that has no category in a catalog of another program.
+const TOPIC_DEFAULT: &str = "Uncategorized";
 
-/// What the numbers of a table show about each other.
-#[derive(Debug)]
-pub(super) struct Survey {
-    marks: DecimalMarks,
-    currency_decimals: u8,
-}
-
-impl Survey {
-    pub(super) fn new(currency_decimals: u8) -> Self {
-        Self { marks: DecimalMarks::default(), currency_decimals }
-    }
-
-    /// Notes the numbers of a row. Errors: prices in cents are amounts.
-    pub(super) fn note(
-        &mut self,
-        line: u64,
-        cells: &[Cell<'_>],
-        columns: &Columns,
-    ) -> Result<(), Refusal> {
-        for (cell, (name, usage)) in cells.iter().zip(&columns.all) {
-            let Use::Field(field) = usage else { continue };
-            let is_plain = cell.text.bytes().all(|byte| byte.is_ascii_digit());
-            match field.column().form {
-                _ if is_plain || matches!(cell.kind, Kind::Other(_)) => {}
-                Form::Cents => check_cents(line, name, &cell.text, self.currency_decimals)?,
-                form @ (Form::Count | Form::Amount) if cell.kind == Kind::Text => {
-                    let places = if form == Form::Count { 0 } else { self.currency_decimals };
-                    self.marks.note(&cell.text, places);
-                }
-                Form::Count | Form::Amount | Form::Text | Form::Switch => {}
-            }
-        }
-        Ok(())
-    }
-
-    /// The mark before decimals, if the numbers agree.
-    fn decimal(&self) -> Option<DecimalMark> {
-        self.marks.decided()
-    }
-}
-
-/// Refuses an amount in a column that is in cents. The other prices of the file would be a
-/// hundredth of what is meant.
-fn check_cents(line: u64, name: &str, text: &str, decimals: u8) -> Result<(), Refusal> {
-    match number::is_amount(text) {
-        true => Err(Refusal::malformed(format!(
-            "On line {line}, {name} is {text:?}, but the column is in cents: 1999 means {}. If \
-             its prices are amounts, name the column price, or set map={name}=price. Otherwise \
-             write them as whole numbers.",
-            amount::format(1999, decimals),
-            name = short(name),
-        ))),
-        false => Ok(()),
-    }
-}
+const WITHOUT_TOPIC: Remark =
+    Remark { rows: "Rows without a category", effect: "They got the topic Uncategorized." };
+const WITHOUT_PRICE: Remark = Remark {
+    rows: "Rows without a price",
+    effect: "They were left out. Give them one, and import the file again.",
+};
+const WITHOUT_STOCK: Remark = Remark {
+    rows: "Rows without a stock",
+    effect: "A new item then has 0 units, and cannot be sold yet.",
+};
+const WITHOUT_KEY: Remark = Remark {
+    rows: "Rows without a number or a SKU",
+    effect: "Their titles became their SKUs, so a row with another title creates another item.",
+};
+const BELOW_ZERO: Remark =
+    Remark { rows: "Rows with a stock below 0", effect: "Their stock was read as 0." };
+const ON_SALE: Remark = Remark {
+    rows: "Rows with a sale price",
+    effect: "They have the regular price here. To reduce them, import a table with the columns sku \
+             and price.",
+};
+const BACKORDERS: Remark = Remark {
+    rows: "Rows that the other shop sells beyond their stock",
+    effect: "To do that here, set their backorder_limit.",
+};
 
 /// Reads the rows of a table.
 pub(super) struct RowReader {
     columns: Columns,
+    /// The columns that have a role, in the order of the numbers in their names.
+    roles: Vec<(usize, Role)>,
+    is_catalog: bool,
+    has_key: bool,
     /// The mark before decimals, if the client says it.
     decimal: Option<DecimalMark>,
     survey: Survey,
     /// The line and the text of the first number that was read only because others show the mark
     /// before decimals.
     decided: Option<(u64, String)>,
-    /// For the products of another shop.
-    products: Option<Products>,
-    /// The rows without a stock, in a table that has a column for it and can create items.
-    without_stock: u64,
-    expects_stock: bool,
+    currency: currency::Expected,
+    products: Products,
+    /// Each remark with the number of its rows, and the line of the first.
+    remarks: Vec<(Remark, u64, u64)>,
+    /// The variation of which the last row has a part of the stock.
+    part_of: Option<String>,
+    /// The row to which the next one may add stock, with its variation.
+    held: Option<(Row, Option<String>)>,
 }
 
 impl RowReader {
-    /// `survey`: that of the rows that have arrived. `decimal`: the mark before decimals, if the
-    /// client says it.
-    pub(super) fn new(columns: Columns, survey: Survey, decimal: Option<DecimalMark>) -> Self {
-        let has_products = columns.all.iter().any(|(_, usage)| matches!(usage, Use::Product(_)));
-        let products = has_products.then(Products::default);
-        let of_new_item = ["/title", "/topic", "/price_cents", "/stock"];
-        let expects_stock = of_new_item.into_iter().all(|pointer| columns.has(pointer));
-        Self { columns, decimal, survey, decided: None, products, without_stock: 0, expects_stock }
+    /// Errors: the header names another currency than that of the store.
+    pub(super) fn new(columns: Columns, options: &Options) -> Result<Self, Refusal> {
+        let mut currency = currency::Expected::new(options.currency.as_deref());
+        let price = columns.name("/price_cents");
+        if let Some((_, codes)) = currency::split_name(price) {
+            let checked = currency.check(codes, || "the header".to_owned());
+            let price = crate::short(price);
+            checked.map_err(|why| Refusal::malformed(format!("The column {price:?} {why}.")))?;
+        }
+        let roles = (0..).zip(&columns.all).filter_map(|(at, column)| Some((at, column.role?)));
+        let mut roles: Vec<(usize, Role)> = roles.collect();
+        roles.sort_by_cached_key(|(at, _)| {
+            columns.all[*at].name.replace(|c: char| !c.is_ascii_digit(), "").parse::<u32>().ok()
+        });
+        Ok(Self {
+            roles,
+            is_catalog: columns.is_catalog(),
+            has_key: columns.has_key(),
+            columns,
+            decimal: options.decimal,
+            survey: Survey::new(options.currency_decimals),
+            decided: None,
+            currency,
+            products: Products::default(),
+            remarks: Vec::new(),
+            part_of: None,
+            held: None,
+        })
     }
 
     pub(super) fn columns(&self) -> &Columns {
         &self.columns
     }
 
-    /// Whether the file has the products of another shop, with the numbers of that shop.
-    pub(super) fn has_foreign_numbers(&self) -> bool {
-        self.products.is_some()
-    }
-
-    /// What the items do not have from the rows so far.
+    /// What was done with the columns, and with the rows so far.
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
-        let without_stock = (self.without_stock > 0).then(|| {
-            format!(
-                "{} rows have no stock. A new item then has 0 units, and cannot be sold yet.",
-                self.without_stock
-            )
-        });
-        self.products.iter().flat_map(Products::notes).chain(without_stock)
+        let remarks =
+            self.remarks.iter().map(|(Remark { rows, effect }, count, line)| match count {
+                1 => format!("{rows}: 1, on line {line}. {effect}"),
+                _ => format!("{rows}: {count}, the first on line {line}. {effect}"),
+            });
+        self.columns.notes().into_iter().chain(remarks)
     }
 
     /// The mark before decimals, as far as it is known.
@@ -121,12 +114,15 @@ impl RowReader {
         self.decimal.or(self.survey.decimal())
     }
 
-    /// Surveys a row that arrived after the others were read. Call before [`RowReader::read`].
+    /// Surveys a row. Call before [`RowReader::read`], and for all rows of the sample first.
     ///
-    /// Errors: the whole file must be refused, because the row shows that others were misread.
+    /// Errors: the whole file must be refused, because the row shows that others would be misread.
     pub(super) fn survey(&mut self, line: u64, cells: &[Cell<'_>]) -> Result<(), Refusal> {
         let was_known = self.decimal().is_some();
         self.survey.note(line, cells, &self.columns)?;
+        if self.columns.profile.origin == Origin::Shop {
+            (self.columns.profile.keep)(&self.source_row(cells), &mut self.products);
+        }
         match &self.decided {
             Some((first, number)) if was_known && self.decimal().is_none() => {
                 Err(Refusal::malformed(format!(
@@ -151,44 +147,123 @@ impl RowReader {
         if let Some(fault) = self.misfit(cells) {
             return Some(Err(fault));
         }
-        let completed = match &mut self.products {
-            None => None,
-            Some(products) => {
-                let mut row = product_row(&self.columns, cells);
-                if !products.complete(&mut row) {
-                    return None;
-                }
-                Some((row.title, row.topic))
-            }
-        };
-        let mut values = ItemValues::default();
-        for (cell, (name, usage)) in cells.iter().zip(&self.columns.all) {
-            let Use::Field(field) = usage else { continue };
-            if let Err(detail) = self.set(&mut values, *field, cell) {
-                return Some(Err(Fault { column: name.clone(), detail }));
+        let mut row = self.source_row(cells);
+        let read = self.item(line, &mut row).transpose();
+        if matches!(read, Some(Err(_))) {
+            return read;
+        }
+        for remark in row.remarks {
+            match self.remarks.iter_mut().find(|(other, ..)| *other == remark) {
+                Some((_, count, _)) => *count += 1,
+                None => self.remarks.push((remark, 1, line)),
             }
         }
-        if self.decimal.is_none() && self.decided.is_none() {
-            self.decided = self.ambiguous(cells).map(|number| (line, number.to_owned()));
-        }
-        if let Some((title, topic)) = completed {
-            values.title = Some(title).filter(|_| self.columns.has("/title"));
-            values.topic = Some(topic).filter(|_| self.columns.has("/topic"));
-        }
-        self.without_stock += u64::from(self.expects_stock && values.stock.is_none());
-        Some(Ok(values))
+        self.part_of = row.part_of;
+        read
     }
 
-    /// The first number that has two values without the other numbers of the file.
-    fn ambiguous<'a>(&self, cells: &'a [Cell<'_>]) -> Option<&'a str> {
-        let has_marks = |field: Field| matches!(field.column().form, Form::Count | Form::Amount);
-        let mut cells = cells.iter().zip(&self.columns.all);
-        let found = cells.find(|(cell, (_, usage))| {
-            matches!(usage, Use::Field(field) if has_marks(*field))
-                && cell.kind == Kind::Text
-                && number::is_ambiguous(&cell.text)
+    /// Adds up the stock that adjacent rows have for one variation. Takes each row that was read,
+    /// and returns a complete one.
+    pub(super) fn add_up(&mut self, row: Row) -> Option<Row> {
+        let part_of = self.part_of.take();
+        if let Some((Row { content: Ok(Content::Item(sum)), .. }, of)) = &mut self.held
+            && let Ok(Content::Item(part)) = &row.content
+            && part_of.is_some()
+            && (&*of, &sum.sku) == (&part_of, &part.sku)
+        {
+            sum.stock = sum.stock.into_iter().chain(part.stock).reduce(u64::saturating_add);
+            return None;
+        }
+        match (&self.held, &part_of) {
+            (None, None) => Some(row),
+            _ => self.held.replace((row, part_of)).map(|(complete, _)| complete),
+        }
+    }
+
+    /// The row that [`RowReader::add_up`] still has at the end of the file.
+    pub(super) fn finish(&mut self) -> Option<Row> {
+        self.held.take().map(|(row, _)| row)
+    }
+
+    fn source_row<'a>(&self, cells: &'a [Cell<'_>]) -> SourceRow<'a> {
+        let text = |cell: &'a Cell<'_>| match self.columns.is_exact {
+            true => &*cell.text,
+            false => unmarked(&cell.text),
+        };
+        let fields = cells.iter().zip(&self.columns.all).filter_map(|(cell, column)| {
+            Some((column.field?, Cell { text: text(cell).into(), kind: cell.kind }))
         });
-        found.map(|(cell, _)| &*cell.text)
+        let roles = self.roles.iter().filter_map(|(at, role)| Some((*role, text(cells.get(*at)?))));
+        SourceRow { fields: fields.collect(), roles: roles.collect(), ..SourceRow::default() }
+    }
+
+    /// The values of a row. `None` if it is no item.
+    fn item(&mut self, line: u64, row: &mut SourceRow<'_>) -> Result<Option<ItemValues>, Fault> {
+        let profile = self.columns.profile;
+        // The survey may have evicted the product since.
+        (profile.keep)(row, &mut self.products);
+        if (profile.complete)(row, &self.products).map_err(Fault::row)? == profiles::Content::NoItem
+        {
+            return Ok(None);
+        }
+        if profile.origin == Origin::Shop && row.price() == Some("") {
+            row.remarks = vec![WITHOUT_PRICE];
+            return Ok(None);
+        }
+        self.adapt(row);
+        let currency = self.check_currency(line, row);
+        let fault = |field: Field, detail| Fault {
+            column: self.columns.name(field.column().pointer).to_owned(),
+            detail,
+        };
+        currency.map_err(|detail| fault(Field::Price, detail))?;
+        let mut values = ItemValues::default();
+        for (field, cell) in &row.fields {
+            self.set(&mut values, *field, cell).map_err(|detail| fault(*field, detail))?;
+        }
+        if self.decimal.is_none() && self.decided.is_none() {
+            self.decided = ambiguous(row).map(|number| (line, number.to_owned()));
+        }
+        let is_counted = self.is_catalog && values.track_stock != Some(false);
+        let lacks_stock = is_counted && row.field(Field::Stock) == Some("");
+        row.remarks.extend(lacks_stock.then_some(WITHOUT_STOCK));
+        Ok(Some(values))
+    }
+
+    /// Replaces the values that other programs allow and items cannot have.
+    fn adapt(&self, row: &mut SourceRow<'_>) {
+        if !self.has_key {
+            row.set(Field::Sku, row.text(Field::Title).to_owned());
+            row.remarks.push(WITHOUT_KEY);
+        }
+        // An export has numbers, and the SKUs as they are stored.
+        let is_export = self.columns.is_exact && row.field(Field::Id).is_some();
+        let sku = row.text(Field::Sku);
+        if !is_export && (sku.contains(is_invisible) || sku.trim().len() < sku.len()) {
+            row.set(Field::Sku, sku.replace(is_invisible, "").trim().to_owned());
+        }
+        if self.columns.profile.origin == Origin::Own {
+            return;
+        }
+        if self.is_catalog && row.text(Field::Topic).is_empty() {
+            row.set(Field::Topic, TOPIC_DEFAULT);
+            row.remarks.push(WITHOUT_TOPIC);
+        }
+        if number::below_zero(row.text(Field::Stock)).is_some() {
+            row.set(Field::Stock, "0");
+            row.remarks.push(BELOW_ZERO);
+        }
+        let is_on_sale = row.role(Role::SalePrice).is_some_and(|price| !price.is_empty());
+        let has_backorders = row.says(Role::Backorders, "continue true 1 notify") == Some(true);
+        row.remarks.extend(is_on_sale.then_some(ON_SALE));
+        row.remarks.extend(has_backorders.then_some(BACKORDERS));
+    }
+
+    fn check_currency(&mut self, line: u64, row: &SourceRow<'_>) -> Result<(), String> {
+        let Some(price) = row.price() else { return Ok(()) };
+        let of_column = row.role(Role::Currency).and_then(currency::of_cell);
+        let mut named = number::currency(price).into_iter().chain(of_column.as_deref());
+        named.try_for_each(|codes| self.currency.check(codes, || format!("line {line}")))
     }
 
     /// Why the cells do not fit the columns.
@@ -198,72 +273,46 @@ impl RowReader {
         if cells.len() < width || has_more {
             return Some(Fault::row(format!("has {} fields instead of {width}", cells.len())));
         }
-        let mut unnamed = (1..).zip(cells.iter().zip(&self.columns.all));
-        let (number, (cell, _)) = unnamed
-            .find(|(_, (cell, (_, usage)))| *usage == Use::Unnamed && !cell.text.is_empty())?;
-        Some(Fault::row(format!(
-            "has {:?} in column {number}, which has no name; name the column, or remove it",
-            cell.text
-        )))
+        (1..).zip(cells.iter().zip(&self.columns.all)).find_map(|(number, (cell, column))| {
+            let Cell { text, kind } = cell;
+            match kind {
+                _ if column.name.is_empty() && !column.is_mapped && !text.is_empty() => {
+                    Some(Fault::row(format!(
+                        "has {text:?} in column {number}, which has no name; name the column, or \
+                         remove it"
+                    )))
+                }
+                Kind::Other(remedy) if column.feeds().is_some() => Some(Fault {
+                    column: column.name.clone(),
+                    detail: format!("is {text}; {remedy}"),
+                }),
+                _ => None,
+            }
+        })
     }
 
     fn set(&self, values: &mut ItemValues, field: Field, cell: &Cell<'_>) -> Result<(), String> {
-        let text = unmarked(&self.columns, &cell.text);
-        let decimal = match cell.kind {
-            Kind::Text => self.decimal(),
-            Kind::Number | Kind::PaddedNumber => Some(DecimalMark::Point),
-            Kind::Other(remedy) => return Err(format!("is {text}; {remedy}")),
-        };
-        let is_padded = cell.kind == Kind::PaddedNumber;
+        let decimal =
+            if cell.kind == Kind::Text { self.decimal() } else { Some(DecimalMark::Point) };
+        let is_formatted = cell.kind == Kind::FormattedNumber;
         let currency_decimals = self.survey.currency_decimals;
-        (field.column().read)(Value { text, decimal, currency_decimals, is_padded }, values)
+        let value = Value { text: &cell.text, decimal, currency_decimals, is_formatted };
+        (field.column().read)(value, values)
     }
 }
 
-/// A text without the mark that keeps a spreadsheet from changing it.
-fn unmarked<'a>(columns: &Columns, text: &'a str) -> &'a str {
-    let unmarked = text.strip_prefix('\'').filter(|rest| needs_mark(rest));
-    unmarked.filter(|_| !columns.is_exact).unwrap_or(text)
+/// Whether a character has no width, as those that are copied from web pages with a text.
+fn is_invisible(c: char) -> bool {
+    let is_direction = matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}');
+    is_direction || matches!(c, '\u{ad}' | '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
 }
 
-/// Whether a spreadsheet takes a text for something else: for a formula, or for a number or a date,
-/// which it writes in another form. Also whether the text looks like one that is marked.
-pub(super) fn needs_mark(text: &str) -> bool {
-    let text = text.trim_start_matches('\'');
-    text.starts_with(['=', '+', '-', '@', '\t', '\r']) || is_rewritten(text)
-}
-
-/// Whether a spreadsheet writes a text in another form, such as `00042`, `1.50`, `1-2` or `12E4`.
-fn is_rewritten(text: &str) -> bool {
-    let groups: Vec<&str> = text.split(['.', ',', '-', '/', ':', 'e', 'E']).collect();
-    let is_digits = |group: &&str| !group.is_empty() && group.bytes().all(|b| b.is_ascii_digit());
-    if !groups.iter().all(is_digits) {
-        return false;
-    }
-    // Only the year of a date has more than two digits.
-    let mut long = groups.iter().filter(|group| group.len() > 2);
-    let is_date = long.next().is_none_or(|year| year.len() == 4) && long.next().is_none();
-    match groups.len() {
-        1 => text.len() > SHOWN_DIGITS_MAX || (text.len() > 1 && text.starts_with('0')),
-        2 | 3 => is_date || text.contains(['.', ',', 'e', 'E']),
-        _ => false,
-    }
-}
-
-fn product_row<'a>(columns: &Columns, cells: &'a [Cell<'_>]) -> ProductRow<'a> {
-    let mut row = ProductRow::default();
-    for (cell, (_, usage)) in cells.iter().zip(&columns.all) {
-        let text = unmarked(columns, &cell.text);
-        match usage {
-            Use::Field(Field::Id) => row.id = text,
-            Use::Field(Field::Sku) => row.sku = text,
-            Use::Field(Field::Price | Field::PriceCents) => row.price = text,
-            Use::Field(Field::Title) => row.title = text.to_owned(),
-            Use::Field(Field::Topic) => row.topic = text.to_owned(),
-            Use::Product(Role::Number) => row.id = text,
-            Use::Product(role) => row.cells.push((*role, text)),
-            Use::Field(_) | Use::LeftOut | Use::Unnamed => {}
-        }
-    }
-    row
+/// The first number that has two values without the other numbers of the file.
+fn ambiguous<'a>(row: &'a SourceRow<'_>) -> Option<&'a str> {
+    let found = row.fields.iter().find(|(field, cell)| {
+        matches!(field.column().form, Form::Count | Form::Amount)
+            && cell.kind == Kind::Text
+            && number::is_ambiguous(&cell.text)
+    });
+    found.map(|(_, cell)| &*cell.text)
 }

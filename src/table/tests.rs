@@ -6,7 +6,7 @@ use crate::{input::tests::gzip, xlsx::tests::workbook, *};
 
 const ROW_BYTES_MAX: usize = 64 * 1024;
 
-fn options() -> Options {
+pub(crate) fn options() -> Options {
     Options::new(false, 1 << 30, ROW_BYTES_MAX)
 }
 
@@ -43,12 +43,12 @@ fn read_chunks(
     Ok((rows, reader.notes()))
 }
 
-fn read(file: &[u8], options: Options) -> Result<(Vec<Row>, Vec<String>), Refusal> {
+pub(crate) fn read(file: &[u8], options: Options) -> Result<(Vec<Row>, Vec<String>), Refusal> {
     read_chunks(file, options, file.len().max(1))
 }
 
 /// Each row as text: its line, and its values or its fault.
-fn shown(rows: &[Row]) -> Vec<String> {
+pub(crate) fn shown(rows: &[Row]) -> Vec<String> {
     let show = |row: &Row| {
         let content = match &row.content {
             Ok(Content::Json(json)) => String::from_utf8_lossy(json).into_owned(),
@@ -72,7 +72,7 @@ fn shown(rows: &[Row]) -> Vec<String> {
     rows.iter().map(show).collect()
 }
 
-fn expect_rows(file: &[u8], expected: &[&str]) {
+pub(crate) fn expect_rows(file: &[u8], expected: &[&str]) {
     let (rows, _) = read(file, options())
         .unwrap_or_else(|refusal| panic!("{}: {refusal:?}", String::from_utf8_lossy(file)));
     let found = shown(&rows);
@@ -142,10 +142,11 @@ fn exports_of_other_shops_are_read() {
     let map = ColumnMap::parse("ID=").unwrap();
     let (rows, notes) = read(file, Options { map, ..options() }).unwrap();
     assert_eq!(shown(&rows), ["3 -|Shirt - S|Clothes|825|-|shirt-s"]);
-    for (note, start) in notes.iter().zip(["1 products were", "1 products have", "1 rows have"]) {
-        assert!(note.starts_with(start), "{notes:?}");
+    for (note, words) in notes.iter().zip(["Sale price.", "consist of", "a sale price", "a stock"])
+    {
+        assert!(note.contains(words), "{notes:?}");
     }
-    assert_eq!(notes.len(), 3, "{notes:?}");
+    assert_eq!(notes.len(), 4, "{notes:?}");
     expect_rows(
         b"Handle,Title,Body (HTML),Type,Option1 Name,Option1 Value,Variant SKU,\
           Variant Inventory Qty,Variant Price,Image Src\n\
@@ -326,6 +327,47 @@ fn switches_are_read_under_exact_names() {
 }
 
 #[test]
+fn skus_are_read_as_the_shop_sees_them() {
+    let file = "SKU,Stock\n'70412,1\n\"=\"\"00123\"\"\",1\n=\"007\",1\n\
+                \"A-1 \",1\nA\u{200b}-2,1\n'n,1\n";
+    let (rows, _) = read(file.as_bytes(), options()).unwrap();
+    let skus = shown(&rows).join("\n");
+    let skus: Vec<_> = skus.lines().filter_map(|row| row.rsplit('|').next()).collect();
+    assert_eq!(skus, ["70412", "00123", "007", "A-1", "A-2", "'n"]);
+    expect_rows(b"sku,stock\n\"A-1 \",1\n", &["2 -|-|-|-|1|A-1"]);
+    // An exact export reads back.
+    expect_rows(b"id,sku\n1,\"A-1 \"\n2,'70412\n", &["2 1|-|-|-|-|A-1 ", "3 2|-|-|-|-|'70412"]);
+}
+
+#[test]
+fn catalog_of_other_program_gets_keys_and_topics() {
+    expect_rows(b"title,topic,price\nTea,Drinks,2\n", &["2 -|Tea|Drinks|200|-|Tea"]);
+    expect_rows(b"SKU,Name,Category,Price,Qty\nT,Tea,,2,-3\n", &["2 -|Tea|Uncategorized|200|0|T"]);
+}
+
+#[test]
+fn other_currency_is_refused() {
+    let read = |of_store: Option<&str>, file: &str| {
+        let options = Options { currency: of_store.map(str::to_owned), ..options() };
+        read(file.as_bytes(), options).map_or_else(|why| vec![why.detail], |(rows, _)| shown(&rows))
+    };
+    for (of_store, file, expected) in [
+        (Some("EUR"), "id;price\n1;4900 HUF", &["is in HUF, but the store has EUR"][..]),
+        (Some("EUR"), "id;price\n1;2 €\n2;$3\n3;4", &["|200|", "USD or the like, but", "|400|"]),
+        (Some("CAD"), "id;price\n1;$2\n2;US$3", &["|200|", "is in USD, but the store has CAD"]),
+        (Some("DKK"), "id;price\n1;2 kr.\n2;KRW 3", &["|200|", "is in KRW"]),
+        (None, "id;price\n1;$12.00\n2;¥1200", &["|1200|", "but line 2 has USD or the like"]),
+        (Some("GBP"), "id;Preis (USD)\n1;2", &["\"Preis (USD)\" is in USD, but the store has GBP"]),
+        (None, "id;Preis in €\n1;2 CHF", &["is in CHF, but the header has EUR"]),
+        (Some("EUR"), "id;Price;Currency\n1;2;eur\n2;3;THB", &["|200|", "is in THB"]),
+    ] {
+        let found = read(of_store, file);
+        assert_eq!(found.len(), expected.len(), "{found:?}");
+        assert!(found.iter().zip(expected).all(|(row, words)| row.contains(words)), "{found:?}");
+    }
+}
+
+#[test]
 fn end_of_cut_file_is_reported() {
     let head = "id,title,topic,price,stock\n1,a,b,2,5\n";
     let first = "2 1|a|b|200|5|-";
@@ -367,8 +409,8 @@ fn json_is_read_by_its_content() {
             assert_eq!(texts, [line, line], "{file:?}");
         }
     }
-    let (rows, _) = read(b"", Options { is_json: true, ..options() }).unwrap();
-    assert!(rows.is_empty());
+    let refusal = read(b" \n", Options { is_json: true, ..options() }).unwrap_err();
+    assert!(refusal.detail.contains("is empty"), "{refusal:?}");
 }
 
 #[test]
@@ -397,14 +439,16 @@ fn workbook_is_read_with_its_types() {
         [
             "3 -|1984|Books|150|1000|A-1",
             "5 -|Tea|Drinks|1250|-|A-2",
-            "6 Preis: \"1.234\" has more than 2 decimal places",
+            "6 Preis: \"1.234\" has more than 2 decimal places; round it, in a spreadsheet with \
+             the function ROUND",
         ]
     );
     assert_eq!(
         notes,
         [
             "Only the sheet Items was read. These were left out: Notes.",
-            "1 rows have no stock. A new item then has 0 units, and cannot be sold yet.",
+            "Rows without a stock: 1, on line 5. A new item then has 0 units, and cannot be sold \
+             yet.",
         ]
     );
 }
@@ -565,10 +609,7 @@ fn prices_are_read_with_decimals_of_currency() {
     );
     assert_eq!(prices(3, "price", &["1.250", "KWD 2", "1,250"]), ["1250", "2000", "1250000"]);
     assert_eq!(prices(3, "price", &["1,250", "0,5"]), ["1250", "500"]);
-    assert_eq!(
-        prices(3, "price", &["1.2505"]),
-        ["line 2: \"1.2505\" has more than 3 decimal places"]
-    );
+    assert!(prices(3, "price", &["1.2505"])[0].contains("has more than 3 decimal places"));
     for unclear in [&["1,250"][..], &["1.250", "0,5"]] {
         assert!(prices(3, "price", unclear)[0].contains("can mean 1250 or 1.250"), "{unclear:?}");
     }

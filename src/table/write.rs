@@ -8,8 +8,10 @@
 use bytes::Bytes;
 use csv::StringRecord;
 
-use crate::{amount, cells::is_padding, number::DecimalMark, rows::needs_mark};
+use crate::{amount, cells::is_padding, marks::needs_mark, number::DecimalMark};
 
+/// What spreadsheets split cells at.
+const SEPARATORS: [char; 3] = [',', ';', '\t'];
 /// The end of the names of columns with cents.
 const CENTS: &str = "_cents";
 /// The end of the names of columns with times.
@@ -17,6 +19,8 @@ const TIME: &str = "_at";
 /// The columns of the journal with a time and a date.
 const AT: &str = "at";
 const DATE: &str = "date";
+/// The columns whose `true` and `false` are truth values.
+const SWITCHES: [&str; 3] = ["active", "track_stock", "tax_included"];
 /// The one amount that a cancelled order has.
 const CANCEL_REFUND: &str = "cancel_refund_cents";
 /// The column with the number of an order line, from 1.
@@ -92,14 +96,16 @@ impl TableWriter {
                     out.push(separator);
                 }
                 match self.decimal {
-                    None => push_cell(&mut out, cell, separator),
+                    None => push_cell(&mut out, cell, &[separator]),
                     Some(_) if is_header => {
-                        push_cell(&mut out, cell.strip_suffix(CENTS).unwrap_or(cell), separator);
+                        push_cell(&mut out, cell.strip_suffix(CENTS).unwrap_or(cell), &[separator]);
                     }
                     Some(decimal) => {
                         let name = self.columns.get(column).map_or("", String::as_str);
                         let cell = shown(name, cell, counted, decimals, decimal);
-                        push_cell(&mut out, &cell, separator);
+                        // A program may split at the other separator, where a formula could begin.
+                        let is_text = !name.ends_with(CENTS);
+                        push_cell(&mut out, &cell, if is_text { &SEPARATORS } else { &[] });
                     }
                 }
             }
@@ -129,7 +135,8 @@ fn shown(name: &str, cell: &str, counted: Counted, decimals: u8, mark: DecimalMa
         return cell.split('.').next().unwrap_or(cell).replace('T', " ");
     }
     if !name.ends_with(CENTS) {
-        return if needs_mark(cell) { format!("'{cell}") } else { cell.to_owned() };
+        let is_text = !SWITCHES.contains(&name);
+        return if is_text && needs_mark(cell) { format!("'{cell}") } else { cell.to_owned() };
     }
     let is_counted = match counted {
         Counted::All => true,
@@ -166,8 +173,8 @@ fn has_padded_cell(chunk: &[u8]) -> bool {
     false
 }
 
-fn push_cell(out: &mut String, cell: &str, separator: char) {
-    let has_mark = cell.contains([separator, '"', '\n', '\r']);
+fn push_cell(out: &mut String, cell: &str, separators: &[char]) {
+    let has_mark = cell.contains(separators) || cell.contains(['"', '\n', '\r']);
     match has_mark || cell.starts_with(is_padding) || cell.ends_with(is_padding) {
         true => *out += &format!("\"{}\"", cell.replace('"', "\"\"")),
         false => *out += cell,
@@ -202,7 +209,7 @@ mod tests {
         assert_eq!(
             write(TableWriter::for_spreadsheet(DecimalMark::Point), &chunks),
             "\u{feff}id,title,price\n1,'=1+1,19.50\n2,'@a,0.05\n3,''=b,1.00\n\
-             4,Café; Tee,1234.00\n5,'n' roll,0.00\n"
+             4,\"Café; Tee\",1234.00\n5,'n' roll,0.00\n"
         );
         assert_eq!(
             write(TableWriter::for_spreadsheet(DecimalMark::Comma), &chunks),
@@ -223,15 +230,27 @@ mod tests {
 
     #[test]
     fn spreadsheet_changes_no_text() {
-        let marked = ["00042", "4006381333931", "1-2", "2026-05-01", "10:30", "1.50", "12E4", "+1"];
-        let plain = ["42", "0", "1984", "A-1", "2026-0042", "2026-001", "1.2.3.4", "1-", "'n"];
+        let marked = "00042|4006381333931|1-2|2026-05-01|10:30|1.50|12E4|+1|MAR-1|1 Sept|50%|1e-3|\
+                      TRUE|wahr|$5|(5)|.5|1 1/2|9:30 pm|#N/A|'70412";
+        let plain = "42|0|1984|A-1|2026-0042|2026-001|1.2.3.4|1-|'n|E100|5 t|March|MARS-1|50% off";
+        let [marked, plain] = [marked, plain].map(|texts| texts.split('|').collect::<Vec<_>>());
         for (texts, mark) in [(&marked[..], "'"), (&plain[..], "")] {
             for text in texts {
                 let row = Bytes::from(format!("sku\n{text}\n"));
                 let written = TableWriter::for_spreadsheet(DecimalMark::Point).write(row);
                 assert_eq!(written, format!("\u{feff}sku\n{mark}{text}\n"), "{text}");
+                assert_eq!(crate::marks::unmarked(&format!("{mark}{text}")), *text);
             }
         }
+    }
+
+    #[test]
+    fn spreadsheet_gets_switches_as_truth_values() {
+        let writer = TableWriter::for_spreadsheet(DecimalMark::Point);
+        assert_eq!(
+            write(writer, &["title,active\ntrue,true\n"]),
+            "\u{feff}title,active\n'true,true\n"
+        );
     }
 
     #[test]

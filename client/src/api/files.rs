@@ -1,6 +1,7 @@
 //! The rows of files that import and export items, and the result of an import.
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use super::{Metadata, is_zero};
 
@@ -64,7 +65,8 @@ pub struct ImportReport {
     /// it from the file.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub stock_kept: u64,
-    /// Rows for an item that an earlier row of the file is for, too. The last one wins.
+    /// Rows for an item that an earlier row of the file is for, too. Those that contradict the
+    /// earlier row are also in `refused`.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub repeated: u64,
     /// The numbers or SKUs of the first `repeated` rows.
@@ -80,6 +82,60 @@ pub struct ImportReport {
     /// The decimals with which amounts were read. Missing if they are 2.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency_decimals: Option<u8>,
+    /// The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`,
+    /// `shopify_inventory`, `woocommerce`, `magento`, or `table` for any other. Later versions may
+    /// add names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
+    /// The columns of a table, in its order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub columns: Vec<ImportColumn>,
+    /// The fields that no column of a table feeds, named as `map` takes them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fields_without_column: Vec<String>,
+    /// In a dry run: up to 100 changes of existing items. The largest changes of prices are first,
+    /// and the other fields follow by line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<ImportChange>,
+    /// Changes that `changes` leaves out.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub changes_left_out: u64,
+}
+
+/// A column of an imported table.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ImportColumn {
+    /// Its text in the header, up to 200 characters.
+    pub name: String,
+    /// The field that it feeds, named as `map` takes it. Missing if it feeds none. In the file of
+    /// another shop, several columns can feed one field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub field: Option<String>,
+}
+
+/// A field of an existing item that an import would change.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ImportChange {
+    /// The line of the file on which the row begins, from 1.
+    pub line: u64,
+    /// The number of the item.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<u64>,
+    /// The present SKU of the item.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
+    /// The present title of the item.
+    pub title: String,
+    /// The field, such as `price_cents`, `title` or `active`.
+    pub field: String,
+    /// Its present value; null if the item has none.
+    pub old: Value,
+    /// Its value after the import.
+    pub new: Value,
 }
 
 /// A row of an import as it would be stored.

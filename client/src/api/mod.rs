@@ -40,7 +40,7 @@ pub use cluster::{
 };
 pub use confirmations::{ConfirmBody, ConfirmLine};
 pub use customers::{EraseCustomer, EraseOrder, ErasedCustomer};
-pub use files::{ImportReport, ItemFileRow, PreviewRow, RowProblem};
+pub use files::{ImportChange, ImportColumn, ImportReport, ItemFileRow, PreviewRow, RowProblem};
 pub use item_writes::{NewItemBody, PatchItemBody, PutItemBody};
 pub use items::{ItemDetails, ItemDetailsPage, Topic, Topics};
 pub use journal::{JournalDay, JournalDays, JournalPage, JournalRow};
@@ -205,6 +205,8 @@ pub const IMPORT_MAP_BYTES_MAX: usize = 4096;
 pub const IMPORT_PREVIEW_ROWS: usize = 5;
 /// The repeated items that the result of an import names.
 pub const IMPORT_REPEATED_MAX: usize = 20;
+/// The most changes that a dry run of an import lists.
+pub const IMPORT_CHANGES_MAX: usize = 100;
 
 /// The consistency level of a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::OrderDetails;
+use super::{ImportColumn, OrderDetails};
 
 /// Whether a write took effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,6 +77,10 @@ pub struct ProblemDetails {
     /// `malformed`, `invalid`: every wrong field, parameter or header.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<FieldError>,
+    /// `malformed`, for an import whose header is unclear: the columns of the table, with the
+    /// fields that are certain.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub columns: Vec<ImportColumn>,
 }
 
 /// A refused line of an order or a reservation.

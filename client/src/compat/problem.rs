@@ -77,6 +77,7 @@ impl ProblemDetails {
             current_version: problem.current_version,
             state: problem.state,
             order: None,
+            columns: Vec::new(),
             oldest_after: problem.oldest_after,
             errors: problem.errors,
         }

@@ -14,8 +14,11 @@ const COLUMNS: [&str; 5] = ["item", "sku", "quantity", "customer", "reference"];
 
 pub(super) fn parse(file: &[u8]) -> Result<Vec<NewBatchOrderBody>, String> {
     let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file).trim_ascii_start();
-    let is_table = text.first().is_some_and(|byte| byte.is_ascii_alphabetic() || *byte == b'"');
-    let orders = if is_table { parse_table(file)? } else { parse_json(file)? };
+    let orders = match text.first() {
+        Some(byte) if byte.is_ascii_alphabetic() || *byte == b'"' => parse_table(file)?,
+        Some(_) => parse_json(file)?,
+        None => Vec::new(),
+    };
     if orders.is_empty() {
         return Err("the file has no orders; write one per line, for example \
                     {\"lines\":[{\"item\":5,\"quantity\":1}]}"

@@ -1,6 +1,6 @@
 //! `pygmy import` and `pygmy export`
 
-use std::fs;
+use std::{fs, os::unix::fs::PermissionsExt};
 
 use super::*;
 
@@ -14,6 +14,13 @@ async fn import_sends_length_and_shows_report() {
                 "refused": 0, "problems": [], "problems_left_out": 0, "stock_kept": 2,
                 "repeated": 1, "repeated_items": ["7"], "notes": ["Read as windows-1252."],
                 "preview": [{"id": 7, "title": "Tee", "topic": "Drinks", "price_cents": 950}],
+                "source": "table", "fields_without_column": ["stock", "sku"],
+                "columns": [{"name": "Nr", "field": "id"}, {"name": "Notiz"}],
+                "changes": [{
+                    "line": 2, "id": 7, "title": "Tee", "field": "price_cents", "old": 1234,
+                    "new": 950,
+                }],
+                "changes_left_out": 4,
             }),
         )
     })
@@ -36,7 +43,13 @@ async fn import_sends_length_and_shows_report() {
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
     assert!(ran.out.starts_with("3 rows: 1 would be created"), "{}", ran.out);
     assert!(ran.out.contains("Tee") && ran.out.contains("9.50"), "{}", ran.out);
-    for words in ["Read as windows-1252.", "The stock of 2 items differs", "already (7)"] {
+    assert!(ran.out.contains("12.34") && ran.out.ends_with("and 4 more changes"), "{}", ran.out);
+    for words in [
+        "Source: table\n  id from Nr\n  no column for stock, sku\n",
+        "Read as windows-1252.",
+        "The stock of 2 items differs",
+        "already (7)",
+    ] {
         assert!(ran.error.contains(words), "{words}: {}", ran.error);
     }
     let seen = mock.seen();
@@ -66,6 +79,7 @@ async fn export_replaces_file_once_it_is_complete() {
     assert_eq!(ran.exit, Exit::Unavailable, "{}", ran.error);
     assert_eq!(fs::read_to_string(&file).unwrap(), "old");
 
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
     let link = directory.path().join("link.csv");
     std::os::unix::fs::symlink(&file, &link).unwrap();
     let mock = Mock::start(|_| MockReply::text(200, "id,title\n")).await;
@@ -73,6 +87,7 @@ async fn export_replaces_file_once_it_is_complete() {
     assert_eq!(ran.exit, Exit::Ok, "{}", ran.error);
     assert_eq!(fs::read_to_string(&file).unwrap(), "id,title\n");
     assert!(link.is_symlink());
+    assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o640);
     assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 2, "a temporary file is left");
 }
 

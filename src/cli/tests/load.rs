@@ -72,9 +72,10 @@ async fn invalid_catalog_sends_no_write() {
         ),
         (
             "Number,Title,Topic,Cost,Stock\n1,A,Misc,9.99,4\n".to_owned(),
-            "no item was loaded:\nFILE: The column \"id\" is missing. The first line names the \
-             columns, for example id,title,topic,price_cents,stock,sku. If it has another name \
-             here, set map, for example map=NAME=id.",
+            "no item was loaded:\nFILE: The column \"sku\" is missing. If it has another name \
+             here, add for example --map 'Number=sku'. To use the titles as SKUs, leave the \
+             unknown columns out: --map 'Number='. These columns are clear: Title as title, Topic \
+             as topic, Cost as price, Stock as stock.",
         ),
         (
             "ItemNumber,Cost\n1,9.99\n".to_owned(),

@@ -84,7 +84,8 @@ async fn import_accepts_all_file_variants() {
         );
     }
     let store = Store::start().await;
-    assert_eq!(counts(&store.send(ndjson("")).await), [0; 5]);
+    store.send(ndjson("")).await.problem(Code::Malformed, Some(WriteOutcome::NotApplied));
+    assert_eq!(counts(&store.send(ndjson("[]")).await), [0; 5]);
     assert_eq!(counts(&store.send(csv(HEADER)).await), [0; 5]);
     assert_eq!(counts(&store.send(csv("id,title,topic,price_cents\n8,a,b,1\n")).await)[1], 1);
     assert_eq!(store.item(8).await["stock"], 0);
@@ -104,7 +105,7 @@ async fn repeated_import_changes_nothing() {
     assert_eq!(store.item(101).await["stock"], 7);
     // Of two rows with the same number the later one wins, also in different entries.
     let mut twice = catalog(5000);
-    twice.push_str("100,Last,T,1,1\n");
+    twice.push_str("100,Last,T,1,7\n");
     assert_eq!(counts(&store.send(csv(twice)).await), [5001, 4997, 1, 3, 0]);
     assert_eq!(store.item(100).await["title"], "Last");
     assert_eq!(store.item(5099).await["title"], "Title, 5099");
@@ -178,8 +179,8 @@ async fn invalid_file_is_refused_as_a_whole() {
     for (body, word) in [
         ("", "empty"),
         ("id,title,topic,price_cents,stok\n", "stok"),
-        ("id,title,topic\n", "price_cents"),
-        ("id,title,topic,price_cents,Cost\n", "the same"),
+        ("id,title,topic\n", "\"price\" is missing"),
+        ("id,title,topic,price_cents,Price\n", "unclear which column"),
         ("1,a,b,2\n", "unknown"),
     ] {
         let problem = store.send(csv(body)).await.problem(Code::Malformed, not_applied);

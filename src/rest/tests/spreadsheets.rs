@@ -94,7 +94,7 @@ async fn products_of_other_shop_replace_no_item() {
         assert_eq!((&reply["created"], &reply["refused"]), (&json!(1), &json!(1)), "{reply}");
         let problem = &reply["problems"][0];
         assert_eq!((&problem["line"], &problem["pointer"]), (&json!(2), &json!("id")));
-        assert!(problem["detail"].as_str().unwrap().contains("map=ID="), "{problem}");
+        assert!(problem["detail"].as_str().unwrap().contains("map='ID='"), "{problem}");
     }
     assert_eq!(store.item(1).await, before);
 
@@ -102,6 +102,10 @@ async fn products_of_other_shop_replace_no_item() {
     let reply = report(&store.send(import("?map=ID%3D", two)).await);
     assert_eq!((&reply["created"], &reply["unchanged"]), (&json!(1), &json!(1)), "{reply}");
     assert_eq!((store.item(1).await, &store.item(4).await["sku"]), (before, &json!("MUG")));
+
+    // Two missing SKUs are not the same one.
+    let reply = report(&store.send(import("", file("1,simple,,Pencil,5,1,Office,\n"))).await);
+    assert_eq!((&reply["replaced"], &reply["refused"]), (&json!(0), &json!(1)), "{reply}");
 
     // A product keeps its number when its name or its SKU changes.
     for row in ["9,simple,CUP,Bowl,5,3,Kitchen,\n", "9,simple,BOWL,Bowl,5,3,Kitchen,\n"] {
@@ -156,6 +160,110 @@ async fn report_names_what_was_left_as_it_is() {
 }
 
 #[tokio::test]
+async fn contradicting_rows_are_refused_by_line() {
+    let store = Store::start().await;
+    let file = "id,sku,title,topic,price,stock\n,B-7,Saddle,Bicycle,49.00,3\n\
+                ,B-7,Bar tape,Bicycle,9.00,40\n,B-7,Saddle,Bicycle,49.00,3\n\
+                ,B-7,Saddle,Bicycle,49.00,0\n9,,Bell,Bicycle,1,10\n9,,Bell,Bicycle,1,0\n";
+    for (query, created) in [("?dry_run=true", 2), ("", 2), ("?stock=set", 0)] {
+        let reply = report(&store.send(import(query, file)).await);
+        let counts = ["created", "replaced", "unchanged", "refused"].map(|name| &reply[name]);
+        assert_eq!(json!(counts), json!([created, 0, 3 - created, 3]), "{reply}");
+        let problems = reply["problems"].as_array().unwrap();
+        let places: Vec<_> = problems.iter().map(|it| (&it["line"], &it["pointer"])).collect();
+        assert_eq!(json!(places), json!([[3, "sku"], [5, "stock"], [7, "stock"]]));
+        assert!(problems[0]["detail"].as_str().unwrap().starts_with("line 2 has this SKU"));
+    }
+    let item = store.item(4).await;
+    assert_eq!((&item["title"], &item["stock"]), (&json!("Saddle"), &json!(3)));
+}
+
+#[tokio::test]
+async fn report_and_question_name_columns() {
+    let store = Store::start().await;
+    let file = "SKU,Name,Category,Cost,List price\nA,Lamp,Home,21.50,49.00\n";
+    let refused = store.send(import("", file)).await;
+    refused.problem(Code::Malformed, Some(WriteOutcome::NotApplied));
+    let mut columns = json!([
+        {"name": "SKU", "field": "sku"},
+        {"name": "Name", "field": "title"},
+        {"name": "Category", "field": "topic"},
+        {"name": "Cost"},
+        {"name": "List price"},
+    ]);
+    assert_eq!(refused.json()["columns"], columns);
+    let reply = report(&store.send(import("?map=List%20price%3Dprice", file)).await);
+    columns[4]["field"] = json!("price");
+    assert_eq!((&reply["source"], &reply["columns"]), (&json!("table"), &columns));
+    let without = json!(["id", "stock", "metadata", "backorder_limit", "active", "track_stock"]);
+    assert_eq!(reply["fields_without_column"], without);
+    assert!(reply["notes"][1].as_str().unwrap().starts_with("No column has the stock"), "{reply}");
+    assert_eq!(store.item(4).await["price_cents"], 4900);
+}
+
+#[tokio::test]
+async fn dry_run_lists_largest_price_changes_first() {
+    let store = Store::start().await;
+    let file = |row: fn(u64) -> String| {
+        format!("id,title,topic,price_cents\n{}", (100..250).map(row).collect::<String>())
+    };
+    report(&store.send(import("", file(|id| format!("{id},T,A,1000\n")))).await);
+    let dearer = file(|id| format!("{id},T,A,{}\n", if id == 120 { 1 } else { 1000 + id }));
+    let reply = report(&store.send(import("?dry_run=true", dearer)).await);
+    let first = json!({
+        "line": 22, "id": 120, "title": "T", "field": "price_cents", "old": 1000, "new": 1,
+    });
+    assert_eq!((&reply["changes"][0], &reply["changes"][1]["id"]), (&first, &json!(249)));
+    assert_eq!(
+        (&reply["changes"][99]["id"], &reply["changes_left_out"]),
+        (&json!(151), &json!(50))
+    );
+
+    let file = "id,title,sku,stock,active,price_cents\n100,U,S,4,no,1000\n101,T,,,,999\n";
+    let reply = report(&store.send(import("?dry_run=true&stock=set", file)).await);
+    let changes = reply["changes"].as_array().unwrap().iter();
+    let changes: Vec<_> = changes.map(|it| (&it["field"], &it["old"], &it["new"])).collect();
+    let expected = json!([
+        ["price_cents", 1000, 999],
+        ["title", "T", "U"],
+        ["stock", 0, 4],
+        ["sku", null, "S"],
+        ["active", true, false],
+    ]);
+    assert_eq!(json!(changes), expected);
+}
+
+#[tokio::test]
+async fn price_in_other_currency_is_refused() {
+    let store = Store::start().await;
+    let euros = crate::fixtures::store::put("/v1/policy/money", &json!({ "currency": "EUR" }));
+    assert_eq!(store.send(euros).await.status, 200);
+    let reply = report(&store.send(import("", "id,price\n1,4900 HUF\n")).await);
+    let detail = reply["problems"][0]["detail"].as_str().unwrap();
+    assert!(detail.starts_with("is in HUF, but the store has EUR"), "{detail}");
+}
+
+#[tokio::test]
+async fn draft_of_other_shop_is_not_sold() {
+    let store = Store::start().await;
+    let file = "Handle,Title,Type,Variant Inventory Qty,Variant Price,Status\nc,Coat,A,4,0,draft\n";
+    assert_eq!(report(&store.send(import("", file)).await)["created"], 1);
+    assert_eq!(store.send(buy(4, 1)).await.json()["code"], "not_for_sale");
+    let published = report(&store.send(import("", file.replace("draft", "active"))).await);
+    assert_eq!(published["replaced"], 1);
+    assert_eq!(store.send(buy(4, 1)).await.status, 201);
+}
+
+#[tokio::test]
+async fn published_products_need_no_switches() {
+    let store = Store::start_at(pygmy_storage::level::Level::new(7)).await;
+    let file = "Handle,Title,Type,Variant Price,Status\nc,Coat,A,1,active\n";
+    assert_eq!(report(&store.send(import("", file)).await)["created"], 1);
+    let draft = store.send(import("", file.replace("active", "draft"))).await;
+    assert!(draft.json()["detail"].as_str().unwrap().contains("level"), "{}", draft.text());
+}
+
+#[tokio::test]
 async fn dry_run_shows_rows_as_stored() {
     let store = Store::start().await;
     let rows = "9;Tee;Drinks;2,50;\n".repeat(IMPORT_PREVIEW_ROWS + 1);
@@ -175,7 +283,7 @@ async fn export_for_spreadsheet_has_amounts_and_no_formulas() {
     let file = "id,title,topic,price_cents,stock\n5,=1+1,a;b,1950,3\n";
     report(&store.send(import("", file)).await);
     let point = store.get("/v1/export?for=spreadsheet").await;
-    assert_eq!(point.text(), "\u{feff}id,title,topic,price,stock\n5,'=1+1,a;b,19.50,3\n");
+    assert_eq!(point.text(), "\u{feff}id,title,topic,price,stock\n5,'=1+1,\"a;b\",19.50,3\n");
     let comma = store.get("/v1/export?for=spreadsheet&decimal=comma").await;
     assert_eq!(comma.text(), "\u{feff}id;title;topic;price;stock\n5;'=1+1;\"a;b\";19,50;3\n");
     for export in [point, comma] {

@@ -7,7 +7,7 @@ use super::{
     Workbook,
     memory::{Budget, Texts},
     strings::{SharedStrings, read_string},
-    styles::Styles,
+    styles::{Format, Styles},
     unreadable,
     xml::{Element, Token, Xml},
 };
@@ -36,7 +36,7 @@ pub(super) struct StoredCell {
 enum Content {
     Text,
     Number,
-    PaddedNumber,
+    FormattedNumber,
     Error,
     Date,
     Uncalculated,
@@ -48,7 +48,7 @@ impl StoredCell {
         let (text, kind) = match self.content {
             Content::Text => (texts.get(self.text), Kind::Text),
             Content::Number => (texts.get(self.text), Kind::Number),
-            Content::PaddedNumber => (texts.get(self.text), Kind::PaddedNumber),
+            Content::FormattedNumber => (texts.get(self.text), Kind::FormattedNumber),
             Content::Error => (texts.get(self.text), Kind::Other("correct the formula")),
             Content::Date => {
                 ("a date or time", Kind::Other("format the column as text, and enter it again"))
@@ -135,9 +135,9 @@ impl SheetReader<'_> {
                     let column = column.unwrap_or(next_column);
                     next_column = column.saturating_add(1);
                     let style = cell.attribute(b"s")?.map(|style| style.parse().unwrap_or(0));
-                    let is_date = style.is_some_and(|style| self.styles.is_date(style));
+                    let format = style.map_or(Format::General, |style| self.styles.format(style));
                     let declared = Type::of(&cell)?;
-                    let value = self.read_cell(&mut xml, declared, is_date)?;
+                    let value = self.read_cell(&mut xml, declared, format)?;
                     if let Ok(column @ ..COLUMNS_MAX) = u16::try_from(column) {
                         self.store(line, column, value)?;
                     }
@@ -151,12 +151,12 @@ impl SheetReader<'_> {
         }
     }
 
-    /// Reads up to the end of a cell. `is_date`: its style shows numbers as dates.
+    /// Reads up to the end of a cell.
     fn read_cell(
         &self,
         xml: &mut Xml<'_>,
         declared: Type,
-        is_date: bool,
+        format: Format,
     ) -> Result<Value, Refusal> {
         let (mut value, mut has_formula) = (Value::Empty, false);
         let too_long = || Value::WithoutText(Content::TooLong);
@@ -164,7 +164,7 @@ impl SheetReader<'_> {
             match xml.next()? {
                 Token::Start(child) if child.name() == b"v" && declared != Type::Inline => {
                     value = match xml.text()? {
-                        Some(text) => self.value(text, declared, is_date)?,
+                        Some(text) => self.value(text, declared, format)?,
                         None => too_long(),
                     };
                 }
@@ -189,7 +189,7 @@ impl SheetReader<'_> {
         })
     }
 
-    fn value(&self, text: String, declared: Type, is_date: bool) -> Result<Value, Refusal> {
+    fn value(&self, text: String, declared: Type, format: Format) -> Result<Value, Refusal> {
         Ok(match declared {
             Type::Result | Type::Inline => Value::Own(Content::Text, text),
             Type::Date => Value::WithoutText(Content::Date),
@@ -204,21 +204,12 @@ impl SheetReader<'_> {
             }
             Type::Error => Value::Own(Content::Error, format!("the error {}", short(&text))),
             Type::Number | Type::Undeclared => match text.parse() {
-                Ok(_) if is_date => Value::WithoutText(Content::Date),
-                Ok(number) => self.number(number),
+                Ok(_) if format == Format::Date => Value::WithoutText(Content::Date),
+                Ok(number) => number_value(number, format),
                 Err(_) if declared == Type::Undeclared => Value::Own(Content::Text, text),
                 Err(_) => return Err(unreadable(format_args!("{:?} is no number", short(&text)))),
             },
         })
-    }
-
-    /// A number with the 15 digits that spreadsheets show. The result of a formula can have more,
-    /// such as 19.989999999999998.
-    fn number(&self, number: f64) -> Value {
-        let text = format!("{number:.14e}").parse().unwrap_or(number).to_string();
-        let is_short =
-            text.len() < self.styles.padded_digits && text.bytes().all(|b| b.is_ascii_digit());
-        Value::Own(if is_short { Content::PaddedNumber } else { Content::Number }, text)
     }
 
     /// Stores a cell, unless it is empty.
@@ -242,6 +233,14 @@ impl SheetReader<'_> {
         self.expanded.spend(length + usize::from(column.saturating_sub(before)))?;
         cells.push(cell, self.kept)
     }
+}
+
+/// A number with the 15 digits that spreadsheets keep. The result of a formula can have more, such
+/// as 19.989999999999998.
+fn number_value(number: f64, format: Format) -> Value {
+    let text = format!("{number:.14e}").parse().unwrap_or(number).to_string();
+    let is_as_shown = number.abs() < 1e15 && format.shows_as_it_is(&text);
+    Value::Own(if is_as_shown { Content::Number } else { Content::FormattedNumber }, text)
 }
 
 /// The row, from 1, and the column, from 0, of a reference such as `B7` or `7`.

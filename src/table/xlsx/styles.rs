@@ -8,36 +8,83 @@ use super::{
 };
 use crate::Refusal;
 
-#[derive(Default)]
-pub(super) struct Styles {
-    /// For each style of a cell, whether it shows numbers as dates or times.
-    dates: Blocks<bool>,
-    /// The most digits of a format that fills numbers with zeros, as in `00042`.
-    pub(super) padded_digits: usize,
+/// How a style shows numbers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Format {
+    General,
+    /// Only digits: at least `whole` ones, and exactly these decimals.
+    Digits {
+        whole: u8,
+        decimals: u8,
+    },
+    /// As a date or a time.
+    Date,
+    /// With groups, a currency or other text.
+    Other,
 }
+
+impl Format {
+    fn of_code(code: &str) -> Self {
+        let positive = code.split(';').next().unwrap_or_default();
+        let (whole, decimals) = positive.split_once('.').unwrap_or((positive, ""));
+        let zeros = |part: &str| {
+            u8::try_from(part.len()).ok().filter(|_| part.bytes().all(|byte| byte == b'0'))
+        };
+        match (zeros(whole.trim_start_matches('#')), zeros(decimals)) {
+            _ if positive.eq_ignore_ascii_case("general") || positive == "@" => Self::General,
+            (Some(whole), Some(decimals)) => Self::Digits { whole, decimals },
+            _ if is_date_format(code) => Self::Date,
+            _ => Self::Other,
+        }
+    }
+
+    /// A format that all workbooks have (ECMA-376, part 1, 18.8.30).
+    fn built_in(id: &str) -> Self {
+        match id.parse() {
+            Ok(0 | 49_u8) | Err(_) => Self::General,
+            Ok(1) => Self::of_code("0"),
+            Ok(2) => Self::of_code("0.00"),
+            Ok(14..=22 | 45..=47) => Self::Date,
+            Ok(_) => Self::Other,
+        }
+    }
+
+    /// Whether it shows a number as this text of it.
+    pub(super) fn shows_as_it_is(self, number: &str) -> bool {
+        let (before, after) = number.split_once('.').unwrap_or((number, ""));
+        match self {
+            Self::General => true,
+            Self::Digits { whole, decimals } => {
+                before.len() >= whole.into() && after.len() == usize::from(decimals)
+            }
+            Self::Date | Self::Other => false,
+        }
+    }
+}
+
+/// The format of each style of a cell.
+#[derive(Default)]
+pub(super) struct Styles(Blocks<Format>);
 
 impl Styles {
     pub(super) fn read(mut xml: Xml<'_>, kept: &mut Budget) -> Result<Self, Refusal> {
         let mut styles = Self::default();
-        // For each format that the workbook defines, whether it is one of dates.
+        // The formats that the workbook defines.
         let mut custom = HashMap::new();
         let mut is_of_cells = false;
         loop {
             match xml.next()? {
                 Token::Start(format) if format.name() == b"numFmt" => {
                     let Some(code) = format.attribute(b"formatCode")? else { continue };
-                    styles.padded_digits = styles.padded_digits.max(padded_digits(&code));
                     let id = format.attribute(b"numFmtId")?.unwrap_or_default().into_owned();
                     kept.spend(ENTRY_BYTES + id.len())?;
-                    custom.insert(id, is_date_format(&code));
+                    custom.insert(id, Format::of_code(&code));
                 }
                 Token::Start(list) if list.name() == b"cellXfs" => is_of_cells = true,
                 Token::Start(style) if is_of_cells && style.name() == b"xf" => {
-                    let is_date = style.attribute(b"numFmtId")?.is_some_and(|id| {
-                        let is_built_in = || matches!(id.parse(), Ok(14..=22 | 45..=47_u8));
-                        custom.get(&*id).copied().unwrap_or_else(is_built_in)
-                    });
-                    styles.dates.push(is_date, kept)?;
+                    let id = style.attribute(b"numFmtId")?.unwrap_or_default();
+                    let format = custom.get(&*id).copied().unwrap_or_else(|| Format::built_in(&id));
+                    styles.0.push(format, kept)?;
                 }
                 token if token.ends(b"cellXfs") => is_of_cells = false,
                 token if token.ends(b"styleSheet") => return Ok(styles),
@@ -46,17 +93,10 @@ impl Styles {
         }
     }
 
-    /// Whether the style with this number shows numbers as dates or times.
-    pub(super) fn is_date(&self, style: usize) -> bool {
-        self.dates.get(style).unwrap_or(false)
+    /// The format of the style with this number.
+    pub(super) fn format(&self, style: usize) -> Format {
+        self.0.get(style).unwrap_or(Format::General)
     }
-}
-
-/// The digits of a format that consists of several zeros, and otherwise 0.
-fn padded_digits(code: &str) -> usize {
-    let positive = code.split(';').next().unwrap_or_default();
-    let is_padded = positive.len() > 1 && positive.bytes().all(|byte| byte == b'0');
-    if is_padded { positive.len() } else { 0 }
 }
 
 /// Whether the section for positive numbers of a format has a part of a date or a time.

@@ -170,14 +170,22 @@ fn formulas_without_results_are_known() {
 }
 
 #[test]
-fn numbers_may_be_shown_with_zeros() {
-    let rows = "<row r=\"1\"><c r=\"A1\"><v>42</v></c><c r=\"B1\"><v>12345</v></c></row>";
-    let formats = "<numFmts><numFmt numFmtId=\"164\" formatCode=\"0.00\"/>\
-                   <numFmt numFmtId=\"165\" formatCode='00000'/></numFmts>";
-    for (formats, kind) in [("", Kind::Number), (formats, Kind::PaddedNumber)] {
-        let rows = rows_of(&workbook_with(&[("A", rows)], ">", "", formats));
-        let kinds: Vec<_> = rows[0].1.iter().map(|cell| cell.kind).collect();
-        assert_eq!(kinds, [kind, Kind::Number]);
+fn format_of_cell_decides_how_number_is_shown() {
+    let formats = "<numFmts><numFmt numFmtId='164' formatCode='&quot;ART-&quot;0000'/>\
+                   <numFmt numFmtId='165' formatCode='00000'/></numFmts><cellXfs><xf numFmtId='0'/>\
+                   <xf numFmtId='164'/><xf numFmtId='165'/><xf numFmtId='2'/></cellXfs>";
+    for (style, number, kind) in [
+        (0, "1001", Kind::Number),
+        (0, "1234567890123456", Kind::FormattedNumber),
+        (1, "42", Kind::FormattedNumber),
+        (2, "42", Kind::FormattedNumber),
+        (2, "12345", Kind::Number),
+        (3, "10.1", Kind::FormattedNumber),
+        (3, "10.15", Kind::Number),
+    ] {
+        let row = format!("<row><c s='{style}'><v>{number}</v></c></row>");
+        let rows = rows_of(&workbook_with(&[("A", &row)], ">", "", formats));
+        assert_eq!(rows[0].1[0].kind, kind, "{number} in style {style}");
     }
 }
 

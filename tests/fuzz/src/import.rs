@@ -54,6 +54,9 @@ pub(crate) fn run(input: &[u8]) -> bool {
 
     let is_accepted = parsed.refusal.is_none() && !parsed.entries.is_empty();
     let rows: Vec<PutItemsRow> = rows_of(parsed).filter_map(|row| exported(row, is_csv)).collect();
+    if rows.is_empty() {
+        return is_accepted;
+    }
     let file_rows: Vec<ItemFileRow> = rows.iter().map(file_row).collect();
     let again = parse(is_csv, Body::from(write_items(is_csv, &file_rows)));
     assert!(again.problems.is_empty() && again.refusal.is_none(), "{again:?}");

@@ -9,13 +9,14 @@
 //! [`pygmy_table`] reads the files. It checks the beginning of a file before the first row is
 //! written, and all of it if its length is known and at most 8 MiB.
 
+mod changes;
 mod parameters;
 mod read;
 mod repeats;
 mod rows;
 mod write;
 
-use std::{sync::Arc, time::Instant};
+use std::{mem, sync::Arc, time::Instant};
 
 use axum::{
     body::{Body, HttpBody},
@@ -29,8 +30,8 @@ use pygmy_http::{
     request_headers::write_key,
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::command::PutItemsRow;
-use pygmy_storage::currency::Currency;
+use pygmy_storage::{command::PutItemsRow, currency::Currency, level::STOCK_AND_MONEY};
+use pygmy_table::HeaderReport;
 use tokio::sync::mpsc;
 
 pub use self::read::{ParsedItems, parse_items};
@@ -53,6 +54,9 @@ const ENTRY_BYTES_MAX: usize = 256 * 1024;
 const GROUP_ENTRIES_MAX: usize = 4;
 /// The maximum length of the description of a row's problem.
 const PROBLEM_CHARS_MAX: usize = 200;
+/// The note about a table that creates items and has no column for their stock.
+const WITHOUT_STOCK: &str = "No column has the stock, so new items have 0 units. To set it, \
+                             import a table with the columns sku and stock, and with stock=set.";
 
 /// The rows of one log entry.
 #[derive(Default)]
@@ -63,6 +67,26 @@ struct EntryRows {
     bytes: usize,
     /// Whether the numbers of the rows are those of another shop.
     has_foreign_numbers: bool,
+}
+
+impl EntryRows {
+    /// Removes the rows that a check refuses.
+    fn retain(
+        &mut self,
+        problems: &mut Problems,
+        mut check: impl FnMut(u64, &mut PutItemsRow) -> Result<(), RowProblem>,
+    ) {
+        for (mut row, line) in mem::take(&mut self.rows).into_iter().zip(mem::take(&mut self.lines))
+        {
+            match check(line, &mut row) {
+                Ok(()) => {
+                    self.rows.push(row);
+                    self.lines.push(line);
+                }
+                Err(problem) => problems.add(|| problem),
+            }
+        }
+    }
 }
 
 /// The problems of rows. Only the first ones are reported in full.
@@ -98,12 +122,16 @@ impl Problems {
         NDJSON with these fields on each line. `stock` has the units on hand, and can be named \
         `on_hand`. A column `price` has amounts such as 19.99, in place of \
         `price_cents`. Tables of spreadsheets are accepted with any separator, encoding and mark \
-        before decimals, also as xlsx or packed with gzip, and so are the product exports of \
-        WooCommerce and Shopify. A row without an `id` applies to the item with its `sku`, or \
+        before decimals, also as xlsx or packed with gzip, and so are the exports of Shopify, \
+        WooCommerce and Magento. If a column may be a field and its name is not certain, the \
+        import is refused with `columns` and the `map` that decides. \
+        A row without an `id` applies to the item with its `sku`, or \
         creates an item. A table without the column `title` or `topic` changes existing items \
         only, and only the fields that it has, for example `sku,price_cents`. Invalid rows are \
         skipped and reported; all others are stored when the reply arrives. Of several rows with \
-        the same number the last one wins. To continue an interrupted import, send the file again \
+        the same number the last one wins. A row is refused if an earlier one has another stock \
+        for its item, or, without a number, other values for its SKU. \
+        To continue an interrupted import, send the file again \
         with the same `Idempotency-Key`: no row is stored twice. A dry run compares each row \
         with the store at the beginning of the import. A JSON array of rows is accepted as NDJSON.",
     params(openapi::Import, openapi::Write),
@@ -145,6 +173,8 @@ async fn run(
     let current = api.read_until(Freshness::Linearizable, began + timeout).await.map_err(refuse)?;
     let currency = current.view.state.policy().currency;
     options.table.currency_decimals = Currency::decimals_of(currency);
+    options.table.currency = currency.map(|currency| currency.as_str().to_owned());
+    let has_switches = current.view.state.level() >= STOCK_AND_MONEY;
     let dry_run = options.dry_run.then_some(current);
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);
@@ -153,8 +183,18 @@ async fn run(
     let has_token = api.settings.require_token || recheck(api, headers).is_ok();
     let credentials = has_token.then_some(headers);
     let key = &key;
-    let mut writer =
-        Writer { api, credentials, key, terms, began, stock, timeout, dry_run_view, next_entry: 0 };
+    let mut writer = Writer {
+        api,
+        credentials,
+        key,
+        terms,
+        began,
+        stock,
+        timeout,
+        dry_run_view,
+        has_switches,
+        next_entry: 0,
+    };
     let mut progress = Progress::default();
     let length = body.size_hint().exact();
     let mut body = body.into_data_stream();
@@ -182,8 +222,15 @@ async fn run(
         problems_left_out: refused - reported,
     });
     report.stock_kept = progress.stock_kept;
-    (report.repeated, report.repeated_items) = (file.repeats.count, file.repeats.first);
+    (report.repeated, report.repeated_items) = (progress.repeats.count, progress.repeats.first);
+    (report.changes, report.changes_left_out) = progress.changes.finish();
     report.notes = file.notes;
+    let HeaderReport { source, columns, fields_without_column } = file.header;
+    if report.created > 0 && fields_without_column.iter().any(|field| field == "stock") {
+        report.notes.push(WITHOUT_STOCK.to_owned());
+    }
+    report.source = Some(source.to_owned());
+    (report.columns, report.fields_without_column) = (columns, fields_without_column);
     report.preview = file.preview;
     report.currency_decimals = currency_decimals(currency);
     let mut response = json_reply(StatusCode::OK, &report);

@@ -7,12 +7,12 @@ use futures_util::StreamExt;
 use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, PreviewRow, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{command::PutItemsRow, metadata::Metadata};
-use pygmy_table::{ItemValues, Reader, Refusal, Sample, Step};
+use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
     ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, Problems, parameters::Options,
-    repeats::Repeats, rows,
+    rows,
 };
 
 /// What the reading half found.
@@ -21,7 +21,7 @@ pub(super) struct File {
     pub(super) rows: u64,
     /// The problems of the invalid ones.
     pub(super) problems: Problems,
-    pub(super) repeats: Repeats,
+    pub(super) header: HeaderReport,
     pub(super) notes: Vec<String>,
     /// In a dry run, the first valid rows.
     pub(super) preview: Vec<PreviewRow>,
@@ -56,7 +56,7 @@ async fn read_table(
         bytes_max,
         count: 0,
         problems: Problems::default(),
-        repeats: Repeats::default(),
+        header: HeaderReport::default(),
         preview: Vec::new(),
         preview_max,
         notes: Vec::new(),
@@ -64,8 +64,8 @@ async fn read_table(
         groups,
     };
     let result = parser.read(Sample::new(options, length), permit).await;
-    let Parser { count: rows, problems, repeats, notes, preview, .. } = parser;
-    File { rows, problems, repeats, notes, preview, result }
+    let Parser { count: rows, problems, header, notes, preview, .. } = parser;
+    File { rows, problems, header, notes, preview, result }
 }
 
 /// The result of parsing a file, as an import does.
@@ -110,7 +110,7 @@ struct Parser<'a> {
     /// The number of rows so far.
     count: u64,
     problems: Problems,
-    repeats: Repeats,
+    header: HeaderReport,
     preview: Vec<PreviewRow>,
     preview_max: usize,
     notes: Vec<String>,
@@ -145,7 +145,7 @@ impl Parser<'_> {
             file.end();
             self.add_rows(&mut file).await?;
         }
-        self.notes = file.notes();
+        (self.header, self.notes) = (file.header(), file.notes());
         self.send().await;
         Ok(())
     }
@@ -196,7 +196,6 @@ impl Parser<'_> {
             self.preview.push(values.clone().into());
         }
         let row = rows::entry_row(values);
-        self.repeats.note(&row);
         let bytes = row.title.len()
             + row.topic.len()
             + row.sku.as_ref().map_or(0, String::len)
@@ -251,7 +250,7 @@ async fn open(
 
 fn refused(refusal: Refusal) -> ApiError {
     let code = if refusal.is_too_large { Code::TooLarge } else { Code::Malformed };
-    ApiError::new(code, refusal.detail)
+    ApiError::new(code, refusal.detail).columns(refusal.columns)
 }
 
 pub(super) fn too_large(bytes_max: u64) -> ApiError {

@@ -1,10 +1,7 @@
 //! Checks the rows of a file, and turns them into those of log entries.
 
 use pygmy_client::api::{FieldError, ItemFileRow, RowProblem};
-use pygmy_storage::{
-    catalog::Item,
-    command::{AbsentFields, ItemFlags, PutItemsRow},
-};
+use pygmy_storage::command::{AbsentFields, ItemFlags, PutItemsRow};
 use pygmy_table::{Content, Fault, ItemValues, Reader, Row};
 
 use crate::{
@@ -83,17 +80,4 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
         absent,
         flags: ItemFlags::new(active, track_stock),
     }
-}
-
-/// Whether an item already has the values of a row, apart from its stock.
-pub(super) fn is_same(row: &PutItemsRow, item: &Item) -> bool {
-    let AbsentFields { title, topic, price } = row.absent;
-    (title || *row.title == *item.title)
-        && (topic || *row.topic == *item.topic)
-        && (price || row.price_cents == item.price_cents)
-        && (row.sku.is_none() || row.sku.as_deref() == item.sku.as_deref())
-        && row.metadata.as_ref().is_none_or(|metadata| *metadata == item.metadata)
-        && row.backorder_limit.is_none_or(|limit| limit == item.backorder_limit.unwrap_or(0))
-        && row.flags.is_active != Some(item.is_inactive)
-        && row.flags.is_tracked != Some(item.is_untracked)
 }

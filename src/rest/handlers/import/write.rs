@@ -4,7 +4,7 @@
 //! Entries are written one at a time until one is new. Before that, the key may belong to another
 //! file or be forgotten, and entries in flight behind the refused one would be applied.
 
-use std::time::Duration;
+use std::{collections::HashMap, time::Duration};
 
 use http::HeaderMap;
 use pygmy_client::api::{RowProblem, WriteOutcome};
@@ -14,6 +14,7 @@ use pygmy_raft::{
     proposal::{Reply, WriteError},
 };
 use pygmy_storage::{
+    catalog::Item,
     command::{
         Command, ImportOutcome, ImportStock, KeyClaim, Outcome, PutItems, PutItemsRow, Rejection,
     },
@@ -23,7 +24,11 @@ use pygmy_storage::{
 };
 use tokio::{sync::mpsc, time::Instant};
 
-use super::{EntryRows, Problems, rows::is_same};
+use super::{
+    EntryRows, Problems,
+    changes::{Changes, Difference, differences},
+    repeats::{Occurrence, Repeats},
+};
 use crate::{
     authentication::recheck,
     errors::{rejection, unexpected_outcome, write_error},
@@ -43,6 +48,9 @@ pub(super) struct Progress {
     /// The number of rows whose stock differs from that of their item, which keeps its own.
     pub(super) stock_kept: u64,
     pub(super) problems: Problems,
+    pub(super) repeats: Repeats,
+    /// Only in a dry run.
+    pub(super) changes: Changes,
     /// The log index of the last entry; 0 before the first.
     pub(super) index: LogIndex,
     /// The line of the last row written.
@@ -76,6 +84,8 @@ pub(super) struct Writer<'a> {
     pub(super) timeout: Duration,
     /// The view that a dry run compares the rows with. `None` writes them.
     pub(super) dry_run_view: Option<&'a View>,
+    /// Whether the feature level allows `active` and `track_stock`.
+    pub(super) has_switches: bool,
     /// The number of the next entry.
     pub(super) next_entry: u64,
 }
@@ -109,10 +119,22 @@ impl Writer<'_> {
         if let Some(headers) = self.credentials {
             recheck(self.api, headers)?;
         }
+        let mut repeated = HashMap::new();
+        for entry in &mut group {
+            entry.retain(&mut progress.problems, |line, row| {
+                // Exports of shops always have the switches. Below their level, all are on anyway.
+                for switch in [&mut row.flags.is_active, &mut row.flags.is_tracked] {
+                    switch.take_if(|is_on| *is_on && !self.has_switches);
+                }
+                let occurrence = progress.repeats.check(line, row)?;
+                repeated.extend((occurrence != Occurrence::First).then_some((line, occurrence)));
+                Ok(())
+            });
+        }
         let Some(view) = self.dry_run_view else { return self.write(group, progress).await };
         for entry in &mut group {
             refuse_other_items(view, entry, progress);
-            self.predict(view, entry, progress);
+            self.predict(view, entry, &repeated, progress);
         }
         Ok(())
     }
@@ -241,16 +263,32 @@ impl Writer<'_> {
         }
     }
 
-    fn predict(&self, view: &View, entry: &EntryRows, progress: &mut Progress) {
+    /// `repeated`: the rows that follow another one for their item, by line.
+    fn predict(
+        &self,
+        view: &View,
+        entry: &EntryRows,
+        repeated: &HashMap<u64, Occurrence>,
+        progress: &mut Progress,
+    ) {
         for (row, &line) in entry.rows.iter().zip(&entry.lines) {
             if self.stock == ImportStock::OnlyNew && keeps_stock(view, row) {
                 progress.stock_kept += 1;
             }
-            match prediction(view, row, self.stock) {
-                Prediction::Created => progress.created += 1,
-                Prediction::Replaced => progress.replaced += 1,
-                Prediction::Unchanged => progress.unchanged += 1,
-                Prediction::Refused(pointer, detail) => {
+            match (prediction(view, row, self.stock), repeated.get(&line)) {
+                (Prediction::Created, None) => progress.created += 1,
+                (Prediction::Created | Prediction::Stored(..), Some(Occurrence::Same)) => {
+                    progress.unchanged += 1;
+                }
+                (Prediction::Created, Some(_)) => progress.replaced += 1,
+                (Prediction::Stored(_, changed), _) if changed.is_empty() => {
+                    progress.unchanged += 1;
+                }
+                (Prediction::Stored(item, changed), _) => {
+                    progress.replaced += 1;
+                    changed.into_iter().for_each(|one| progress.changes.add(line, item, one));
+                }
+                (Prediction::Refused(pointer, detail), _) => {
                     let pointer = pointer.to_owned();
                     progress.problems.add(|| RowProblem { line, pointer, detail });
                 }
@@ -265,30 +303,24 @@ fn refuse_other_items(view: &View, entry: &mut EntryRows, progress: &mut Progres
     if !entry.has_foreign_numbers {
         return;
     }
-    let (rows, lines) = (std::mem::take(&mut entry.rows), std::mem::take(&mut entry.lines));
-    for (row, line) in rows.into_iter().zip(lines) {
-        if is_other_item(view, &row) {
-            progress.problems.add(|| RowProblem {
-                line,
-                pointer: "id".to_owned(),
-                detail: format!(
-                    "{} is the number of an item with another title and SKU; to find the items of \
-                     this file by their SKU, leave its numbers out with map=ID=",
-                    row.id
-                ),
-            });
-        } else {
-            entry.rows.push(row);
-            entry.lines.push(line);
+    entry.retain(&mut progress.problems, |line, row| {
+        if !is_other_item(view, row) {
+            return Ok(());
         }
-    }
+        let detail = format!(
+            "{} is the number of another item here; to find the items of this file by their SKU, \
+             give each one a SKU and add map='ID='",
+            row.id
+        );
+        Err(RowProblem { line, pointer: "id".to_owned(), detail })
+    });
 }
 
 /// Whether the item with the number of a row is another one: as far as the file says, neither its
 /// title nor its SKU is that of the row.
 fn is_other_item(view: &View, row: &PutItemsRow) -> bool {
     let Some(item) = view.item(row.id).filter(|_| !row.by_sku) else { return false };
-    let has_same_sku = row.sku.as_deref() == item.sku.as_deref();
+    let has_same_sku = row.sku.is_some() && row.sku.as_deref() == item.sku.as_deref();
     match row.absent.title {
         true => row.sku.is_some() && !has_same_sku,
         false => !has_same_sku && *row.title != *item.title,
@@ -304,16 +336,16 @@ fn keeps_stock(view: &View, row: &PutItemsRow) -> bool {
     row.stock.is_some_and(|stock| item.is_some_and(|item| item.on_hand() != stock))
 }
 
-enum Prediction {
+enum Prediction<'a> {
     Created,
-    Replaced,
-    Unchanged,
+    /// The item exists, and would change in these fields.
+    Stored(&'a Item, Vec<Difference>),
     /// The column and the reason.
     Refused(&'static str, String),
 }
 
 /// The result that a row would have.
-fn prediction(view: &View, row: &PutItemsRow, mode: ImportStock) -> Prediction {
+fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Prediction<'a> {
     let sku_owner = row.sku.as_deref().and_then(|sku| view.item_with_sku(sku));
     let item = if row.by_sku { sku_owner } else { view.item(row.id) };
     if let Some(other) = sku_owner.filter(|other| !row.by_sku && other.id != row.id) {
@@ -340,8 +372,7 @@ fn prediction(view: &View, row: &PutItemsRow, mode: ImportStock) -> Prediction {
         {
             Prediction::Refused("stock", format!("{} units are reserved", item.reserved))
         }
-        None if is_same(row, item) => Prediction::Unchanged,
-        Some(_) | None => Prediction::Replaced,
+        Some(_) | None => Prediction::Stored(item, differences(row, item, stock)),
     }
 }
 

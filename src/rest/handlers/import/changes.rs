@@ -1,0 +1,65 @@
+//! The changes of existing items that a dry run lists.
+
+use pygmy_client::api::{IMPORT_CHANGES_MAX, ImportChange};
+use pygmy_storage::{catalog::Item, command::PutItemsRow, metadata::Metadata};
+use serde_json::Value;
+
+/// A field with its old and its new value.
+pub(super) type Difference = (&'static str, Value, Value);
+
+/// The fields in which a row differs from its item. `stock`: the count that the item would get.
+pub(super) fn differences(row: &PutItemsRow, item: &Item, stock: Option<u64>) -> Vec<Difference> {
+    fn of<T: PartialEq + Into<Value>>(
+        field: &'static str,
+        old: T,
+        new: Option<T>,
+    ) -> Option<Difference> {
+        new.filter(|new| *new != old).map(|new| (field, old.into(), new.into()))
+    }
+    let object = |metadata: &Metadata| metadata.entries().collect::<Value>();
+    let all = [
+        of("price_cents", item.price_cents, (!row.absent.price).then_some(row.price_cents)),
+        of("title", &*item.title, (!row.absent.title).then_some(&row.title)),
+        of("topic", &*item.topic, (!row.absent.topic).then_some(&row.topic)),
+        of("stock", item.on_hand(), stock),
+        of("sku", item.sku.as_deref(), row.sku.as_deref().map(Some)),
+        of("metadata", object(&item.metadata), row.metadata.as_ref().map(object)),
+        of("backorder_limit", item.backorder_limit.unwrap_or(0), row.backorder_limit),
+        of("active", !item.is_inactive, row.flags.is_active),
+        of("track_stock", !item.is_untracked, row.flags.is_tracked),
+    ];
+    all.into_iter().flatten().collect()
+}
+
+/// The first changes in the order of a report, and the number of all.
+#[derive(Default)]
+pub(super) struct Changes {
+    /// Each with the amount by which it changes a price.
+    first: Vec<(u64, ImportChange)>,
+    count: u64,
+}
+
+impl Changes {
+    pub(super) fn add(&mut self, line: u64, item: &Item, (field, old, new): Difference) {
+        self.count += 1;
+        let prices = old.as_u64().zip(new.as_u64()).filter(|_| field == "price_cents");
+        let amount = prices.map_or(0, |(old, new)| old.abs_diff(new));
+        // Rows arrive by line, so the new one follows those with the same amount.
+        let place = self.first.partition_point(|(other, _)| *other >= amount);
+        if place == IMPORT_CHANGES_MAX {
+            return;
+        }
+        let mut change = ImportChange::default();
+        (change.line, change.id) = (line, Some(item.id));
+        (change.sku, change.title) = (item.sku.as_deref().map(Into::into), item.title.to_string());
+        (change.field, change.old, change.new) = (field.to_owned(), old, new);
+        self.first.insert(place, (amount, change));
+        self.first.truncate(IMPORT_CHANGES_MAX);
+    }
+
+    /// The listed changes, and the number of the others.
+    pub(super) fn finish(self) -> (Vec<ImportChange>, u64) {
+        let left_out = self.count - self.first.len() as u64;
+        (self.first.into_iter().map(|(_, change)| change).collect(), left_out)
+    }
+}

@@ -1,0 +1,244 @@
+//! The columns of a table: which of them feed the fields of an item.
+//!
+//! The client's `map` decides first, then the profile of the program that wrote the header, then
+//! the usual names. A header that leaves a field unclear is refused with the `map` that decides.
+
+mod map;
+mod names;
+mod questions;
+#[cfg(test)]
+mod tests;
+
+use pygmy_client::api::ImportColumn;
+
+pub use self::map::ColumnMap;
+pub(crate) use self::names::folded;
+use self::names::{NAMES, Names};
+use crate::{
+    Refusal,
+    cells::Cell,
+    fields::{COLUMNS, Field},
+    profiles::{Origin, Profile, Role, is_in},
+};
+
+/// The most characters of a name in a report.
+const NAME_CHARS_MAX: usize = 200;
+
+/// A column of a table.
+#[derive(Debug)]
+pub(super) struct TableColumn {
+    /// Without one, the cells must be empty.
+    pub(super) name: String,
+    /// The name as [`names::bare`] returns it.
+    bare: String,
+    /// The field whose values the cells are.
+    pub(super) field: Option<Field>,
+    /// What the cells mean to the profile.
+    pub(super) role: Option<Role>,
+    /// The field that the profile derives from the cells.
+    derived: Option<Field>,
+    /// Whether the client has decided on it.
+    pub(super) is_mapped: bool,
+}
+
+impl TableColumn {
+    fn new(name: &str, profile: &Profile, map: &ColumnMap) -> Self {
+        let bare = names::bare(name);
+        let word: String = bare.chars().filter(|c| !c.is_ascii_digit()).collect();
+        let known = profile.roles.iter().find(|(.., names)| is_in(names, &word));
+        let (mut role, mut derived) = known.map_or((None, None), |known| (Some(known.0), known.1));
+        let (mapped, mut field) = (map.get(name), None);
+        // A `map` that repeats the `columns` of a report changes nothing.
+        if let Some(mapped) = mapped.filter(|mapped| *mapped != derived) {
+            (field, derived) = (mapped, None);
+            role = role.filter(|role| role.groups_rows());
+        }
+        Self { name: name.to_owned(), bare, field, role, derived, is_mapped: mapped.is_some() }
+    }
+
+    /// The field that it feeds in any way.
+    pub(super) fn feeds(&self) -> Option<Field> {
+        self.field.or(self.derived)
+    }
+
+    /// Whether it has a name, and no meaning so far.
+    fn is_open(&self) -> bool {
+        let has_role = self.role.is_some_and(|role| role != Role::Number);
+        !self.name.is_empty() && !self.is_mapped && self.field.is_none() && !has_role
+    }
+}
+
+/// The columns of a table.
+#[derive(Debug)]
+pub(super) struct Columns {
+    pub(super) all: Vec<TableColumn>,
+    pub(super) profile: &'static Profile,
+    /// Whether a program wrote the names, which are exactly those of the interface.
+    pub(super) is_exact: bool,
+    /// The doubtful names that were taken for a field.
+    assumed: Vec<(String, Field)>,
+}
+
+/// The number of known columns in a row. A header has at least two.
+pub(super) fn known(cells: &[Cell<'_>], map: &ColumnMap) -> usize {
+    let is_known = |name| map.get(name).map_or_else(|| names::is_known(name), |to| to.is_some());
+    cells.iter().filter(|cell| is_known(cell.text.trim())).count()
+}
+
+impl Columns {
+    /// Reads the header.
+    pub(super) fn read(cells: &[Cell<'_>], map: &ColumnMap) -> Result<Self, Refusal> {
+        let names: Vec<&str> = cells.iter().map(|cell| cell.text.trim()).collect();
+        let folded: Vec<String> = names.iter().map(|name| folded(name)).collect();
+        let profile = Profile::of(&names, &folded);
+        let all = names.iter().map(|name| TableColumn::new(name, profile, map)).collect();
+        let is_exact =
+            names.iter().all(|name| Field::parse(name).is_some_and(|field| field != Field::Price));
+        let mut columns = Self { all, profile, is_exact, assumed: Vec::new() };
+        let mut questions = columns.assign();
+        if let Some(name) = map.missing(&folded) {
+            questions =
+                vec![format!("The file does not have the column {name:?}, which map names.")];
+        }
+        if questions.is_empty() {
+            questions.extend(columns.misspelling().or_else(|| columns.missing_field()));
+        }
+        match questions.is_empty() {
+            true => Ok(columns),
+            false => Err(columns.refusal(&questions)),
+        }
+    }
+
+    /// Finds the column of each field, and returns the questions about the unclear ones.
+    fn assign(&mut self) -> Vec<String> {
+        let mut questions = Vec::new();
+        // The price in cents is found with the price.
+        for field in COLUMNS.iter().map(|column| column.field) {
+            if field != Field::PriceCents {
+                questions.extend(self.assign_field(field).err());
+            }
+        }
+        if !self.all.iter().any(|column| column.field == Some(Field::Title)) {
+            let choices = self.all.iter_mut().filter(|column| column.role == Some(Role::Choice));
+            choices.for_each(|column| column.derived = None);
+        }
+        questions
+    }
+
+    /// Gives a field to the only column of the highest rank. Errors: the question.
+    fn assign_field(&mut self, field: Field) -> Result<(), String> {
+        let is_same = |other: &Field| other.column().pointer == field.column().pointer;
+        let mapped = self.all.iter().filter(|column| column.field.as_ref().is_some_and(is_same));
+        match &mapped.map(|column| column.name.as_str()).collect::<Vec<_>>()[..] {
+            [] => {}
+            [_] => return Ok(()),
+            several => return Err(questions::mapped_twice(several, field)),
+        }
+        let usual: Vec<&Names> = NAMES.iter().filter(|names| is_same(&names.field)).collect();
+        let own: Vec<_> = self.profile.fields.iter().filter(|(of, _)| is_same(of)).collect();
+        let rank = |column: &TableColumn| {
+            let listed = |list: fn(&Names) -> &'static str| {
+                let found = usual.iter().find(|names| is_in(list(names), &column.bare));
+                found.map(|names| names.field)
+            };
+            let of_profile = own.iter().position(|(_, names)| is_in(names, &column.bare));
+            let exact = || Field::parse(&column.name).filter(is_same);
+            let certain = exact().or_else(|| listed(|names| names.certain));
+            (of_profile.map(|rank| (rank, own[rank].0)))
+                .or(certain.map(|field| (own.len(), field)))
+                .or(listed(|names| names.usual).map(|field| (own.len() + 1, field)))
+        };
+        // A name without letters is in every empty list.
+        let open = || (0..).zip(&self.all).filter(|(_, it)| it.is_open() && !it.bare.is_empty());
+        let ranked: Vec<_> = open().filter_map(|(at, it)| Some((at, rank(it)?))).collect();
+        let best = ranked.iter().map(|(_, (rank, _))| *rank).min();
+        let first = ranked.iter().filter(|(_, (rank, _))| Some(*rank) == best);
+        let mut candidates: Vec<(usize, Field)> = first.map(|(at, (_, as_))| (*at, *as_)).collect();
+        let mut is_clear = true;
+        if best.is_none() && self.profile.origin != Origin::Shop {
+            let is_doubtful = |name: &str| usual.iter().any(|names| is_in(names.doubtful, name));
+            let hints = usual.iter().flat_map(|names| names.hints.split_whitespace());
+            let hints: Vec<&str> = hints.collect();
+            let may_be = |name: &str| is_doubtful(name) || hints.iter().any(|it| name.contains(it));
+            candidates =
+                open().filter(|(_, it)| may_be(&it.bare)).map(|(at, _)| (at, field)).collect();
+            // A list of a supplier has costs, too, but is no catalog.
+            is_clear = candidates.iter().all(|(at, _)| is_doubtful(&self.all[*at].bare))
+                && (field != Field::Price || self.is_catalog());
+        }
+        match candidates[..] {
+            [] => {}
+            [(at, field)] if is_clear => {
+                self.all[at].field = Some(field);
+                self.assumed.extend(best.is_none().then(|| (self.all[at].name.clone(), field)));
+            }
+            _ => {
+                let named = candidates.iter().map(|(at, field)| (&*self.all[*at].name, *field));
+                return Err(questions::which(&named.collect::<Vec<_>>(), field));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a column feeds the field at a JSON pointer.
+    pub(super) fn has(&self, pointer: &str) -> bool {
+        self.feeding(pointer).next().is_some()
+    }
+
+    /// Whether the table has titles and topics, so that it can create items.
+    pub(super) fn is_catalog(&self) -> bool {
+        self.has("/title") && self.has("/topic")
+    }
+
+    /// Whether the table has numbers or SKUs. Otherwise the titles become SKUs.
+    pub(super) fn has_key(&self) -> bool {
+        self.has("/id") || self.has("/sku")
+    }
+
+    fn feeding(&self, pointer: &str) -> impl Iterator<Item = &TableColumn> {
+        let feeds = move |field: Field| field.column().pointer == pointer;
+        self.all.iter().filter(move |column| column.feeds().is_some_and(feeds))
+    }
+
+    /// The name of the column that sets the field at a JSON pointer.
+    pub(super) fn name<'a>(&'a self, pointer: &'a str) -> &'a str {
+        let column = self.feeding(pointer).min_by_key(|column| column.field.is_none());
+        column.map_or(pointer, |column| &column.name)
+    }
+
+    /// The names of the columns that are left out.
+    pub(super) fn left_out(&self) -> Vec<&str> {
+        let is_unused = |column: &&TableColumn| {
+            column.feeds().is_none() && !column.role.is_some_and(Role::groups_rows)
+        };
+        let names = self.all.iter().filter(is_unused).map(|column| column.name.as_str());
+        names.filter(|name| !name.is_empty()).collect()
+    }
+
+    /// The columns that were left out, and the names that were not certain.
+    pub(super) fn notes(&self) -> Vec<String> {
+        let left_out = Some(self.left_out()).filter(|names| !names.is_empty());
+        let left_out = left_out.map(|names| crate::listed(&names));
+        let assumed = self.assumed.iter().map(|(name, field)| questions::assumed(name, *field));
+        let left_out = left_out.map(|names| format!("These columns were left out: {names}."));
+        left_out.into_iter().chain(assumed).collect()
+    }
+
+    /// The columns as a report has them.
+    pub(super) fn reported(&self) -> Vec<ImportColumn> {
+        let report = |column: &TableColumn| {
+            let mut reported = ImportColumn::default();
+            reported.name = column.name.chars().take(NAME_CHARS_MAX).collect();
+            reported.field = column.feeds().map(|field| field.column().name.to_owned());
+            reported
+        };
+        self.all.iter().map(report).collect()
+    }
+
+    /// The names of the fields that no column feeds.
+    pub(super) fn fields_without_column(&self) -> Vec<String> {
+        let fields = COLUMNS.iter().filter(|column| column.field != Field::PriceCents);
+        let missing = fields.filter(|column| !self.has(column.pointer));
+        missing.map(|column| column.name.to_owned()).collect()
+    }
+}

@@ -1,0 +1,136 @@
+//! Headers, and the questions about them.
+
+use super::*;
+
+fn read(header: &str, map: &str) -> Result<Columns, String> {
+    let cells: Vec<_> = header.split(';').map(Cell::text).collect();
+    Columns::read(&cells, &ColumnMap::parse(map).unwrap()).map_err(|refusal| refusal.detail)
+}
+
+fn fields(header: &str, map: &str) -> Vec<Option<Field>> {
+    let columns = read(header, map).unwrap_or_else(|error| panic!("{header}: {error}"));
+    columns.all.iter().map(|column| column.field).collect()
+}
+
+#[test]
+fn names_are_known_in_any_case_and_language() {
+    use Field::{Id, Price, PriceCents, Sku, Stock, Title, Topic};
+    let all = [Id, Title, Topic, Price, Stock, Sku].map(Some);
+    for header in [
+        "id;title;topic;price;stock;sku",
+        "ItemNumber;Title;Topic;Cost;Stock;SKU",
+        "ID; NAME ;Categories;Regular price;Stock;sku",
+        "ID;Name;Kategorien;Regulärer Preis;Bestand;Artikelnummer",
+        "ID;Nom;Catégories;Tarif régulier;Stock;UGS",
+        "ID;Nombre;Categorías;Precio normal;Inventario;SKU",
+        "ID;Titel;Kategorie;Preis (EUR);Lagerbestand;Art.-Nr.",
+        "item number;Bezeichnung;Warengruppe;Preis in €;Bestand;Artikel-Nr.",
+        "ID;Name;Kategorie;Preis (brutto);Bestand;SKU",
+    ] {
+        assert_eq!(fields(header, ""), all, "{header}");
+    }
+    assert_eq!(
+        fields("Price Cents;id;title;topic;;Remarks", ""),
+        [Some(PriceCents), Some(Id), Some(Title), Some(Topic), None, None]
+    );
+    assert!(read("id;title;topic;price_cents;sku", "").unwrap().is_exact);
+    assert!(!read("id;title;topic;price;sku", "").unwrap().is_exact);
+}
+
+#[test]
+fn client_maps_columns_of_any_name() {
+    use Field::{Id, Price, Title, Topic};
+    let header = "Nr;GTIN, UPC, EAN;Was;Wo;VK=brutto;Name";
+    let map = "nr=id,GTIN, UPC, EAN=,was=title,wo=topic,VK=brutto=price,Name=";
+    assert_eq!(fields(header, map), [Some(Id), None, Some(Title), Some(Topic), Some(Price), None]);
+    for (map, word) in [("Nr", "COLUMN=FIELD"), ("Nr=number", "\"Nr=number\"")] {
+        assert!(ColumnMap::parse(map).unwrap_err().contains(word), "{map}");
+    }
+    let error = read("id;title;topic;price", "Nr=number,Was=title").unwrap_err();
+    assert!(error.contains("\"Nr=number,Was\""), "{error}");
+}
+
+#[test]
+fn unclear_headers_are_refused_with_remedy() {
+    for (header, word) in [
+        ("1;a;b;2", "\"1\" is unknown"),
+        ("id;title;topic", "\"price\" is missing"),
+        ("id;title;topic;price_cents;Preis", "map='price_cents=price_cents' or map='Preis=price'"),
+        ("id;Name;title;topic;price", "map='Name=title' or map='title=title'"),
+        ("id;title;topic;price;stcok", "map='stcok=stock'"),
+        ("id;title;topic;price;stok", "map='stok='"),
+        ("id;title;Rubrik;price", "map='Rubrik=topic'"),
+        ("id;title;Rubrik;price", "map='Rubrik='"),
+        (
+            "Nr;topic;title;price;Maker's",
+            "titles as SKUs, leave the unknown columns out: \
+                                          map='Nr=,Maker'\\''s='",
+        ),
+        ("title;price", "\"sku\" is missing"),
+        ("id;Remarks", "only known column is \"id\""),
+        ("Art.-Nr.;Gruppe", "map='Gruppe=price'"),
+        ("SKU;Cost;Stock", "selling price. Add map='Cost=price'; if none has it, add map='Cost='"),
+        ("SKU;Name;Category;Cost;List price", "map='Cost=price' or map='List price=price'"),
+        ("SKU;Lager;Menge", "map='Lager=stock' or map='Menge=stock'"),
+        ("SKU;Price;Qty available", "map='Qty available=stock'"),
+        ("Handle;Title;Option1 Name;Option1 Value;SKU;HS Code;COO;Berlin", "map='Berlin=stock'"),
+    ] {
+        let error = read(header, "").unwrap_err();
+        assert!(error.contains(word), "{header}: {error}");
+    }
+    assert_eq!(read("id;title;topic;price;Remarks", "").unwrap().left_out(), ["Remarks"]);
+}
+
+#[test]
+fn selling_price_and_stock_win_over_doubtful_names() {
+    use Field::{Price, Stock};
+    for (rest, map, expected) in [
+        ("Sales Price;Cost", "", [Some(Price), None]),
+        ("Cost;Price", "", [None, Some(Price)]),
+        ("Cost;Retail Price (EUR)", "", [None, Some(Price)]),
+        ("Sales Price;Price", "", [None, Some(Price)]),
+        ("Cost;Price", "Cost=price", [Some(Price), None]),
+        ("Cost;qty", "", [Some(Price), Some(Stock)]),
+        ("Price;Lager;Bestand", "", [None, Some(Stock)]),
+        ("Price;Quantity;Stock", "", [None, Some(Stock)]),
+        ("Price;Lager;Menge", "Menge=stock", [None, Some(Stock)]),
+    ] {
+        let found = fields(&format!("SKU;Name;Category;{rest}"), map);
+        assert!(found.ends_with(&expected), "{rest}: {found:?}");
+    }
+    let notes = read("SKU;Name;Category;Cost", "").unwrap().notes();
+    assert_eq!(notes, ["The column Cost was read as the selling price, because no other has it."]);
+}
+
+#[test]
+fn whole_header_shows_source() {
+    for (header, source) in [
+        ("id;title;topic;price_cents", "pygmy"),
+        ("sku;price", "pygmy"),
+        ("ItemNumber;Title;Topic;Cost;Stock", "legacy"),
+        ("ItemNumber;Title;Topic;Cost;Price", "table"),
+        ("Handle;Title;Type;Variant Price", "shopify"),
+        ("Title;URL handle;Type;SKU;Price;Cost per item", "shopify"),
+        ("Handle;Title;SKU;Location;Available;On hand", "shopify_inventory"),
+        ("ID;Type;Artikelnummer;Naam;Voorraad;Hoofd", "woocommerce"),
+        ("sku;attribute_set_code;product_type;name;price", "magento"),
+        ("SKU;Name;Category;Type;Price", "table"),
+    ] {
+        assert_eq!(read(header, "").unwrap().profile.name, source, "{header}");
+    }
+}
+
+#[test]
+fn table_without_titles_changes_some_fields() {
+    for (header, map) in [
+        ("sku;price_cents", ""),
+        ("Artikelnummer;Preis;Remarks", ""),
+        ("id;stock", ""),
+        ("id;sku", ""),
+        ("id;title", ""),
+        ("id;title;Rubrik;price", "Rubrik="),
+    ] {
+        let columns = read(header, map).unwrap_or_else(|error| panic!("{header}: {error}"));
+        assert!(!columns.has("/topic"), "{header}");
+    }
+}

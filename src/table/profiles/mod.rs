@@ -1,0 +1,150 @@
+//! The programs whose tables are known. A [`Profile`] recognizes one by its whole header, and says
+//! what its columns, marks, variations and drafts mean.
+//!
+//! Names are written as [`folded`](crate::columns::folded) returns them, separated by spaces.
+
+mod magento;
+mod products;
+mod row;
+mod shopify;
+#[cfg(test)]
+mod tests;
+mod woocommerce;
+
+pub(crate) use self::{
+    products::Products,
+    row::{Remark, SourceRow},
+};
+use crate::fields::Field;
+
+/// What is known about the tables of one program.
+#[derive(Debug)]
+pub(crate) struct Profile {
+    /// Its name in the interface.
+    pub(crate) name: &'static str,
+    pub(crate) origin: Origin,
+    /// Its header has one name of each of these lists.
+    signs: &'static [&'static str],
+    /// The columns that [`Profile::complete`] reads, with the fields that they feed. Their names
+    /// are without digits.
+    pub(crate) roles: &'static [(Role, Option<Field>, &'static str)],
+    /// Its own names of fields. They rank above the usual ones, and an earlier entry above a later.
+    pub(crate) fields: &'static [(Field, &'static str)],
+    /// Keeps a product that other rows refer to. It sees the sample before any row is completed.
+    pub(crate) keep: fn(&SourceRow<'_>, &mut Products),
+    /// Rewrites a row so that it has the fields of one item. Errors: why the row is refused.
+    pub(crate) complete: fn(&mut SourceRow<'_>, &Products) -> Result<Content, String>,
+}
+
+/// Who has written a table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// It follows the interface of Pygmy, so a value that no item can have is an error.
+    Own,
+    /// Another shop, with its own item numbers. Columns that its profile does not know are no
+    /// fields.
+    Shop,
+    /// A person or an unknown program. A column that may be a field needs a decision.
+    Unknown,
+}
+
+/// What a row is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Content {
+    Item,
+    /// A further picture, a translation, or a product that is sold as its variations.
+    NoItem,
+}
+
+/// The meaning of a column that is not the value of a field as it is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// The key that the rows of a product share.
+    Handle,
+    /// What distinguishes a variation.
+    Choice,
+    /// The number by which variations name their product.
+    Number,
+    /// `simple`, `variable`, `variation` and others.
+    Kind,
+    /// The product of a variation.
+    Parent,
+    /// The variations of a product.
+    Children,
+    /// The store view that the row translates the product for.
+    View,
+    /// The warehouse that the stock of the row is in.
+    Location,
+    /// The shop's own type of product.
+    Type,
+    /// The product's place in a taxonomy that all shops share.
+    Taxonomy,
+    Published,
+    Status,
+    /// Whether the shop counts the units.
+    Tracked,
+    /// Whether a setting of the whole shop replaces `Tracked`.
+    TrackedByDefault,
+    InStock,
+    /// A count that replaces the exported one.
+    NewCount,
+    /// Whether the shop sells beyond its stock.
+    Backorders,
+    /// A reduced price, which can begin later or have ended.
+    SalePrice,
+    /// The currency of the price.
+    Currency,
+    /// No field, whatever its name suggests.
+    Unused,
+}
+
+impl Role {
+    /// Whether it tells the items of a file apart, so that no `map` removes it.
+    pub(crate) fn groups_rows(self) -> bool {
+        use Role::{Children, Choice, Handle, Kind, Location, Number, Parent, View};
+        matches!(self, Handle | Choice | Number | Kind | Parent | Children | View | Location)
+    }
+}
+
+/// Any table that no other profile recognizes.
+const TABLE: Profile = Profile {
+    name: "table",
+    origin: Origin::Unknown,
+    signs: &[],
+    roles: &[(Role::Currency, None, "currency currencycode wahrung devise moneda valuta")],
+    fields: &[],
+    keep: |_, _| {},
+    complete: |_, _| Ok(Content::Item),
+};
+
+/// A table with the names of the interface.
+pub(crate) const PYGMY: Profile = Profile { name: "pygmy", origin: Origin::Own, ..TABLE };
+
+/// The catalog of the legacy API, whose `Cost` is what the customer pays.
+const LEGACY: Profile =
+    Profile { name: "legacy", origin: Origin::Own, fields: &[(Field::Price, "cost")], ..TABLE };
+
+/// The shops, in the order in which they are tried.
+pub(crate) const SHOPS: [&Profile; 4] =
+    [&shopify::INVENTORY, &shopify::PRODUCTS, &woocommerce::PRODUCTS, &magento::PRODUCTS];
+
+impl Profile {
+    /// The profile of a header, given as it is written and folded.
+    pub(crate) fn of(names: &[&str], folded: &[String]) -> &'static Self {
+        let has = |list: &str| folded.iter().any(|name| is_in(list, name));
+        let is_legacy = |name: &String| is_in("itemnumber title topic cost stock", name);
+        if names.iter().all(|name| name.is_empty() || Field::parse(name).is_some()) {
+            &PYGMY
+        } else if has("itemnumber") && folded.iter().all(is_legacy) {
+            &LEGACY
+        } else {
+            let shop = SHOPS.into_iter().find(|shop| shop.signs.iter().all(|list| has(list)));
+            shop.unwrap_or(&TABLE)
+        }
+    }
+}
+
+/// Whether a list of words, separated by spaces, has this one.
+pub(crate) fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|listed| listed == word)
+}

@@ -1,0 +1,119 @@
+//! A row while its profile completes it, and the remarks about what was changed.
+
+use std::borrow::Cow;
+
+use super::Role;
+use crate::{cells::Cell, fields::Field};
+
+/// Something that the report says about a kind of row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Remark {
+    pub(crate) rows: &'static str,
+    /// What was done with them, and what the shop can do.
+    pub(crate) effect: &'static str,
+}
+
+impl Remark {
+    pub(super) const GROUP: Self = Self {
+        rows: "Products that consist of other ones",
+        effect: "They were left out, because only their variations or parts are sold.",
+    };
+    const DRAFT: Self = Self {
+        rows: "Rows that the other shop does not sell",
+        effect: "Their items are not for sale here until active is set.",
+    };
+    const UNTRACKED: Self = Self {
+        rows: "Rows whose units the other shop does not count",
+        effect: "Their items never sell out until track_stock is set.",
+    };
+}
+
+/// The cells of a row that have a meaning.
+#[derive(Debug, Default)]
+pub(crate) struct SourceRow<'a> {
+    /// The values of fields, in the order of their columns.
+    pub(crate) fields: Vec<(Field, Cell<'a>)>,
+    /// The cells with a role, in the order of the numbers in their names.
+    pub(crate) roles: Vec<(Role, &'a str)>,
+    pub(crate) remarks: Vec<Remark>,
+    /// If the row has a part of the stock: the variation, which the next row may be for, too.
+    pub(crate) part_of: Option<String>,
+}
+
+impl<'a> SourceRow<'a> {
+    /// The text of a field. `None` if the table lacks it.
+    pub(crate) fn field(&self, field: Field) -> Option<&str> {
+        self.fields.iter().find(|(other, _)| *other == field).map(|(_, cell)| &*cell.text)
+    }
+
+    /// The text of a field, which is empty if the table lacks it.
+    pub(crate) fn text(&self, field: Field) -> &str {
+        self.field(field).unwrap_or_default()
+    }
+
+    /// The text of the price, in whatever unit.
+    pub(crate) fn price(&self) -> Option<&str> {
+        self.field(Field::Price).or_else(|| self.field(Field::PriceCents))
+    }
+
+    pub(crate) fn set(&mut self, field: Field, text: impl Into<Cow<'a, str>>) {
+        match self.fields.iter_mut().find(|(other, _)| *other == field) {
+            Some((_, cell)) => *cell = Cell::text(text),
+            None => self.fields.push((field, Cell::text(text))),
+        }
+    }
+
+    /// Sets a field that the table has and this row leaves empty.
+    pub(super) fn fill(&mut self, field: Field, text: &str) {
+        if self.field(field) == Some("") {
+            self.set(field, text.to_owned());
+        }
+    }
+
+    /// The cell with a role. `None` if the table lacks it.
+    pub(crate) fn role(&self, role: Role) -> Option<&'a str> {
+        self.roles.iter().find(|(other, _)| *other == role).map(|(_, text)| *text)
+    }
+
+    /// Whether the cell with a role has one of these words, in any case. `None` if it is empty.
+    pub(crate) fn says(&self, role: Role, words: &str) -> Option<bool> {
+        let text = self.role(role).filter(|text| !text.is_empty())?;
+        Some(words.split(' ').any(|word| word.eq_ignore_ascii_case(text)))
+    }
+
+    /// The values that distinguish a variation.
+    pub(super) fn choices(&self) -> Vec<&'a str> {
+        let choices = self.roles.iter().filter(|(role, _)| *role == Role::Choice);
+        // Shopify writes `Default Title` for a product without options.
+        choices
+            .map(|(_, text)| *text)
+            .filter(|text| !["", "Default Title"].contains(text))
+            .collect()
+    }
+
+    /// Appends the choices of a variation to its title.
+    pub(super) fn name_choices(&mut self) {
+        let (title, choices) = (self.text(Field::Title), self.choices());
+        if !title.is_empty() && !choices.is_empty() {
+            self.set(Field::Title, format!("{title} - {}", choices.join(" / ")));
+        }
+    }
+
+    /// Sets whether the item is for sale, if the other shop says it.
+    pub(super) fn set_active(&mut self, is_on: Option<bool>) {
+        self.set_switch(Field::Active, is_on, Remark::DRAFT);
+    }
+
+    /// Sets whether orders take units, if the other shop says it.
+    pub(super) fn set_tracked(&mut self, is_on: Option<bool>) {
+        self.set_switch(Field::TrackStock, is_on, Remark::UNTRACKED);
+    }
+
+    /// A column that has the switch itself decides.
+    fn set_switch(&mut self, field: Field, is_on: Option<bool>, if_off: Remark) {
+        if let Some(is_on) = is_on.filter(|_| self.text(field).is_empty()) {
+            self.set(field, if is_on { "true" } else { "false" });
+            self.remarks.extend((!is_on).then_some(if_off));
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! The exports of Shopify. The rows of a product share a handle, and only the first has its texts.
+
+use super::{Content, Origin, Products, Profile, Remark, Role, SourceRow, products::both};
+use crate::fields::Field;
+
+/// The products, with the names before and since 2024.
+pub(super) const PRODUCTS: Profile = Profile {
+    name: "shopify",
+    origin: Origin::Shop,
+    signs: &["handle urlhandle", "title variantsku variantprice"],
+    roles: &[
+        (Role::Handle, Some(Field::Sku), "handle urlhandle"),
+        (Role::Choice, Some(Field::Title), "optionvalue"),
+        (Role::Type, Some(Field::Topic), "type customproducttype"),
+        (Role::Taxonomy, Some(Field::Topic), "productcategory standardizedproducttype"),
+        (Role::Published, Some(Field::Active), "published publishedononlinestore"),
+        (Role::Status, Some(Field::Active), "status"),
+        (Role::Tracked, Some(Field::TrackStock), "variantinventorytracker inventorytracker"),
+        (Role::Backorders, None, "variantinventorypolicy continuesellingwhenoutofstock"),
+    ],
+    fields: &[
+        (Field::Sku, "variantsku"),
+        (Field::Price, "variantprice"),
+        (Field::Stock, "variantinventoryqty inventoryquantity"),
+    ],
+    keep,
+    complete,
+};
+
+/// The stock, with a row for each variant and location. Its titles are those of the products.
+pub(super) const INVENTORY: Profile = Profile {
+    name: "shopify_inventory",
+    origin: Origin::Shop,
+    signs: &["handle", "sku", "location hscode coo"],
+    roles: &[
+        (Role::Handle, Some(Field::Sku), "handle"),
+        (Role::Choice, None, "optionvalue"),
+        (Role::Location, None, "location"),
+        (Role::NewCount, Some(Field::Stock), "onhandnew"),
+        (Role::Unused, None, "title optionname hscode coo binname"),
+    ],
+    fields: &[
+        (Field::Stock, "onhandcurrent onhand"),
+        (Field::Stock, "available availablenoteditable"),
+    ],
+    keep: |_, _| {},
+    complete: complete_inventory,
+};
+
+const WITHOUT_SKU: Remark = Remark {
+    rows: "Rows without a SKU",
+    effect: "They got one from their handle and options, such as shirt/M/Red.",
+};
+
+fn keep(row: &SourceRow<'_>, products: &mut Products) {
+    let (title, topic, is_active) = (row.text(Field::Title), topic(row), is_active(row));
+    if !title.is_empty() || !topic.is_empty() || is_active.is_some() {
+        products.insert(row.role(Role::Handle).unwrap_or_default(), title, topic, is_active);
+    }
+}
+
+fn complete(row: &mut SourceRow<'_>, products: &Products) -> Result<Content, String> {
+    let has_choice = row.roles.iter().any(|(role, text)| *role == Role::Choice && !text.is_empty());
+    let values = [row.text(Field::Sku), row.price().unwrap_or_default(), row.text(Field::Title)];
+    if !has_choice && values.iter().all(|text| text.is_empty()) {
+        return Ok(Content::NoItem);
+    }
+    if row.role(Role::Type).or(row.role(Role::Taxonomy)).is_some() {
+        row.set(Field::Topic, topic(row).to_owned());
+    }
+    let product = row.role(Role::Handle).and_then(|handle| products.get(handle));
+    if let Some(product) = product {
+        row.fill(Field::Title, &product.title);
+        row.fill(Field::Topic, &product.topic);
+    }
+    row.name_choices();
+    complete_sku(row);
+    row.set_active(both(is_active(row), product.and_then(|product| product.is_active)));
+    row.set_tracked(row.role(Role::Tracked).map(|tracker| !tracker.is_empty()));
+    Ok(Content::Item)
+}
+
+fn complete_inventory(row: &mut SourceRow<'_>, _: &Products) -> Result<Content, String> {
+    if let Some(count) = row.role(Role::NewCount).filter(|count| !count.is_empty()) {
+        row.set(Field::Stock, count);
+    }
+    let stock = row.text(Field::Stock);
+    if stock.is_empty() || stock.eq_ignore_ascii_case("not stocked") {
+        return Ok(Content::NoItem);
+    }
+    complete_sku(row);
+    row.part_of = row.role(Role::Location).map(|_| variant(row));
+    Ok(Content::Item)
+}
+
+fn topic<'a>(row: &'a SourceRow<'_>) -> &'a str {
+    let topics = [row.field(Field::Topic), row.role(Role::Type), row.role(Role::Taxonomy)];
+    topics.into_iter().flatten().find(|topic| !topic.is_empty()).unwrap_or_default()
+}
+
+fn is_active(row: &SourceRow<'_>) -> Option<bool> {
+    let published = row.says(Role::Published, "true wahr vrai verdadero waar yes 1");
+    both(published, row.says(Role::Status, "active unlisted"))
+}
+
+/// The handle with the options, which identifies a variant in all exports.
+fn variant(row: &SourceRow<'_>) -> String {
+    let parts = row.role(Role::Handle).into_iter().chain(row.choices());
+    parts.collect::<Vec<_>>().join("/")
+}
+
+fn complete_sku(row: &mut SourceRow<'_>) {
+    // Shopify marks each SKU that begins like a number, not only those that a spreadsheet changes.
+    if let Some(sku) = row.text(Field::Sku).strip_prefix('\'') {
+        row.set(Field::Sku, sku.to_owned());
+    }
+    let has_handle = row.role(Role::Handle).is_some_and(|handle| !handle.is_empty());
+    if has_handle && row.text(Field::Sku).trim().is_empty() {
+        row.set(Field::Sku, variant(row));
+        row.remarks.push(WITHOUT_SKU);
+    }
+}
