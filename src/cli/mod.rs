@@ -29,6 +29,7 @@ mod printable;
 mod purge;
 mod read;
 mod restore;
+mod restore_prices;
 mod rolling_restart;
 mod serve;
 pub(crate) mod shop;
@@ -296,6 +297,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
         Command::PatchItem(args) => write::patch_item(args).await,
         Command::DeleteItem(args) => write::delete_item(args).await,
         Command::Prices(args) => read::prices(args).await,
+        Command::RestorePrices(args) => restore_prices::restore(args).await,
         Command::Policy(args) => match args.command {
             PolicyCommand::Show(args) => policy::show(args).await,
             PolicyCommand::Set(args) => policy::set(args).await,

@@ -1,7 +1,7 @@
 //! Imports whose leader is killed halfway: the client repeats them until one succeeds, and every
 //! row is applied once.
 
-use std::{collections::BTreeMap, io};
+use std::{cell::Cell, collections::BTreeMap, io};
 
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt, stream};
@@ -11,6 +11,7 @@ use pygmy::{
 };
 use pygmy_harness::{
     cluster::{Cluster, Spec},
+    process::pygmy_ok,
     until,
 };
 use tokio::sync::mpsc;
@@ -154,4 +155,49 @@ async fn import_across_leader_crash_applies_rows_once() {
         .collect();
     assert!(exported == expected, "the export differs from the files");
     cluster.verify().await;
+}
+
+#[tokio::test]
+async fn wrong_prices_are_restored_while_orders_arrive() {
+    let cluster = Cluster::start(Spec::three()).await;
+    let url = cluster.facade("");
+    let store = Client::new(&url).unwrap();
+    let import = async |price: fn(u64) -> u64| {
+        let rows = (100..150).map(|id| format!("{id},Item {id},Imported,{},1000000\n", price(id)));
+        let file = one_chunk(HEAD.to_owned() + &rows.collect::<String>());
+        store.import(file, ImportOptions::default(), &Client::new_key()).await.unwrap()
+    };
+    import(|id| id).await;
+    let at = store.item(149).await.unwrap().updated_at;
+    let order = serde_json::json!({"lines": [{"item": 100, "quantity": 1}]});
+    let mut sold = 0;
+    let mut sell = async || {
+        assert_eq!(
+            cluster.http.post(&cluster.facade("/v1/orders"), &order, None).await.status,
+            201
+        );
+        sold += 1;
+    };
+    // The wrong import needs a later log time.
+    while store.item(100).await.unwrap().updated_at == at {
+        sell().await;
+    }
+    assert_eq!(import(|_| 1).await.replaced, 50);
+    let done = Cell::new(false);
+    let restore = async {
+        let output = pygmy_ok(&["restore-prices", "--at", &at, "--url", &url]).await;
+        done.set(true);
+        output
+    };
+    let (output, ()) = tokio::join!(restore, async {
+        while !done.get() {
+            sell().await;
+            // A customer looks at the item before the next order.
+            store.item(100).await.unwrap();
+        }
+    });
+    assert!(output.contains("50 prices restored, 0 left"), "{output}");
+    let found = items(&cluster, "node1").await;
+    assert!((100..150).all(|id| found[&id].0.price_cents == id), "{found:?}");
+    assert_eq!(found[&100].0.stock, Some(1_000_000 - sold));
 }

@@ -7,6 +7,7 @@ mod local;
 mod operate;
 mod orders;
 mod overview;
+mod prices;
 mod tls;
 mod tokens;
 
@@ -35,6 +36,7 @@ pub(super) use self::{
         OrderBatch, Orders, PatchOrder, Refund, Release, Reservations, Reserve, Return, Ship,
         parse_time,
     },
+    prices::RestorePrices,
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
 };
@@ -330,12 +332,20 @@ accepts are read. The whole file is checked first.")]
 A table has a header line with the columns id,title,topic,price,stock,sku in any order. The price is
 an amount like 19.99; price_cents in its place has cents. Stock, and either id or sku, are optional.
 A table without titles or topics, such as sku,price, changes existing items only.
-The usual names in German, French, Spanish and Dutch are known, and those in the product exports of
-WooCommerce and Shopify; --map sets others. Files can be CSV as any spreadsheet saves it, xlsx, JSON
-with an object on each line or in an array, and packed with gzip.
+The exports of Shopify, WooCommerce and Magento are recognized by their header. Other tables can
+have the usual names in English, German, French, Spanish and Dutch; about unclear ones it asks, with
+the --map to add. Files can be CSV as any spreadsheet saves it, xlsx, JSON with an object on each
+line or in an array, and packed with gzip.
 Invalid rows are shown and skipped; then it exits with 1. To continue an interrupted import, repeat
 it with the flags from its message: then no row is stored twice.")]
     Import(Import),
+    /// Give items the prices of an earlier time, as after a wrong import
+    #[command(after_help = "Examples:
+  pygmy restore-prices --at 2025-01-31T09:30:00Z --dry-run
+  pygmy restore-prices --at 2025-01-31T09:30:00Z --until 2025-01-31T09:35:00Z
+Only prices change, and the shop sells meanwhile. `pygmy prices 5` shows when a price has changed.
+Exits with 1 if the price history of an item is too short, and names it.")]
+    RestorePrices(RestorePrices),
     /// Write all items, all orders or the journal to a file
     #[command(after_help = "Examples:
   pygmy export -o items.csv

@@ -6,6 +6,7 @@ mod files;
 mod item_names;
 mod load;
 mod operate;
+mod restore_prices;
 mod shop;
 mod stock_and_money;
 
