@@ -454,6 +454,18 @@ fn workbook_is_read_with_its_types() {
 }
 
 #[test]
+fn rounded_sku_of_workbook_is_refused() {
+    let text = |text: &str| format!("<c t=\"str\"><v>{text}</v></c>");
+    let row = |sku: &str| format!("<row><c><v>{sku}</v></c><c><v>1</v></c></row>");
+    let header = format!("<row>{}{}</row>", text("SKU"), text("Stock"));
+    let rows = header + &row("4006381333931") + &row("1234567890123456");
+    expect_rows(
+        &workbook(&[("Items", &rows)], ">"),
+        &["2 -|-|-|-|1|4006381333931", "3 SKU: 1234567890123460 is a number that the workbook..."],
+    );
+}
+
+#[test]
 fn sheet_with_most_columns_is_read() {
     let row = |number: u32, values: &[&str]| {
         let cells = values.iter().zip('A'..);
