@@ -33,6 +33,7 @@ const STEPS = [
   items.itemIsCreatedEditedAndDeactivated,
   items.scannerOpensItems,
   items.countUndoesNoSale,
+  files.columnsAreChosen,
   orders.orderIsEntered,
   orders.readyOrdersAreShipped,
   orders.waitingOrderIsPartlyShipped,

@@ -33,6 +33,13 @@ const FIELDS = {
   track_stock: "Has stock",
   metadata: "Metadata",
 };
+/** The shops whose files the store recognizes. */
+const SOURCES = {
+  shopify: "Shopify",
+  shopify_inventory: "Shopify’s inventory",
+  woocommerce: "WooCommerce",
+  magento: "Magento",
+};
 const nameOf = (field) => FIELDS[field] ?? field;
 
 function changeColumns(report) {
@@ -57,6 +64,7 @@ function describe(report) {
   const section = (title, rows, columns) =>
     rows?.length > 0 && [h("h3", title), table(title, rows, columns)];
   const notes = [
+    SOURCES[report.source] && `The file is read as an export of ${SOURCES[report.source]}.`,
     ...(report.notes ?? []),
     report.stock_kept && `The stock of ${count(report.stock_kept, "existing item")} is kept.`,
     report.repeated && `${count(report.repeated, "repeated row")}: the last one for an item wins.`,
