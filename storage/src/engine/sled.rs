@@ -19,6 +19,9 @@
 //!   is never dropped.
 //! - **A write without disk space breaks the database** until it is opened again: it can neither be
 //!   read nor written. So disk space is reserved before each batch.
+//! - **The cache evicts late.** Each of its 256 shards counts its leaves only after 64 accesses, so
+//!   a snapshot would leave hundreds of megabytes in it. So a read repeats its lookup in proportion
+//!   to its bytes.
 //! - **Opening a damaged database can panic.** So it runs under `catch_unwind`, and a panic is
 //!   reported as damage.
 //!
@@ -48,6 +51,12 @@ const RESERVE_BYTES: u64 = 2 * SEGMENT_BYTES as u64;
 /// The most disk space that a batch needs, as a multiple of its size: sled writes a leaf of its
 /// tree again after a few changes.
 const AMPLIFICATION: u64 = 4;
+
+/// The accesses after which a shard of sled's cache evicts.
+const ACCESSES_PER_EVICTION: usize = 64;
+/// A read counts as one access for each of these bytes. Sequential reads then exceed the limit of
+/// the cache by at most 256 × 64 × 512 bytes, or 8 MiB.
+const BYTES_PER_ACCESS: usize = 512;
 
 /// An [`Engine`] on a sled database.
 #[derive(Debug)]
@@ -102,19 +111,27 @@ impl SledEngine {
         }
         Ok(engine)
     }
+
+    /// Copies a value that was read, and makes the cache count its bytes.
+    fn copy(&self, key: &[u8], value: &[u8]) -> Result<Vec<u8>> {
+        for _ in 0..ACCESSES_PER_EVICTION.min(value.len() / BYTES_PER_ACCESS) {
+            self.db.contains_key(key).map_err(|e| read_error(&self.path, e))?;
+        }
+        Ok(value.to_vec())
+    }
 }
 
 impl Engine for SledEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
         let value = self.db.get(key).map_err(|e| read_error(&self.path, e))?;
-        Ok(value.map(|v| v.to_vec()))
+        value.map(|value| self.copy(key, &value)).transpose()
     }
 
     fn scan(&self, range: &RangeInclusive<[u8; KEY_BYTES]>) -> Scan<'_> {
         let pairs = self.db.range(range.clone());
         Box::new(pairs.map(|pair| {
             let (key, value) = pair.map_err(|e| read_error(&self.path, e))?;
-            Ok((key.to_vec(), value.to_vec()))
+            Ok((key.to_vec(), self.copy(&key, &value)?))
         }))
     }
 

@@ -1,5 +1,6 @@
 //! Imports allocate in proportion to the unpacked bytes of a workbook, and a constant amount for
-//! other files. The files here are small; the factor holds up to the limits.
+//! other files. The files here are small; the factor holds up to the limits. Reads of the state
+//! database stay near the limit of its cache.
 
 #![allow(clippy::unwrap_used)]
 
@@ -13,6 +14,10 @@ use flate2::{Compression, write::GzEncoder};
 use peak_alloc::PeakAlloc;
 use pygmy::http::node::{ParsedItems, parse_items};
 use pygmy_fuzz::workbook;
+use pygmy_storage::{
+    engine::{Batch, Engine, SledEngine},
+    key::Key,
+};
 
 #[global_allocator]
 static ALLOCATOR: PeakAlloc = PeakAlloc;
@@ -86,4 +91,23 @@ fn long_cells_of_products_are_not_kept() {
     let (parsed, peak) = peak(file.finish().unwrap());
     assert_eq!(parsed.refusal, None);
     assert!(peak <= BASE_BYTES, "{peak} bytes");
+}
+
+/// A snapshot reads each record once.
+#[test]
+fn reading_state_database_respects_cache() {
+    const RECORDS: u64 = 12_000;
+    const RECORD_BYTES: usize = 4096;
+    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
+    let open = || SledEngine::open(&dir.path().join("db"), 1 << 20).unwrap();
+    let keys = || (0..RECORDS).map(|number| Key::Orders(number).encode(0));
+    let (engine, mut batch) = (open(), Batch::default());
+    keys().for_each(|key| batch.put(key, vec![1; RECORD_BYTES]));
+    engine.write(batch).unwrap();
+    engine.sync().unwrap();
+    let before = ALLOCATOR.current_usage();
+    keys().for_each(|key| assert!(engine.get(&key).unwrap().is_some()));
+    let grown = ALLOCATOR.current_usage().saturating_sub(before);
+    assert!(grown < 8 << 20, "{grown} bytes");
 }
