@@ -495,6 +495,7 @@ impl Head {
             | Outcome::TokenChanged(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
+            | Outcome::OrdersImported(_)
             | Outcome::Level(_)
             | Outcome::Amended(_)
             | Outcome::OrderChanged(_)

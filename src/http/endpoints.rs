@@ -203,6 +203,7 @@ pub static ENDPOINTS: &[Endpoint] = {
         write("POST",   "/v1/import",                    Stock, All,     Never,   &[Upload]),
         write("POST",   "/v1/orders",                    Order, Ordered, WithKey, &[]),
         write("POST",   "/v1/orders/batch",              Order, Ordered, WithKey, &[]),
+        write("POST",   "/v1/orders/import",             Admin, NO,      WithKey, &[Private]),
         write("PATCH",  "/v1/orders/{id}",               Order, NO,      WithKey, &[Versioned]),
         write("POST",   "/v1/orders/{id}/cancel",        Order, Ordered, WithKey, &[Versioned]),
         write("POST",   "/v1/orders/{id}/return",        Order, Ordered, WithKey, &[Versioned]),

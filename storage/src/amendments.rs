@@ -79,7 +79,7 @@ pub struct Return {
     pub reason: Option<Arc<str>>,
     /// Log index of the return.
     pub index: LogIndex,
-    /// Log time of the return.
+    /// Log time of the return; its own date if it was imported with its order.
     pub at_ms: LogTimeMs,
     /// The position of each line in the order. Empty for a return from before the journal: each
     /// item of its order has one line.

@@ -15,6 +15,7 @@ mod idempotency;
 mod items;
 mod order_change;
 mod orders;
+mod past_orders;
 mod refused_lines;
 mod reservations;
 mod restock;
@@ -216,6 +217,10 @@ fn execute(
             reservations::extend(state, index, (*id, *ttl_ms), effects)
         }
         Command::Erase(erase) => Ok(erase::erase(state, index, (erase, fetched), effects)),
+        Command::ImportOrders(orders) => {
+            let known = fetched.map_or(&[][..], |fetched| &fetched.imported);
+            Ok(past_orders::import(state, index, (orders, known), effects))
+        }
         Command::SetStockPolicy(policy) => {
             state.stock_policy = *policy;
             state.push_change(index, ChangeKind::Policy, 0, Event::Edited);

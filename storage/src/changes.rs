@@ -82,6 +82,8 @@ pub enum Event {
     Cancelled,
     /// Personal data was erased from the order or the reservation.
     Erased,
+    /// The order was imported. It is no new sale, so its action is not that of one.
+    Imported,
 }
 
 impl Event {
@@ -108,6 +110,7 @@ impl Event {
             Self::Refunded => "refunded",
             Self::Cancelled => "cancelled",
             Self::Erased => "erased",
+            Self::Imported => "imported",
         }
     }
 

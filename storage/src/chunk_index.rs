@@ -25,6 +25,7 @@ use crate::{
     error::{Error, Result},
     filter::Filter,
     ids::{ItemId, LogTimeMs},
+    imported::{Imported, ImportedSpan},
     key::Key,
     level::{Level, Since},
     orders::Order,
@@ -73,6 +74,11 @@ pub trait Indexed: DeserializeOwned {
 
     /// The client's reference.
     fn reference(&self) -> Option<&str>;
+
+    /// Its own dates, if it is from the time before the store.
+    fn imported(&self) -> Option<&Imported> {
+        None
+    }
 }
 
 impl Indexed for Order {
@@ -93,6 +99,11 @@ impl Indexed for Order {
     fn add_keys(&self, keys: &mut Vec<u64>) {
         keys.extend(self.lines.iter().map(|line| item_key(line.item)));
         keys.extend(self.customer.as_deref().map(customer_key));
+        keys.extend(self.imported.iter().flat_map(|past| Imported::filter_keys(past.key)));
+    }
+
+    fn imported(&self) -> Option<&Imported> {
+        self.imported.as_deref()
     }
 
     fn reference(&self) -> Option<&str> {
@@ -138,6 +149,9 @@ pub struct Summary {
     /// Whether `filter` has the references.
     #[serde(with = "Since::<4>")]
     pub has_references: bool,
+    /// The dates of its imported orders.
+    #[serde(with = "Since::<9>")]
+    pub imported: Option<ImportedSpan>,
 }
 
 impl Summary {
@@ -170,8 +184,9 @@ impl Summary {
                 keys.extend(row.reference().map(reference_key));
             }
         }
-        let Self { first, first_ms, last_ms, .. } = self.rebuilt(chunk);
+        let Self { first, first_ms, last_ms, imported, .. } = self.rebuilt(chunk);
         (self.first, self.first_ms, self.last_ms) == (first, first_ms, last_ms)
+            && self.imported == imported
             && keys.iter().all(|key| self.filter.may_contain(*key))
     }
 
@@ -190,6 +205,7 @@ impl Summary {
             last_ms: at_ms(chunk.rows.last()),
             filter: Filter::of(keys),
             has_references,
+            imported: ImportedSpan::of(chunk.rows.iter().filter_map(|row| row.imported())),
         }
     }
 }

@@ -425,9 +425,9 @@ mod tests {
         assert!(error.to_string().contains("too many"), "{error}");
 
         let mut newer = seal(&5u64);
-        write_header(Level::new(9), &mut newer);
+        write_header(Level::new(99), &mut newer);
         let error = unseal::<u64>(&newer, "test").unwrap_err();
-        assert!(matches!(error, Error::UnknownFormat { version: 9, .. }), "{error}");
+        assert!(matches!(error, Error::UnknownFormat { version: 99, .. }), "{error}");
     }
 
     #[test]

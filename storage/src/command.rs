@@ -6,6 +6,7 @@
 mod changes;
 mod claim;
 mod outcome;
+mod past_orders;
 
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +32,7 @@ pub use outcome::{
     Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
     RefusedLine, Rejection, WrongState,
 };
+pub use past_orders::{OrdersImported, PastChange, PastLine, PastOrder, PastRefusal};
 
 /// A command as a log entry stores it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -174,6 +176,8 @@ pub enum Command {
     },
     /// Sets when the units of new orders leave the shelf.
     SetStockPolicy(#[serde(with = "Added::<8>")] StockPolicy),
+    /// Adds orders from the time before the store, each one independently. Moves no stock.
+    ImportOrders(#[serde(with = "Added::<9>")] Vec<PastOrder>),
 }
 
 impl Command {
@@ -211,6 +215,7 @@ impl Command {
             | Self::ChangeOrder(_)
             | Self::ChangeReservationIf { .. }
             | Self::ChangeStockOfSku { .. }
+            | Self::ImportOrders(_)
             | Self::Erase(_) => false,
         }
     }

@@ -163,10 +163,14 @@ impl Correction {
 
     fn summary(&self, key: Key, record: &Record) -> Result<Option<Record>> {
         let before: Summary = record.decode(&format!("{key:?}"))?;
-        let (first_ms, last_ms) =
-            (self.times.event(before.first_ms), self.times.event(before.last_ms));
-        let corrected = (first_ms, last_ms) != (before.first_ms, before.last_ms);
-        Ok(corrected.then(|| Record::of(&Summary { first_ms, last_ms, ..before })))
+        let mut after = before.clone();
+        let imported = after.imported.iter_mut();
+        let imported = imported
+            .flat_map(|span| [&mut span.first_ms, &mut span.last_sale_ms, &mut span.last_ms]);
+        for at_ms in [&mut after.first_ms, &mut after.last_ms].into_iter().chain(imported) {
+            *at_ms = self.times.event(*at_ms);
+        }
+        Ok((after != before).then(|| Record::of(&after)))
     }
 
     /// Corrects rows. Returns whether one of them changed.
@@ -235,6 +239,10 @@ impl Dated for Order {
 
     fn correct(&mut self, times: Times) {
         self.placed_ms = times.event(self.placed_ms);
+        if let Some(imported) = &mut self.imported {
+            imported.placed_ms = times.event(imported.placed_ms);
+            imported.refunds.iter_mut().for_each(|one| one.at_ms = times.event(one.at_ms));
+        }
     }
 }
 
@@ -266,6 +274,7 @@ impl Dated for Cancellation {
     }
 
     fn correct(&mut self, times: Times) {
+        self.imported_ms = self.imported_ms.map(|at_ms| times.event(at_ms));
         self.at_ms = times.event(self.at_ms);
     }
 }
@@ -361,6 +370,7 @@ impl Dated for KeyRecord {
             | Outcome::TokenChanged(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
+            | Outcome::OrdersImported(_)
             | Outcome::Level(_)
             | Outcome::Amended(_)
             | Outcome::OrderChanged(_)

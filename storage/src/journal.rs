@@ -2,12 +2,17 @@
 //!
 //! It merges three histories. An order is the row of its sale, and a cancellation that of its
 //! refund, so neither can disagree with the journal. Returns have `RefundRow`s, because their
-//! amendments are sorted by order and not by time.
+//! amendments are sorted by order and not by time. Imported orders have their rows with them, and
+//! are merged by date.
+
+mod imported;
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::imported::ImportedPosition;
+use self::imported::ImportedRows;
 use crate::{
     amendments::Return,
     currency::Currency,
@@ -49,7 +54,7 @@ impl RefundRow {
 }
 
 /// The reason of a payment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EntryKind {
     /// The customer pays an order.
     Sale,
@@ -102,7 +107,7 @@ pub struct Entry {
     pub currency: Option<Currency>,
     /// Log index of the payment.
     pub index: LogIndex,
-    /// Log time of the payment.
+    /// The date of the payment: its log time, unless it was imported.
     pub at_ms: LogTimeMs,
 }
 
@@ -116,7 +121,8 @@ pub struct JournalReader<'a> {
     sales: Rows<'a, Order>,
     returns: Rows<'a, RefundRow>,
     cancellations: Rows<'a, Cancellation>,
-    to_ms: LogTimeMs,
+    imported: Option<ImportedRows<'a>>,
+    period_ms: std::ops::Range<LogTimeMs>,
 }
 
 impl std::fmt::Debug for JournalReader<'_> {
@@ -127,7 +133,8 @@ impl std::fmt::Debug for JournalReader<'_> {
 
 impl View {
     /// The rows of the journal in a period, from a position on or from the start of the period. The
-    /// journal is complete from the level [`STOCK_AND_MONEY`](crate::level::STOCK_AND_MONEY) on.
+    /// journal is complete from the level [`STOCK_AND_MONEY`](crate::level::STOCK_AND_MONEY) on,
+    /// [with the imported orders](JournalReader::with_imported).
     pub fn journal(
         &self,
         period_ms: std::ops::Range<LogTimeMs>,
@@ -140,7 +147,8 @@ impl View {
             sales: Rows::new(self, &state.orders, View::order_chunk, sale),
             returns: Rows::new(self, &state.refunds, |v, n| v.history.refund_chunk(n), returned),
             cancellations: Rows::new(self, &state.cancellations, View::cancelled_chunk, cancelled),
-            to_ms: period_ms.end,
+            imported: None,
+            period_ms: period_ms.clone(),
         };
         reader.sales.skip(|row| row.placed_ms < period_ms.start)?;
         reader.returns.skip(|row| row.at_ms < period_ms.start)?;
@@ -155,8 +163,43 @@ impl JournalReader<'_> {
         [self.sales.next, self.returns.next, self.cancellations.next]
     }
 
+    /// Also reads the rows of imported orders, from a position on.
+    #[must_use]
+    pub fn with_imported(self, position: ImportedPosition) -> Self {
+        let rows = || ImportedRows::new(self.view, self.period_ms.clone(), position);
+        Self { imported: self.view.state.order_fields.imported.then(rows), ..self }
+    }
+
+    /// The position of the next imported row.
+    pub fn imported_position(&self) -> ImportedPosition {
+        self.imported.as_ref().map(|rows| rows.next).unwrap_or_default()
+    }
+
+    /// Skips the records of imported orders, up to the end of the period.
+    fn skip_imported(&mut self) -> Result<()> {
+        let (sales, end_ms) = (&mut self.sales, self.period_ms.end);
+        let is_skipped = |row: Arc<Order>| row.imported.is_some() && row.placed_ms < end_ms;
+        while sales.peek()?.is_some_and(is_skipped) {
+            sales.next += 1;
+            if sales.next.is_multiple_of(CHUNK_ROWS) {
+                let first = usize::try_from(sales.next / CHUNK_ROWS).unwrap_or(usize::MAX);
+                let summaries = self.view.history.index().orders();
+                let spans = (first..).map_while(|chunk| summaries.get(chunk)?.imported);
+                let whole = spans.take_while(|span| span.is_whole()).count() as u64;
+                // The summaries may be newer than the view.
+                sales.next = sales.sequence.next().min(sales.next + whole * CHUNK_ROWS);
+            }
+        }
+        let is_skipped = |row: Arc<Cancellation>| row.imported_ms.is_some() && row.at_ms < end_ms;
+        while self.cancellations.peek()?.is_some_and(is_skipped) {
+            self.cancellations.next += 1;
+        }
+        Ok(())
+    }
+
     /// The next row; `None` at the end of the period.
     pub fn read(&mut self) -> Result<Option<Entry>> {
+        self.skip_imported()?;
         let (sale, returned) = (self.sales.peek()?, self.returns.peek()?);
         let cancelled = self.cancellations.peek()?;
         let heads = [
@@ -165,9 +208,13 @@ impl JournalReader<'_> {
             cancelled.as_ref().map(|row| (row.index, row.at_ms)),
         ];
         let first = heads.into_iter().flatten().min();
-        let Some((index, at_ms)) = first.filter(|(_, at_ms)| *at_ms < self.to_ms) else {
-            return Ok(None);
-        };
+        let first = first.filter(|(_, at_ms)| *at_ms < self.period_ms.end);
+        if let Some(imported) = &mut self.imported
+            && let Some(entry) = imported.take_until(first.map(|(_, at_ms)| at_ms))?
+        {
+            return Ok(Some(entry));
+        }
+        let Some((index, at_ms)) = first else { return Ok(None) };
         let (kind, order, (money, currency)) = match (sale, returned, cancelled) {
             (Some(row), _, _) if row.index == index => {
                 self.sales.next += 1;

@@ -53,6 +53,7 @@ pub mod history_scan;
 mod id_runs;
 pub mod idempotency;
 pub mod ids;
+pub mod imported;
 pub mod journal;
 pub mod ledger;
 pub mod metadata;

@@ -10,7 +10,7 @@ use crate::{
     fulfillment::Fulfillment,
     full_order::FullOrder,
     history_scan::{ChunkBudget, Criteria, HistoryScan, ScanOrder, Step},
-    ids::OrderId,
+    ids::{LogTimeMs, OrderId},
     orders::Order,
     query::{OrderFilter, Page, View},
     sequence::CHUNK_ROWS,
@@ -110,10 +110,16 @@ impl View {
                 key.is_none_or(|key| is_sold_with || is_amended_to(key, first, last))
             })
         };
+        let period_ms = filter.from_ms.unwrap_or(0)..filter.to_ms.unwrap_or(LogTimeMs::MAX);
+        let is_in_period = |Summary { first_ms, imported, .. }: &Summary| {
+            imported.is_some_and(|span| span.has_sales_in(&period_ms))
+                || *first_ms < period_ms.end && !imported.is_some_and(|span| span.is_whole())
+        };
         let chunk_may_match = |summary: &Summary| {
             let has = |key: Option<u64>| key.is_some_and(|key| summary.filter.may_contain(key));
             let sold_with = [has(customer), !summary.has_references || has(reference)];
-            may_match(summary.first + 1, summary.first + CHUNK_ROWS, sold_with)
+            is_in_period(summary)
+                && may_match(summary.first + 1, summary.first + CHUNK_ROWS, sold_with)
         };
         let open_row = |rows: Range<u64>| {
             let is_wanted = |row: &&Arc<Amendment>| row.fulfillment() == listing.fulfillment;
@@ -123,8 +129,9 @@ impl View {
         };
         let criteria = Criteria {
             keys: filter.item.map(item_key).into_iter().collect(),
-            from_ms: filter.from_ms.unwrap_or(0),
-            to_ms: filter.to_ms,
+            from_ms: period_ms.start,
+            // The date of an imported order is before its log time.
+            to_ms: filter.to_ms.filter(|_| !state.order_fields.imported),
             chunks: Some(&chunk_may_match),
             rows: listing.fulfillment.is_some().then_some(&open_row),
         };
@@ -138,8 +145,7 @@ impl View {
             ];
             filter.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
                 && filter.status.is_none_or(|status| state.status_of(order) == status)
-                && filter.from_ms.is_none_or(|from_ms| order.placed_ms >= from_ms)
-                && filter.to_ms.is_none_or(|to_ms| order.placed_ms < to_ms)
+                && period_ms.contains(&order.date_ms())
                 && may_match(order.id, order.id, sold_with)
         };
         let mut rows: Vec<FullOrder> = Vec::new();

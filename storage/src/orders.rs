@@ -9,6 +9,7 @@ use crate::{
     charges::Charged,
     currency::Currency,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
+    imported::Imported,
     level::Since,
     metadata::Metadata,
     refunds::Money,
@@ -58,7 +59,7 @@ pub struct Order {
     pub reference: Option<Arc<str>>,
     /// Log index of the sale.
     pub index: LogIndex,
-    /// Log time of the sale.
+    /// Log time of the sale, or of its import; see [`Order::date_ms`].
     pub placed_ms: LogTimeMs,
     /// The reservation that was confirmed by this order.
     pub reservation: Option<ReservationId>,
@@ -77,9 +78,23 @@ pub struct Order {
     /// The units of each line that were not in stock at the sale. `None` if all were.
     #[serde(with = "Since::<8>")]
     pub backordered: Option<Box<[u64]>>,
+    /// Its own dates, if it is from the time before the store.
+    #[serde(with = "Since::<9>")]
+    pub imported: Option<Box<Imported>>,
 }
 
 impl Order {
+    /// The date of the sale.
+    pub fn date_ms(&self) -> LogTimeMs {
+        self.imported.as_ref().map_or(self.placed_ms, |imported| imported.placed_ms)
+    }
+
+    /// Whether it is the imported refund of a sale that the store does not have.
+    pub(crate) fn is_credit_note(&self) -> bool {
+        self.paid_cents() == 0
+            && self.imported.as_ref().is_some_and(|past| !past.refunds.is_empty())
+    }
+
     /// The total that the customer pays, in cents.
     pub fn paid_cents(&self) -> u64 {
         self.charged.as_ref().map_or(self.total_cents, |charged| charged.total_cents)
@@ -117,6 +132,9 @@ pub struct UsedFields {
     /// [`Order::commits`] or [`Order::backordered`].
     #[serde(with = "Since::<8>")]
     pub fulfillment: bool,
+    /// [`Order::imported`].
+    #[serde(with = "Since::<9>")]
+    pub imported: bool,
 }
 
 impl UsedFields {
@@ -130,6 +148,7 @@ impl UsedFields {
         self.sku |= order.lines.iter().any(|line| line.sku.is_some());
         self.line_tax |= order.charged.as_ref().is_some_and(|charged| charged.has_line_tax());
         self.fulfillment |= order.commits || order.backordered.is_some();
+        self.imported |= order.imported.is_some();
     }
 
     /// Adds the fields of an amended order.
@@ -202,4 +221,14 @@ pub struct Cancellation {
     /// The currency of the order, for the journal.
     #[serde(with = "Since::<8>")]
     pub currency: Option<Currency>,
+    /// Its own date, if it was imported with its order.
+    #[serde(with = "Since::<9>")]
+    pub imported_ms: Option<LogTimeMs>,
+}
+
+impl Cancellation {
+    /// The date of the cancellation.
+    pub fn date_ms(&self) -> LogTimeMs {
+        self.imported_ms.unwrap_or(self.at_ms)
+    }
 }

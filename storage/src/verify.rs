@@ -397,6 +397,7 @@ fn check_keys(view: &View, hash: &mut StateHash) -> Check {
             | Outcome::TokenChanged(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
+            | Outcome::OrdersImported(_)
             | Outcome::Level(_)
             | Outcome::Erased { .. } => {}
         }
@@ -433,6 +434,7 @@ mod tests {
             reference: None,
             index: 1,
             placed_ms: 1,
+            imported: None,
             reservation: None,
             charged: None,
             currency: None,

@@ -93,6 +93,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
         "01030101017203040105",
     );
     let order = Order {
+        imported: None,
         id: 1,
         lines: vec![OrderLine {
             item: 2,
@@ -138,6 +139,7 @@ fn order_with_amounts_needs_level_4() {
         total_cents: 499,
     };
     let order = Order {
+        imported: None,
         id: 1,
         lines: vec![line],
         total_cents: 12,
@@ -184,6 +186,7 @@ fn amendment_has_golden_bytes() {
 
 fn cancellation() -> Cancellation {
     Cancellation {
+        imported_ms: None,
         order: 1,
         reason: Some("r".into()),
         index: 2,
@@ -365,6 +368,7 @@ fn chunk_summaries_have_golden_bytes() {
         sku: None,
     };
     let order = Order {
+        imported: None,
         id: 1,
         lines: vec![line],
         total_cents: 12,

@@ -17,6 +17,7 @@ mod metadata;
 mod new_orders;
 pub(crate) mod object;
 mod orders;
+mod past_orders;
 mod prices;
 mod problem;
 mod purge;
@@ -52,6 +53,10 @@ pub use new_orders::{NewOrderBody, NewOrderLineBody};
 #[doc(hidden)]
 pub use object::Object;
 pub use orders::{OrderDetails, OrderDetailsPage, OrderLineDetails};
+pub use past_orders::{
+    PastOrder, PastOrderLine, PastOrderProblem, PastOrders, PastOrdersReport, PastRefund,
+    PastReturnLine,
+};
 pub use prices::{Price, PricesDetails};
 pub use problem::{FieldError, LineProblem, ProblemDetails, WriteOutcome};
 pub use purge::{MemberPurge, Purge, PurgeStatus};

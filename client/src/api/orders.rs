@@ -52,7 +52,7 @@ pub struct OrderDetails {
     /// The shop's own strings by key. Missing if the order has none.
     #[serde(default, skip_serializing_if = "Metadata::is_empty")]
     pub metadata: Metadata,
-    /// Log time of the sale, RFC 3339 UTC.
+    /// Log time of the sale, or its own time if it was imported; RFC 3339 UTC.
     pub placed_at: String,
     /// Log index of the sale.
     pub index: u64,
@@ -91,6 +91,9 @@ pub struct OrderDetails {
     /// Log index of the last change; the order's ETag. Missing from an earlier version.
     #[serde(default, skip_serializing_if = "super::is_zero")]
     pub version: u64,
+    /// `true`: it is from the time before the store, and has moved no stock. Missing otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub imported: bool,
 }
 
 /// One line of an order or a reservation.

@@ -7,6 +7,7 @@ mod error;
 mod journal;
 mod order_changes;
 mod orders;
+mod past_orders;
 mod purge;
 mod reservations;
 mod stock;
@@ -26,6 +27,7 @@ pub use self::{
     journal::{JournalFilter, ListJournal, ListJournalDays},
     order_changes::{Cancel, EraseOrder, Return, Ship},
     orders::{CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder},
+    past_orders::ImportOrders,
     purge::{GetPurge, StartPurge},
     reservations::{Confirm, Extend, GetReservation, ListReservations, Release, Reserve},
     stock::{ChangeStockOfSku, GetItems, GetStockPolicy, PutStockPolicy},

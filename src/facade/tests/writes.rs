@@ -15,7 +15,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     ["/erase", "/cluster/level", "/cluster/members"].iter().any(|end| request.target.ends_with(end))
 }
 
-pub(super) const ALL: [Write; 33] = [
+pub(super) const ALL: [Write; 34] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -31,6 +31,11 @@ pub(super) const ALL: [Write; 33] = [
         let keyed = |key| json!({ "lines": order(1)["lines"], "idempotency_key": key });
         let orders = [keyed(format!("a{n}")), keyed(format!("b{n}"))];
         request("POST", "/v1/orders/batch", &json!({ "atomic": true, "orders": orders }))
+    },
+    |_, n| {
+        let lines = [json!({ "item": 1, "quantity": 1, "unit_price_cents": 5 })];
+        let order = json!({ "number": format!("{n}"), "placed_at": "2019-05-02", "lines": lines });
+        request("POST", "/v1/orders/import", &json!({ "orders": [order] }))
     },
     |net, _| request("POST", &format!("{}/cancel", placed(net)), &Value::Null),
     |net, _| {

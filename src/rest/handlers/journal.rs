@@ -9,7 +9,7 @@ use pygmy_client::api::{self, Consistency};
 use pygmy_http::problem::ApiError;
 use pygmy_storage::{
     ids::LogTimeMs,
-    journal::{Entry, EntryKind, Position},
+    journal::{Entry, EntryKind, ImportedPosition, JournalReader, Position},
     query::View,
 };
 
@@ -22,7 +22,7 @@ const SUMMED_ROWS_MAX: usize = 500_000;
 struct PageQuery {
     period_ms: Range<LogTimeMs>,
     zone: TimeZone,
-    position: Option<Position>,
+    position: Cursor,
     limit: usize,
 }
 
@@ -38,12 +38,13 @@ async fn answer<T: serde::Serialize + Send + 'static>(
     let from_ms = params.time_in("from", &zone).unwrap_or(0);
     let period_ms = from_ms..params.time_in("to", &zone).unwrap_or(LogTimeMs::MAX);
     let position = params.form_field("cursor").and_then(|text| {
-        let position = parse_cursor(&text);
+        let position = Cursor::parse(&text);
         if position.is_none() {
             params.refuse("cursor", "is not a cursor of this listing");
         }
         position
     });
+    let position = position.unwrap_or_default();
     params.finish()?;
     let reply = api.read(freshness).await?;
     api.require_stock_and_money(Some(&reply.view))?;
@@ -51,13 +52,37 @@ async fn answer<T: serde::Serialize + Send + 'static>(
     Ok(reply.json(&read_blocking(move || read(&view, query)).await?))
 }
 
-fn cursor([sales, returns, cancellations]: Position) -> String {
-    format!("j{sales:x}-{returns:x}-{cancellations:x}")
-}
+/// The place at which a page continues.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Cursor(Position, ImportedPosition);
 
-fn parse_cursor(text: &str) -> Option<Position> {
-    let mut parts = text.strip_prefix('j')?.split('-').map(|hex| u64::from_str_radix(hex, 16).ok());
-    Some([parts.next()??, parts.next()??, parts.next()??]).filter(|found| cursor(*found) == text)
+impl Cursor {
+    pub(super) fn of(journal: &JournalReader<'_>) -> Self {
+        Self(journal.position(), journal.imported_position())
+    }
+
+    /// The rows of a period from here on.
+    pub(super) fn read(
+        self,
+        view: &View,
+        period_ms: Range<LogTimeMs>,
+    ) -> pygmy_storage::Result<JournalReader<'_>> {
+        Ok(view.journal(period_ms, Some(self.0))?.with_imported(self.1))
+    }
+
+    /// Without imported orders it has three numbers, which earlier versions read, too.
+    fn text(self) -> String {
+        let numbers = self.0.iter().chain(self.1.iter().filter(|_| self.1 != [0; 3]));
+        format!("j{}", numbers.map(|number| format!("{number:x}")).collect::<Vec<_>>().join("-"))
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let (mut cursor, mut parts) = (Self::default(), text.strip_prefix('j')?.split('-'));
+        for (number, hex) in cursor.0.iter_mut().chain(&mut cursor.1).zip(&mut parts) {
+            *number = u64::from_str_radix(hex, 16).ok()?;
+        }
+        Some(cursor).filter(|cursor| cursor.text() == text)
+    }
 }
 
 /// A row of the journal.
@@ -86,8 +111,8 @@ pub(super) fn date(at_ms: LogTimeMs, zone: &TimeZone) -> Date {
     operation_id = "list_journal",
     tag = "orders",
     summary = "Lists all sales, returns, refunds and cancellations, oldest first",
-    description = "Each has its own date and amount. Rows are only added, so the sums of a past \
-        period never change.",
+    description = "Each has its own date and amount. Rows are only added, so only an import of \
+        orders changes the sums of a past period.",
     params(openapi::Period, openapi::Page, openapi::Read),
     responses(
         (status = 200, description = "A page", body = api::JournalPage),
@@ -101,15 +126,15 @@ pub(super) async fn list(
     params: Params,
 ) -> Result<Response, ApiError> {
     answer(&api, &headers, params, |view, query| {
-        let mut journal = view.journal(query.period_ms, query.position)?;
-        let (mut page, mut position) = (api::JournalPage::default(), journal.position());
+        let mut journal = query.position.read(view, query.period_ms)?;
+        let (mut page, mut position) = (api::JournalPage::default(), Cursor::of(&journal));
         while let Some(entry) = journal.read()? {
             if page.rows.len() == query.limit {
-                page.next_cursor = Some(cursor(position));
+                page.next_cursor = Some(position.text());
                 break;
             }
             page.rows.push(row(&entry));
-            position = journal.position();
+            position = Cursor::of(&journal);
         }
         Ok(page)
     })
@@ -140,8 +165,8 @@ pub(super) async fn days(
 }
 
 fn sum_days(view: &View, query: PageQuery) -> pygmy_storage::Result<api::JournalDays> {
-    let mut journal = view.journal(query.period_ms, query.position)?;
-    let (mut page, mut position) = (api::JournalDays::default(), journal.position());
+    let mut journal = query.position.read(view, query.period_ms)?;
+    let (mut page, mut position) = (api::JournalDays::default(), Cursor::of(&journal));
     let (mut today, mut days, mut rows) = (None, 0, 0);
     // The currencies of the current day, each with the place of its sums.
     let mut places = Vec::new();
@@ -149,7 +174,7 @@ fn sum_days(view: &View, query: PageQuery) -> pygmy_storage::Result<api::Journal
         let date = date(entry.at_ms, &query.zone);
         if today < Some(date) {
             if days == query.limit || rows >= SUMMED_ROWS_MAX {
-                page.next_cursor = Some(cursor(position));
+                page.next_cursor = Some(position.text());
                 break;
             }
             (today, days) = (Some(date), days + 1);
@@ -165,7 +190,7 @@ fn sum_days(view: &View, query: PageQuery) -> pygmy_storage::Result<api::Journal
             page.days.push(day);
         }
         add(&mut page.days[place], &entry);
-        (position, rows) = (journal.position(), rows + 1);
+        (position, rows) = (Cursor::of(&journal), rows + 1);
     }
     Ok(page)
 }

@@ -28,6 +28,7 @@ mod members;
 mod metrics;
 mod metrics_history;
 pub(crate) mod orders;
+mod past_orders;
 mod policy;
 mod purge;
 mod reservations;
@@ -81,6 +82,7 @@ handlers! {
     GET "/v1/orders" => orders::list,
     POST "/v1/orders" => orders::create,
     POST "/v1/orders/batch" => batch::create,
+    POST "/v1/orders/import" => past_orders::import,
     GET "/v1/orders/{id}" => orders::get,
     PATCH "/v1/orders/{id}" => amendments::patch,
     POST "/v1/orders/{id}/cancel" => amendments::cancel,

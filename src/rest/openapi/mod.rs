@@ -6,8 +6,8 @@ mod shapes;
 
 pub(super) use self::{
     parameters::{
-        Changes, Export, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Import, Items, Orders, Page,
-        Period, Probe, Read, ReadStale, Reservations, WAIT_MS_MAX, Write,
+        Changes, DryRun, Export, IfAbsent, IfMatch, IfMatchRead, IfNoneMatch, Import, Items,
+        Orders, Page, Period, Probe, Read, ReadStale, Reservations, WAIT_MS_MAX, Write,
     },
     problems::{
         BodyErrors, BuyErrors, ConflictErrors, CrossOriginErrors, GoneErrors, ItemConflictErrors,

@@ -134,6 +134,8 @@ parameters! {
             "If there is no change yet: the time to wait for one, in milliseconds.",
             number(0, Some(WAIT_MS_MAX)),
         );
+    /// The dry run of a write.
+    DryRun: query("dry_run", "`true`: report the effect, but change nothing.", flag());
     /// The options of an import.
     Import:
         query("dry_run", "`true`: report the effect of the file, but change nothing.", flag()),

@@ -63,7 +63,7 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
     details.customer = row.customer().map(str::to_owned);
     details.reference = row.reference().map(str::to_owned);
     details.label = row.label().map(str::to_owned);
-    details.placed_at = time(order.placed_ms);
+    (details.placed_at, details.imported) = (time(order.date_ms()), order.imported.is_some());
     (details.index, details.version) = (order.index, row.version());
     details.reservation = order.reservation;
     details.lines = order.lines.iter().map(line).collect();
@@ -100,9 +100,11 @@ fn shipment(order: &Order, one: &Shipment) -> api::OrderShipment {
 
 /// Adds the cancellation and the returns.
 fn add_refunds(details: &mut api::OrderDetails, row: &FullOrder) {
-    let has_tax = row.order.paid().tax_cents > 0;
+    // A credit note has no payment.
+    let has_tax =
+        row.order.paid().tax_cents > 0 || row.returns().iter().any(|one| one.tax_cents > Some(0));
     if let (Some(cancellation), Some(refund)) = (&row.cancellation, row.cancel_refund()) {
-        details.cancelled_at = Some(time(cancellation.at_ms));
+        details.cancelled_at = Some(time(cancellation.date_ms()));
         details.cancel_reason = cancellation.reason.as_deref().map(str::to_owned);
         details.cancel_refund_cents = Some(refund.cents);
         details.cancel_tax_cents = has_tax.then_some(refund.tax_cents);

@@ -154,6 +154,9 @@ async fn exported_orders_have_label_and_refund() {
     store.send(patch(1, &json!({ "label": "shipped" }))).await;
     store.send(give_back(1, 1, true)).await;
     let lines = header().await;
-    assert!(lines[0].ends_with(",line_total_cents,label,returned,refunded_cents"), "{lines:?}");
-    assert!(lines[1].ends_with(",200,shipped,1,100"), "{lines:?}");
+    assert!(
+        lines[0].ends_with(",line_total_cents,label,returned,refunded_cents,returns"),
+        "{lines:?}"
+    );
+    assert!(lines[1].contains(",200,shipped,1,100,\"[{"), "{lines:?}");
 }

@@ -78,7 +78,7 @@ async fn orders_get_used_columns_at_their_end() {
     let store = shop().await;
     let table = export(&store, "what=orders").await;
     let added = "refunded_cents,cancelled_at,cancel_refund_cents,sku,line_tax_cents,fulfillment,\
-                 shipped,backordered\n";
+                 shipped,backordered,returns,cancel_tax_cents,cancel_reason\n";
     assert!(table.contains(added), "{table}");
     for (name, cells) in [
         ("cancel_refund_cents", "0|300"),

@@ -156,6 +156,7 @@ fn decide_by_key(
         | Outcome::TokenChanged(())
         | Outcome::Ticked
         | Outcome::PurgeStarted(())
+        | Outcome::OrdersImported(_)
         | Outcome::Level(_)
         | Outcome::Amended(_)
         | Outcome::OrderChanged(_)

@@ -57,6 +57,7 @@ pub(super) fn cancel(
         at_ms: state.log_time_ms,
         refund,
         currency: sale.currency(),
+        imported_ms: None,
     };
     state.push_cancellation(Arc::new(cancellation));
     if refund.is_some() {

@@ -11,6 +11,7 @@ use crate::{
     error::{Error, Result},
     history::History,
     ids::OrderId,
+    imported::{self, Known},
     level::STOCK_AND_MONEY,
     orders::{Cancellation, Order},
     query::OrderLocation,
@@ -25,6 +26,8 @@ pub(super) struct Fetched {
     pub(super) order: Option<Arc<Order>>,
     /// The cancellations of the orders that it names, as they are stored.
     pub(super) cancellations: Vec<Arc<Cancellation>>,
+    /// For each order that it imports.
+    pub(super) imported: Vec<Known>,
 }
 
 /// Below the level [`STOCK_AND_MONEY`], commands carry the facts of the sale, and all amendments
@@ -37,6 +40,10 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
         Command::AmendOrder(amend) => amend.order,
         Command::ReturnUnits(request) => request.order,
         Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
+        Command::ImportOrders(orders) => {
+            let imported = imported::find(state, state.history.upgrade().as_deref(), orders)?;
+            return Ok(Some(Fetched { imported, ..Fetched::default() }));
+        }
         _ => return Ok(None),
     };
     let sale = match state.find_order(order) {
@@ -48,7 +55,8 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
     // A cancellation from before the level has left no amendment, but gives the order's version.
     let has_refund = state.amendments.get(order).is_some_and(|row| row.cancel_refund.is_some());
     let cancellation = if has_refund { None } else { cancellation(state, order)? };
-    Ok(Some(Fetched { order: sale, cancellations: cancellation.into_iter().collect() }))
+    let cancellations = cancellation.into_iter().collect();
+    Ok(Some(Fetched { order: sale, cancellations, ..Fetched::default() }))
 }
 
 fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
@@ -56,7 +64,7 @@ fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
     fetch_amendments(state, orders())?;
     let with_reasons = orders().filter(|_| erase.fields.reasons);
     let cancellations = with_reasons.filter_map(|order| cancellation(state, order).transpose());
-    Ok(Fetched { order: None, cancellations: cancellations.collect::<Result<_>>()? })
+    Ok(Fetched { cancellations: cancellations.collect::<Result<_>>()?, ..Fetched::default() })
 }
 
 fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>) -> Result<()> {

@@ -9,7 +9,7 @@ use crate::{
     amendments::Amendment,
     catalog::{Item, SaleTerms},
     changes::{ChangeKind, Event},
-    charges::{Charged, ChargedLine, Charges, check_total},
+    charges::{Charged, ChargedLine, Charges, OrderCharge, check_total},
     command::{Outcome, PlaceOrder, PlaceOrderLine, RefusedLine, Rejection},
     ids::{ItemId, LogIndex, OrderId},
     level::STOCK_AND_MONEY,
@@ -157,19 +157,23 @@ pub(super) fn plan(
     let charged = charges.map(|_| merged.iter().map(|merged| merged.charged).collect());
     let lines: Vec<OrderLine> = merged.into_iter().map(|merged| merged.sum).collect();
     let charged = match (charges, charged) {
-        (Some(charges), Some(charged)) => Some(charge(state, &lines, charged, charges)?),
+        (Some(charges), Some(charged)) => Some(charge(state, &lines, charged, charges.order)?),
         _ => None,
     };
-    if lines.len() > SHORT_LINES_MAX && state.level >= STOCK_AND_MONEY {
-        let bytes: usize = lines.iter().map(text_bytes).sum();
-        if bytes > TEXT_BYTES_MAX {
-            return Err(Rejection::LinesTooLong {
-                bytes: bytes as u64,
-                limit: TEXT_BYTES_MAX as u64,
-            });
-        }
+    if state.level >= STOCK_AND_MONEY {
+        check_text_bytes(&lines)?;
     }
     Ok(Plan { lines, total_cents, charged })
+}
+
+/// Refuses many lines with long texts.
+#[inline]
+pub(super) fn check_text_bytes(lines: &[OrderLine]) -> Result<(), Rejection> {
+    let bytes = if lines.len() > SHORT_LINES_MAX { lines.iter().map(text_bytes).sum() } else { 0 };
+    match bytes <= TEXT_BYTES_MAX {
+        true => Ok(()),
+        false => Err(Rejection::LinesTooLong { bytes: bytes as u64, limit: TEXT_BYTES_MAX as u64 }),
+    }
 }
 
 /// Adds up and checks the amounts of an order.
@@ -177,9 +181,9 @@ pub(super) fn charge(
     state: &State,
     sold: &[OrderLine],
     lines: Vec<ChargedLine>,
-    charges: &Charges,
+    order: OrderCharge,
 ) -> Result<Box<Charged>, Rejection> {
-    let charged = Charged::new(sold, lines, charges.order)?;
+    let charged = Charged::new(sold, lines, order)?;
     if state.level >= STOCK_AND_MONEY {
         charged.check_tax(sold)?;
     }
@@ -211,6 +215,7 @@ pub(super) fn add_order(
             metadata: order.metadata.clone(),
             commits: state.stock_policy.commits,
             backordered,
+            imported: None,
         },
         effects,
     );

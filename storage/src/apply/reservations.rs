@@ -174,7 +174,7 @@ fn charge(
         };
         lines[position] = ChargedLine::new(*charge, held.lines[position].unit_price_cents);
     }
-    let charged = orders::charge(state, &held.lines, lines, charges)?;
+    let charged = orders::charge(state, &held.lines, lines, charges.order)?;
     check_total(request.expected_total_cents, charged.total_cents)?;
     Ok(Some(charged))
 }
@@ -211,6 +211,7 @@ fn sell(
             metadata: held.metadata.clone(),
             commits: terms.commits,
             backordered: shortfall.take(&held.lines),
+            imported: None,
         },
         effects,
     );

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::OrdersImported;
 use crate::{
     amendments::{LISTED_LINES_MAX, RETURNS_MAX},
     catalog::Item,
@@ -80,6 +81,8 @@ pub enum Outcome {
     PurgeStarted(#[serde(with = "Added::<8>")] ()),
     /// The order was changed, and has this revision.
     OrderChanged(#[serde(with = "Added::<8>")] Arc<Revision>),
+    /// The outcome of a part of an import of orders.
+    OrdersImported(#[serde(with = "Added::<9>")] Arc<OrdersImported>),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of

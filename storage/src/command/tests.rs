@@ -411,7 +411,7 @@ fn batch_key_derives_key_for_each_position() {
 
 #[test]
 fn proposal_of_newer_build_is_refused() {
-    let error = Proposal::decode(&[9, 1, 2]).unwrap_err();
+    let error = Proposal::decode(&[Level::LATEST.number() + 1, 1, 2]).unwrap_err();
     assert!(error.to_string().contains("newer build"), "{error}");
     assert!(Proposal::decode(&[]).is_err());
 }

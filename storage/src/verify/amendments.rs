@@ -11,6 +11,7 @@ use crate::{
     archive::{self, AmendmentReader, PageSummary},
     error::Result,
     full_order::FullOrder,
+    imported::PastRefund,
     journal::{EntryKind, RefundRow},
     level::STOCK_AND_MONEY,
     orders::{Order, UsedFields},
@@ -113,7 +114,10 @@ impl<'a> OrderChecks<'a> {
             tally.allocated += i128::from(allocated);
             tally.waiting += i128::from(progress.waiting);
         }
-        let is_later = row.cancellation.as_ref().is_none_or(|one| one.index > order.index);
+        let is_later = row.cancellation.as_ref().is_none_or(|one| match one.imported_ms {
+            Some(_) => one.index == order.index,
+            None => one.index > order.index,
+        });
         self.findings.expect(open.next().is_none() && is_later, || {
             format!("the changes of order {id} do not match it: {row:?}")
         });
@@ -140,16 +144,33 @@ impl<'a> OrderChecks<'a> {
     fn check_money(&mut self, row: &FullOrder, derived: &mut Derived) {
         let (id, mut balance) = (row.order.id, [0; 2]);
         book(&mut balance, EntryKind::Sale, row.order.paid());
+        let mut imported = Vec::new();
         for (number, one) in (1..).zip(row.returns()) {
-            book(&mut balance, EntryKind::Return(number), row.refund_of(one));
-            derived
-                .refund_rows
-                .insert(one.index, RefundRow::of(id, number, one, row.order.currency));
+            let (kind, money) =
+                (EntryKind::of_return(number, !one.lines.is_empty()), row.refund_of(one));
+            book(&mut balance, kind, money);
+            if one.index == row.order.index {
+                imported.push(PastRefund { kind, money, at_ms: one.at_ms });
+            } else {
+                let refund = RefundRow::of(id, number, one, row.order.currency);
+                derived.refund_rows.insert(one.index, refund);
+            }
         }
+        let cancelled_ms = row.cancellation.as_ref().and_then(|one| one.imported_ms);
+        if let Some((at_ms, money)) = cancelled_ms.zip(row.cancel_refund()) {
+            imported.push(PastRefund { kind: EntryKind::Cancellation, money, at_ms });
+        }
+        let rows = row.order.imported.as_ref().map_or(&[][..], |imported| &imported.refunds);
+        let is_equal =
+            rows.len() == imported.len() && imported.iter().all(|one| rows.contains(one));
+        self.findings.expect(is_equal, || {
+            format!("order {id} was imported with {rows:?}, its changes give {imported:?}")
+        });
         book(&mut balance, EntryKind::Cancellation, row.cancel_refund().unwrap_or_default());
         let recorded = row.amendment.as_ref().and_then(|amendment| amendment.cancel_refund);
         let is_recorded = recorded == row.cancellation.as_ref().and_then(|one| one.refund);
-        self.findings.expect(balance.iter().all(|cents| *cents >= 0) && is_recorded, || {
+        let is_covered = balance.iter().all(|cents| *cents >= 0) || row.order.is_credit_note();
+        self.findings.expect(is_covered && is_recorded, || {
             format!("the refunds of order {id} leave {balance:?} of its payment and its tax")
         });
         derived.balance = [0, 1].map(|at| derived.balance[at] + balance[at]);
@@ -204,7 +225,7 @@ pub(super) fn check_refunds(view: &View, derived: &mut Derived) -> Result<Check>
     })?;
     let (mut rows, mut balance) = (0u64, [0; 2]);
     if view.state.level >= STOCK_AND_MONEY && findings.mismatches.is_empty() {
-        let mut journal = view.journal(0..u64::MAX, None)?;
+        let mut journal = view.journal(0..u64::MAX, None)?.with_imported([0; 3]);
         while let Some(entry) = journal.read()? {
             book(&mut balance, entry.kind, entry.money);
             rows += 1;

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     catalog::{LedgerRow, StockReason},
-    changes::{Change, ChangeAction, ChangeKind},
+    changes::{Change, ChangeAction, ChangeKind, Event},
     chunk_index::{Indexed, Summaries},
     error::{Error, Result},
     ids::{ItemId, LogIndex},
@@ -71,7 +71,7 @@ impl ReportedChanges {
             (ChangeKind::Order, ChangeAction::Cancelled) => {
                 self.cancelled.insert(change.id, change.index);
             }
-            (ChangeKind::Order, ChangeAction::Changed) => {
+            (ChangeKind::Order, ChangeAction::Changed) if change.event != Some(Event::Imported) => {
                 self.amended.insert(change.id, change.index);
             }
             (ChangeKind::Order, _) => self.placed.push((change.id, change.index)),
@@ -99,7 +99,8 @@ pub(super) fn check_cancellations(view: &View, derived: &mut Derived) -> Result<
             format!("the cancellation of order {order} is in row {rows}, but indexed elsewhere")
         });
         let reported = derived.changes.cancelled.remove(&order);
-        let expected = (index > complete_after).then_some(index);
+        let is_reported = index > complete_after && cancellation.imported_ms.is_none();
+        let expected = is_reported.then_some(index);
         findings.expect(reported == expected, || {
             format!("order {order} was cancelled at {index}, the change history has {reported:?}")
         });

@@ -21,7 +21,7 @@ use pygmy_storage::{
     volume::{MemoryVolume, Volume},
 };
 
-use super::{Machine, at, cancel, journal, keyed, order, plain_order, put, stock_policy};
+use super::{Machine, at, cancel, hex, journal, keyed, order, plain_order, put, stock_policy};
 
 fn change(order: u64, change: OrderChange) -> Command {
     Command::ChangeOrder(ChangeOrder::new(order, None, change))
@@ -217,7 +217,8 @@ fn change_has_fingerprint_of_earlier_command() {
 /// Only `apply` can make these records. The state hash covers those that are private.
 #[test]
 fn records_of_stock_and_money_have_golden_bytes() {
-    let mut m = Machine::latest();
+    let mut m = Machine::memory();
+    m.run(Command::RaiseLevel(Level::new(8)));
     m.run(put(1, 100, 2));
     m.run(stock_policy(true));
     m.run(order(&[(1, 2)]));
@@ -225,10 +226,6 @@ fn records_of_stock_and_money_have_golden_bytes() {
     m.run(change(1, OrderChange::Ship { lines, reference }));
     m.run(give_back(1, "r"));
     let corrected = m.run(patch(1, Some("L"), Some("C")));
-    let hex = |sealed: Vec<u8>| {
-        let (level, body) = codec::unseal_body(&sealed, "golden").unwrap();
-        [&[level.number()], body].concat().iter().map(|byte| format!("{byte:02x}")).collect()
-    };
     let row = m.view().full_order(1).unwrap().unwrap();
     let records: [String; 5] = [
         hex(codec::seal(m.view().item(1).unwrap())),

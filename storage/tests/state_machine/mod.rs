@@ -13,6 +13,7 @@ mod idempotency;
 mod items;
 mod maintenance;
 mod orders;
+mod past_orders;
 mod policy;
 mod purge;
 mod random_commands;
@@ -238,4 +239,10 @@ fn keyed(key: &str, stamp_ms: u64, command: Command) -> Proposal {
 
 fn fingerprint(m: &Machine) -> (u128, Vec<(u64, u128)>) {
     (m.state().state_hash(), m.state().hash_ring().collect())
+}
+
+/// The level and the body of a sealed record.
+fn hex(sealed: Vec<u8>) -> String {
+    let (level, body) = pygmy_storage::codec::unseal_body(&sealed, "golden").unwrap();
+    [&[level.number()], body].concat().iter().map(|byte| format!("{byte:02x}")).collect()
 }

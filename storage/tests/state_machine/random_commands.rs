@@ -288,6 +288,14 @@ fn latest_command(m: &Machine, Step { kind, item, units, other, .. }: Step) -> C
                 PersonalFields { customer: true, reference: true, metadata: true, reasons: true };
             return Command::Erase(m.view().plan_order_erasure(&row, fields));
         }
+        34 if units > 3 => {
+            let placed_ms = m.state().log_time_ms().saturating_sub(other);
+            let mut order = super::past_orders::past(other % 7, placed_ms);
+            order.customer = Some(some_customer(item));
+            order.refunds =
+                (item..4).map(|units| super::past_orders::change(placed_ms, units - 1)).collect();
+            return Command::ImportOrders(vec![order]);
+        }
         34 | 35 => OrderChange::Ship { lines, reference: Some("parcel".to_owned()) },
         36 => OrderChange::Cancel { refund, reason },
         37 | 38 => OrderChange::Return { lines, restock: item % 2 == 0, refund, reason },

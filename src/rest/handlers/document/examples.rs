@@ -37,6 +37,10 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
                 "price_cents": 1250, "stock": 40 });
             json!(format!("{row}\n"))
         }
+        "import_orders" => json!({ "orders": [{
+            "number": "2019-0042", "reference": "2019-0042", "placed_at": "2019-05-02T09:30:00Z",
+            "lines": [{ "item": 5, "quantity": 1, "unit_price_cents": 899 }],
+        }] }),
         "place_order" => json!({
             "lines": [{ "item": 1, "quantity": 1 }], "customer": "ada", "reference": "web-17",
         }),

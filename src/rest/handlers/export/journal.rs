@@ -1,14 +1,14 @@
 //! The export of the journal.
 
-use std::ops::Range;
+use std::{collections::VecDeque, ops::Range};
 
 use jiff::tz::TimeZone;
 use pygmy_client::api::{JournalRow, PAGE_LIMIT_MAX};
-use pygmy_storage::{currency::Currency, ids::LogTimeMs, journal::Position, query::View};
+use pygmy_storage::{currency::Currency, ids::LogTimeMs, journal::Entry, query::View};
 use serde::Serialize;
 
 use super::{Source, row_writer::RowWriter};
-use crate::handlers::journal::{date, row};
+use crate::handlers::journal::{Cursor, date, row};
 
 const COLUMNS: [&str; 10] = [
     "id",
@@ -23,6 +23,9 @@ const COLUMNS: [&str; 10] = [
     "index",
 ];
 
+/// The rows that are read at once. Each read opens all chunks with imported rows of its dates.
+const PAGE_ROWS: usize = 20_000;
+
 /// A row in NDJSON.
 #[derive(Serialize)]
 struct DatedRow {
@@ -36,12 +39,15 @@ pub(super) struct Journal {
     period_ms: Range<LogTimeMs>,
     /// The zone of the column `date`.
     zone: TimeZone,
-    position: Option<Position>,
+    /// The rest of the page that was read last.
+    page: VecDeque<Entry>,
+    /// The start of the next page.
+    position: Cursor,
 }
 
 impl Journal {
     pub(super) fn new(period_ms: Range<LogTimeMs>, zone: TimeZone) -> Self {
-        Self { period_ms, zone, position: None }
+        Self { period_ms, zone, page: VecDeque::new(), position: Cursor::default() }
     }
 }
 
@@ -51,9 +57,14 @@ impl Source for Journal {
     }
 
     fn write_rows(&mut self, view: &View, out: &mut RowWriter) -> pygmy_storage::Result<bool> {
-        let mut journal = view.journal(self.period_ms.clone(), self.position)?;
-        for _ in 0..PAGE_LIMIT_MAX {
-            let Some(entry) = journal.read()? else { return Ok(false) };
+        if self.page.is_empty() {
+            let mut journal = self.position.read(view, self.period_ms.clone())?;
+            let entries = std::iter::from_fn(|| journal.read().transpose());
+            self.page = entries.take(PAGE_ROWS).collect::<Result<_, _>>()?;
+            self.position = Cursor::of(&journal);
+        }
+        let has_rows = !self.page.is_empty();
+        for entry in self.page.drain(..self.page.len().min(PAGE_LIMIT_MAX)) {
             let (row, date) = (row(&entry), date(entry.at_ms, &self.zone).to_string());
             if !out.is_csv() {
                 out.row(&DatedRow { row, date });
@@ -72,7 +83,6 @@ impl Source for Journal {
                 row.index.to_string(),
             ]);
         }
-        self.position = Some(journal.position());
-        Ok(true)
+        Ok(has_rows)
     }
 }

@@ -150,6 +150,10 @@ fn order_columns(used: UsedFields, has_cancellations: bool) -> Vec<&'static str>
     if used.fulfillment {
         columns.extend(["fulfillment", "shipped", "backordered"]);
     }
+    columns.extend(used.returns.then_some("returns"));
+    if has_cancellations {
+        columns.extend(["cancel_tax_cents", "cancel_reason"]);
+    }
     columns
 }
 
@@ -204,6 +208,16 @@ fn other_values(
     if used.fulfillment {
         values.push(order.fulfillment.clone().unwrap_or_default());
         values.extend([line.shipped, line.backordered].map(|units| units.unwrap_or(0).to_string()));
+    }
+    if used.returns {
+        values.push(match is_first && !order.returns.is_empty() {
+            true => serde_json::to_string(&order.returns).expect("the types of the API are JSON"),
+            false => String::new(),
+        });
+    }
+    if has_cancellations {
+        values.push(of_order(cents(order.cancel_tax_cents)));
+        values.push(of_order(order.cancel_reason.clone().unwrap_or_default()));
     }
     values
 }

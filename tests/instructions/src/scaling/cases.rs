@@ -4,9 +4,9 @@ use pygmy_storage::{
     catalog::StockReason,
     command::{
         AbsentFields, BatchOrder, CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged,
-        CreateItem, DeleteItem, ImportStock, KeyClaim, OrderChange, PatchItem, PlaceOrderOfBatch,
-        PlaceOrders, Policy, Precondition, PutItem, PutItems, PutItemsRow, ReservationChange,
-        ReturnUnits, StockChange,
+        CreateItem, DeleteItem, ImportStock, KeyClaim, OrderChange, PastLine, PastOrder, PatchItem,
+        PlaceOrderOfBatch, PlaceOrders, Policy, Precondition, PutItem, PutItems, PutItemsRow,
+        ReservationChange, ReturnUnits, StockChange,
     },
     currency::Currency,
     erasure::PersonalFields,
@@ -137,6 +137,7 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("version", release_if(UNKNOWN)),
         ],
         ChangeStockOfSku => [accepted("counted", count(OPEN)), refused("unknown", count(UNKNOWN))],
+        ImportOrders => [accepted("imported", C::ImportOrders(vec![past_order()]))],
         SetStockPolicy => [accepted("set", C::SetStockPolicy(StockPolicy::default()))],
         Erase => [accepted("erased", C::Erase(erase))],
         Reserve => [
@@ -201,6 +202,13 @@ fn import(first: u64, is_price_list: bool) -> Command {
     };
     let rows = (first..first + 3).map(row).collect();
     Command::PutItems(PutItems { rows, stock: ImportStock::Set })
+}
+
+fn past_order() -> PastOrder {
+    let (mut order, mut line) = (PastOrder::default(), PastLine::default());
+    (line.sku, line.quantity) = (Some(sku(OPEN)), 1);
+    order.lines = vec![line];
+    order
 }
 
 fn change_stock(item: u64, change: StockChange) -> Command {

@@ -1,0 +1,183 @@
+//! The import of orders from the time before the store.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Metadata, is_zero, object};
+
+/// `POST /v1/orders/import`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PastOrders {
+    /// The orders. Each is imported or refused by itself.
+    #[serde(deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(max_items = 1000))]
+    pub orders: Vec<PastOrder>,
+}
+
+/// An order from the time before the store. Its values have the limits and rules of a new order.
+///
+/// One with a total of 0 is a credit note: its returns may refund any amount.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PastOrder {
+    /// Its number in the source. The store has it already if it has imported one with this number
+    /// and a `placed_at` within 26 hours. Only a hash is stored; use `reference` to find it.
+    pub number: String,
+    /// The time of the sale, RFC 3339.
+    pub placed_at: String,
+    /// The lines. They stay apart.
+    #[serde(deserialize_with = "object::list")]
+    pub lines: Vec<PastOrderLine>,
+    /// The customer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer: Option<String>,
+    /// The caller's own reference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// The shop's own label.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
+    /// The shop's own strings by key.
+    #[serde(default, skip_serializing_if = "Metadata::is_empty")]
+    pub metadata: Metadata,
+    /// An ISO 4217 code; by default the currency of the store, with its decimals.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
+    /// The decimals of the amounts in `currency`: 0, 2 or 3; by default 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 255))]
+    pub currency_decimals: Option<u8>,
+    /// Discount on the whole order, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub discount_cents: Option<u64>,
+    /// Shipping, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shipping_cents: Option<u64>,
+    /// Tax, in cents; by default the sum of the taxes of the lines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_cents: Option<u64>,
+    /// `true`: the prices include the tax, so it is not added to the total.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_included: Option<bool>,
+    /// Refuse the order if its total is not this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total_cents: Option<u64>,
+    /// Its returns and refunds, and its cancellation.
+    #[serde(default, deserialize_with = "object::list", skip_serializing_if = "Vec::is_empty")]
+    pub refunds: Vec<PastRefund>,
+    /// Its `index`, if it is from an export. The store that has exported it recognizes it by this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exported_index: Option<u64>,
+}
+
+/// A line of a [`PastOrder`]. It needs one of `item`, `sku` and `title`. Its item need not exist.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PastOrderLine {
+    /// The item number. The item with the `sku` has precedence. Without both it is 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub item: Option<u64>,
+    /// The SKU at the time of the sale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sku: Option<String>,
+    /// The title at the time of the sale; by default the present one, or else the SKU.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// Units.
+    pub quantity: u64,
+    /// The price of one unit that the customer paid, in cents.
+    pub unit_price_cents: u64,
+    /// The price of one unit in the catalog of that time, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub catalog_price_cents: Option<u64>,
+    /// Discount on all units of the line together, in cents.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub discount_cents: u64,
+    /// Tax on all units of the line together, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_cents: Option<u64>,
+}
+
+/// A return, a refund without goods, or the cancellation of a [`PastOrder`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PastRefund {
+    /// Its time, RFC 3339.
+    pub at: String,
+    /// `true`: it is the cancellation, which has no lines.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cancels: bool,
+    /// The returned units.
+    #[serde(default, deserialize_with = "object::list", skip_serializing_if = "Vec::is_empty")]
+    pub lines: Vec<PastReturnLine>,
+    /// The refunded amount, in cents; by default the share of the returned units, and for the
+    /// cancellation all that is left.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refund_cents: Option<u64>,
+    /// The tax in that amount, in cents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_cents: Option<u64>,
+    /// The reason.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+}
+
+/// Returned units in a [`PastRefund`].
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PastReturnLine {
+    /// The position of the line in the order, from 0.
+    pub line: u64,
+    /// Units.
+    pub quantity: u64,
+}
+
+impl PastReturnLine {
+    /// Units of the line at a position.
+    pub fn new(line: u64, quantity: u64) -> Self {
+        Self { line, quantity }
+    }
+}
+
+/// The result of `POST /v1/orders/import`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct PastOrdersReport {
+    /// Whether this was a dry run, which changes nothing.
+    pub dry_run: bool,
+    /// New orders.
+    pub created: u64,
+    /// The number of the first new order; the others follow without gaps. Missing without any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_order: Option<u64>,
+    /// Orders that the store had already.
+    pub existing: u64,
+    /// Refused orders.
+    pub refused: u64,
+    /// The reasons of the first 100 of them, by position.
+    pub problems: Vec<PastOrderProblem>,
+}
+
+/// The reason why an order was not imported.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct PastOrderProblem {
+    /// The position of the order in the request, from 0.
+    pub position: u64,
+    /// The RFC 6901 JSON pointer into the order; empty for all of it.
+    pub pointer: String,
+    /// What is wrong with it.
+    pub detail: String,
+}

@@ -1,0 +1,254 @@
+//! `POST /v1/orders/import`: orders from the time before the store.
+
+use axum::{extract::State, response::Response};
+use http::{HeaderMap, StatusCode};
+use jiff::Timestamp;
+use pygmy_client::api::{
+    self, BATCH_ORDERS_MAX, CANCEL_REASON_BYTES_MAX, IMPORT_PROBLEMS_MAX, LABEL_BYTES_MAX,
+    LINE_UNITS_MAX, LINES_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, TITLE_BYTES_MAX,
+};
+use pygmy_http::problem::{ApiError, Code};
+use pygmy_raft::node::Freshness;
+use pygmy_storage::{
+    charges::OrderCharge,
+    command::{
+        Command, OrdersImported, Outcome, PastChange, PastLine, PastOrder, Proposal, RefundAmounts,
+    },
+    currency::Currency,
+    ids::LogTimeMs,
+};
+
+use super::orders::check_customer_and_reference;
+use crate::{
+    blocking::read_blocking,
+    charges::check_amount,
+    errors::{self, not_applied},
+    extract::{Json, Params, parse_write},
+    node_api::Api,
+    openapi,
+    render::{json_reply, with_write_headers},
+    timestamp,
+    validation::Validator,
+};
+
+/// The largest log entry of an import, whatever `body_limit_bytes` allows.
+const ENTRY_BYTES_MAX: usize = 2 << 20;
+
+/// `POST /v1/orders/import`
+#[utoipa::path(
+    post,
+    path = "/v1/orders/import",
+    operation_id = "import_orders",
+    tag = "orders",
+    summary = "Imports orders from the time before the store",
+    description = "They keep their dates and amounts, and move no stock. An order that the store \
+        has is skipped. An invalid one is reported, and the others are imported. Send them in the \
+        order of their dates.",
+    params(openapi::DryRun, openapi::Write),
+    request_body = api::PastOrders,
+    responses(
+        (status = 200, description = "The result", body = api::PastOrdersReport),
+        openapi::WrongStateErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn import(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    mut params: Params,
+    body: Result<Json<api::PastOrders>, ApiError>,
+) -> Result<Response, ApiError> {
+    let dry_run = params.choice("dry_run", &["false", "true"]) == "true";
+    let (orders, checked) = parse_write(|| {
+        params.finish()?;
+        let Json(body) = body?;
+        let mut validator = Validator::default();
+        let count = body.orders.len();
+        let limit = format_args!("must have at most {BATCH_ORDERS_MAX} orders, not {count}");
+        validator.check(count <= BATCH_ORDERS_MAX, "/orders", limit);
+        validator.finish().map(|()| Checked::of(body.orders))
+    })?;
+    if dry_run {
+        let reply = api.read(Freshness::Linearizable).await.map_err(not_applied)?;
+        let (view, now_ms) = (reply.view.clone(), millis(Timestamp::now()).unwrap_or(0));
+        let outcome = read_blocking(move || view.preview_import(&orders, now_ms)).await;
+        return Ok(reply.json(&checked.report(&outcome.map_err(not_applied)?, true)));
+    }
+    let command = Command::ImportOrders(orders);
+    if Proposal::encode_parts(0, None, &command).len() > ENTRY_BYTES_MAX {
+        let detail = format!("The orders take more than {ENTRY_BYTES_MAX} bytes. Send fewer.");
+        return Err(not_applied(ApiError::new(Code::TooLarge, detail)));
+    }
+    let reply = api.write(&headers, command).await?;
+    let Outcome::OrdersImported(outcome) = &reply.applied.outcome else {
+        return Ok(errors::refused(&reply));
+    };
+    Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &checked.report(outcome, false))))
+}
+
+/// The orders of a request after the checks that need no state.
+#[derive(Default)]
+struct Checked {
+    /// The position in the request of each valid order.
+    positions: Vec<u64>,
+    problems: Vec<api::PastOrderProblem>,
+}
+
+impl Checked {
+    fn of(given: Vec<api::PastOrder>) -> (Vec<PastOrder>, Self) {
+        let (mut orders, mut checked) = (Vec::with_capacity(given.len()), Self::default());
+        for (position, order) in (0..).zip(given) {
+            let mut validator = Validator::default();
+            let order = to_order(order, &mut validator);
+            match validator.first_error() {
+                Some(error) => {
+                    checked.problems.push(problem(position, error.pointer, error.detail))
+                }
+                None => {
+                    checked.positions.push(position);
+                    orders.push(order);
+                }
+            }
+        }
+        (orders, checked)
+    }
+
+    fn report(self, outcome: &OrdersImported, dry_run: bool) -> api::PastOrdersReport {
+        let mut report = api::PastOrdersReport::default();
+        report.dry_run = dry_run;
+        (report.created, report.existing) = (outcome.created.into(), outcome.existing.into());
+        report.first_order = Some(outcome.first).filter(|_| outcome.created > 0);
+        report.refused = u64::from(outcome.refused) + self.problems.len() as u64;
+        report.problems = self.problems;
+        report.problems.extend(outcome.refusals.iter().filter_map(|(place, reason)| {
+            Some(problem(*self.positions.get(*place as usize)?, String::new(), reason.to_string()))
+        }));
+        report.problems.sort_by_key(|problem| problem.position);
+        report.problems.truncate(IMPORT_PROBLEMS_MAX);
+        report
+    }
+}
+
+fn problem(position: u64, pointer: String, detail: String) -> api::PastOrderProblem {
+    let mut problem = api::PastOrderProblem::default();
+    (problem.position, problem.pointer, problem.detail) = (position, pointer, detail);
+    problem
+}
+
+fn millis(time: Timestamp) -> Option<LogTimeMs> {
+    time.as_millisecond().try_into().ok()
+}
+
+fn to_time(text: &str, pointer: std::fmt::Arguments<'_>, validator: &mut Validator) -> LogTimeMs {
+    let at_ms = timestamp::parse(text).and_then(millis);
+    let detail = "must be a time like 2025-01-31T09:30:00Z, from 1970 on";
+    validator.check(at_ms.is_some(), pointer, detail);
+    at_ms.unwrap_or(0)
+}
+
+fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
+    validator.check_text(&given.number, 1, REFERENCE_BYTES_MAX, "/number");
+    let (customer, reference) = (given.customer.as_deref(), given.reference.as_deref());
+    check_customer_and_reference(customer, reference, "", validator);
+    if let Some(label) = &given.label {
+        validator.check_text(label, 1, LABEL_BYTES_MAX, "/label");
+    }
+    validator.check_metadata(&given.metadata, "/metadata");
+    let count = given.lines.len();
+    let limit = format_args!("must have 1 to {LINES_MAX} lines, not {count}");
+    validator.check((1..=LINES_MAX).contains(&count), "/lines", limit);
+    let cancellations = given.refunds.iter().filter(|refund| refund.cancels).count();
+    validator.check(cancellations <= 1, "/refunds", "must have one cancellation at most");
+    let mut order = PastOrder::default();
+    order.placed_ms = to_time(&given.placed_at, format_args!("/placed_at"), validator);
+    (order.charge, order.currency) = (to_charge(&given, validator), to_currency(&given, validator));
+    order.lines = (0..).zip(given.lines).map(|(n, line)| to_line(line, n, validator)).collect();
+    let refunds = (0..).zip(given.refunds);
+    order.refunds = refunds.map(|(n, refund)| to_change(refund, n, validator)).collect();
+    order.metadata =
+        given.metadata.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
+    (order.number, order.exported_index) = (given.number, given.exported_index);
+    (order.customer, order.reference, order.label) = (given.customer, given.reference, given.label);
+    order.expected_total_cents = given.expected_total_cents;
+    order
+}
+
+fn to_charge(given: &api::PastOrder, validator: &mut Validator) -> Option<OrderCharge> {
+    let of_lines = given.lines.iter().filter_map(|line| line.tax_cents).reduce(u64::saturating_add);
+    let amounts = [given.discount_cents, given.shipping_cents, given.tax_cents.or(of_lines)];
+    for (cents, name) in amounts.into_iter().zip(["discount", "shipping", "tax"]) {
+        check_amount(cents, format_args!("/{name}_cents"), validator);
+    }
+    let [discount_cents, shipping_cents, tax_cents] = amounts.map(Option::unwrap_or_default);
+    let tax_included = given.tax_included.unwrap_or(false);
+    let charge = OrderCharge { discount_cents, shipping_cents, tax_cents, tax_included };
+    Some(charge).filter(|_| amounts != [None; 3] || given.tax_included.is_some())
+}
+
+fn to_currency(given: &api::PastOrder, validator: &mut Validator) -> Option<Currency> {
+    let decimals = given.currency_decimals.unwrap_or(Currency::DECIMALS_DEFAULT);
+    let currency = given.currency.as_deref().and_then(Currency::parse);
+    let currency = currency.and_then(|currency| currency.with_decimals(decimals));
+    validator.check(
+        currency.is_some() || (&given.currency, given.currency_decimals) == (&None, None),
+        "/currency",
+        "must be three capital letters, with 0, 2 or 3 decimals",
+    );
+    currency
+}
+
+fn check_units(units: u64, pointer: std::fmt::Arguments<'_>, validator: &mut Validator) {
+    // An exported line may have been merged from many.
+    let limit = format_args!("must be from 1 to {LINE_UNITS_MAX}");
+    validator.check((1..=LINE_UNITS_MAX).contains(&units), pointer, limit);
+}
+
+fn to_line(given: api::PastOrderLine, n: usize, validator: &mut Validator) -> PastLine {
+    let has_name = given.item.is_some() || given.sku.is_some() || given.title.is_some();
+    validator.check(has_name, format_args!("/lines/{n}"), "needs an item, a SKU or a title");
+    for (text, bytes_max, name) in
+        [(&given.sku, SKU_BYTES_MAX, "sku"), (&given.title, TITLE_BYTES_MAX, "title")]
+    {
+        if let Some(text) = text {
+            validator.check_text(text, 1, bytes_max, format_args!("/lines/{n}/{name}"));
+        }
+    }
+    check_units(given.quantity, format_args!("/lines/{n}/quantity"), validator);
+    for (cents, name) in [
+        (Some(given.unit_price_cents), "unit_price"),
+        (given.catalog_price_cents, "catalog_price"),
+        (Some(given.discount_cents), "discount"),
+    ] {
+        check_amount(cents, format_args!("/lines/{n}/{name}_cents"), validator);
+    }
+    let mut line = PastLine::default();
+    (line.item, line.sku, line.title) = (given.item, given.sku, given.title);
+    (line.quantity, line.unit_price_cents) = (given.quantity, given.unit_price_cents);
+    (line.discount_cents, line.tax_cents) = (given.discount_cents, given.tax_cents);
+    line.catalog_price_cents = given.catalog_price_cents;
+    line
+}
+
+fn to_change(given: api::PastRefund, n: usize, validator: &mut Validator) -> PastChange {
+    let (has_lines, has_amount) = (!given.lines.is_empty(), given.refund_cents.is_some());
+    validator.check(
+        if given.cancels { !has_lines } else { has_lines || has_amount },
+        format_args!("/refunds/{n}"),
+        "needs lines or an amount; a cancellation has no lines",
+    );
+    if let Some(reason) = &given.reason {
+        let pointer = format_args!("/refunds/{n}/reason");
+        validator.check_text(reason, 1, CANCEL_REASON_BYTES_MAX, pointer);
+    }
+    check_amount(given.refund_cents, format_args!("/refunds/{n}/refund_cents"), validator);
+    let mut change = PastChange::default();
+    for (place, line) in given.lines.iter().enumerate() {
+        check_units(line.quantity, format_args!("/refunds/{n}/lines/{place}/quantity"), validator);
+        change.lines.push((line.line.try_into().unwrap_or(u32::MAX), line.quantity));
+    }
+    change.at_ms = to_time(&given.at, format_args!("/refunds/{n}/at"), validator);
+    change.refund = RefundAmounts::new(given.refund_cents, given.tax_cents);
+    (change.is_cancellation, change.reason) = (given.cancels, given.reason);
+    change
+}

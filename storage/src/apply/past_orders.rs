@@ -1,0 +1,265 @@
+//! Imports orders from the time before the store. They move no stock: all of their lines are
+//! untracked. Each order is imported whole, or refused by itself.
+
+use std::sync::Arc;
+
+use super::{Effects, IMPORT_REFUSALS_MAX, order_change::put_amendment, orders};
+use crate::{
+    amendments::{Amendment, LISTED_LINES_MAX, RETURNS_MAX, Return},
+    changes::{ChangeKind, Event},
+    charges::{ChargedLine, check_total},
+    command::{OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal, Rejection},
+    error,
+    ids::{LogIndex, LogTimeMs, OrderId},
+    imported::{self, Imported, Known, Matches, PastRefund},
+    journal::EntryKind,
+    orders::{Cancellation, LineSku, Order, OrderLine},
+    query::View,
+    refunds::{Money, Sale},
+    state::State,
+    texts::text_bytes,
+};
+
+/// The records of a new order.
+struct Planned {
+    order: Arc<Order>,
+    amendment: Amendment,
+    cancellation: Option<Cancellation>,
+}
+
+/// The log entry of an import.
+#[derive(Clone, Copy)]
+struct Stamp {
+    index: LogIndex,
+    at_ms: LogTimeMs,
+}
+
+pub(super) fn import(
+    state: &mut State,
+    index: LogIndex,
+    (orders, known): (&[PastOrder], &[Known]),
+    effects: &mut Effects,
+) -> Outcome {
+    let (planned, outcome) = plan(state, Stamp { index, at_ms: state.log_time_ms }, orders, known);
+    for Planned { order, amendment, cancellation } in planned {
+        state.push_change(index, ChangeKind::Order, order.id, Event::Imported);
+        if amendment != (Amendment { order: order.id, ..Amendment::default() }) {
+            put_amendment(state, index, amendment, effects);
+        }
+        if let Some(cancellation) = cancellation {
+            state.push_cancellation(Arc::new(cancellation));
+        }
+        // These lines share no texts, and arrive faster than those of sales.
+        let bytes = order.lines.iter().map(|line| size_of::<OrderLine>() + text_bytes(line));
+        state.title_bytes = bytes.fold(state.title_bytes, usize::wrapping_add);
+        state.push_order(order);
+    }
+    Outcome::OrdersImported(Arc::new(outcome))
+}
+
+impl View {
+    /// The outcome that an import would have at this time. May wait for the disk.
+    pub fn preview_import(
+        &self,
+        orders: &[PastOrder],
+        now_ms: LogTimeMs,
+    ) -> error::Result<OrdersImported> {
+        let known = imported::find(&self.state, Some(&self.history), orders)?;
+        let stamp = Stamp { index: self.index() + 1, at_ms: self.state.log_time_ms.max(now_ms) };
+        Ok(plan(&self.state, stamp, orders, &known).1)
+    }
+}
+
+fn plan(
+    state: &State,
+    stamp: Stamp,
+    orders: &[PastOrder],
+    known: &[Known],
+) -> (Vec<Planned>, OrdersImported) {
+    let mut matches = Matches::new(orders, known);
+    let mut outcome = OrdersImported { first: state.order_count() + 1, ..Default::default() };
+    let mut planned = Vec::with_capacity(orders.len());
+    for (position, past) in (0u32..).zip(orders) {
+        let id = outcome.first + u64::from(outcome.created);
+        let new = plan_order(state, stamp, id, past);
+        let refusal = match (new, matches.get(position as usize)) {
+            (Ok(new), Some(known)) if differs(past, &new.order, known) => {
+                PastRefusal::Differs(known.id)
+            }
+            (Ok(_), Some(_)) => {
+                outcome.existing += 1;
+                continue;
+            }
+            (Ok(new), None) => {
+                outcome.created += 1;
+                matches.offer(&new.order);
+                planned.push(new);
+                continue;
+            }
+            (Err(refusal), _) => refusal,
+        };
+        outcome.refused += 1;
+        if outcome.refusals.len() < IMPORT_REFUSALS_MAX {
+            outcome.refusals.push((position, refusal));
+        }
+    }
+    (planned, outcome)
+}
+
+/// Whether an order has other payments than at its first import. The store's own export shows later
+/// changes, too, so it never differs.
+fn differs(past: &PastOrder, new: &Order, known: &Order) -> bool {
+    let refunds = |order: &Order| -> Vec<(EntryKind, Money)> {
+        let refunds = order.imported.iter().flat_map(|imported| &imported.refunds);
+        refunds.map(|refund| (refund.kind, refund.money)).collect()
+    };
+    past.exported_as() != Some((known.id, known.index))
+        && (new.paid() != known.paid() || refunds(new) != refunds(known))
+}
+
+fn plan_order(
+    state: &State,
+    stamp: Stamp,
+    id: OrderId,
+    past: &PastOrder,
+) -> Result<Planned, PastRefusal> {
+    let mut changes: Vec<&PastChange> = past.refunds.iter().collect();
+    changes.sort_by_key(|change| (change.at_ms, change.is_cancellation));
+    let returns = changes.iter().filter(|change| !change.is_cancellation);
+    let listed: usize = changes.iter().map(|change| change.lines.len()).sum();
+    if returns.count() > RETURNS_MAX || listed > LISTED_LINES_MAX {
+        return Err(PastRefusal::TooManyReturns);
+    }
+    if changes.first().is_some_and(|first| first.at_ms < past.placed_ms) {
+        return Err(PastRefusal::BeforeSale);
+    }
+    if changes.last().map_or(past.placed_ms, |last| last.at_ms) > stamp.at_ms {
+        return Err(PastRefusal::InFuture);
+    }
+    let mut order = Arc::new(sale(state, stamp, id, past)?);
+    let label = past.label.as_deref().map(Arc::from);
+    let mut amendment = Amendment { order: id, label, ..Amendment::default() };
+    let (mut cancellation, mut refunds) = (None, Vec::new());
+    for change in changes {
+        let at_ms = change.at_ms;
+        let money = refund(&Sale::of(&order), &amendment, change)?;
+        let reason = change.reason.as_deref().map(Arc::from);
+        let kind = if change.is_cancellation {
+            amendment.cancel_refund = Some(money);
+            cancellation = Some(Cancellation {
+                order: id,
+                reason,
+                index: stamp.index,
+                at_ms: stamp.at_ms,
+                refund: Some(money),
+                currency: order.currency,
+                imported_ms: Some(at_ms),
+            });
+            EntryKind::Cancellation
+        } else {
+            let item = |position: u32| order.lines[position as usize].item;
+            amendment.returns.push(Return {
+                lines: change.lines.iter().map(|(at, units)| (item(*at), *units)).collect(),
+                refund_cents: money.cents,
+                reason,
+                index: stamp.index,
+                at_ms,
+                positions: change.lines.iter().map(|(at, _)| *at).collect(),
+                tax_cents: Some(money.tax_cents),
+                ..Return::default()
+            });
+            let number = u32::try_from(amendment.returns.len()).expect("it is limited");
+            EntryKind::of_return(number, !change.lines.is_empty())
+        };
+        refunds.push(PastRefund { kind, money, at_ms });
+    }
+    let (key, placed_ms) = (Imported::key_of(&past.number), past.placed_ms);
+    Arc::make_mut(&mut order).imported = Some(Box::new(Imported { key, placed_ms, refunds }));
+    Ok(Planned { order, amendment, cancellation })
+}
+
+/// The order without its past.
+fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Order, Rejection> {
+    let lines: Vec<OrderLine> = past.lines.iter().map(|past| line(state, past)).collect();
+    orders::check_text_bytes(&lines)?;
+    let add = |sum: u64, line: &OrderLine| {
+        sum.checked_add(line.quantity.checked_mul(line.unit_price_cents)?)
+    };
+    let total_cents = lines.iter().try_fold(0, add).ok_or(Rejection::Overflow)?;
+    let has_amounts = |line: &PastLine| {
+        line.catalog_price_cents.or(line.tax_cents).is_some() || line.discount_cents > 0
+    };
+    let charge = past.charge.or(past.lines.iter().any(has_amounts).then(Default::default));
+    let charged = charge.map(|charge| {
+        let charged = past.lines.iter().map(|line| ChargedLine {
+            unit_price_cents: line.unit_price_cents,
+            discount_cents: line.discount_cents,
+            tax_cents: line.tax_cents,
+        });
+        orders::charge(state, &lines, charged.collect(), charge)
+    });
+    let order = Order {
+        id,
+        charged: charged.transpose()?,
+        lines,
+        total_cents,
+        customer: past.customer.as_deref().map(Arc::from),
+        reference: past.reference.as_deref().map(Arc::from),
+        index: stamp.index,
+        placed_ms: stamp.at_ms,
+        reservation: None,
+        currency: past.currency.or(state.policy.currency),
+        metadata: past.metadata.clone(),
+        commits: false,
+        backordered: None,
+        imported: None,
+    };
+    check_total(past.expected_total_cents, order.paid_cents())?;
+    Ok(order)
+}
+
+/// A line has the item with its SKU, or else that with its number, unless that has another SKU.
+/// Without any it has the number 0.
+fn line(state: &State, past: &PastLine) -> OrderLine {
+    let sku = past.sku.as_deref();
+    let is_other =
+        |id: &u64| sku.is_some() && state.items.get(id).is_some_and(|item| item.sku.is_some());
+    let id = sku.and_then(|sku| state.skus.get(sku).copied());
+    let id = id.or(past.item.filter(|id| !is_other(id)));
+    let item = id.and_then(|id| state.items.get(&id));
+    let title = match (past.title.as_deref(), item) {
+        (Some(title), Some(item)) if title == &*item.title => Arc::clone(&item.title),
+        (Some(title), _) => title.into(),
+        (None, Some(item)) => Arc::clone(&item.title),
+        (None, None) => sku.map_or_else(|| format!("Item {}", id.unwrap_or(0)).into(), Arc::from),
+    };
+    OrderLine {
+        item: id.unwrap_or(0),
+        title,
+        quantity: past.quantity,
+        unit_price_cents: past.catalog_price_cents.unwrap_or(past.unit_price_cents),
+        sku: sku.map(Arc::from).map(LineSku::from),
+        is_untracked: true,
+    }
+}
+
+/// The amounts of a change: those of the source, or those that follow from the sale.
+fn refund(sale: &Sale, amendment: &Amendment, change: &PastChange) -> Result<Money, PastRefusal> {
+    let before = sale.undone(&sale.progress(amendment), false);
+    let mut after = before.clone();
+    for &(position, units) in &change.lines {
+        let refusal = PastRefusal::NotReturnable(position);
+        let sold = sale.sold.lines.get(position as usize).ok_or(refusal.clone())?.quantity;
+        let returned = &mut after[position as usize];
+        *returned = returned.checked_add(units).filter(|sum| *sum <= sold).ok_or(refusal)?;
+    }
+    let left = match (sale.sold.paid_cents, change.refund.cents) {
+        // A credit note: it refunds a sale that the history does not have.
+        (0, Some(cents)) => {
+            Money { cents, tax_cents: change.refund.tax_cents.unwrap_or(0).min(cents) }
+        }
+        _ => sale.left(amendment, false),
+    };
+    let share = if change.is_cancellation { left } else { sale.share_between(&before, &after) };
+    Ok(left.refund(change.refund, share)?)
+}

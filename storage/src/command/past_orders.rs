@@ -1,0 +1,133 @@
+//! The command that imports orders from the time before the store, and its outcome.
+
+use serde::{Deserialize, Serialize};
+
+use super::{RefundAmounts, Rejection};
+use crate::{
+    amendments::{LISTED_LINES_MAX, RETURNS_MAX},
+    charges::OrderCharge,
+    currency::Currency,
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId},
+    metadata::Metadata,
+};
+
+/// An order of [`Command::ImportOrders`](super::Command::ImportOrders).
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PastOrder {
+    /// Its number in the source. Together with the date it identifies the order.
+    pub number: String,
+    /// The log index of its sale, if a store has exported it. That store recognizes it by this.
+    pub exported_index: Option<LogIndex>,
+    /// The date of the sale.
+    pub placed_ms: LogTimeMs,
+    /// The lines. They stay apart.
+    pub lines: Vec<PastLine>,
+    /// The amounts of the whole order, if it has any.
+    pub charge: Option<OrderCharge>,
+    /// The total in the source, in cents. Another total refuses the order.
+    pub expected_total_cents: Option<u64>,
+    /// `None` for that of the store.
+    pub currency: Option<Currency>,
+    /// The customer.
+    pub customer: Option<String>,
+    /// The client's own reference.
+    pub reference: Option<String>,
+    /// The shop's own label.
+    pub label: Option<String>,
+    /// The shop's own strings.
+    pub metadata: Metadata,
+    /// Its returns and its cancellation, in any order.
+    pub refunds: Vec<PastChange>,
+}
+
+impl PastOrder {
+    /// Its number and its log index in the store that has exported it.
+    pub(crate) fn exported_as(&self) -> Option<(OrderId, LogIndex)> {
+        let index = self.exported_index?;
+        Some((self.number.parse().ok()?, index))
+    }
+}
+
+/// A line of a [`PastOrder`]. Its item need not exist.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PastLine {
+    /// The item's number. An item with the SKU has precedence.
+    pub item: Option<ItemId>,
+    /// The SKU at the time of the sale.
+    pub sku: Option<String>,
+    /// `None` for the present one.
+    pub title: Option<String>,
+    /// Units, at least 1. Checked before the command is proposed.
+    pub quantity: u64,
+    /// The price of a unit that the customer paid, in cents.
+    pub unit_price_cents: u64,
+    /// The price of a unit in the catalog of that time, if it is known.
+    pub catalog_price_cents: Option<u64>,
+    /// Discount on all units of the line together, in cents.
+    pub discount_cents: u64,
+    /// Tax on all units of the line together, in cents.
+    pub tax_cents: Option<u64>,
+}
+
+/// A return, a refund or the cancellation of a [`PastOrder`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PastChange {
+    /// Its date.
+    pub at_ms: LogTimeMs,
+    /// Whether it is the cancellation. An order has one at most.
+    pub is_cancellation: bool,
+    /// The positions of the returned lines, each with its units.
+    pub lines: Vec<(u32, u64)>,
+    /// The amounts in the source.
+    pub refund: RefundAmounts,
+    /// The reason.
+    pub reason: Option<String>,
+}
+
+/// The outcome of a [`Command::ImportOrders`](super::Command::ImportOrders).
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct OrdersImported {
+    /// The number of the first new order. The others follow without gaps.
+    pub first: OrderId,
+    /// Number of new orders.
+    pub created: u32,
+    /// Number of orders that the store had already.
+    pub existing: u32,
+    /// Number of refused orders.
+    pub refused: u32,
+    /// The positions of the first refused orders, each with the reason: at most
+    /// [`IMPORT_REFUSALS_MAX`](crate::apply::IMPORT_REFUSALS_MAX).
+    pub refusals: Vec<(u32, PastRefusal)>,
+}
+
+/// The reason why a [`PastOrder`] was not imported.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[non_exhaustive]
+pub enum PastRefusal {
+    /// A rule of all orders refuses it.
+    #[error(transparent)]
+    Rule(#[from] Rejection),
+    /// A date is later than the log time.
+    #[error("it has a date in the future; check the time zone")]
+    InFuture,
+    /// A return or the cancellation is dated before the sale.
+    #[error("it has a return or a cancellation before its sale")]
+    BeforeSale,
+    /// More units are returned than were sold.
+    #[error("it returns more units of its line {} than were sold", u64::from(*.0) + 1)]
+    NotReturnable(u32),
+    /// Its returns exceed their limits.
+    #[error(
+        "it has more than {RETURNS_MAX} returns, or more than {LISTED_LINES_MAX} lines in them"
+    )]
+    TooManyReturns,
+    /// The store has it, with other amounts or other refunds.
+    #[error(
+        "it was imported as order {0}, with other amounts; record the difference there as a refund"
+    )]
+    Differs(OrderId),
+}
