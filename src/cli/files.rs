@@ -108,7 +108,7 @@ fn format_of(path: &Path) -> Result<FileFormat, String> {
 }
 
 /// Opens a file or standard input; returns the size, if it is known.
-fn open(path: &Path) -> io::Result<(Box<dyn Read + Send>, Option<u64>)> {
+pub(super) fn open(path: &Path) -> io::Result<(Box<dyn Read + Send>, Option<u64>)> {
     if path == Path::new("-") {
         let mut start = Vec::new();
         io::stdin().take(INPUT_AHEAD_BYTES).read_to_end(&mut start)?;

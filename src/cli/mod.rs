@@ -23,6 +23,7 @@ mod load;
 mod local;
 mod members;
 mod named_items;
+mod order_history;
 mod pending_write;
 mod policy;
 mod printable;
@@ -34,6 +35,7 @@ mod rolling_restart;
 mod serve;
 pub(crate) mod shop;
 mod show;
+mod sorter;
 mod tokens;
 mod verify;
 mod wait;
@@ -325,6 +327,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Token(args) => tokens::run(args.command).await,
         Command::Load(args) => load::load(args).await,
         Command::Import(args) => files::import(args).await,
+        Command::ImportOrders(args) => order_history::import(args).await,
         Command::Export(args) => files::export(args).await,
         Command::Backup(args) => backup::backup(args).await,
         Command::Restore(args) => restore::restore(args).await,

@@ -29,12 +29,23 @@ pub(super) struct Header {
     pub(super) columns: Columns,
 }
 
+/// Counts the known names in a row.
+pub(super) type Known<'a> = &'a dyn Fn(&[Cell<'_>]) -> usize;
+
+/// The record of a text table that is its header.
+pub(super) struct Located {
+    pub(super) separator: u8,
+    /// The number of records before it.
+    pub(super) position: usize,
+    record: Record,
+}
+
 /// The position of the header in the first rows, and the number of its known names.
 pub(super) fn position<'a>(
     rows: impl Iterator<Item = Vec<Cell<'a>>>,
-    map: &ColumnMap,
+    known: Known<'_>,
 ) -> Option<(usize, usize)> {
-    let known = rows.take(ROWS_MAX).map(|cells| columns::known(&cells, map)).enumerate();
+    let known = rows.take(ROWS_MAX).map(|cells| known(&cells)).enumerate();
     known
         .filter(|(_, known)| *known >= KNOWN_MIN)
         .max_by_key(|(position, known)| (*known, Reverse(*position)))
@@ -46,6 +57,21 @@ pub(super) fn find(
     map: &ColumnMap,
     record_max: usize,
 ) -> Result<Option<Header>, Refusal> {
+    let located = locate(text, &|cells| columns::known(cells, map), record_max)?;
+    let Some(Located { separator, position, record }) = located else { return Ok(None) };
+    let cells = cells::parse(&record, separator).map_err(|fault| {
+        Refusal::malformed(format!("The header line cannot be parsed: it {}.", fault.detail))
+    })?;
+    let columns = Columns::read(&cells, map)?;
+    Ok(Some(Header { separator, position, line: record.line, columns }))
+}
+
+/// Like [`find`], for a table with any columns.
+pub(super) fn locate(
+    text: &[u8],
+    known: Known<'_>,
+    record_max: usize,
+) -> Result<Option<Located>, Refusal> {
     if text.iter().all(u8::is_ascii_whitespace) {
         return Ok(None);
     }
@@ -57,7 +83,7 @@ pub(super) fn find(
         let Some(first) = records.first() else { return Ok(None) };
         let width = cells::parse(first, separator).map_or(0, |cells| cells.len());
         let rows = records.iter().map(|record| cells::parse(record, separator).unwrap_or_default());
-        if let Some((position, known)) = position(rows, map) {
+        if let Some((position, known)) = position(rows, known) {
             if best.as_ref().is_none_or(|(most, ..)| known > *most) {
                 best = Some((known, separator, position, records));
             }
@@ -67,12 +93,7 @@ pub(super) fn find(
     }
     // Without a header, the names of the first row are named in the refusal.
     let Some((_, separator, position, records)) = best.or(widest) else { return Ok(None) };
-    let Some(record) = records.get(position) else { return Ok(None) };
-    let cells = cells::parse(record, separator).map_err(|fault| {
-        Refusal::malformed(format!("The header line cannot be parsed: it {}.", fault.detail))
-    })?;
-    let columns = Columns::read(&cells, map)?;
-    Ok(Some(Header { separator, position, line: record.line, columns }))
+    Ok(records.get(position).cloned().map(|record| Located { separator, position, record }))
 }
 
 fn first_records(text: &[u8], separator: u8, record_max: usize) -> Result<Vec<Record>, Refusal> {

@@ -26,6 +26,7 @@ mod json;
 mod lines;
 mod marks;
 mod number;
+pub mod orders;
 mod profiles;
 mod rows;
 mod survey;
@@ -463,7 +464,8 @@ impl Reader {
         // A list of categories has an ID and a name, too, so the sheet with the most columns is it.
         let headers = sheets.iter().enumerate().filter_map(|(index, sheet)| {
             let rows = workbook.rows(sheet.rows.clone()).map(|(_, cells)| as_names(cells));
-            header::position(rows, &options.map).map(|(position, known)| (index, position, known))
+            header::position(rows, &|cells| crate::columns::known(cells, &options.map))
+                .map(|(position, known)| (index, position, known))
         });
         let best = headers.max_by_key(|(index, _, known)| (*known, Reverse(*index)));
         let (index, position, _) = best.unwrap_or_default();

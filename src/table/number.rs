@@ -320,6 +320,11 @@ pub(super) fn amount(
     limited(scaled(&written, decimal, decimals.into())?, decimals)
 }
 
+/// Parses a number or an amount, times ten to the power of `places`.
+pub(super) fn fixed(text: &str, decimal: Option<DecimalMark>, places: u8) -> Result<u64, String> {
+    scaled(&Written::parse(text)?, decimal, places.into())
+}
+
 /// Parses a whole number.
 pub(super) fn whole(text: &str, decimal: Option<DecimalMark>) -> Result<u64, String> {
     if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {

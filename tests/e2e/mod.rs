@@ -23,6 +23,7 @@ mod memory_limit;
 mod monitoring;
 mod moved_members;
 mod open_files;
+mod order_history;
 mod paused_members;
 mod policies;
 mod purge;

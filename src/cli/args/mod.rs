@@ -5,6 +5,7 @@ mod item_name;
 mod join;
 mod local;
 mod operate;
+mod order_history;
 mod orders;
 mod overview;
 mod prices;
@@ -31,6 +32,7 @@ pub(super) use self::{
         MaintenanceCommand, Manual, Own, Policy, PolicyCommand, Purge, RaiseLevel, Restart,
         Restore, Serve, SetPolicy, Verify, Wait,
     },
+    order_history::ImportOrders,
     orders::{
         Amounts, Buy, Cancel, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal,
         OrderBatch, Orders, PatchOrder, Refund, Release, Reservations, Reserve, Return, Ship,
@@ -339,6 +341,15 @@ line or in an array, and packed with gzip.
 Invalid rows are shown and skipped; then it exits with 1. To continue an interrupted import, repeat
 it with the flags from its message: then no row is stored twice.")]
     Import(Import),
+    /// Import orders from the time before this store, with their own dates
+    #[command(after_help = "Examples:
+  pygmy import-orders orders.csv --dry-run
+  pygmy import-orders sales.xlsx --map 'Discount=discount_rate' --time-zone Europe/Berlin
+A table has a row for each order line, with the columns order,date,sku,quantity,unit_price in any
+order. Exports of Pygmy and of Shopify need no flags. The orders move no stock, and their items need
+not exist. They cannot be removed again, so begin with --dry-run. A second run adds nothing, and
+continues an interrupted one. Invalid orders are shown and skipped; then it exits with 1.")]
+    ImportOrders(ImportOrders),
     /// Give items the prices of an earlier time, as after a wrong import
     #[command(after_help = "Examples:
   pygmy restore-prices --at 2025-01-31T09:30:00Z --dry-run

@@ -15,7 +15,7 @@ const GROUPS: [(&str, &str); 11] = [
     ("Refunds and books", "cancel return refund journal"),
     ("Reservations", "reserve confirm extend release reservations reservation"),
     ("Personal data", "erase-customer erase-order purge"),
-    ("Files and changes", "import load restore-prices export changes"),
+    ("Files and changes", "import import-orders load restore-prices export changes"),
     ("Run a cluster", "serve facade cluster policy maintenance certs token"),
     ("Check and back up", "wait verify backup restore bench"),
     ("Documentation", "completions manual help"),

@@ -90,10 +90,19 @@ impl Workbook {
 
 /// Reads the visible sheets of a workbook.
 pub(super) fn read(file: &[u8]) -> Result<(Workbook, Vec<Sheet>), Refusal> {
-    read_within(file, LIMITS)
+    read_within(file, LIMITS, false)
 }
 
-fn read_within(file: &[u8], limits: Limits) -> Result<(Workbook, Vec<Sheet>), Refusal> {
+/// Like [`read`]. Dates are texts such as `2025-01-31T09:30:00`, and no faults.
+pub(super) fn read_with_dates(file: &[u8]) -> Result<(Workbook, Vec<Sheet>), Refusal> {
+    read_within(file, LIMITS, true)
+}
+
+fn read_within(
+    file: &[u8],
+    limits: Limits,
+    has_dates: bool,
+) -> Result<(Workbook, Vec<Sheet>), Refusal> {
     let mut archive = Archive::open(file, limits.unpacked)?;
     let mut kept = Budget::new(limits.kept, "in memory");
     let mut expanded = Budget::new(limits.expanded, "if each cell has its own text");
@@ -112,6 +121,7 @@ fn read_within(file: &[u8], limits: Limits) -> Result<(Workbook, Vec<Sheet>), Re
         strings: &strings,
         styles: &styles,
         are_uncalculated: *are_uncalculated,
+        epoch: has_dates.then_some(structure.epoch),
         workbook: &mut workbook,
         kept: &mut kept,
         expanded: &mut expanded,

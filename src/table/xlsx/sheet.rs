@@ -3,6 +3,11 @@
 
 use std::ops::Range;
 
+use jiff::{
+    SignedDuration,
+    civil::{Date, DateTime},
+};
+
 use super::{
     Workbook,
     memory::{Budget, Texts},
@@ -108,6 +113,8 @@ pub(super) struct SheetReader<'a> {
     pub(super) strings: &'a SharedStrings,
     pub(super) styles: &'a Styles,
     pub(super) are_uncalculated: bool,
+    /// The day 0 of dates. `None`: the reader of the rows has no use for them.
+    pub(super) epoch: Option<Date>,
     pub(super) workbook: &'a mut Workbook,
     pub(super) kept: &'a mut Budget,
     pub(super) expanded: &'a mut Budget,
@@ -192,6 +199,7 @@ impl SheetReader<'_> {
     fn value(&self, text: String, declared: Type, format: Format) -> Result<Value, Refusal> {
         Ok(match declared {
             Type::Result | Type::Inline => Value::Own(Content::Text, text),
+            Type::Date if self.epoch.is_some() => Value::Own(Content::Text, text),
             Type::Date => Value::WithoutText(Content::Date),
             Type::Unknown => return Err(unreadable("the type of a cell is unknown")),
             _ if text.is_empty() => Value::Empty,
@@ -204,7 +212,12 @@ impl SheetReader<'_> {
             }
             Type::Error => Value::Own(Content::Error, format!("the error {}", short(&text))),
             Type::Number | Type::Undeclared => match text.parse() {
-                Ok(_) if format == Format::Date => Value::WithoutText(Content::Date),
+                Ok(days) if format == Format::Date => {
+                    match self.epoch.and_then(|day| after(day, days)) {
+                        Some(time) => Value::Own(Content::Text, time.to_string()),
+                        None => Value::WithoutText(Content::Date),
+                    }
+                }
                 Ok(number) => number_value(number, format),
                 Err(_) if declared == Type::Undeclared => Value::Own(Content::Text, text),
                 Err(_) => return Err(unreadable(format_args!("{:?} is no number", short(&text)))),
@@ -241,6 +254,12 @@ fn number_value(number: f64, format: Format) -> Value {
     let text = format!("{number:.14e}").parse().unwrap_or(number).to_string();
     let is_as_shown = number.abs() < 1e15 && format.shows_as_it_is(&text);
     Value::Own(if is_as_shown { Content::Number } else { Content::FormattedNumber }, text)
+}
+
+/// The time that is a number of days after the start of a day, to the second.
+fn after(day: Date, days: f64) -> Option<DateTime> {
+    let duration = SignedDuration::try_from_secs_f64((days * 86_400.0).round()).ok()?;
+    DateTime::from(day).checked_add(duration).ok()
 }
 
 /// The row, from 1, and the column, from 0, of a reference such as `B7` or `7`.

@@ -2,6 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
+use jiff::civil::{Date, date};
+
 use super::{
     archive::{Archive, Part},
     memory::{Budget, ENTRY_BYTES},
@@ -21,6 +23,8 @@ pub(super) struct Structure {
     /// Whether the program that wrote the workbook left the formulas to the next spreadsheet. Until
     /// then, their results are missing or 0.
     pub(super) are_uncalculated: bool,
+    /// The day 0 of its dates.
+    pub(super) epoch: Date,
 }
 
 /// What a relationship of the workbook refers to.
@@ -42,7 +46,8 @@ impl Structure {
         })?;
         let folder = folder(archive.xml(root)?)?;
         let targets = targets(archive, &folder, kept)?;
-        let mut structure = Self { folder, sheets: Vec::new(), are_uncalculated: false };
+        let mut structure =
+            Self { folder, sheets: Vec::new(), are_uncalculated: false, epoch: date(1899, 12, 30) };
         if let Some(part) = archive.find(&format!("{}workbook.xml", structure.folder)) {
             structure.read_sheets(archive.xml(part)?, &targets, kept)?;
         }
@@ -58,6 +63,12 @@ impl Structure {
         let mut listed = HashSet::new();
         loop {
             match xml.next()? {
+                Token::Start(properties) if properties.name() == b"workbookPr" => {
+                    let flag = properties.attribute(b"date1904")?;
+                    if matches!(flag.as_deref(), Some("1" | "true")) {
+                        self.epoch = date(1904, 1, 1);
+                    }
+                }
                 Token::Start(sheet) if sheet.name() == b"sheet" => {
                     if sheet.attribute(b"state")?.is_some_and(|state| state != "visible") {
                         continue;

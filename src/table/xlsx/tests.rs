@@ -29,7 +29,12 @@ pub(crate) fn workbook(sheets: &[(&str, &str)], strings: &str) -> Vec<u8> {
 }
 
 /// A workbook with more XML in its list of sheets and in its styles.
-fn workbook_with(sheets: &[(&str, &str)], strings: &str, settings: &str, formats: &str) -> Vec<u8> {
+pub(crate) fn workbook_with(
+    sheets: &[(&str, &str)],
+    strings: &str,
+    settings: &str,
+    formats: &str,
+) -> Vec<u8> {
     let target = |kind: &str, id: &str, target: &str| {
         format!("<Relationship Id=\"{id}\" Type=\"{OFFICE}/{kind}\" Target=\"{target}\"/>")
     };
@@ -71,7 +76,7 @@ fn rows_of(file: &[u8]) -> Vec<(u64, Vec<Cell<'static>>)> {
 }
 
 fn refusal(file: &[u8], limits: Limits) -> Refusal {
-    read_within(file, limits).map(drop).unwrap_err()
+    read_within(file, limits, false).map(drop).unwrap_err()
 }
 
 #[test]
@@ -142,7 +147,7 @@ fn workbook_beyond_a_limit_is_refused() {
         let error = refusal(file, limits);
         assert!(error.is_too_large && error.detail.contains(measure), "{measure}: {error:?}");
     }
-    assert!(read_within(&repeated, Limits { expanded: 100_000, ..LIMITS }).is_ok());
+    assert!(read_within(&repeated, Limits { expanded: 100_000, ..LIMITS }, false).is_ok());
 }
 
 #[test]

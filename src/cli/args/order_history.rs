@@ -1,0 +1,32 @@
+//! The arguments of `pygmy import-orders`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use jiff::tz::TimeZone;
+use pygmy_table::orders::DateOrder;
+
+use super::{FileForm, Reading};
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct ImportOrders {
+    /// The file; - for standard input
+    pub(in crate::cli) file: PathBuf,
+    /// Show how the file is read and what would be imported, and change nothing
+    #[arg(long)]
+    pub(in crate::cli) dry_run: bool,
+    #[command(flatten)]
+    pub(in crate::cli) form: FileForm,
+    /// Order of day and month in dates such as 1/12/2010 [default: as the dates of the file show]
+    #[arg(long, value_parser = DateOrder::NAMES)]
+    pub(in crate::cli) dates: Option<String>,
+    /// Zone of times without an offset, for example Europe/Berlin
+    #[arg(long, value_name = "ZONE", default_value = "UTC", value_parser = parse_zone)]
+    pub(in crate::cli) time_zone: TimeZone,
+    #[command(flatten)]
+    pub(in crate::cli) reading: Reading,
+}
+
+fn parse_zone(name: &str) -> Result<TimeZone, String> {
+    TimeZone::get(name).map_err(|_| "write a time zone like Europe/Berlin".to_owned())
+}

@@ -1,0 +1,191 @@
+//! Reads order history: a table with one row for each order line, or an export in NDJSON.
+//!
+//! The lines of an order can stand anywhere in a file, and any row can show how the others are to
+//! be read. So there are two passes, between which the caller sorts the rows:
+//!
+//! 1. [`read`] passes on each row with the number of its order, and surveys numbers and dates.
+//! 2. The [`OrderBuilder`] that it returns makes an order of the rows with one number.
+
+mod build;
+mod cells;
+mod columns;
+mod dates;
+mod exported;
+mod records;
+#[cfg(test)]
+mod tests;
+
+use std::io::Read;
+
+use encoding_rs::Encoding;
+use jiff::tz::TimeZone;
+
+pub use self::{build::OrderBuilder, columns::OrderColumnMap, dates::DateOrder};
+use self::{
+    cells::{Form, SEPARATOR},
+    columns::{Columns, FIELDS, Field, Source},
+    dates::DateSurvey,
+    records::Record,
+};
+use crate::{
+    DecimalMark, Refusal,
+    cells::{Cell, Kind},
+    marks::unmarked,
+    number::DecimalMarks,
+    short,
+};
+
+/// What the user and the store say about a file.
+#[derive(Debug, Clone)]
+pub struct OrderOptions {
+    pub map: OrderColumnMap,
+    pub encoding: Option<&'static Encoding>,
+    pub decimal: Option<DecimalMark>,
+    pub dates: Option<DateOrder>,
+    /// The zone of times without an offset.
+    pub time_zone: TimeZone,
+    /// The currency of the store, and its decimals.
+    pub currency: Option<String>,
+    pub currency_decimals: u8,
+}
+
+/// A row between the two passes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OrderRow {
+    /// Its line in the file, from 1.
+    pub line: u64,
+    /// Its values, in a form that only the builder reads.
+    pub values: String,
+}
+
+/// Calls `take` with the order number and the content of each row.
+///
+/// Errors: the columns or the dates are unclear, or a row shows no order. Such a row could belong
+/// to any order, so none of them is certain.
+pub fn read(
+    file: impl Read,
+    options: OrderOptions,
+    mut take: impl FnMut(&str, OrderRow),
+) -> Result<OrderBuilder, Refusal> {
+    let (mut table, mut rows) = (None::<Table>, 0u64);
+    let known =
+        |cells: &[Cell<'_>]| cells.iter().filter(|one| options.map.knows(&one.text)).count();
+    let note = records::read(file, options.encoding, &known, &mut |line, record| {
+        let row = match (record, &mut table) {
+            (Record::Json(json), _) => Some(exported::row(json)),
+            (Record::Cells(cells), Some(table)) => table.row(cells).transpose(),
+            (Record::Cells(cells), None) => {
+                let names = cells.iter().map(|cell| short(&cell.text)).collect();
+                table = Some(Table::new(Columns::read(names, &options.map)?));
+                None
+            }
+        };
+        if let Some(row) = row {
+            let (number, values) = row.map_err(|detail| unreadable(line, &detail))?;
+            take(&number, OrderRow { line, values });
+            rows += 1;
+        }
+        Ok(())
+    })?;
+    if rows == 0 {
+        return Err(Refusal::malformed("The file has no orders."));
+    }
+    let form = table.map(|table| table.into_form(options)).transpose()?;
+    Ok(OrderBuilder::new(form, note))
+}
+
+fn unreadable(line: u64, detail: &str) -> Refusal {
+    Refusal::malformed(format!(
+        "Line {line} cannot be read: it {detail}. It could belong to any order, so correct it."
+    ))
+}
+
+/// A table during the first pass.
+struct Table {
+    columns: Columns,
+    /// For each field, the position of its column.
+    places: [Option<usize>; FIELDS.len()],
+    is_exact: bool,
+    marks: DecimalMarks,
+    dates: DateSurvey,
+}
+
+impl Table {
+    fn new(columns: Columns) -> Self {
+        let place = |field| {
+            columns.all.iter().position(|(_, used)| used.is_some_and(|used| used.field == field))
+        };
+        let places = FIELDS.map(|(field, ..)| place(field));
+        let (marks, dates) = (DecimalMarks::default(), DateSurvey::default());
+        Self { is_exact: columns.is_exact(), columns, places, marks, dates }
+    }
+
+    /// The order number and the values of a row; `None` for an empty one.
+    fn row(&mut self, cells: &[Cell<'_>]) -> Result<Option<(String, String)>, String> {
+        let (count, width) = (cells.len(), self.columns.all.len());
+        let filled = cells.iter().rposition(|cell| !cell.text.is_empty()).map_or(0, |at| at + 1);
+        if filled == 0 {
+            return Ok(None);
+        }
+        if count < width || filled > width {
+            return Err(format!("has {count} cells, and the header has {width}"));
+        }
+        let mut values = String::new();
+        for ((field, ..), place) in FIELDS.iter().zip(self.places) {
+            if let Some(place) = place {
+                self.push_value(&mut values, *field, &cells[place])?;
+            }
+            values.push(SEPARATOR);
+        }
+        match values.split(SEPARATOR).nth(Field::Order as usize) {
+            Some("") | None => Err("has no order number".to_owned()),
+            Some(number) => Ok(Some((number.to_owned(), values.clone()))),
+        }
+    }
+
+    fn push_value(
+        &mut self,
+        values: &mut String,
+        field: Field,
+        cell: &Cell<'_>,
+    ) -> Result<(), String> {
+        let text = match &*cell.text {
+            // Database programs write this for an empty cell.
+            "NULL" if self.columns.source == Source::Other => "",
+            text if self.is_exact => text,
+            text => unmarked(text),
+        };
+        values.extend(text.chars().map(|c| if c.is_control() { ' ' } else { c }));
+        match cell.kind {
+            Kind::Other(remedy) => return Err(format!("has {text} as {}; {remedy}", field.name())),
+            // With four decimals, its point cannot group thousands.
+            Kind::Number | Kind::FormattedNumber if field.is_number() => {
+                values.push_str(if text.contains('.') { "000" } else { "" });
+            }
+            Kind::FormattedNumber => {
+                let name = field.name();
+                return Err(format!(
+                    "shows its {name} {text} in another form; format the column as text"
+                ));
+            }
+            _ if field.is_number() => self.marks.note(text.trim_start_matches('-'), 2),
+            _ if field.is_time() => self.dates.note(text),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn into_form(self, mut options: OrderOptions) -> Result<Form, Refusal> {
+        let dates = options.dates.or(self.dates.decided()).ok_or_else(|| {
+            Refusal::malformed(
+                "The dates do not show whether the day or the month comes first. Add --dates \
+                 day-first or --dates month-first.",
+            )
+        })?;
+        options.decimal = options.decimal.or(self.marks.decided());
+        if self.columns.source == Source::Pygmy {
+            options.time_zone = TimeZone::UTC;
+        }
+        Ok(Form { columns: self.columns, options, dates })
+    }
+}

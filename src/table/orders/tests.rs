@@ -1,0 +1,265 @@
+//! Files of orders, from their bytes to the orders of a request.
+
+use std::collections::BTreeMap;
+
+use rand::{Rng, SeedableRng, rngs::StdRng};
+use serde_json::{Value, json};
+
+use super::*;
+use crate::{input::tests::gzip, xlsx::tests::workbook_with};
+
+const HEAD: &str = "order,date,sku,quantity,unit_price";
+
+fn options(map: &str) -> OrderOptions {
+    OrderOptions {
+        map: OrderColumnMap::parse(map).unwrap(),
+        encoding: None,
+        decimal: None,
+        dates: None,
+        time_zone: TimeZone::UTC,
+        currency: Some("EUR".to_owned()),
+        currency_decimals: 2,
+    }
+}
+
+/// The orders by number, a refused one as `line column: detail`, and the notes.
+fn read_all(file: &[u8], options: OrderOptions) -> Result<(Vec<Value>, String), String> {
+    let mut rows: BTreeMap<String, Vec<OrderRow>> = BTreeMap::new();
+    let read = read(file, options, |number, row| rows.entry(number.into()).or_default().push(row));
+    let mut builder = read.map_err(|refusal| refusal.detail)?;
+    let orders = rows.values().map(|rows| match builder.build(rows) {
+        Ok(order) => json!(order),
+        Err(problem) => json!(format!("{} {}: {}", problem.line, problem.pointer, problem.detail)),
+    });
+    Ok((orders.collect(), builder.notes().join(" ")))
+}
+
+fn orders(file: &str, map: &str) -> Vec<Value> {
+    read_all(file.as_bytes(), options(map)).unwrap().0
+}
+
+fn refusal(file: &str, map: &str) -> String {
+    read_all(file.as_bytes(), options(map)).unwrap_err()
+}
+
+#[test]
+fn fields_are_listed_in_their_order() {
+    assert!((0..).zip(FIELDS).all(|(place, (field, ..))| field as usize == place));
+}
+
+#[test]
+fn lines_of_an_order_may_be_apart() {
+    let file = "Our sales;;\r\n\
+                Rechnungsnummer;Datum;Artikelnummer;Menge;Einzelpreis;Versandkosten\r\n\
+                7;31.01.2025 09:31;'0042;1.000;1,50 €;4,90\r\n8;1.2.2025;B;1;1.200;\r\n;;;;;\r\n\
+                7;31.01.2025 09:30;Tür;2;0,125;4,90";
+    let expected = json!({
+        "number": "7", "reference": "7", "placed_at": "2025-01-31T08:30:00Z", "shipping_cents": 490,
+        "lines": [
+            {"sku": "0042", "quantity": 1000, "unit_price_cents": 150},
+            {"sku": "Tür", "quantity": 2, "unit_price_cents": 13, "discount_cents": 1},
+        ],
+    });
+    let latin = encoding_rs::WINDOWS_1252.encode(file).0.into_owned();
+    let wide: Vec<u8> =
+        format!("\u{feff}{file}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for bytes in [file.into(), gzip(file.as_bytes()), latin, wide] {
+        let time_zone = TimeZone::get("Europe/Berlin").unwrap();
+        let (orders, notes) = read_all(&bytes, OrderOptions { time_zone, ..options("") }).unwrap();
+        assert_eq!(
+            (&orders[0], &orders[1]["lines"][0]["unit_price_cents"]),
+            (&expected, &json!(120_000))
+        );
+        assert!(notes.contains("read in Europe/Berlin"), "{notes}");
+    }
+}
+
+#[test]
+fn workbook_has_dates_and_numbers() {
+    let text = |text| format!("<c t=\"inlineStr\"><is><t>{text}</t></is></c>");
+    let head: String = HEAD.split(',').map(text).collect();
+    let cells = "<c><v>7</v></c><c s=\"1\"><v>40513.35138888889</v></c><c><v>42</v></c>\
+                 <c><v>8</v></c><c><v>1.125</v></c>";
+    let rows = format!("<row>{head}</row><row>{cells}</row>");
+    let formats = "<cellXfs><xf numFmtId=\"0\"/><xf numFmtId=\"22\"/></cellXfs>";
+    for (settings, placed_at) in
+        [("", "2010-12-01T08:26:00Z"), ("<workbookPr date1904=\"1\"/>", "2014-12-02T08:26:00Z")]
+    {
+        let file = workbook_with(&[("Sales", &rows)], ">", settings, formats);
+        let (orders, _) = read_all(&file, options("")).unwrap();
+        let line =
+            json!({"sku": "42", "quantity": 8, "unit_price_cents": 113, "discount_cents": 4});
+        assert_eq!((&orders[0]["placed_at"], &orders[0]["lines"][0]), (&json!(placed_at), &line));
+    }
+}
+
+#[test]
+fn unclear_columns_are_asked_about() {
+    let file = "orderID,orderDate,productID,unitPrice,quantity,discount,freight,shipRegion\n\
+                10250,1996-07-08 00:00:00.000,51,42.40,35,0.15,65.83,NULL\n\
+                10250,1996-07-08 00:00:00.000,65,7.70,25,0.15,65.83,NULL\n";
+    let asked = refusal(file, "");
+    assert!(asked.contains("--map 'productID=sku,discount=discount_rate'"), "{asked}");
+    let order = &orders(file, "productID=item,discount=discount_rate,shipRegion=label")[0];
+    // 163.625 is rounded up.
+    let lines = json!([
+        {"item": 51, "quantity": 35, "unit_price_cents": 4240, "discount_cents": 22260},
+        {"item": 65, "quantity": 25, "unit_price_cents": 770, "discount_cents": 2887},
+    ]);
+    assert_eq!(
+        (&order["lines"], &order["shipping_cents"], order.get("label")),
+        (&lines, &json!(6583), None)
+    );
+    for (file, map, cause) in [
+        (format!("{HEAD},Invoice\n"), "", "--map 'Invoice='"),
+        ("order,sku,Qty,unit_price\n".to_owned(), "", "No column is known for placed_at"),
+        (format!("{HEAD}\n"), "Notes=label", "does not have"),
+        (format!("{HEAD}\n"), "", "has no orders"),
+        (String::new(), "", "has no orders"),
+        (format!("{HEAD}\n1,1/2/2020,A,1,1"), "", "--dates day-first"),
+    ] {
+        let refusal = refusal(&file, map);
+        assert!(refusal.contains(cause), "{file}: {refusal}");
+    }
+}
+
+#[test]
+fn row_without_order_stops_everything() {
+    for (row, cause) in [
+        (",2020-01-01,A,1,1", "no order number"),
+        ("1,2020-01-01,A,1", "4 cells"),
+        ("1,2020-01-01,A,B,1,1", "6 cells"),
+        ("1,2020-01-01,\"A,1,1", "never closes"),
+    ] {
+        let refusal = refusal(&format!("{HEAD}\n1,2020-01-01,A,1,1\n{row}"), "");
+        assert!(refusal.starts_with("Line 3") && refusal.contains(cause), "{refusal}");
+    }
+}
+
+#[test]
+fn bad_row_refuses_its_whole_order() {
+    for (row, expected) in [
+        ("2020-01-01,A,0,1,,", "3 quantity: is 0"),
+        ("2020-01-01,A,1.5,1,,", "3 quantity: \"1.5\" is not a whole"),
+        ("2020-01-01,A,1,,,", "3 unit_price: is empty"),
+        ("2020-01-01,A,1,$1,,", "3 unit_price: is in USD"),
+        ("2020-13-01,A,1,1,,", "3 date: \"2020-13-01\" is not a time"),
+        ("2021-01-01,A,1,1,,", "3 date: is long after"),
+        ("2020-01-01,A,1,1,4.90,", "3 shipping: differs from line 2"),
+        ("2020-01-01,A,2,1,,1", "3 line_total: does not follow"),
+    ] {
+        let file = format!(
+            "{HEAD},shipping,line_total\n1,2020-01-01,A,1,1,5,\n1,{row}\n2,2020-01-01,A,1,1,,"
+        );
+        let orders = orders(&file, "");
+        assert!(orders[0].as_str().unwrap().starts_with(expected), "{}", orders[0]);
+        assert_eq!(orders[1]["number"], "2");
+    }
+}
+
+#[test]
+fn negative_rows_are_returns_discounts_or_credit_notes() {
+    let file = format!(
+        "{HEAD}\n1,2020-01-01,A,3,5\n1,2020-01-01,VOUCHER,1,-2\n1,2020-02-01,A,-1,4\n\
+         1,2020-03-01,GOODWILL,-1,1\nC2,2020-01-05,B,-2,4.65"
+    );
+    let orders = orders(&file, "");
+    let returned = |quantity| json!([{"line": 0, "quantity": quantity}]);
+    let refunds = json!([
+        {"at": "2020-02-01T00:00:00Z", "lines": returned(1), "refund_cents": 400},
+        {"at": "2020-03-01T00:00:00Z", "refund_cents": 100},
+    ]);
+    assert_eq!((&orders[0]["discount_cents"], &orders[0]["refunds"]), (&json!(200), &refunds));
+    let note = json!({
+        "number": "C2", "reference": "C2", "placed_at": "2020-01-05T00:00:00Z",
+        "lines": [{"sku": "B", "quantity": 2, "unit_price_cents": 0, "catalog_price_cents": 465}],
+        "refunds": [
+            {
+                "at": "2020-01-05T00:00:00Z", "lines": returned(2), "refund_cents": 930,
+                "tax_cents": 0,
+            },
+        ],
+    });
+    assert_eq!(orders[1], note);
+}
+
+#[test]
+fn shopify_export_needs_no_map() {
+    let file = "Name,Email,Financial Status,Currency,Subtotal,Shipping,Taxes,Total,Discount Amount,\
+                Created at,Lineitem quantity,Lineitem name,Lineitem price,Lineitem sku,\
+                Cancelled at,Refunded Amount,Id,Lineitem discount\n\
+                #1001,a@example.org,partially_refunded,USD,28,5,3,33,2,2024-03-01 10:00:00 -0500,\
+                2,Mug,10.00,M-1,,4.00,77,2\n\
+                #1001,a@example.org,,,,,,,,2024-03-01 10:00:00 -0500,1,Tea,10.00,,,,,0\n\
+                #1002,,voided,USD,1,0,1,2,0,2024-03-02 10:00:00 -0500,1,Tea,1,,\
+                2024-03-03 10:00:00 -0500,0.00,78,0\n";
+    let (orders, notes) = read_all(file.as_bytes(), options("")).unwrap();
+    let expected = json!({
+        "number": "#1001", "reference": "#1001", "placed_at": "2024-03-01T15:00:00Z",
+        "customer": "a@example.org", "currency": "USD", "currency_decimals": 2,
+        "discount_cents": 200, "shipping_cents": 500, "tax_cents": 300, "tax_included": true,
+        "expected_total_cents": 3300,
+        "lines": [
+            {"sku": "M-1", "title": "Mug", "quantity": 2, "unit_price_cents": 1000},
+            {"title": "Tea", "quantity": 1, "unit_price_cents": 1000},
+        ],
+        "refunds": [{"at": "2024-03-01T15:00:00Z", "refund_cents": 400}],
+    });
+    assert_eq!(orders[0], expected);
+    assert_eq!(orders[1]["refunds"], json!([{"at": "2024-03-03T15:00:00Z", "cancels": true}]));
+    assert!(orders[1].get("tax_included").is_none());
+    assert!(
+        notes.contains("1 refunds have no date") && notes.contains("partially_refunded 1"),
+        "{notes}"
+    );
+}
+
+/// Any cells in any columns give an order or a problem, and no panic.
+#[test]
+fn random_cells_are_read_or_refused() {
+    let numbers = [
+        "1",
+        "2",
+        "-1",
+        "0",
+        "1.5",
+        "1,000",
+        "18446744073709551615",
+        "-99999999999999",
+        "1E+18",
+        "5%",
+    ];
+    let others =
+        ["", "", "", "", "", "", "", "", "", "", "", "x", "{}", "[]", "€", "true", "refunded"];
+    let dates = ["2020-01-01", "2020-02-01", "9999-12-31 23:59 -2359", "0000-01-01", "13/1/20 1:1"];
+    let (mut random, mut built) = (StdRng::seed_from_u64(1), 0);
+    for _ in 0..3000 {
+        let mut fields =
+            vec![Field::Order, Field::PlacedAt, Field::Sku, Field::Quantity, Field::UnitPrice];
+        let further =
+            FIELDS.map(|(field, ..)| field).into_iter().filter(|field| !fields.contains(field));
+        fields.extend(further.filter(|_| random.random_bool(0.15)).collect::<Vec<_>>());
+        let names: Vec<_> = fields.iter().map(|field| field.name()).collect();
+        let mut file = names.join(";");
+        for _ in 0..random.random_range(1..4) {
+            let mut cell = |(place, field): (usize, &Field)| {
+                let values: &[&str] = match field {
+                    Field::Order => &["1"],
+                    _ if place > 4 && random.random_bool(0.5) => &others,
+                    _ if field.is_time() => &dates,
+                    _ => &numbers,
+                };
+                values
+                    [random.random_range(0..values.len()).min(random.random_range(0..values.len()))]
+            };
+            file += &format!(
+                "\n{}",
+                fields.iter().enumerate().map(&mut cell).collect::<Vec<_>>().join(";")
+            );
+        }
+        let map: Vec<_> = names.iter().map(|name| format!("{name}={name}")).collect();
+        let (orders, _) = read_all(file.as_bytes(), options(&map.join(","))).unwrap();
+        built += usize::from(orders[0].is_object());
+    }
+    assert!((100..2900).contains(&built), "{built}");
+}
