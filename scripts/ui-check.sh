@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Uses the web pages in Chromium, against three nodes and a facade: scripts/ui/scenario.mjs.
+# Lints the web pages, and uses them in Chromium against three nodes and a facade:
+# scripts/ui/scenario.mjs.
 #
 #   scripts/ui-check.sh             takes about a minute after the build
 #   scripts/ui-check.sh --record    also writes the pictures docs/ui-*.png
@@ -12,7 +13,9 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-readonly PACKAGES=(playwright-core@1.64.1 axe-core@4.14.1)
+readonly PACKAGES=(
+    playwright-core@1.64.1 axe-core@4.14.1 eslint@9.39.5 @eslint/js@9.39.5 globals@17.15.1
+)
 
 # shellcheck source=scripts/common.sh
 source scripts/common.sh
@@ -32,6 +35,8 @@ mkdir -p "$WORK"
 printf '{"private": true}\n' >"$WORK/package.json"
 npm install --prefix "$WORK" --silent --no-audit --no-fund --prefer-offline "${PACKAGES[@]}" ||
     die "npm cannot install ${PACKAGES[*]}"
+NODE_PATH="$WORK/node_modules" "$WORK/node_modules/.bin/eslint" \
+    --config scripts/ui/eslint.config.cjs src/http/ui scripts/ui || die "ESLint has findings"
 
 cluster
 # This shell owns the processes, so the scenario prints the nodes to kill and to start.

@@ -174,13 +174,13 @@ export async function ordersAreFiltered() {
 }
 
 export async function importedOrderIsMarked() {
-  const lines = [{ item: 0, title: "Chai", quantity: 1, unit_price_cents: 1800 }];
-  const json = { ...entered, lines, imported: true };
-  await page.route(`**/v1/orders/${entered.id}`, (route) => route.fulfill({ json }));
-  await open(page, `/orders/${entered.id}`);
+  const lines = [{ title: "Chai", quantity: 1, unit_price_cents: 1800 }];
+  const orders = [{ number: "10248", placed_at: "1996-07-04T12:00:00Z", lines }];
+  const { first_order: id } = await api("POST", "/v1/orders/import", { orders });
+  await open(page, `/orders/${id}`);
   await see(page, ".heading .badge", "Imported");
+  await see(page, "main", "1996");
   assert.equal(await page.locator("td a").count(), 0);
-  await page.unrouteAll();
 }
 
 /** The decimals of a store with items cannot change, so only the page is told of other ones. */
