@@ -67,7 +67,7 @@ function describe(report) {
     SOURCES[report.source] && `The file is read as an export of ${SOURCES[report.source]}.`,
     ...(report.notes ?? []),
     report.stock_kept && `The stock of ${count(report.stock_kept, "existing item")} is kept.`,
-    report.repeated && `${count(report.repeated, "repeated row")}: the last one for an item wins.`,
+    report.repeated && `${count(report.repeated, "row")} for items that the file has already.`,
     report.fields_without_column?.length &&
       `No column for: ${report.fields_without_column.map(nameOf).join(", ")}.`,
     report.changes_left_out && `Not listed: ${count(report.changes_left_out, "change")}.`,

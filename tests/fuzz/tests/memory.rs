@@ -96,18 +96,19 @@ fn long_cells_of_products_are_not_kept() {
 /// A snapshot reads each record once.
 #[test]
 fn reading_state_database_respects_cache() {
-    const RECORDS: u64 = 12_000;
-    const RECORD_BYTES: usize = 4096;
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     let dir = tempfile::tempdir().unwrap();
-    let open = || SledEngine::open(&dir.path().join("db"), 1 << 20).unwrap();
-    let keys = || (0..RECORDS).map(|number| Key::Orders(number).encode(0));
-    let (engine, mut batch) = (open(), Batch::default());
-    keys().for_each(|key| batch.put(key, vec![1; RECORD_BYTES]));
-    engine.write(batch).unwrap();
+    let engine = SledEngine::open(&dir.path().join("db"), 1 << 20).unwrap();
+    let keys: Vec<_> = (0..12_000).map(|number| Key::Orders(number).encode(0)).collect();
+    for keys in keys.chunks(50) {
+        let mut batch = Batch::default();
+        keys.iter().for_each(|key| batch.put(*key, vec![1; 4096]));
+        engine.write(batch).unwrap();
+    }
     engine.sync().unwrap();
+    // The writes have filled the cache beyond its limit.
     let before = ALLOCATOR.current_usage();
-    keys().for_each(|key| assert!(engine.get(&key).unwrap().is_some()));
-    let grown = ALLOCATOR.current_usage().saturating_sub(before);
-    assert!(grown < 8 << 20, "{grown} bytes");
+    assert!(keys.iter().all(|key| engine.get(key).unwrap().is_some()));
+    let after = ALLOCATOR.current_usage();
+    assert!(after <= before, "{after} bytes after the reads, {before} before them");
 }
