@@ -3,6 +3,7 @@
 use std::{
     fmt,
     future::Future,
+    panic::resume_unwind,
     time::{Duration, Instant},
 };
 
@@ -29,6 +30,18 @@ pub trait Environment: fmt::Debug + Send + Sync + 'static {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> BoxFuture<'static, T> {
         Box::pin(Self::blocking(work))
+    }
+
+    /// Like [`offload`](Self::offload), for work on much of the state database. Where the
+    /// environment has threads, it gets one that ends with it.
+    ///
+    /// sled and the allocator keep megabytes of freed memory for each thread until that thread uses
+    /// them again. In a pool, each thread would keep its share.
+    #[doc(hidden)]
+    fn offload_bulk<T: Send + 'static>(
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> BoxFuture<'static, T> {
+        Self::offload(work)
     }
 
     /// Runs the log writer on a thread of its own, where the environment has threads.
@@ -85,11 +98,18 @@ impl Environment for Tokio {
         match tokio::task::spawn_blocking(work).await {
             Ok(value) => value,
             Err(error) => match error.try_into_panic() {
-                Ok(panic) => std::panic::resume_unwind(panic),
+                Ok(panic) => resume_unwind(panic),
                 // The runtime is shutting down and is about to drop this task too.
                 Err(_) => std::future::pending().await,
             },
         }
+    }
+
+    fn offload_bulk<T: Send + 'static>(
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> BoxFuture<'static, T> {
+        // A blocking task waits for the thread, because the runtime waits for that task.
+        Self::offload(|| on_own_thread(work))
     }
 
     fn spawn_writer(writer: impl Future<Output = ()> + Send + 'static) {
@@ -122,6 +142,17 @@ impl Environment for Tokio {
     }
 }
 
+/// Runs work on a new thread, or on this one if the process can start no more.
+fn on_own_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+    let mut work = Some(work);
+    let mut run = || work.take().expect("it runs once")();
+    let joined = std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().spawn_scoped(scope, &mut run);
+        thread.map(std::thread::ScopedJoinHandle::join)
+    });
+    joined.map_or_else(|_| run(), |ended| ended.unwrap_or_else(|panic| resume_unwind(panic)))
+}
+
 /// A random number that identifies something for a limited time.
 pub(crate) fn random_id<E: Environment>() -> u64 {
     let bytes = E::random_bytes();
@@ -135,7 +166,18 @@ pub(crate) fn millis(duration: Duration) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use std::{cell::Cell, sync::Arc};
+
     use super::*;
+
+    #[tokio::test]
+    async fn bulk_work_leaves_nothing_in_threads() {
+        thread_local!(static KEPT: Cell<Option<Arc<()>>> = const { Cell::new(None) });
+        let memory = Arc::new(());
+        let kept = Arc::clone(&memory);
+        Tokio::offload_bulk(|| KEPT.set(Some(kept))).await;
+        assert_eq!(Arc::strong_count(&memory), 1);
+    }
 
     #[test]
     fn pauses_shrink_as_their_budget_is_used() {

@@ -198,7 +198,7 @@ impl<E: Environment> StateMachine<E> {
             let view = store.rebuild(|from| from >= next || from >= first && end >= next)?;
             view.map(Head::new).transpose()
         };
-        match E::offload(rebuild).await {
+        match E::offload_bulk(rebuild).await {
             Ok(Some(head)) => {
                 tracing::warn!(
                     from = head.next(),
@@ -345,7 +345,7 @@ impl<E: Environment> StateMachine<E> {
                 }
             };
             let result = match synced {
-                Ok(()) => E::offload(write).await,
+                Ok(()) => E::offload_bulk(write).await,
                 Err(error) => Err(error),
             };
             if let Err(error) = &result {
@@ -389,7 +389,7 @@ impl<E: Environment> StateMachine<E> {
                 let head = store.import_snapshot(&name, &mut throttle).and_then(Head::new);
                 (head, throttle)
             };
-            let (head, returned) = E::offload(import).await;
+            let (head, returned) = E::offload_bulk(import).await;
             throttle = returned;
             match head {
                 Err(error) if error.is_full() && !self.is_shutting_down() => {
@@ -681,7 +681,7 @@ impl<E: Environment> RaftSnapshotBuilder<TypeConfig<E>> for SnapshotBuilder<E> {
             let volume = volume.clone();
             let build =
                 move || store::build_snapshot(&*volume, &view, &mut E::throttle(SNAPSHOT_THROTTLE));
-            E::offload(build).await
+            E::offload_bulk(build).await
         };
         self.builds_ended.fetch_add(1, Ordering::Release);
         let (name, bytes) = match built {

@@ -130,7 +130,7 @@ fn start_export<E: Environment>(
     };
     let task = async move {
         tracing::info!(index, "exporting a backup");
-        let end = match E::offload(export).await {
+        let end = match E::offload_bulk(export).await {
             Ok(bytes) => {
                 tracing::info!(index, bytes, "exported a backup");
                 Ok(())

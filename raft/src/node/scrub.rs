@@ -243,7 +243,7 @@ async fn scrub_history<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) ->
                 throttle();
                 checked
             };
-            let checked = E::offload(check).await;
+            let checked = E::offload_bulk(check).await;
             let node = running(weak)?;
             match checked {
                 Ok(()) => continue,

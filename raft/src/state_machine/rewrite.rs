@@ -55,7 +55,7 @@ impl<E: Environment> StateMachine<E> {
                 None => Ok(()),
             };
             let _ = done.send(match synced {
-                Ok(()) => E::offload(rewrite).await,
+                Ok(()) => E::offload_bulk(rewrite).await,
                 Err(error) => Err(error),
             });
         };
