@@ -8,7 +8,7 @@ use std::cmp::Reverse;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use indicatif::ProgressBar;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
 
 use super::{CommandError, CommandOutput, Exit, amounts, args::RestorePrices, show};
@@ -67,7 +67,12 @@ pub(super) async fn restore(args: RestorePrices) -> Result<CommandOutput, Comman
     }
     let client = args.reading.remote.client()?;
     let decimals = amounts::decimals_if(!args.reading.json, &client).await?;
-    let mut report = plan(&client, args.at, args.until).await?;
+    // Times are shown in whole seconds, so such a time includes its second.
+    let until = args.until.map(|until| match until.subsec_nanosecond() {
+        0 => until.saturating_add(SignedDuration::from_millis(999)).unwrap_or(until),
+        _ => until,
+    });
+    let mut report = plan(&client, args.at, until).await?;
     report.dry_run = args.dry_run;
     if !args.dry_run {
         write_all(&client, &mut report.items).await?;

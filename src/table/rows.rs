@@ -59,9 +59,24 @@ pub(super) struct RowReader {
     /// Each remark with the number of its rows, and the line of the first.
     remarks: Vec<(Remark, u64, u64)>,
     /// The variation of which the last row has a part of the stock.
-    part_of: Option<String>,
-    /// The row to which the next one may add stock, with its variation.
-    held: Option<(Row, Option<String>)>,
+    part: Option<Part>,
+    /// The row to which the next one may add stock.
+    held: Option<(Row, Option<Part>)>,
+}
+
+/// The stock of a variation at some of its locations.
+struct Part {
+    variation: String,
+    /// The units by which locations are below 0.
+    deficit: u64,
+}
+
+/// A row with the stock of all locations.
+fn completed((mut row, part): (Row, Option<Part>)) -> Row {
+    if let (Ok(Content::Item(item)), Some(part)) = (&mut row.content, part) {
+        item.stock = item.stock.map(|stock| stock.saturating_sub(part.deficit));
+    }
+    row
 }
 
 impl RowReader {
@@ -90,7 +105,7 @@ impl RowReader {
             currency,
             products: Products::default(),
             remarks: Vec::new(),
-            part_of: None,
+            part: None,
             held: None,
         })
     }
@@ -149,6 +164,7 @@ impl RowReader {
         }
         let mut row = self.source_row(cells);
         let read = self.item(line, &mut row).transpose();
+        self.part = row.part_of.take().map(|variation| Part { variation, deficit: row.deficit });
         if matches!(read, Some(Err(_))) {
             return read;
         }
@@ -158,31 +174,40 @@ impl RowReader {
                 None => self.remarks.push((remark, 1, line)),
             }
         }
-        self.part_of = row.part_of;
         read
     }
 
-    /// Adds up the stock that adjacent rows have for one variation. Takes each row that was read,
-    /// and returns a complete one.
+    /// Adds up the stock that adjacent rows have for one variation. A fault in one of them refuses
+    /// all. Takes each row that was read, and returns a complete one.
     pub(super) fn add_up(&mut self, row: Row) -> Option<Row> {
-        let part_of = self.part_of.take();
-        if let Some((Row { content: Ok(Content::Item(sum)), .. }, of)) = &mut self.held
-            && let Ok(Content::Item(part)) = &row.content
-            && part_of.is_some()
-            && (&*of, &sum.sku) == (&part_of, &part.sku)
+        let part = self.part.take();
+        if let (Some((held, Some(sum))), Some(part)) = (&mut self.held, &part)
+            && sum.variation == part.variation
         {
-            sum.stock = sum.stock.into_iter().chain(part.stock).reduce(u64::saturating_add);
-            return None;
+            match (&mut held.content, &row.content) {
+                (Err(_), _) => return None,
+                (Ok(_), Err(_)) => {
+                    *held = row;
+                    return None;
+                }
+                (Ok(Content::Item(item)), Ok(Content::Item(more))) if item.sku == more.sku => {
+                    item.stock =
+                        item.stock.into_iter().chain(more.stock).reduce(u64::saturating_add);
+                    sum.deficit = sum.deficit.saturating_add(part.deficit);
+                    return None;
+                }
+                (Ok(_), Ok(_)) => {}
+            }
         }
-        match (&self.held, &part_of) {
+        match (&self.held, &part) {
             (None, None) => Some(row),
-            _ => self.held.replace((row, part_of)).map(|(complete, _)| complete),
+            _ => self.held.replace((row, part)).map(completed),
         }
     }
 
     /// The row that [`RowReader::add_up`] still has at the end of the file.
     pub(super) fn finish(&mut self) -> Option<Row> {
-        self.held.take().map(|(row, _)| row)
+        self.held.take().map(completed)
     }
 
     fn source_row<'a>(&self, cells: &'a [Cell<'_>]) -> SourceRow<'a> {
@@ -250,6 +275,8 @@ impl RowReader {
             row.remarks.push(WITHOUT_TOPIC);
         }
         if number::below_zero(row.text(Field::Stock)).is_some() {
+            let units = row.text(Field::Stock).trim().trim_start_matches(['-', '\u{2212}']);
+            row.deficit = number::whole(units, self.decimal()).unwrap_or(u64::MAX);
             row.set(Field::Stock, "0");
             row.remarks.push(BELOW_ZERO);
         }

@@ -15,7 +15,8 @@ fn changed(id: u64, price_cents: u64, version: u64) -> Value {
 /// Prices, each with the month and the day of its beginning.
 fn history(prices: &[(u64, &str)]) -> MockReply {
     let price = |(cents, day): &(u64, &str)| {
-        let from = format!("2025-{day}T00:00:00Z");
+        let millis = if *day == "03-01" { 500 } else { 0 };
+        let from = format!("2025-{day}T00:00:00.{millis}Z");
         json!({"price_cents": cents, "from": from, "to": null})
     };
     let prices: Vec<_> = prices.iter().map(price).collect();
@@ -52,7 +53,7 @@ async fn store() -> Mock {
 #[tokio::test]
 async fn restore_keeps_sales_and_later_edits() {
     let mock = store().await;
-    let ran = pygmy(&mock.url, &[&AT[..], &["--until", "2025-03-02", "--json"]].concat()).await;
+    let ran = pygmy(&mock.url, &[&AT[..], &["--until", "2025-03-01", "--json"]].concat()).await;
     assert_eq!(ran.exit, Exit::No, "{}", ran.error);
     let report: Value = serde_json::from_str(&ran.out).unwrap();
     let items = report["items"].as_array().unwrap();

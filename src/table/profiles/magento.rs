@@ -13,6 +13,7 @@ pub(super) const PRODUCTS: Profile = Profile {
         (Role::View, None, "storeviewcode"),
         (Role::Children, None, "configurablevariations"),
         (Role::Published, Some(Field::Active), "productonline"),
+        (Role::InStock, Some(Field::Active), "isinstock"),
         (Role::Tracked, Some(Field::TrackStock), "managestock"),
         (Role::TrackedByDefault, Some(Field::TrackStock), "useconfigmanagestock"),
         (Role::SalePrice, None, "specialprice"),
@@ -61,8 +62,14 @@ fn complete(row: &mut SourceRow<'_>, products: &Products) -> Result<Content, Str
     if let Some(product) = product {
         row.fill(Field::Topic, &product.topic);
     }
-    row.set_active(both(is_active(row), product.and_then(|product| product.is_active)));
     let by_default = row.says(Role::TrackedByDefault, "1") == Some(true);
-    row.set_tracked(row.says(Role::Tracked, "1").map(|is_tracked| is_tracked || by_default));
+    let is_tracked = row.says(Role::Tracked, "1").map(|is_tracked| is_tracked || by_default);
+    // The shop does not sell counted units that are marked as out of stock.
+    let has_units = row.text(Field::Stock).parse().is_ok_and(|units: f64| units > 0.0);
+    let is_offered =
+        row.says(Role::InStock, "1").filter(|_| has_units && is_tracked != Some(false));
+    let of_product = product.and_then(|product| product.is_active);
+    row.set_active(both(both(is_active(row), of_product), is_offered));
+    row.set_tracked(is_tracked);
     Ok(Content::Item)
 }

@@ -38,6 +38,8 @@ pub(crate) struct SourceRow<'a> {
     pub(crate) remarks: Vec<Remark>,
     /// If the row has a part of the stock: the variation, which the next row may be for, too.
     pub(crate) part_of: Option<String>,
+    /// The units by which its stock is below 0.
+    pub(crate) deficit: u64,
 }
 
 impl<'a> SourceRow<'a> {

@@ -87,12 +87,12 @@ fn shopify_inventory_adds_up_locations() {
           hat,Hat,Default Title,'70412,Shop,1,1,\n\
           hat,Hat,Default Title,'70412,Depot,x,x,\n\
           vase,Vase,Small,,Shop,3,3,\n\
+          vase,Vase,Small,,Van,-2,-2,\n\
           vase,Vase,Small,,Depot,4,4,",
         &[
             "2 -|-|-|-|15|70412",
-            "5 -|-|-|-|1|70412",
             "6 On hand (current): \"x\" is not a whole number",
-            "7 -|-|-|-|7|vase/Small",
+            "7 -|-|-|-|5|vase/Small",
         ],
     );
 }
@@ -155,6 +155,14 @@ fn variations_find_any_of_many_products() {
         products.collect::<String>()
     );
     assert_eq!(items(&file, "").0, ["12002 20000|A - S|T11999|100|1|V"]);
+}
+
+#[test]
+fn magento_withholds_units_marked_out_of_stock() {
+    let file =
+        "sku,attribute_set_code,name,price,qty,is_in_stock\nA,Top,Tee,29,100,0\nB,Top,Bag,5,0,0";
+    let expected = ["2 -|Tee|-|2900|100|A inactive", "3 -|Bag|-|500|0|B"];
+    assert_eq!(items(file, "").0, expected);
 }
 
 #[test]
