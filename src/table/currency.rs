@@ -63,6 +63,16 @@ pub(super) fn split_name(name: &str) -> Option<(&str, &'static str)> {
     })
 }
 
+/// The decimals of a currency by ISO 4217.
+pub(super) fn decimals(code: &str) -> u8 {
+    let is_in = |codes: &str| codes.split(' ').any(|known| known == code);
+    match is_in("BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF") {
+        true => 0,
+        false if is_in("BHD IQD JOD KWD LYD OMR TND") => 3,
+        false => 2,
+    }
+}
+
 /// The currency that all prices of a file must have.
 #[derive(Debug)]
 pub(super) struct Expected {

@@ -34,6 +34,8 @@ pub struct Imported {
     pub(crate) key: u64,
     /// The date of the sale. Not later than the log time of the import.
     pub(crate) placed_ms: LogTimeMs,
+    /// Whether it refunds a sale that the store does not have.
+    pub(crate) is_credit_note: bool,
     /// Its returns and its cancellation, oldest first.
     pub(crate) refunds: Vec<PastRefund>,
 }
@@ -47,9 +49,11 @@ pub(crate) struct PastRefund {
 }
 
 impl Imported {
-    /// The key of an order with this number in its source.
-    pub(crate) fn key_of(number: &str) -> u64 {
-        codec::hash64(5, number.as_bytes())
+    /// The key of an order. Stores number their orders alike, so that of an exported one includes
+    /// the second of its sale.
+    pub(crate) fn key_of(order: &PastOrder) -> u64 {
+        let second = order.exported_index.map(|_| order.placed_ms / 1000);
+        codec::hash64(5, &codec::encode(&(&order.number, second)))
     }
 
     /// Its keys in the filter of a summary. With two, one chunk in a million is read in vain.
@@ -97,7 +101,7 @@ impl ImportedSpan {
 }
 
 /// The dates at which an order with the same number is the same order.
-fn same_dates(placed_ms: LogTimeMs) -> Range<LogTimeMs> {
+pub(crate) fn same_dates(placed_ms: LogTimeMs) -> Range<LogTimeMs> {
     placed_ms.saturating_sub(SAME_ORDER_MS)..placed_ms.saturating_add(SAME_ORDER_MS + 1)
 }
 
@@ -131,9 +135,12 @@ pub(crate) fn find(
             OrderLocation::InMemory(order) => Some(order),
             packed @ OrderLocation::InHistory { .. } => packed.load(history()?)?,
         };
-        let dates = same_dates(orders[position].placed_ms);
-        matches.found[position] =
-            own.filter(|own| own.index == index && dates.contains(&own.date_ms()));
+        // A store that was restored gives numbers and indexes a second time.
+        let PastOrder { placed_ms, expected_total_cents, .. } = orders[position];
+        matches.found[position] = own.filter(|own| {
+            (own.index, own.date_ms() / 1000) == (index, placed_ms / 1000)
+                && expected_total_cents.is_none_or(|cents| cents == own.paid_cents())
+        });
     }
     if state.order_fields.imported {
         if state.orders.base() > 0 {
@@ -149,7 +156,7 @@ impl<'a> Matches<'a> {
     pub(crate) fn new(orders: &'a [PastOrder], known: &[Known]) -> Self {
         let mut positions: BTreeMap<u64, Vec<usize>> = BTreeMap::new();
         for (position, order) in orders.iter().enumerate() {
-            positions.entry(Imported::key_of(&order.number)).or_default().push(position);
+            positions.entry(Imported::key_of(order)).or_default().push(position);
         }
         let mut found = known.to_vec();
         found.resize(orders.len(), None);
@@ -157,8 +164,13 @@ impl<'a> Matches<'a> {
     }
 
     fn search_packed(&mut self, history: &History, chunks: u64) -> Result<()> {
-        let wanted = self.orders.iter().map(|order| {
-            (same_dates(order.placed_ms), Imported::filter_keys(Imported::key_of(&order.number)))
+        let wanted = self.orders.iter().flat_map(|order| {
+            let keys = Imported::filter_keys(Imported::key_of(order));
+            order
+                .misread_ms
+                .into_iter()
+                .chain([order.placed_ms])
+                .map(move |ms| (same_dates(ms), keys))
         });
         let wanted: Vec<_> = wanted.collect();
         let dates = || wanted.iter().map(|(dates, _)| dates);
@@ -178,12 +190,21 @@ impl<'a> Matches<'a> {
         Ok(())
     }
 
-    /// Records an order of the store for those that it is, unless an earlier one was.
+    /// Records an order of the store for those that it is. The first one with the same date has
+    /// precedence, and then the first one with the misread date.
     pub(crate) fn offer(&mut self, order: &Arc<Order>) {
         let Some(imported) = &order.imported else { return };
         for &position in self.positions.get(&imported.key).into_iter().flatten() {
-            if same_dates(self.orders[position].placed_ms).contains(&imported.placed_ms) {
-                self.found[position].get_or_insert_with(|| Arc::clone(order));
+            let (wanted, found) = (&self.orders[position], &mut self.found[position]);
+            let is_at = |ms, order: &Order| same_dates(ms).contains(&order.date_ms());
+            let is_better = match found {
+                Some(found) => !is_at(wanted.placed_ms, found) && is_at(wanted.placed_ms, order),
+                None => {
+                    wanted.misread_ms.iter().chain([&wanted.placed_ms]).any(|ms| is_at(*ms, order))
+                }
+            };
+            if is_better {
+                *found = Some(Arc::clone(order));
             }
         }
     }

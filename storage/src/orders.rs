@@ -91,8 +91,7 @@ impl Order {
 
     /// Whether it is the imported refund of a sale that the store does not have.
     pub(crate) fn is_credit_note(&self) -> bool {
-        self.paid_cents() == 0
-            && self.imported.as_ref().is_some_and(|past| !past.refunds.is_empty())
+        self.imported.as_ref().is_some_and(|imported| imported.is_credit_note)
     }
 
     /// The total that the customer pays, in cents.

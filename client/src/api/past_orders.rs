@@ -17,8 +17,6 @@ pub struct PastOrders {
 }
 
 /// An order from the time before the store. Its values have the limits and rules of a new order.
-///
-/// One with a total of 0 is a credit note: its returns may refund any amount.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -29,6 +27,14 @@ pub struct PastOrder {
     pub number: String,
     /// The time of the sale, RFC 3339.
     pub placed_at: String,
+    /// Another reading of that time, with day and month exchanged. The order is refused if it was
+    /// imported with this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub misread_at: Option<String>,
+    /// `true`: it refunds a sale that the store does not have. Its total must be 0, and its refunds
+    /// may have any amount.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub credit_note: bool,
     /// The lines. They stay apart.
     #[serde(deserialize_with = "object::list")]
     pub lines: Vec<PastOrderLine>,
@@ -69,7 +75,8 @@ pub struct PastOrder {
     /// Its returns and refunds, and its cancellation.
     #[serde(default, deserialize_with = "object::list", skip_serializing_if = "Vec::is_empty")]
     pub refunds: Vec<PastRefund>,
-    /// Its `index`, if it is from an export. The store that has exported it recognizes it by this.
+    /// Its `index`, if it is from an export. Then only the same second is the same order, and the
+    /// store that has exported it recognizes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exported_index: Option<u64>,
 }

@@ -162,6 +162,8 @@ fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
     validator.check(cancellations <= 1, "/refunds", "must have one cancellation at most");
     let mut order = PastOrder::default();
     order.placed_ms = to_time(&given.placed_at, format_args!("/placed_at"), validator);
+    let misread = given.misread_at.as_deref();
+    order.misread_ms = misread.map(|at| to_time(at, format_args!("/misread_at"), validator));
     (order.charge, order.currency) = (to_charge(&given, validator), to_currency(&given, validator));
     order.lines = (0..).zip(given.lines).map(|(n, line)| to_line(line, n, validator)).collect();
     let refunds = (0..).zip(given.refunds);
@@ -170,7 +172,8 @@ fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
         given.metadata.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
     (order.number, order.exported_index) = (given.number, given.exported_index);
     (order.customer, order.reference, order.label) = (given.customer, given.reference, given.label);
-    order.expected_total_cents = given.expected_total_cents;
+    order.is_credit_note = given.credit_note;
+    order.expected_total_cents = given.credit_note.then_some(0).or(given.expected_total_cents);
     order
 }
 

@@ -5,10 +5,14 @@ use pygmy_client::api::RowProblem;
 
 use super::{
     DateOrder, OrderOptions, OrderRow,
-    columns::{Columns, FIELDS, Field},
+    columns::{Columns, FIELDS, Field, Source},
     dates,
 };
-use crate::{currency::Expected, number};
+use crate::{
+    amount::{DECIMALS, DECIMALS_DEFAULT},
+    currency::{self, Expected},
+    number,
+};
 
 /// Ends each value in [`OrderRow::values`]. Values have no control characters.
 pub(super) const SEPARATOR: char = '\u{1f}';
@@ -25,27 +29,48 @@ pub(super) struct Form {
 
 /// The values of a row by their fields.
 pub(super) struct Row<'a> {
-    form: &'a Form,
+    pub(super) form: &'a Form,
     line: u64,
     values: [&'a str; FIELDS.len()],
-    /// The decimals of its amounts.
+    /// The code that its order has in the file, and the decimals of its amounts.
+    pub(super) currency: Option<String>,
     pub(super) decimals: u8,
 }
 
 impl<'a> Row<'a> {
-    pub(super) fn new(form: &'a Form, row: &'a OrderRow) -> Result<Self, RowProblem> {
-        let mut parts = row.values.split(SEPARATOR);
-        let values = std::array::from_fn(|_| parts.next().unwrap_or_default());
-        let mut row =
-            Self { form, line: row.line, values, decimals: form.options.currency_decimals };
-        if let Some(text) = row.text(Field::CurrencyDecimals) {
-            let decimals = text.parse().ok().filter(|decimals| [0, 2, 3].contains(decimals));
-            let invalid = || row.problem(Field::CurrencyDecimals, "must be 0, 2 or 3");
-            row.decimals = decimals.ok_or_else(invalid)?;
-        } else if form.columns.source == super::Source::Pygmy {
-            row.decimals = crate::amount::DECIMALS_DEFAULT;
+    /// The rows of one order.
+    pub(super) fn all(form: &'a Form, rows: &'a [OrderRow]) -> Result<Vec<Self>, RowProblem> {
+        let rows = rows.iter().map(|row| {
+            let mut parts = row.values.split(SEPARATOR);
+            let values = std::array::from_fn(|_| parts.next().unwrap_or_default());
+            Self { form, line: row.line, values, currency: None, decimals: 0 }
+        });
+        let mut rows: Vec<Self> = rows.collect();
+        let currency = text(&rows, Field::Currency)?.map(|code| code.to_ascii_uppercase());
+        let decimals = match (text(&rows, Field::CurrencyDecimals)?, &currency) {
+            (Some(text), _) => {
+                let decimals = text.parse().ok().filter(|decimals| DECIMALS.contains(decimals));
+                let invalid = || rows[0].problem(Field::CurrencyDecimals, "must be 0, 2 or 3");
+                decimals.ok_or_else(invalid)?
+            }
+            _ if form.columns.source == Source::Pygmy => DECIMALS_DEFAULT,
+            (None, Some(code)) if currency != form.options.currency => currency::decimals(code),
+            (None, _) => form.options.currency_decimals,
+        };
+        for row in &mut rows {
+            (row.currency, row.decimals) = (currency.clone(), decimals);
         }
-        Ok(row)
+        for (field, codes) in &form.columns.currencies {
+            rows[0].check_currency(*field, codes)?;
+        }
+        Ok(rows)
+    }
+
+    /// Refuses a sign that cannot mean the currency of the order.
+    fn check_currency(&self, field: Field, codes: &str) -> Result<(), RowProblem> {
+        let expected = self.currency.as_deref().or(self.form.options.currency.as_deref());
+        let checked = Expected::new(expected).check(codes, String::new);
+        checked.map_err(|detail| self.problem(field, detail))
     }
 
     /// A problem with the value of a field.
@@ -68,12 +93,7 @@ impl<'a> Row<'a> {
         let (sign, text) =
             text.strip_prefix(['-', '\u{2212}']).map_or((1, text), |rest| (-1, rest));
         let text = if field == Field::DiscountPercent { text.trim_end_matches('%') } else { text };
-        let expected = self.text(Field::Currency).or(self.form.options.currency.as_deref());
-        if let Some(codes) = number::currency(text) {
-            let expected = expected.map(str::to_ascii_uppercase);
-            let checked = Expected::new(expected.as_deref()).check(codes, String::new);
-            checked.map_err(|detail| self.problem(field, detail))?;
-        }
+        number::currency(text).map_or(Ok(()), |codes| self.check_currency(field, codes))?;
         let value = number::fixed(text, self.form.options.decimal, places);
         Ok(Some(sign * i128::from(value.map_err(|detail| self.problem(field, detail))?)))
     }
@@ -100,6 +120,15 @@ impl<'a> Row<'a> {
 
     pub(super) fn whole(&self, field: Field) -> Result<Option<u64>, RowProblem> {
         self.number(field, 0)?.map(|number| self.unsigned(field, number)).transpose()
+    }
+
+    /// Its date with day and month exchanged, if that is one.
+    pub(super) fn misread_time(&self) -> Option<Timestamp> {
+        let (text, zone) = (self.text(Field::PlacedAt)?, &self.form.options.time_zone);
+        let [(one, _), (other, _)] = [DateOrder::DayFirst, DateOrder::MonthFirst]
+            .map(|order| dates::parse(text, order, zone).unzip());
+        let misread = if self.form.dates == DateOrder::DayFirst { other } else { one };
+        misread.filter(|at| one != other && at.as_second() >= 0)
     }
 
     /// A time, and whether it was read in the zone of the options.
@@ -130,4 +159,31 @@ pub(super) fn of_order<'a, T: PartialEq>(
         }
     }
     Ok(value)
+}
+
+pub(super) fn text(rows: &[Row<'_>], field: Field) -> Result<Option<String>, RowProblem> {
+    Ok(of_order(rows, field, |row, field| Ok(row.text(field)))?.map(str::to_owned))
+}
+
+pub(super) fn time(rows: &[Row<'_>], field: Field) -> Result<Option<Timestamp>, RowProblem> {
+    Ok(of_order(rows, field, Row::time)?.map(|(time, _)| time))
+}
+
+pub(super) fn json<T: serde::de::DeserializeOwned>(
+    rows: &[Row<'_>],
+    field: Field,
+) -> Result<Option<T>, RowProblem> {
+    let parse = |text: String| serde_json::from_str(&text);
+    let parsed = text(rows, field)?.map(parse).transpose();
+    parsed.map_err(|error| rows[0].problem(field, format!("is not the JSON of an export: {error}")))
+}
+
+pub(super) fn is_tax_included(rows: &[Row<'_>]) -> Result<Option<bool>, RowProblem> {
+    of_order(rows, Field::TaxIncluded, |row, field| {
+        match row.text(field).unwrap_or_default().to_ascii_lowercase().as_str() {
+            "true" | "yes" | "1" => Ok(Some(true)),
+            "false" | "no" | "0" => Ok(Some(false)),
+            _ => Err(row.problem(field, "must be true or false")),
+        }
+    })
 }

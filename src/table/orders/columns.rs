@@ -3,7 +3,7 @@
 //! The exports of Pygmy and Shopify are recognized by their whole header. In another table a name
 //! is taken only if it has one meaning. For one with several, the user is asked.
 
-use crate::{Refusal, columns::folded, listed};
+use crate::{Refusal, columns::folded, currency::split_name, listed};
 
 /// What a column holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,6 +102,22 @@ const UNCLEAR: [(&[&str], &[&str]); 7] = [
     (&["index"], &[]),
 ];
 
+/// Words that make a name that of an amount, which must not be left out unasked.
+const AMOUNT_WORDS: [(&[&str], &[&str]); 5] = [
+    (&["refunded", "refund", "erstattung"], &["refunded"]),
+    (
+        &["discount", "coupon", "rabatt"],
+        &["line_discount", "discount", "discount_rate", "discount_percent"],
+    ),
+    (&["tax", "vat", "gst", "mwst", "steuer"], &["tax", "line_tax"]),
+    (&["shipping", "freight", "delivery", "postage", "versand"], &["shipping"]),
+    (&["total", "gesamt"], &["total", "line_total"]),
+];
+/// The other parts of such names, the longer ones first.
+const BESIDE_AMOUNTS: &str = "shipping percent applied amount charge betrag kosten order price \
+                              value grand gross sales summe preis total line item cart cost paid \
+                              rate fee net amt es s";
+
 /// The columns of Shopify's export of orders. Its `Discount Amount` includes those of the lines.
 const SHOPIFY: [(&str, Field); 15] = [
     ("name", Field::Order),
@@ -167,7 +183,8 @@ impl Use {
     fn of_certain(name: &str) -> Option<Self> {
         let folded = folded(name);
         let synonym = FIELDS.iter().find(|(.., names)| names.contains(&&*folded));
-        let own = || Self::of_name(name).filter(|_| meanings(name).is_none());
+        let is_unclear = UNCLEAR.iter().any(|(names, _)| names.contains(&&*folded));
+        let own = || Self::of_name(name).filter(|_| !is_unclear);
         synonym.map(|(field, ..)| Self::of(*field)).or_else(own)
     }
 
@@ -176,9 +193,20 @@ impl Use {
     }
 }
 
+/// The meanings that a name can have, also as a part of one such as `Shipping Fee`.
 fn meanings(name: &str) -> Option<&'static [&'static str]> {
     let name = folded(name);
-    UNCLEAR.iter().find(|(names, _)| names.contains(&&*name)).map(|(_, meanings)| *meanings)
+    let has_word = |word: &&str| {
+        let mut rest = name.replacen(word, "", 1);
+        let is_part = rest.len() < name.len();
+        for beside in BESIDE_AMOUNTS.split(' ') {
+            rest = rest.replacen(beside, "", 1);
+        }
+        is_part && rest.is_empty()
+    };
+    let whole = UNCLEAR.iter().find(|(names, _)| names.contains(&&*name));
+    let part = || AMOUNT_WORDS.iter().find(|(words, _)| words.iter().any(has_word));
+    whole.or_else(part).map(|(_, meanings)| *meanings)
 }
 
 /// The meanings that the user gives to columns, by their folded names.
@@ -254,6 +282,8 @@ pub(super) struct Columns {
     pub(super) source: Source,
     /// Each name, with its meaning unless the column is left out.
     pub(super) all: Vec<(String, Option<Use>)>,
+    /// The amounts whose names end with a currency, each with the codes that this can mean.
+    pub(super) currencies: Vec<(Field, &'static str)>,
 }
 
 impl Columns {
@@ -271,7 +301,11 @@ impl Columns {
             let meaning = map.get(&name).unwrap_or_else(|| source.meaning(&name));
             (name, meaning)
         });
-        let columns = Self { source, all: all.collect() };
+        let all: Vec<_> = all.collect();
+        let currencies = all.iter().filter_map(|(name, meaning)| {
+            Some((meaning.filter(|one| one.field.is_amount())?.field, split_name(name)?.1))
+        });
+        let columns = Self { source, currencies: currencies.collect(), all };
         columns.ask(map)?;
         columns.check_needed()?;
         Ok(columns)
@@ -297,7 +331,8 @@ impl Columns {
             let is_same = |(_, other): &&(String, Option<Use>)| {
                 other.zip(*meaning).is_some_and(|(other, own)| other.field == own.field)
             };
-            let is_open = self.source == Source::Other && map.get(name).is_none();
+            let is_open =
+                self.source == Source::Other && map.get(name).is_none() && meaning.is_none();
             let unclear = meanings(name).filter(|_| is_open).unwrap_or_default();
             if let (Some((first, _)), Some(meaning)) =
                 (self.all[..place].iter().find(is_same), meaning)

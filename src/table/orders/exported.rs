@@ -31,7 +31,14 @@ pub(super) fn order(shown: OrderDetails) -> PastOrder {
     (order.currency, order.currency_decimals) = (shown.currency, shown.currency_decimals);
     (order.discount_cents, order.shipping_cents) = (shown.discount_cents, shown.shipping_cents);
     (order.tax_cents, order.tax_included) = (shown.tax_cents, shown.tax_included);
+    mark_credit_note(&mut order);
     order
+}
+
+/// No other exported order has refunded more than its total of 0.
+pub(super) fn mark_credit_note(order: &mut PastOrder) {
+    order.credit_note = order.expected_total_cents == Some(0)
+        && order.refunds.iter().any(|refund| refund.refund_cents > Some(0));
 }
 
 fn line(shown: OrderLineDetails) -> PastOrderLine {

@@ -11,7 +11,9 @@ mod cells;
 mod columns;
 mod dates;
 mod exported;
+mod line;
 mod records;
+mod refunds;
 #[cfg(test)]
 mod tests;
 
@@ -90,8 +92,9 @@ pub fn read(
     if rows == 0 {
         return Err(Refusal::malformed("The file has no orders."));
     }
+    let store_decimals = options.currency_decimals;
     let form = table.map(|table| table.into_form(options)).transpose()?;
-    Ok(OrderBuilder::new(form, note))
+    Ok(OrderBuilder::new(form, note, store_decimals))
 }
 
 fn unreadable(line: u64, detail: &str) -> Refusal {

@@ -172,6 +172,7 @@ fn negative_rows_are_returns_discounts_or_credit_notes() {
     assert_eq!((&orders[0]["discount_cents"], &orders[0]["refunds"]), (&json!(200), &refunds));
     let note = json!({
         "number": "C2", "reference": "C2", "placed_at": "2020-01-05T00:00:00Z",
+        "credit_note": true,
         "lines": [{"sku": "B", "quantity": 2, "unit_price_cents": 0, "catalog_price_cents": 465}],
         "refunds": [
             {
@@ -212,6 +213,85 @@ fn shopify_export_needs_no_map() {
         notes.contains("1 refunds have no date") && notes.contains("partially_refunded 1"),
         "{notes}"
     );
+}
+
+/// The amount and the lines of each refund of an order, or its problem.
+fn refunds(columns: &str, rows: &str) -> String {
+    let rows: Vec<_> = rows.split(" / ").map(|row| format!("1,2020-01-{row}")).collect();
+    let map: Vec<_> = columns.split(',').map(|name| format!("{name}={name}")).collect();
+    let order = &orders(&format!("{HEAD},{columns}\n{}", rows.join("\n")), &map.join(","))[0];
+    let shown = order["refunds"].as_array().into_iter().flatten().map(|refund| {
+        let lines = refund["lines"].as_array().into_iter().flatten();
+        let units: Vec<_> = lines.map(|line| line["quantity"].to_string()).collect();
+        let kind = if refund["cancels"] == true { "cancels " } else { "" };
+        format!(
+            "{} {kind}{} [{}]",
+            &refund["at"].as_str().unwrap()[8..13],
+            refund["refund_cents"],
+            units.join(",")
+        )
+    });
+    order.as_str().map_or_else(|| shown.collect::<Vec<_>>().join(" "), str::to_owned)
+}
+
+#[test]
+fn refunds_are_those_of_the_file() {
+    for (columns, rows, expected) in [
+        ("status,refunded", "02,A,1,100,Cancelled,80", "02T00 8000 [] 02T00 cancels 0 []"),
+        ("status,refunded,cancelled_at", "02,A,1,9,paid,0,2020-01-03", "03T00 cancels 0 []"),
+        ("status,refunded", "02,A,1,100,wc-cancelled,0", "02T00 cancels null []"),
+        ("status", "02,A,1,100,wc-refunded", "2 status: says that it was refunded"),
+        ("status", "02,A,-1,100,voided", "2 status: cancels a credit note"),
+        ("tax", "02,A,2,100,38 / 20,A,-1,60, / 20,GOODWILL,-1,15,", "20T00 8925 [1]"),
+        ("refunded", "02,A,3,10,10 / 20,A,-1,10,10", "20T00 1000 [1]"),
+        ("refunded", "02,A,3,10,15 / 20,A,-1,10,", "2 refunded: differs from the negative"),
+        ("returned", "02,A,3,10,1 / 20,A,-1,10,", "20T00 1000 [1]"),
+        ("returned,refunded", "02,A,3,10,1,0", "02T00 0 [1]"),
+        ("line_total", "02,A,1,10,-10", "02T00 1000 [1]"),
+        ("label", "02,A,1,10, / 02,A,1,10, / 20,A,-2,10,", "20T00 2000 [1,1]"),
+        ("returned,returned_at", "02 14:00,A,1,10,1,2020-01-02", "02T14 null [1]"),
+    ] {
+        let found = refunds(columns, rows);
+        assert!(
+            found == expected || found.starts_with("2 ") && found.starts_with(expected),
+            "{rows}: {found}"
+        );
+    }
+}
+
+#[test]
+fn amounts_keep_the_decimals_of_their_currency() {
+    let in_yen = |file: &str| {
+        let options =
+            OrderOptions { currency: Some("JPY".into()), currency_decimals: 0, ..options("") };
+        read_all(file.as_bytes(), options).unwrap().0.remove(0)
+    };
+    let order =
+        in_yen(&format!("{HEAD},currency\n1,2020-01-01,A,1,19.49,usd\n1,2020-01-01,B,2,0.20,"));
+    let prices = [0, 1].map(|line| order["lines"][line]["unit_price_cents"].clone());
+    assert_eq!((json!(prices), &order["currency_decimals"]), (json!([1949, 20]), &json!(2)));
+    let exported = "order,status,placed_at,line,item,quantity,unit_price_cents,index\n\
+                    1,placed,2020-01-01T00:00:00Z,1,5,1,1999,7";
+    let named = "order,date,sku,quantity,Unit Price ($)\n1,2020-01-01,A,1,5";
+    for (file, cause) in [(exported, "2 decimals and no currency"), (named, "is in USD")] {
+        assert!(in_yen(file).as_str().unwrap().contains(cause), "{file}");
+    }
+}
+
+#[test]
+fn no_usual_amount_is_left_out_unasked() {
+    let names = "Discount Amount,Tax Amount,Shipping Fee,Total Amount,Refund Amount";
+    let asked = refusal(&format!("{HEAD},{names},Shipping Address,Tax ID,Private\n"), "");
+    let map = "Discount Amount=line_discount,Tax Amount=tax,Shipping Fee=shipping,\
+               Total Amount=total,Refund Amount=refunded";
+    assert!(asked.contains(&format!("--map '{map}'")), "{asked}");
+}
+
+#[test]
+fn order_names_other_reading_of_its_date() {
+    let file = format!("{HEAD}\n1,03/04/2019,A,1,5\n2,13/04/2019,A,1,5\n3,2019-04-03,A,1,5");
+    let misread: Vec<_> = orders(&file, "").iter().map(|one| one["misread_at"].clone()).collect();
+    assert_eq!(json!(misread), json!(["2019-03-04T00:00:00Z", null, null]));
 }
 
 /// Any cells in any columns give an order or a problem, and no panic.

@@ -11,7 +11,7 @@ use crate::{
     command::{OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal, Rejection},
     error,
     ids::{LogIndex, LogTimeMs, OrderId},
-    imported::{self, Imported, Known, Matches, PastRefund},
+    imported::{self, Imported, Known, Matches, PastRefund, same_dates},
     journal::EntryKind,
     orders::{Cancellation, LineSku, Order, OrderLine},
     query::View,
@@ -83,6 +83,9 @@ fn plan(
         let id = outcome.first + u64::from(outcome.created);
         let new = plan_order(state, stamp, id, past);
         let refusal = match (new, matches.get(position as usize)) {
+            (Ok(_), Some(known)) if !same_dates(past.placed_ms).contains(&known.date_ms()) => {
+                PastRefusal::Misread(known.id)
+            }
             (Ok(new), Some(known)) if differs(past, &new.order, known) => {
                 PastRefusal::Differs(known.id)
             }
@@ -137,12 +140,13 @@ fn plan_order(
         return Err(PastRefusal::InFuture);
     }
     let mut order = Arc::new(sale(state, stamp, id, past)?);
+    let is_credit_note = past.is_credit_note && order.paid_cents() == 0;
     let label = past.label.as_deref().map(Arc::from);
     let mut amendment = Amendment { order: id, label, ..Amendment::default() };
     let (mut cancellation, mut refunds) = (None, Vec::new());
     for change in changes {
         let at_ms = change.at_ms;
-        let money = refund(&Sale::of(&order), &amendment, change)?;
+        let money = refund(&Sale::of(&order), &amendment, change, is_credit_note)?;
         let reason = change.reason.as_deref().map(Arc::from);
         let kind = if change.is_cancellation {
             amendment.cancel_refund = Some(money);
@@ -173,8 +177,9 @@ fn plan_order(
         };
         refunds.push(PastRefund { kind, money, at_ms });
     }
-    let (key, placed_ms) = (Imported::key_of(&past.number), past.placed_ms);
-    Arc::make_mut(&mut order).imported = Some(Box::new(Imported { key, placed_ms, refunds }));
+    let (key, placed_ms) = (Imported::key_of(past), past.placed_ms);
+    Arc::make_mut(&mut order).imported =
+        Some(Box::new(Imported { key, placed_ms, is_credit_note, refunds }));
     Ok(Planned { order, amendment, cancellation })
 }
 
@@ -244,7 +249,12 @@ fn line(state: &State, past: &PastLine) -> OrderLine {
 }
 
 /// The amounts of a change: those of the source, or those that follow from the sale.
-fn refund(sale: &Sale, amendment: &Amendment, change: &PastChange) -> Result<Money, PastRefusal> {
+fn refund(
+    sale: &Sale,
+    amendment: &Amendment,
+    change: &PastChange,
+    is_credit_note: bool,
+) -> Result<Money, PastRefusal> {
     let before = sale.undone(&sale.progress(amendment), false);
     let mut after = before.clone();
     for &(position, units) in &change.lines {
@@ -253,9 +263,8 @@ fn refund(sale: &Sale, amendment: &Amendment, change: &PastChange) -> Result<Mon
         let returned = &mut after[position as usize];
         *returned = returned.checked_add(units).filter(|sum| *sum <= sold).ok_or(refusal)?;
     }
-    let left = match (sale.sold.paid_cents, change.refund.cents) {
-        // A credit note: it refunds a sale that the history does not have.
-        (0, Some(cents)) => {
+    let left = match change.refund.cents {
+        Some(cents) if is_credit_note => {
             Money { cents, tax_cents: change.refund.tax_cents.unwrap_or(0).min(cents) }
         }
         _ => sale.left(amendment, false),

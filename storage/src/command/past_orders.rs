@@ -21,6 +21,10 @@ pub struct PastOrder {
     pub exported_index: Option<LogIndex>,
     /// The date of the sale.
     pub placed_ms: LogTimeMs,
+    /// The date with day and month exchanged, if the source can be read so.
+    pub misread_ms: Option<LogTimeMs>,
+    /// Whether it refunds a sale that the store does not have. Its total must be 0.
+    pub is_credit_note: bool,
     /// The lines. They stay apart.
     pub lines: Vec<PastLine>,
     /// The amounts of the whole order, if it has any.
@@ -127,7 +131,11 @@ pub enum PastRefusal {
     TooManyReturns,
     /// The store has it, with other amounts or other refunds.
     #[error(
-        "it was imported as order {0}, with other amounts; record the difference there as a refund"
+        "it was imported as order {0}, with other amounts or refunds; record later refunds there, \
+         and remove it from the file"
     )]
     Differs(OrderId),
+    /// The store has it at its misread date.
+    #[error("it was imported as order {0}, with day and month exchanged")]
+    Misread(OrderId),
 }

@@ -120,7 +120,10 @@ fn later_return_continues_imported_ones() {
 fn credit_note_is_a_refund_without_sale() {
     let (mut m, mut note, mut refund) = (Machine::latest(), past(1, DAY_MS), change(DAY_MS, 3));
     (note.lines[0].unit_price_cents, refund.refund) = (0, RefundAmounts::new(Some(700), Some(70)));
-    import(&mut m, &[with(note, &[refund])]);
+    note.refunds = vec![refund];
+    assert_eq!(counts(&import(&mut m, &[note.clone()])), [0, 0, 1], "a free order");
+    note.is_credit_note = true;
+    import(&mut m, &[note]);
     assert_eq!(rows(&m.view(), 0..u64::MAX, 9), [(DAY_MS, 1, EntryKind::Return(1), 700)]);
     m.assert_consistent();
 }
@@ -181,13 +184,27 @@ fn store_recognizes_its_own_export() {
     m.run(order(&[(1, 1)]));
     m.age_orders();
     let sold = m.view().order(1).unwrap().unwrap();
-    let exported = |index| {
-        let mut order = past(0, sold.placed_ms);
+    let exported = |index, later_ms, total_cents| {
+        let mut order = past(0, sold.placed_ms + later_ms);
         (order.number, order.exported_index) = ("1".to_owned(), Some(index));
+        (order.lines[0].unit_price_cents, order.expected_total_cents) =
+            (total_cents / 3, Some(total_cents));
         order
     };
-    assert_eq!(counts(&import(&mut m, &[exported(sold.index)])), [0, 1, 0]);
-    assert_eq!(counts(&import(&mut m, &[exported(sold.index + 1)])), [1, 0, 0]);
+    assert_eq!(counts(&import(&mut m, &[exported(sold.index, 0, 900)])), [0, 1, 0]);
+    // Those of other stores, or of this one before it was restored.
+    let others = [exported(sold.index, 0, 600), exported(sold.index, 5000, 900)];
+    assert_eq!(counts(&import(&mut m, &others)), [2, 0, 0]);
+    assert_eq!(counts(&import(&mut m, &others)), [0, 2, 0]);
+}
+
+#[test]
+fn corrected_date_is_no_second_order() {
+    let (mut m, mut corrected) = (Machine::latest(), past(1, 62 * DAY_MS));
+    import(&mut m, &[past(1, 92 * DAY_MS)]);
+    m.age_orders();
+    corrected.misread_ms = Some(92 * DAY_MS);
+    assert_eq!(import(&mut m, &[corrected]).refusals, [(0, PastRefusal::Misread(1))]);
 }
 
 /// Imports in random order, between sales, and in chunks of their own.
@@ -254,15 +271,15 @@ fn records_of_imports_have_golden_bytes() {
         format!("{:032x}", m.state().state_hash()),
     ];
     let golden = [
-        "092002024e310005010101000003fbf401000000000000000000000206000100010000000701\
-         00000000024e3200fdffffffffffffffff010101000003fbf4010000000000000000000000",
+        "092002024e3100050000010101000003fbf401000000000000000000000206000100010000000701\
+         00000000024e3200fdffffffffffffffff0000010101000003fbf4010000000000000000000000",
         "091301010001010101",
-        "09010101064974656d203103fbf4010001fbdc05000001fbe80300000000000001fd39ba6113\
-         3d6dea7205020101fbf401000603fbe8030007",
+        "09010101064974656d203103fbf4010001fbdc05000001fbe80300000000000001fd3f6042bdbbf3\
+         f9e90500020101fbf401000603fbe8030007",
         "09010001fbe80301fbe80300000107",
-        "0900fbe803fbe803201200000180080010021000011808000008200080400080020000840480\
-         002008000101050507",
-        "18edca62a2e2e4c5b8731c77199c508a",
+        "0900fbe803fbe80320100002010000a0101280000018000008002010108000c00002001400a00002\
+         00000101050507",
+        "4e874d05e7922ca818a77895f9ae9243",
     ];
     assert_eq!(records, golden);
 }
