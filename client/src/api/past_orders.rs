@@ -49,6 +49,8 @@ pub struct PastOrder {
     pub label: Option<String>,
     /// The shop's own strings by key.
     #[serde(default, skip_serializing_if = "Metadata::is_empty")]
+    // Without limits in the schema, because they refuse the order and not the request.
+    #[cfg_attr(feature = "openapi", schema(value_type = HashMap<String, String>))]
     pub metadata: Metadata,
     /// An ISO 4217 code; by default the currency of the store, with its decimals.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,5 +1,7 @@
 //! `POST /v1/orders/import`: orders from the time before the store.
 
+use std::time::Instant;
+
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use jiff::Timestamp;
@@ -7,7 +9,10 @@ use pygmy_client::api::{
     self, BATCH_ORDERS_MAX, CANCEL_REASON_BYTES_MAX, IMPORT_PROBLEMS_MAX, LABEL_BYTES_MAX,
     LINE_UNITS_MAX, LINES_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, TITLE_BYTES_MAX,
 };
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    problem::{ApiError, Code},
+    request_headers::idempotency_key,
+};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     charges::OrderCharge,
@@ -70,7 +75,14 @@ pub(super) async fn import(
         validator.finish().map(|()| Checked::of(body.orders))
     })?;
     if dry_run {
-        let reply = api.read(Freshness::Linearizable).await.map_err(not_applied)?;
+        // It refuses the headers that the write would refuse.
+        let timeout = parse_write(|| {
+            idempotency_key(&headers)?;
+            api.key_terms(&headers)?;
+            api.timeout(&headers)
+        })?;
+        let reply = api.read_until(Freshness::Linearizable, Instant::now() + timeout).await;
+        let reply = reply.map_err(not_applied)?;
         let (view, now_ms) = (reply.view.clone(), millis(Timestamp::now()).unwrap_or(0));
         let outcome = read_blocking(move || view.preview_import(&orders, now_ms)).await;
         return Ok(reply.json(&checked.report(&outcome.map_err(not_applied)?, true)));
