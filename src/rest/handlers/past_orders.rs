@@ -11,7 +11,7 @@ use pygmy_client::api::{
 };
 use pygmy_http::{
     problem::{ApiError, Code},
-    request_headers::idempotency_key,
+    request_headers::write_key,
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
@@ -72,12 +72,15 @@ pub(super) async fn import(
         let count = body.orders.len();
         let limit = format_args!("must have at most {BATCH_ORDERS_MAX} orders, not {count}");
         validator.check(count <= BATCH_ORDERS_MAX, "/orders", limit);
+        for (n, order) in body.orders.iter().enumerate() {
+            check_time_syntax(order, n, &mut validator);
+        }
         validator.finish().map(|()| Checked::of(body.orders))
     })?;
     if dry_run {
         // It refuses the headers that the write would refuse.
         let timeout = parse_write(|| {
-            idempotency_key(&headers)?;
+            write_key(&headers)?;
             api.key_terms(&headers)?;
             api.timeout(&headers)
         })?;
@@ -152,10 +155,20 @@ fn millis(time: Timestamp) -> Option<LogTimeMs> {
     time.as_millisecond().try_into().ok()
 }
 
+/// A text that is no time makes the request invalid, as a value of another type does.
+fn check_time_syntax(order: &api::PastOrder, n: usize, validator: &mut Validator) {
+    let is_time = |text: &String| timestamp::parse(text).is_some();
+    let refunds = order.refunds.iter().map(|refund| &refund.at);
+    validator.check(
+        order.misread_at.iter().chain([&order.placed_at]).chain(refunds).all(is_time),
+        format_args!("/orders/{n}"),
+        "has a time that is not like 2025-01-31T09:30:00Z",
+    );
+}
+
 fn to_time(text: &str, pointer: std::fmt::Arguments<'_>, validator: &mut Validator) -> LogTimeMs {
     let at_ms = timestamp::parse(text).and_then(millis);
-    let detail = "must be a time like 2025-01-31T09:30:00Z, from 1970 on";
-    validator.check(at_ms.is_some(), pointer, detail);
+    validator.check(at_ms.is_some(), pointer, "must not be before 1970");
     at_ms.unwrap_or(0)
 }
 

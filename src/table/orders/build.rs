@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use pygmy_client::api::{OrderDetails, PastOrder, PastReturnLine, RowProblem};
 
 use super::{
@@ -77,15 +78,19 @@ impl OrderBuilder {
             Some(form) => of_table(&Row::all(form, rows)?, &mut self.counts)?,
             None => (of_json(rows, &mut self.counts)?, DECIMALS_DEFAULT),
         };
-        if order.currency.is_none() && decimals != self.store_decimals {
-            let detail = format!(
+        let mut times = order.refunds.iter().map(|refund| &refund.at).chain(Some(&order.placed_at));
+        let detail = if let Some(text) = times.find(|text| text.parse::<Timestamp>().is_err()) {
+            format!("{:?} is not a time as an export has it", crate::short(text))
+        } else if order.currency.is_none() && decimals != self.store_decimals {
+            format!(
                 "has amounts with {decimals} decimals and no currency, and the store has {}; add a \
                  column currency to a table",
                 self.store_decimals
-            );
-            return Err(RowProblem { line: rows[0].line, pointer: String::new(), detail });
-        }
-        Ok(order)
+            )
+        } else {
+            return Ok(order);
+        };
+        Err(RowProblem { line: rows[0].line, pointer: String::new(), detail })
     }
 }
 

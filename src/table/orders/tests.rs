@@ -288,6 +288,14 @@ fn no_usual_amount_is_left_out_unasked() {
 }
 
 #[test]
+fn edited_export_is_refused_by_order() {
+    let order = json!({
+        "id": 1, "lines": [], "total_cents": 0, "status": "placed", "placed_at": "x", "index": 5,
+    });
+    assert_eq!(orders(&order.to_string(), ""), ["1 : \"x\" is not a time as an export has it"]);
+}
+
+#[test]
 fn order_names_other_reading_of_its_date() {
     let file = format!("{HEAD}\n1,03/04/2019,A,1,5\n2,13/04/2019,A,1,5\n3,2019-04-03,A,1,5");
     let misread: Vec<_> = orders(&file, "").iter().map(|one| one["misread_at"].clone()).collect();
