@@ -18,6 +18,7 @@ use pygmy_storage::{
     history::History,
     level::Level,
     query::View,
+    registry::Registry,
     search::Index,
     state::{Packed, State},
     tokens::{Token, TokenHash, Tokens},
@@ -104,6 +105,7 @@ pub struct ReadViews {
     log_time_ms: AtomicU64,
     /// The tokens of the newest state. Each request checks one, which must not create a view.
     tokens: ArcSwap<Tokens>,
+    registry: ArcSwap<Registry>,
     /// The search index over items. It lags behind the state, and is missing at first.
     index: ArcSwapOption<Index>,
     /// Whether a search used the index since the last call of `take_index_requested`.
@@ -117,6 +119,7 @@ impl ReadViews {
         let (level, log_time_ms) = (state.level().number(), state.log_time_ms());
         Self {
             tokens: ArcSwap::new(state.tokens().clone()),
+            registry: ArcSwap::new(state.registry().clone()),
             view: ArcSwap::new(head.view()),
             head: Mutex::new(head),
             requested: AtomicBool::new(false),
@@ -195,6 +198,14 @@ impl ReadViews {
         if !Arc::ptr_eq(&self.tokens.load(), state.tokens()) {
             self.tokens.store(state.tokens().clone());
         }
+        if !Arc::ptr_eq(&self.registry.load(), state.registry()) {
+            self.registry.store(state.registry().clone());
+        }
+    }
+
+    /// The registry of the newest state.
+    pub fn registry(&self) -> Arc<Registry> {
+        self.registry.load_full()
     }
 
     /// A token of the newest state.

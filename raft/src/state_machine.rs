@@ -493,6 +493,7 @@ impl Head {
             | Outcome::Reservation(_)
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
+            | Outcome::RegistryChanged(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
             | Outcome::OrdersImported(_)

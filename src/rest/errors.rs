@@ -276,7 +276,7 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             ApiError::new(Code::WrongState, detail).item(*item)
         }
         Rejection::Token(TokenRefusal::Missing(_)) => ApiError::new(Code::NotFound, detail),
-        Rejection::TooManyReturns { .. } | Rejection::Token(_) => {
+        Rejection::TooManyReturns { .. } | Rejection::Token(_) | Rejection::RegistryFull { .. } => {
             ApiError::new(Code::WrongState, detail)
         }
         Rejection::RefundTooHigh { .. } => {

@@ -25,6 +25,7 @@ mod listing;
 mod node_api;
 mod openapi;
 mod pause;
+pub mod registry;
 mod render;
 mod settings;
 #[cfg(test)]

@@ -239,6 +239,9 @@ fn execute(
         Command::ChangeToken(change) => Arc::make_mut(&mut state.tokens)
             .apply(change, state.log_time_ms)
             .map(Outcome::TokenChanged),
+        Command::ChangeRegistry(change) => {
+            Arc::make_mut(&mut state.registry).apply(change, index).map(Outcome::RegistryChanged)
+        }
         Command::Purge(()) => {
             state.purge_index = Some(index);
             Ok(Outcome::PurgeStarted(()))

@@ -33,6 +33,7 @@ use crate::{
     level::{Level, STOCK_AND_MONEY, Since},
     orders::{Cancellation, UsedFields},
     prices::PriceHistory,
+    registry::Registry,
     reservation_page,
     sequence::{CHUNK_ROWS, Chunk, Sequence},
     state::{
@@ -80,6 +81,8 @@ pub(crate) struct Meta {
     pub(crate) stock_policy: StockPolicy,
     #[serde(with = "Since::<8>")]
     pub(crate) refunds_next: u64,
+    #[serde(with = "Since::<10>")]
+    pub(crate) registry: Arc<Registry>,
 }
 
 /// The highest count or log index that is accepted. No store reaches it, and sums with it do not
@@ -141,6 +144,7 @@ impl Meta {
             purge_index: state.purge_index,
             stock_policy: state.stock_policy,
             refunds_next: state.refunds.next(),
+            registry: state.registry.clone(),
         }
     }
 }
@@ -437,6 +441,7 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
         orders: load_tail(engine, meta.orders_next, RECENT_ORDERS, Key::Orders)?,
         order_fields: meta.order_fields,
         tokens: meta.tokens,
+        registry: meta.registry,
         ledger: load_tail(engine, meta.ledger_next, RECENT_LEDGER, Key::Ledger)?,
         keys: KeyRecords::starting_at(meta.keys_base, meta.key_counters),
         ring: meta.ring.into_iter().collect(),

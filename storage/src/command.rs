@@ -23,6 +23,7 @@ use crate::{
     metadata::{Metadata, MetadataPatch},
     orders::Order,
     refunds::Sold,
+    registry::RegistryChange,
     tokens::TokenChange,
 };
 
@@ -178,6 +179,8 @@ pub enum Command {
     SetStockPolicy(#[serde(with = "Added::<8>")] StockPolicy),
     /// Adds orders from the time before the store, each one independently. Moves no stock.
     ImportOrders(#[serde(with = "Added::<9>")] Vec<PastOrder>),
+    /// Replaces a record of the registry if it was not changed in the meantime.
+    ChangeRegistry(#[serde(with = "Added::<10>")] RegistryChange),
 }
 
 impl Command {
@@ -191,6 +194,7 @@ impl Command {
             | Self::RaiseLevel(_)
             | Self::SetCurrency(_)
             | Self::ChangeToken(_)
+            | Self::ChangeRegistry(_)
             | Self::Purge(())
             | Self::SetStockPolicy(_)
             | Self::Tick => true,

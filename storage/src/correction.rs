@@ -368,6 +368,7 @@ impl Dated for KeyRecord {
             | Outcome::Imported(_)
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
+            | Outcome::RegistryChanged(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
             | Outcome::OrdersImported(_)

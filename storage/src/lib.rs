@@ -10,6 +10,7 @@
 //!   [`changes`], [`idempotency`]: the stored types. [`charges`], [`refunds`], [`currency`]:
 //!   amounts of money. [`command`]: the log format. [`erasure`]: how personal data is erased.
 //!   [`fulfillment`]: unshipped units. [`tokens`]: the access tokens of clients.
+//!   [`registry`]: the settings and the machines of the cluster.
 //! - [`state`]: the working state as one value. [`state_hash`]: its hash. [`apply`]: the effect of
 //!   a log entry. [`apply_state`]: what `apply` needs besides the state.
 //! - [`sequence`], [`history`], [`chunk_index`], [`filter`], [`history_scan`]: orders, stock
@@ -62,6 +63,7 @@ pub mod orders;
 pub mod prices;
 pub mod query;
 pub mod refunds;
+pub mod registry;
 mod reservation_page;
 pub mod reservations;
 pub mod search;

@@ -26,6 +26,7 @@ use crate::{
     level::{Level, STOCK_AND_MONEY, Since},
     orders::{Cancellation, Order, UsedFields},
     prices::{PriceHistory, PriceSpan},
+    registry::Registry,
     reservations::Reservation,
     sequence::Sequence,
     state_hash::{RecordKind, StateHash, record_hash},
@@ -71,6 +72,7 @@ pub struct State {
     pub(crate) next_item_id: ItemId,
     pub(crate) maintenance: bool,
     pub(crate) tokens: Arc<Tokens>,
+    pub(crate) registry: Arc<Registry>,
     /// The feature level in force. Raised by a command, never lowered.
     pub(crate) level: Level,
     /// The log index of the newest purge of erased data.
@@ -142,6 +144,8 @@ struct AddedFields {
     stock_policy: StockPolicy,
     #[serde(with = "Since::<8>")]
     refunds: u64,
+    #[serde(with = "Since::<10>")]
+    registry: Arc<Registry>,
 }
 
 impl State {
@@ -198,6 +202,11 @@ impl State {
     /// Whether maintenance is on.
     pub fn maintenance(&self) -> bool {
         self.maintenance
+    }
+
+    /// The settings and the machines of the cluster.
+    pub fn registry(&self) -> &Arc<Registry> {
+        &self.registry
     }
 
     /// The access tokens.
@@ -298,6 +307,7 @@ impl State {
                 purge_index: self.purge_index,
                 stock_policy: self.stock_policy,
                 refunds: self.refunds.next(),
+                registry: self.registry.clone(),
             },
         );
         record_hash(RecordKind::Fields, &rest)

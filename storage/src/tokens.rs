@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{command::Rejection, ids::LogTimeMs};
+use crate::{command::Rejection, ids::LogTimeMs, level::Since};
 
 /// The most tokens of a store. Each checkpoint writes all of them.
 pub const TOKENS_MAX: usize = 1000;
@@ -30,6 +30,9 @@ pub struct Token {
     pub scopes: Vec<String>,
     /// The log time of its creation.
     pub created_ms: LogTimeMs,
+    /// The time at which it ends; `None` for never.
+    #[serde(with = "Since::<10>")]
+    pub expires_ms: Option<LogTimeMs>,
 }
 
 /// See [`Command::ChangeToken`](crate::command::Command::ChangeToken).
@@ -43,6 +46,9 @@ pub enum TokenChange {
         scopes: Vec<String>,
         /// The hash of its secret.
         hash: TokenHash,
+        /// The time from its creation to its end; `None` for no end.
+        #[serde(with = "Since::<10>")]
+        ttl_ms: Option<u64>,
     },
     /// Removes the token with this name.
     Revoke(String),
@@ -88,8 +94,14 @@ impl Tokens {
             (TokenChange::Revoke(_), Some(hash)) => self.0.remove(&hash),
             (_, Some(_)) => return refuse(TokenRefusal::Exists(name.clone())),
             _ if self.0.len() >= TOKENS_MAX => return refuse(TokenRefusal::TooMany),
-            (TokenChange::Create { scopes, hash, .. }, None) => {
-                let token = Token { name: name.clone(), scopes: scopes.clone(), created_ms: now };
+            (TokenChange::Create { scopes, hash, ttl_ms, .. }, None) => {
+                let expires_ms = ttl_ms.map(|ttl_ms| now.saturating_add(ttl_ms));
+                let token = Token {
+                    name: name.clone(),
+                    scopes: scopes.clone(),
+                    created_ms: now,
+                    expires_ms,
+                };
                 self.0.insert(*hash, Arc::new(token))
             }
         };
@@ -102,7 +114,12 @@ mod tests {
     use super::*;
 
     fn create(name: &str) -> TokenChange {
-        TokenChange::Create { name: name.into(), scopes: Vec::new(), hash: TokenHash::of(name) }
+        TokenChange::Create {
+            name: name.into(),
+            scopes: Vec::new(),
+            hash: TokenHash::of(name),
+            ttl_ms: None,
+        }
     }
 
     #[test]

@@ -395,6 +395,7 @@ fn check_keys(view: &View, hash: &mut StateHash) -> Check {
             | Outcome::Reservation(_)
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
+            | Outcome::RegistryChanged(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
             | Outcome::OrdersImported(_)

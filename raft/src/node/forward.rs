@@ -163,8 +163,8 @@ fn wire_bytes(command: &Command) -> usize {
             let lines = |row: &PutItemsRow| if row.metadata.is_some() { 6 } else { 2 };
             items.rows.iter().map(lines).sum()
         }
-        // Its handler limits its bytes. It takes a call of its own.
-        Command::ImportOrders(_) => return FORWARD_BYTES_MAX,
+        // Their writers limit their bytes. Each takes a call of its own.
+        Command::ImportOrders(_) | Command::ChangeRegistry(_) => return FORWARD_BYTES_MAX,
         _ => 0,
     };
     let orders = match command {

@@ -109,7 +109,7 @@ pub(super) async fn create(
     let scopes: Vec<_> = scopes.map(|scope| scope.as_str().to_owned()).collect();
     let with_secret = |secret: &str| {
         let (name, scopes, hash) = (name.clone(), scopes.clone(), TokenHash::of(secret));
-        Command::ChangeToken(TokenChange::Create { name, scopes, hash })
+        Command::ChangeToken(TokenChange::Create { name, scopes, hash, ttl_ms: None })
     };
     // Each attempt has another secret.
     let claim = parse_write(|| api.claim(&headers, &with_secret("")))?;

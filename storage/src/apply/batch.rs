@@ -154,6 +154,7 @@ fn decide_by_key(
         | Outcome::Reservation(_)
         | Outcome::MaintenanceSet(_)
         | Outcome::TokenChanged(())
+        | Outcome::RegistryChanged(())
         | Outcome::Ticked
         | Outcome::PurgeStarted(())
         | Outcome::OrdersImported(_)

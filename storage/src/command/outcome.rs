@@ -83,6 +83,8 @@ pub enum Outcome {
     OrderChanged(#[serde(with = "Added::<8>")] Arc<Revision>),
     /// The outcome of a part of an import of orders.
     OrdersImported(#[serde(with = "Added::<9>")] Arc<OrdersImported>),
+    /// A record of the registry was replaced.
+    RegistryChanged(#[serde(with = "Added::<10>")] ()),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of
@@ -464,6 +466,13 @@ pub enum Rejection {
     TooManyOpenOrders {
         /// The limit.
         #[serde(with = "Added::<8>")]
+        limit: u64,
+    },
+    /// The records of the registry would exceed their limit.
+    #[error("the settings and machines of the cluster are at their limit of {limit} bytes")]
+    RegistryFull {
+        /// The limit.
+        #[serde(with = "Added::<10>")]
         limit: u64,
     },
 }

@@ -419,16 +419,26 @@ fn proposal_of_newer_build_is_refused() {
 #[test]
 fn token_commands_have_golden_bytes() {
     let hash = crate::tokens::TokenHash::of("");
-    let create = TokenChange::Create { name: "a".into(), scopes: vec!["b".into()], hash };
+    let create =
+        |ttl_ms| TokenChange::Create { name: "a".into(), scopes: vec!["b".into()], hash, ttl_ms };
     let empty_blake3 = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
     for (change, golden) in [
-        (create, format!("0400001a000161010162{empty_blake3}")),
+        (create(None), format!("0400001a000161010162{empty_blake3}")),
+        (create(Some(5)), format!("0a00001a000161010162{empty_blake3}0105")),
         (TokenChange::Revoke("a".into()), "0400001a010161".to_owned()),
     ] {
         let proposal = Proposal { stamp_ms: 0, key: None, command: Command::ChangeToken(change) };
         assert_eq!(hex(&proposal.encode()), golden);
         assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
     }
+}
+
+#[test]
+fn registry_command_has_golden_bytes() {
+    let command = Command::ChangeRegistry(RegistryChange::new("a", Some(5), Some("b")));
+    let proposal = Proposal { stamp_ms: 0, key: None, command };
+    assert_eq!(hex(&proposal.encode()), "0a00002101610105010162");
+    assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
 }
 
 #[test]

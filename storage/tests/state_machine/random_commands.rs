@@ -22,6 +22,7 @@ use pygmy_storage::{
     orders::Order,
     query::{OrderFilter, View},
     refunds::Sold,
+    registry::RegistryChange,
     search::Listing,
     store,
     tokens::{TokenChange, TokenHash},
@@ -246,11 +247,21 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             let planned = m.view().plan_erasure(&some_customer(other), fields, None);
             Command::Erase(planned.unwrap().0)
         }
+        29 if other % 2 == 1 => {
+            let version = m.view().state.registry().get("a").map(|record| record.version);
+            let value = (units % 3 != 0).then(|| other.to_string());
+            Command::ChangeRegistry(RegistryChange::new("a", version, value.as_deref()))
+        }
         29 => {
             let (name, scopes) = (format!("token {}", other % 3), vec!["read".to_owned()]);
             Command::ChangeToken(match units % 3 {
                 0 => TokenChange::Revoke(name),
-                _ => TokenChange::Create { hash: TokenHash::of(&name), name, scopes },
+                _ => TokenChange::Create {
+                    hash: TokenHash::of(&name),
+                    name,
+                    scopes,
+                    ttl_ms: (other % 4 == 0).then_some(1000),
+                },
             })
         }
         _ => Command::Tick,

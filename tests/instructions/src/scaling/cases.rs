@@ -14,6 +14,7 @@ use pygmy_storage::{
     level::Level,
     query::View,
     refunds::Sold,
+    registry::RegistryChange,
     tokens::{TokenChange, TokenHash},
 };
 
@@ -170,6 +171,10 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             accepted("revoked", revoke()).after(create_token()),
             refused("missing", revoke()),
         ],
+        ChangeRegistry => [
+            accepted("set", C::ChangeRegistry(RegistryChange::new("a", None, Some("b")))),
+            refused("version", C::ChangeRegistry(RegistryChange::new("a", Some(UNKNOWN), None))),
+        ],
         RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
         Purge => [accepted("started", C::Purge(()))],
         ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],
@@ -236,5 +241,5 @@ fn confirm(expected_total_cents: Option<u64>) -> Command {
 
 fn create_token() -> Command {
     let (name, hash) = ("shop".to_owned(), TokenHash::of("secret"));
-    Command::ChangeToken(TokenChange::Create { name, scopes: Vec::new(), hash })
+    Command::ChangeToken(TokenChange::Create { name, scopes: Vec::new(), hash, ttl_ms: None })
 }
