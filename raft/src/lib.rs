@@ -5,6 +5,7 @@
 //! [`state_machine`] adapt `pygmy-storage` to openraft, [`network`] carries calls between members,
 //! [`node`] is one member.
 
+pub mod archive;
 mod backoff;
 pub mod coalesce;
 mod compat;

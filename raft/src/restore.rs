@@ -103,6 +103,16 @@ pub(crate) fn is_unfinished(volume: &dyn Volume) -> pygmy_storage::Result<bool> 
     Ok(volume.files()?.iter().any(|name| name == MARKER))
 }
 
+/// Checks that a volume is empty or has an unfinished restore.
+pub fn check_empty(volume: &dyn Volume) -> Result<(), RestoreError> {
+    match volume.engines()?.into_iter().chain(volume.files()?).next() {
+        Some(found) if !is_unfinished(volume)? => {
+            Err(RestoreError::NotEmpty { location: volume.location(), found })
+        }
+        Some(_) | None => Ok(()),
+    }
+}
+
 /// Restores a backup into a volume that is empty or has an unfinished restore. `member` becomes the
 /// only member of a new cluster. `open` opens the backup at its start, and is called twice.
 /// `progress` is called at the start of each phase and after about each mebibyte written.
@@ -126,20 +136,12 @@ pub fn restore_corrected<E: Environment>(
     open: &mut dyn FnMut() -> pygmy_storage::Result<Box<dyn Read>>,
     progress: &mut dyn FnMut(Phase),
 ) -> Result<Restored, RestoreError> {
-    let unfinished = is_unfinished(&**volume)?;
-    if !unfinished {
-        let mut found = volume.engines()?.into_iter().chain(volume.files()?);
-        if let Some(found) = found.next() {
-            return Err(RestoreError::NotEmpty { location: volume.location(), found });
-        }
-    }
+    check_empty(&**volume)?;
     progress(Phase::Checking);
     let (header, last, correction) = check(&mut *open()?, now_ms)?;
 
     volume::write_file(&**volume, MARKER, b"")?;
-    if unfinished {
-        remove_all(&**volume)?;
-    }
+    remove_all(&**volume)?;
     let name = member.name.clone();
     let nodes = BTreeMap::from([(node_id, member)]);
     let membership = Membership::new(vec![BTreeSet::from([node_id])], nodes)

@@ -414,7 +414,7 @@ impl<E: Environment> StateMachine<E> {
 
 /// The outcome of an entry, and where to find the orders that its reply contains.
 pub(crate) struct AppliedEntry {
-    applied: Applied,
+    pub(crate) applied: Applied,
     orders: Vec<OrderLocation>,
 }
 
@@ -494,6 +494,7 @@ impl Head {
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
             | Outcome::RegistryChanged(())
+            | Outcome::NumbersSkipped(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
             | Outcome::OrdersImported(_)

@@ -34,6 +34,7 @@ use crate::{
     idempotency::DATED_CLAIMS,
     ids::{ItemId, LogIndex, OrderId, ReservationId},
     level::STOCK_AND_MONEY,
+    order_numbers::SKIPPED_NUMBER_MAX,
     refunds::Sale,
     sequence::CHUNK_ROWS,
     state::State,
@@ -241,6 +242,13 @@ fn execute(
             .map(Outcome::TokenChanged),
         Command::ChangeRegistry(change) => {
             Arc::make_mut(&mut state.registry).apply(change, index).map(Outcome::RegistryChanged)
+        }
+        Command::SkipNumbers { last_order, last_reservation } => {
+            let [order, reservation] =
+                [last_order, last_reservation].map(|id| SKIPPED_NUMBER_MAX.min(*id));
+            state.order_numbers.skip(state.orders.next(), order + 1);
+            state.reservation_count = state.reservation_count.max(reservation);
+            Ok(Outcome::NumbersSkipped(()))
         }
         Command::Purge(()) => {
             state.purge_index = Some(index);

@@ -34,7 +34,7 @@ const PAGE_ORDERS: u64 = 256;
 /// reach it.
 const ARCHIVED_MAX: usize = 200_000;
 
-/// The page of an order. Pages end where chunks of orders end.
+/// The page of an order. Pages end where chunks of orders end, unless numbers were skipped.
 pub(crate) fn page_of(order: OrderId) -> u64 {
     order.saturating_sub(1) / PAGE_ORDERS
 }
@@ -110,7 +110,8 @@ pub(crate) fn archived_below(state: &State) -> OrderId {
     if state.level < STOCK_AND_MONEY {
         return 0;
     }
-    let end = state.order_count().saturating_sub(RECENT_ORDERS) / CHUNK_ROWS * CHUNK_ROWS + 1;
+    let chunk = state.order_count().saturating_sub(RECENT_ORDERS) / CHUNK_ROWS;
+    let end = *state.orders_of_chunk(chunk).start();
     state.amendments.closed_below(end).nth(ARCHIVED_MAX).unwrap_or(end)
 }
 

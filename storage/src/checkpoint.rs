@@ -31,6 +31,7 @@ use crate::{
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     key::Key,
     level::{Level, STOCK_AND_MONEY, Since},
+    order_numbers::OrderNumbers,
     orders::{Cancellation, UsedFields},
     prices::PriceHistory,
     registry::Registry,
@@ -83,6 +84,8 @@ pub(crate) struct Meta {
     pub(crate) refunds_next: u64,
     #[serde(with = "Since::<10>")]
     pub(crate) registry: Arc<Registry>,
+    #[serde(with = "Since::<10>")]
+    pub(crate) order_numbers: OrderNumbers,
 }
 
 /// The highest count or log index that is accepted. No store reaches it, and sums with it do not
@@ -96,6 +99,7 @@ impl Meta {
         let counts = [
             meta.applied.unwrap_or(0),
             meta.orders_next,
+            meta.order_numbers.of_row(meta.orders_next).saturating_sub(1),
             meta.ledger_next,
             meta.keys_base,
             meta.keys_next,
@@ -145,6 +149,7 @@ impl Meta {
             stock_policy: state.stock_policy,
             refunds_next: state.refunds.next(),
             registry: state.registry.clone(),
+            order_numbers: state.order_numbers.clone(),
         }
     }
 }
@@ -194,8 +199,8 @@ pub struct DirtyPages {
     items: BTreeSet<u64>,
     reservations: BTreeSet<u64>,
     amendments: BTreeSet<u64>,
-    /// The chunks of orders with newly erased data.
-    erased: BTreeSet<u64>,
+    /// The orders with newly erased data.
+    erased: BTreeSet<OrderId>,
     /// The chunks of idempotency records that changed in place.
     keys: BTreeSet<u64>,
 }
@@ -206,8 +211,7 @@ impl DirtyPages {
         self.items.extend(effects.items.drain(..).map(|(_, item)| page_of(item)));
         self.reservations.extend(effects.reservations.drain(..).map(page_of));
         self.amendments.extend(effects.amendments.drain(..).map(page_of));
-        // Order `n` is in row `n - 1`.
-        self.erased.extend(effects.erased.drain(..).map(|order| (order - 1) / CHUNK_ROWS));
+        self.erased.extend(effects.erased.drain(..));
         self.keys.extend(effects.keys.drain(..).map(|row| row / CHUNK_ROWS));
     }
 
@@ -284,7 +288,7 @@ pub fn write(
     let summaries = index.orders();
     let mut new_summaries = index.add_summaries(engine, &mut batch, state, throttle)?;
     let mut erased = unfinished(engine)?;
-    erased.extend(&dirty.erased);
+    erased.extend(dirty.erased.iter().filter_map(|id| Some(state.order_row(*id)? / CHUNK_ROWS)));
     let mut is_left = false;
     if !erased.is_empty() {
         let rewrite = Rewrite {
@@ -442,6 +446,7 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
         order_fields: meta.order_fields,
         tokens: meta.tokens,
         registry: meta.registry,
+        order_numbers: meta.order_numbers,
         ledger: load_tail(engine, meta.ledger_next, RECENT_LEDGER, Key::Ledger)?,
         keys: KeyRecords::starting_at(meta.keys_base, meta.key_counters),
         ring: meta.ring.into_iter().collect(),

@@ -181,6 +181,14 @@ pub enum Command {
     ImportOrders(#[serde(with = "Added::<9>")] Vec<PastOrder>),
     /// Replaces a record of the registry if it was not changed in the meantime.
     ChangeRegistry(#[serde(with = "Added::<10>")] RegistryChange),
+    /// Skips the numbers of orders and reservations that a restore has lost.
+    SkipNumbers {
+        /// No new order gets this number or a lower one.
+        #[serde(with = "Added::<10>")]
+        last_order: OrderId,
+        /// No new reservation gets this number or a lower one.
+        last_reservation: ReservationId,
+    },
 }
 
 impl Command {
@@ -195,6 +203,7 @@ impl Command {
             | Self::SetCurrency(_)
             | Self::ChangeToken(_)
             | Self::ChangeRegistry(_)
+            | Self::SkipNumbers { .. }
             | Self::Purge(())
             | Self::SetStockPolicy(_)
             | Self::Tick => true,

@@ -369,6 +369,7 @@ impl Dated for KeyRecord {
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
             | Outcome::RegistryChanged(())
+            | Outcome::NumbersSkipped(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
             | Outcome::OrdersImported(_)

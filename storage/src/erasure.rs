@@ -165,14 +165,14 @@ impl State {
     /// A chunk of the packed history without the data that was erased from its orders. The same
     /// one if it has none of that.
     pub(crate) fn without_erased(&self, chunk: SharedChunk<Order>) -> SharedChunk<Order> {
-        let first = chunk.first + 1;
-        let mut erased = self.erased.range(first..first + chunk.rows.len() as u64).peekable();
+        let mut erased =
+            self.erased.range(self.orders_of_chunk(chunk.first / CHUNK_ROWS)).peekable();
         if erased.peek().is_none() {
             return chunk;
         }
         let (mut rows, mut has_changed) = (chunk.rows.clone(), false);
         for (id, fields) in erased {
-            let row = usize::try_from(id - first).ok().and_then(|offset| rows.get_mut(offset));
+            let row = rows.binary_search_by_key(id, |row| row.id).ok().map(|at| &mut rows[at]);
             if let Some(row) = row
                 && let Some(order) = row.without(*fields)
             {
@@ -188,8 +188,7 @@ impl State {
 
     /// Whether data was erased from an order of this chunk.
     pub(crate) fn has_erased(&self, chunk: u64) -> bool {
-        let first = chunk * CHUNK_ROWS + 1;
-        self.erased.range(first..first + CHUNK_ROWS).next().is_some()
+        self.erased.range(self.orders_of_chunk(chunk)).next().is_some()
     }
 }
 

@@ -191,7 +191,7 @@ impl View {
     /// Whether [`full_order`](Self::full_order) needs no disk.
     pub fn is_in_memory(&self, id: OrderId) -> bool {
         let state = &self.state;
-        id > state.orders.base()
+        state.is_recent_order(id)
             && state.cancelled.get(&id).is_none_or(|row| *row >= state.cancellations.base())
     }
 }

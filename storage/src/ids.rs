@@ -3,10 +3,10 @@
 /// An item's number. Assigned by the client or by the store.
 pub type ItemId = u64;
 
-/// An order's number. Orders are numbered from 1 without gaps, in log order.
+/// An order's number. Orders are numbered from 1, in log order. Only a restore skips numbers.
 pub type OrderId = u64;
 
-/// A reservation's number. Reservations are numbered from 1 without gaps, in log order.
+/// A reservation's number. Reservations are numbered like orders.
 pub type ReservationId = u64;
 
 /// A position in the log. openraft gives the first entry index 0; as a version, 0 means "never".

@@ -17,6 +17,7 @@
 //!   movements and changes that left memory.
 //! - [`checkpoint`], [`snapshot`], [`store`]: the state on disk. [`correction`]: a snapshot with
 //!   log times in the future. [`verify`]: derives everything a second time.
+//! - [`carry_over`], [`order_numbers`]: erasures, revocations and numbers that outlast a restore.
 //! - [`query`], [`full_order`], [`order_listing`], [`journal`], [`ledger`], [`search`]: reads.
 
 pub mod blob;
@@ -35,6 +36,7 @@ pub mod amendments;
 pub mod apply;
 pub mod apply_state;
 mod archive;
+pub mod carry_over;
 pub mod catalog;
 mod changed_items;
 pub mod changes;
@@ -59,6 +61,7 @@ pub mod journal;
 pub mod ledger;
 pub mod metadata;
 pub mod order_listing;
+pub mod order_numbers;
 pub mod orders;
 pub mod prices;
 pub mod query;

@@ -93,10 +93,11 @@ impl View {
         limit: usize,
     ) -> Result<OrderPage> {
         let (state, filter) = (&self.state, &listing.filter);
-        // Order `n` is in row `n - 1`.
+        let numbers = &state.order_numbers;
+        let rows_below = |id: OrderId| numbers.rows_up_to(id.saturating_sub(1));
         let (direction, rows) = match listing.newest_first {
-            true => (ScanOrder::NewestFirst, 0..after.map_or(u64::MAX, |id| id.saturating_sub(1))),
-            false => (ScanOrder::OldestFirst, after.unwrap_or(0)..u64::MAX),
+            true => (ScanOrder::NewestFirst, 0..after.map_or(u64::MAX, rows_below)),
+            false => (ScanOrder::OldestFirst, numbers.rows_up_to(after.unwrap_or(0))..u64::MAX),
         };
         let mut amendments = AmendmentReader::new(self);
         let is_amended_to = amendments.text_test();
@@ -118,14 +119,15 @@ impl View {
         let chunk_may_match = |summary: &Summary| {
             let has = |key: Option<u64>| key.is_some_and(|key| summary.filter.may_contain(key));
             let sold_with = [has(customer), !summary.has_references || has(reference)];
-            is_in_period(summary)
-                && may_match(summary.first + 1, summary.first + CHUNK_ROWS, sold_with)
+            let (first, last) = state.orders_of_chunk(summary.first / CHUNK_ROWS).into_inner();
+            is_in_period(summary) && may_match(first, last, sold_with)
         };
         let open_row = |rows: Range<u64>| {
             let is_wanted = |row: &&Arc<Amendment>| row.fulfillment() == listing.fulfillment;
-            let mut open = state.amendments.range(rows.start + 1..=rows.end).filter(is_wanted);
+            let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
+            let mut open = state.amendments.range(ids).filter(is_wanted);
             let found = if listing.newest_first { open.next_back() } else { open.next() };
-            found.map(|row| row.order - 1)
+            found.map(|row| rows_below(row.order))
         };
         let criteria = Criteria {
             keys: filter.item.map(item_key).into_iter().collect(),
@@ -155,7 +157,9 @@ impl View {
                 Step::Row(_, order) => order,
                 Step::End => break None,
                 // The newest of the remaining rows is the order below this number.
-                Step::OverBudget => break Some(scan.boundary() + u64::from(listing.newest_first)),
+                Step::OverBudget => {
+                    break Some(numbers.of_row(scan.boundary()) - u64::from(!listing.newest_first));
+                }
             };
             let amendment = amendments.get(order.id)?;
             let row = FullOrder { order, amendment, cancellation: None };

@@ -64,7 +64,7 @@ impl OrderLocation {
 impl State {
     /// The location of an order. Does not wait for the disk.
     pub fn find_order(&self, id: OrderId) -> OrderLocation {
-        match id.checked_sub(1).filter(|row| *row < self.orders.next()) {
+        match self.order_row(id) {
             None => OrderLocation::Missing,
             Some(row) => match self.orders.get(row) {
                 Some(order) => OrderLocation::InMemory(order.clone()),
@@ -93,9 +93,7 @@ impl State {
 
     /// The status of the order with this number. Does not wait for the disk.
     pub fn order_status(&self, id: OrderId) -> Option<OrderStatus> {
-        if !(1..=self.order_count()).contains(&id) {
-            return None;
-        }
+        self.order_row(id)?;
         Some(match self.cancelled.contains_key(&id) {
             true => OrderStatus::Cancelled,
             false => OrderStatus::Placed,

@@ -26,13 +26,15 @@ use crate::{
     engine::{Batch, Engine},
     error::Result,
     idempotency::Pool,
-    ids::LogTimeMs,
+    ids::{LogTimeMs, OrderId},
     key::Key,
     level::Level,
     query::View,
+    registry::Registry,
     reservation_page,
     sequence::{CHUNK_ROWS, Sequence},
     state::PAGE_IDS,
+    tokens::Tokens,
 };
 
 /// Bytes in one batch of an import.
@@ -227,12 +229,53 @@ impl Header {
     }
 }
 
+/// The [`Header`] of a snapshot, and the other facts of its first frame that an operator needs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Contents {
+    /// The header.
+    pub header: Header,
+    /// The number that the next order gets.
+    pub next_order_number: OrderId,
+    /// The access tokens.
+    pub tokens: Arc<Tokens>,
+    /// The settings and the machines of the cluster.
+    pub registry: Arc<Registry>,
+}
+
 /// Reads the first frame only.
 pub fn read_header(input: &mut dyn Read) -> Result<Header> {
-    match FrameReader::new(input)?.next()? {
-        Frame::Record(Key::Meta, record) => Ok(Header::of(decode_meta(&record)?)),
-        Frame::Record(..) | Frame::End => Err(damaged("its first frame is not the meta frame")),
+    read_contents(input).map(|contents| contents.header)
+}
+
+/// Reads the first frame only.
+pub fn read_contents(input: &mut dyn Read) -> Result<Contents> {
+    let Frame::Record(Key::Meta, record) = FrameReader::new(input)?.next()? else {
+        return Err(damaged("its first frame is not the meta frame"));
+    };
+    let meta = decode_meta(&record)?;
+    let (tokens, registry) = (meta.tokens.clone(), meta.registry.clone());
+    let next_order_number = meta.order_numbers.of_row(meta.orders_next);
+    Ok(Contents { header: Header::of(meta), next_order_number, tokens, registry })
+}
+
+/// Passes each record to `visit`. The snapshot is complete only if this returns `Ok`.
+pub(crate) fn each_record(
+    input: &mut dyn Read,
+    visit: &mut dyn FnMut(Key, Record) -> Result<()>,
+) -> Result<()> {
+    let mut reader = FrameReader::new(input)?;
+    while let Frame::Record(key, record) = reader.next()? {
+        visit(key, record)?;
     }
+    Ok(())
+}
+
+/// Checks that a snapshot of any feature level is complete and unchanged. Decodes no record.
+pub fn verify_checksum(input: &mut dyn Read) -> Result<()> {
+    let mut reader = FrameReader::new(input)?;
+    while reader.next_sealed()?.is_some() {}
+    Ok(())
 }
 
 /// Checks a whole snapshot and discards its content.

@@ -4,7 +4,10 @@
 //! snapshots each keep the version they started with. Data that no clone shares is changed in
 //! place.
 
-use std::sync::{Arc, Weak};
+use std::{
+    ops::RangeInclusive,
+    sync::{Arc, Weak},
+};
 
 use serde::Serialize;
 
@@ -24,11 +27,12 @@ use crate::{
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     journal::RefundRow,
     level::{Level, STOCK_AND_MONEY, Since},
+    order_numbers::OrderNumbers,
     orders::{Cancellation, Order, UsedFields},
     prices::{PriceHistory, PriceSpan},
     registry::Registry,
     reservations::Reservation,
-    sequence::Sequence,
+    sequence::{CHUNK_ROWS, Sequence},
     state_hash::{RecordKind, StateHash, record_hash},
     tokens::Tokens,
 };
@@ -55,7 +59,7 @@ pub const PAGE_IDS: u64 = 32;
 /// - Every item has the invariants of [`Item`].
 /// - Every derived field equals what its source yields.
 /// - The reserved units of an item are the sum over the held reservations.
-/// - `hash` is the sum over all records. Orders and reservations are numbered from 1 without gaps.
+/// - `hash` is the sum over all records. Orders and reservations are numbered in log order.
 #[derive(Debug, Clone, Default)]
 pub struct State {
     /// The newest applied log entry.
@@ -95,14 +99,15 @@ pub struct State {
     pub(crate) prices: imbl::OrdMap<ItemId, Arc<PriceHistory>>,
     /// The held reservations, and the newest ended ones.
     pub(crate) reservations: imbl::OrdMap<ReservationId, Arc<Reservation>>,
-    /// The number of reservations ever made, which is also the newest reservation's number.
+    /// The highest number of a reservation that was given or skipped.
     pub(crate) reservation_count: ReservationId,
     /// Derived: the held reservations, by expiry time.
     pub(crate) expiries: imbl::OrdSet<(LogTimeMs, ReservationId)>,
     /// Derived: the ended reservations, by the log index of their end.
     pub(crate) ended: imbl::OrdSet<(LogIndex, ReservationId)>,
-    /// Row `n` is order `n + 1`.
     pub(crate) orders: Sequence<Arc<Order>>,
+    /// The number of the order in each row.
+    pub(crate) order_numbers: OrderNumbers,
     /// Derived: the optional fields of the orders.
     pub(crate) order_fields: UsedFields,
     pub(crate) ledger: Sequence<Arc<LedgerRow>>,
@@ -146,6 +151,8 @@ struct AddedFields {
     refunds: u64,
     #[serde(with = "Since::<10>")]
     registry: Arc<Registry>,
+    #[serde(with = "Since::<10>")]
+    order_numbers: OrderNumbers,
 }
 
 impl State {
@@ -234,9 +241,30 @@ impl State {
         !self.skus.is_empty()
     }
 
-    /// The number of orders ever placed, which is also the newest order's number.
+    /// The number of orders ever placed.
     pub fn order_count(&self) -> OrderId {
         self.orders.next()
+    }
+
+    /// The number that the next order gets.
+    pub fn next_order_number(&self) -> OrderId {
+        self.order_numbers.of_row(self.orders.next())
+    }
+
+    /// The row of an order that exists.
+    pub(crate) fn order_row(&self, id: OrderId) -> Option<u64> {
+        self.order_numbers.row_of(id).filter(|row| *row < self.orders.next())
+    }
+
+    /// The numbers that the orders of a chunk have or will have, with the gaps between them.
+    pub(crate) fn orders_of_chunk(&self, chunk: u64) -> RangeInclusive<OrderId> {
+        let first = chunk * CHUNK_ROWS;
+        self.order_numbers.of_row(first)..=self.order_numbers.of_row(first + CHUNK_ROWS - 1)
+    }
+
+    /// Whether no order with this number or a higher one has left memory.
+    pub(crate) fn is_recent_order(&self, id: OrderId) -> bool {
+        self.order_numbers.rows_up_to(id) > self.orders.base()
     }
 
     /// The optional fields that at least one order has had.
@@ -254,7 +282,7 @@ impl State {
         self.items.len()
     }
 
-    /// The number of reservations ever made, which is also the newest reservation's number.
+    /// The highest number of a reservation that was given or skipped.
     pub fn reservation_count(&self) -> ReservationId {
         self.reservation_count
     }
@@ -308,6 +336,7 @@ impl State {
                 stock_policy: self.stock_policy,
                 refunds: self.refunds.next(),
                 registry: self.registry.clone(),
+                order_numbers: self.order_numbers.clone(),
             },
         );
         record_hash(RecordKind::Fields, &rest)
@@ -452,7 +481,7 @@ impl State {
     /// Whether the amendment of an order is in memory, if it has one.
     pub(crate) fn has_in_memory(&self, order: OrderId) -> bool {
         self.level < STOCK_AND_MONEY
-            || order > self.orders.base()
+            || self.is_recent_order(order)
             || self.amendments.get(order).is_some()
     }
 
@@ -485,7 +514,7 @@ impl State {
 
     /// Removes personal data from an order in memory. The sum over all orders is not updated.
     pub(crate) fn clear_order(&mut self, order: OrderId, fields: PersonalFields) {
-        if let Some(row) = self.orders.get_mut(order.saturating_sub(1))
+        if let Some(row) = self.order_row(order).and_then(|row| self.orders.get_mut(row))
             && let Some(cleared) = row.without(fields)
         {
             *row = Arc::new(cleared);

@@ -85,6 +85,12 @@ impl Tokens {
         all
     }
 
+    /// The names of the tokens that another store does not have.
+    pub(crate) fn missing_in(&self, other: &Self) -> impl Iterator<Item = &str> {
+        let missing = self.0.iter().filter(|(hash, _)| !other.0.contains_key(hash));
+        missing.map(|(_, token)| token.name.as_str())
+    }
+
     pub(crate) fn apply(&mut self, change: &TokenChange, now: LogTimeMs) -> Result<(), Rejection> {
         let (TokenChange::Create { name, .. } | TokenChange::Revoke(name)) = change;
         let found = self.0.iter().find(|(_, token)| token.name == *name).map(|(hash, _)| *hash);

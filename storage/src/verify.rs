@@ -376,7 +376,7 @@ fn check_keys(view: &View, hash: &mut StateHash) -> Check {
     for (number, record) in state.keys.numbered() {
         let at_ms = &mut newest_ms[Pool::of(number) as usize];
         let mut check_order = |id: OrderId| {
-            findings.expect((1..=state.order_count()).contains(&id), || {
+            findings.expect(state.order_row(id).is_some(), || {
                 format!("{:?} has placed order {id}, which does not exist", record.key)
             });
         };
@@ -396,6 +396,7 @@ fn check_keys(view: &View, hash: &mut StateHash) -> Check {
             | Outcome::MaintenanceSet(_)
             | Outcome::TokenChanged(())
             | Outcome::RegistryChanged(())
+            | Outcome::NumbersSkipped(())
             | Outcome::Ticked
             | Outcome::PurgeStarted(())
             | Outcome::OrdersImported(_)

@@ -12,7 +12,7 @@ use super::{Metadata, OrderReturn, OrderShipment};
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Order))]
 #[non_exhaustive]
 pub struct OrderDetails {
-    /// The order number: from 1 without gaps, in log order.
+    /// The order number: from 1, in log order. Only a restore skips numbers.
     pub id: u64,
     /// The sold items.
     pub lines: Vec<OrderLineDetails>,

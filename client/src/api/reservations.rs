@@ -98,7 +98,7 @@ pub(crate) fn reservation_ttl_default() -> u64 {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Reservation))]
 #[non_exhaustive]
 pub struct ReservationDetails {
-    /// The reservation number: from 1 without gaps, in log order.
+    /// The reservation number: from 1, in log order. Only a restore skips numbers.
     pub id: u64,
     /// The reserved items, with their titles and prices at the time of the reservation.
     pub lines: Vec<OrderLineDetails>,

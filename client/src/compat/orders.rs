@@ -72,7 +72,7 @@ impl From<NewOrderLine> for NewOrderLineBody {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Order {
-    /// The order number: from 1 without gaps, in log order.
+    /// The order number: from 1, in log order. Only a restore skips numbers.
     pub id: u64,
     /// The sold items.
     pub lines: Vec<OrderLine>,

@@ -54,7 +54,7 @@ impl From<NewReservation> for NewReservationBody {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Reservation {
-    /// The reservation number: from 1 without gaps, in log order.
+    /// The reservation number: from 1, in log order. Only a restore skips numbers.
     pub id: u64,
     /// The reserved items, with their titles and prices at the time of the reservation.
     pub lines: Vec<OrderLine>,

@@ -13,6 +13,7 @@ use pygmy_storage::level::{Added, Level, Since};
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    archive::Progress,
     disk_state::DiskState,
     environment::Environment,
     member::{ClusterId, Member, NodeId},
@@ -120,6 +121,8 @@ pub struct SnapshotChunk {
 /// The replies to [`PeerRequest`], variant by variant.
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
+// Released programs match its variants, so none can be boxed.
+#[allow(clippy::large_enum_variant)]
 pub enum PeerResponse<E: Environment> {
     /// To `Append`. The reply to a heartbeat has its time.
     Append(
@@ -262,6 +265,9 @@ pub struct HelloReply {
     /// The step of its running purge, for people.
     #[serde(with = "Since::<8>")]
     pub purge_step: Option<String>,
+    /// The progress of the archive, as far as it knows.
+    #[serde(with = "Since::<10>")]
+    pub archive: Option<Progress>,
 }
 
 /// The status of the cluster, as the leader sees it.

@@ -88,7 +88,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             return;
         }
         // Purge only entries that both a synced snapshot and a synced checkpoint cover, and keep
-        // the newest of these for lagging followers. The limit of bytes has the last word.
+        // the newest of these for lagging followers and the archive. The limit of bytes has the
+        // last word.
         let covered = snapshot.min(self.read_views.checkpointed().saturating_sub(1));
         let limit = self.settings.log_limit_bytes;
         let mut lagging = self.members_up();
@@ -96,6 +97,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let upto = covered
             .saturating_sub(self.settings.keep_log_entries)
             .min(self.scrub.transfers.needed_after(&lagging).unwrap_or(u64::MAX))
+            .min(self.archived_index())
             .max(self.log.index_before(limit / 4).min(covered));
         let purged = status.purged_index.unwrap_or(0);
         // Purge in steps, because each purge writes a record. The steps are short, because a purge

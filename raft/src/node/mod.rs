@@ -2,6 +2,7 @@
 
 mod address_change;
 mod admission;
+mod archive;
 mod background;
 mod backup;
 mod bootstrap;
@@ -56,6 +57,7 @@ use pygmy_storage::{command::Policy, level::Level, query::View, volume::Volume};
 use tokio::sync::mpsc;
 
 use crate::{
+    archive::Progress,
     credentials::Credentials,
     environment::{Environment, millis},
     log_store::{LogStats, LogStore},
@@ -206,6 +208,7 @@ pub struct Node<E: Environment, T: Transport> {
     /// The index at which a snapshot was last requested, and when.
     snapshot_requested: Mutex<Option<(u64, InstantOf<TypeConfig<E>>)>>,
     last_backup: Mutex<Option<SystemTime>>,
+    archive: Mutex<Option<Progress>>,
     disk: disk::Disk,
     scrub: scrub::Scrub<E>,
     purge: purge::Purge,

@@ -18,6 +18,7 @@ use pygmy_storage::{
 
 use super::{
     Node,
+    archive::PURGE_WAIT_MAX,
     background::PURGE_ENTRIES_MAX,
     scrub::{rebuild_snapshot, running},
 };
@@ -224,11 +225,15 @@ async fn rewrite_state<E: Environment, T: Transport>(
 }
 
 /// Purges the log up to an index that the snapshot and the checkpoint contain, and replaces its
-/// files. A member that lags further gets the snapshot.
+/// files. A member that lags further gets the snapshot, and an archive begins with a new base.
 async fn compact_log<E: Environment, T: Transport>(
     weak: &Weak<Node<E, T>>,
     index: u64,
 ) -> Result<(), StepError> {
+    let deadline = TypeConfig::<E>::now() + PURGE_WAIT_MAX;
+    while upgrade(weak)?.archived_index() < index && TypeConfig::<E>::now() < deadline {
+        TypeConfig::<E>::sleep(LOG_PAUSE).await;
+    }
     loop {
         let node = upgrade(weak)?;
         let purged = node.status().purged_index;

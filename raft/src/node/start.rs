@@ -228,6 +228,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             snapshot_requested: Mutex::default(),
             control: super::control::ControlState::default(),
             last_backup: Mutex::default(),
+            archive: Mutex::default(),
             disk: disk::Disk::default(),
             scrub,
             purge,

@@ -356,6 +356,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             is_joining: self.is_joining.load(Ordering::Relaxed),
             finished_purge: self.purge.finished(),
             purge_step: self.purge.step(),
+            archive: self.archive(),
         }
     }
 }

@@ -8,6 +8,7 @@ use openraft::raft::{
     TransferLeaderRequest, VoteRequest, VoteResponse,
 };
 use pygmy_raft::{
+    archive::Progress,
     disk_state::DiskState,
     environment::Tokio,
     member::ClusterId,
@@ -233,6 +234,8 @@ fn status() -> LeaderStatus {
 }
 
 fn hello(disk: DiskState, [is_joining, is_damaged]: [bool; 2]) -> HelloReply {
+    let mut progress = Progress::default();
+    (progress.next, progress.restorable, progress.lag_ms) = (12, Some((11, 13)), 14);
     HelloReply {
         name: "n1".into(),
         node_id: 1,
@@ -255,5 +258,6 @@ fn hello(disk: DiskState, [is_joining, is_damaged]: [bool; 2]) -> HelloReply {
         exclusion: Some("why".into()),
         finished_purge: Some(10),
         purge_step: Some("step".into()),
+        archive: Some(progress),
     }
 }

@@ -161,7 +161,7 @@ async fn erase_all(
             if next.is_some() {
                 return Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &erased)));
             }
-            after = Some(found.view.state.order_count());
+            after = Some(found.view.state.next_order_number() - 1);
         }
         last = Some(reply);
     }

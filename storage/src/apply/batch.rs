@@ -48,7 +48,7 @@ pub(super) fn place_orders(
     batch: &PlaceOrders,
     effects: &mut Effects,
 ) -> Outcome {
-    let first = target.state.order_count() + 1;
+    let first = target.state.next_order_number();
     let mut count = 0;
     let (mut replayed, mut refused) = (Vec::new(), Vec::new());
     let mut plans = Vec::with_capacity(batch.orders.len());
@@ -155,6 +155,7 @@ fn decide_by_key(
         | Outcome::MaintenanceSet(_)
         | Outcome::TokenChanged(())
         | Outcome::RegistryChanged(())
+        | Outcome::NumbersSkipped(())
         | Outcome::Ticked
         | Outcome::PurgeStarted(())
         | Outcome::OrdersImported(_)

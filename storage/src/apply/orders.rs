@@ -198,7 +198,7 @@ pub(super) fn add_order(
     (plan, backordered): (Plan, Option<Box<[u64]>>),
     effects: &mut Effects,
 ) -> OrderId {
-    let id = state.order_count() + 1;
+    let id = state.next_order_number();
     push_order(
         state,
         Order {

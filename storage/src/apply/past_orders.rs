@@ -77,7 +77,7 @@ fn plan(
     known: &[Known],
 ) -> (Vec<Planned>, OrdersImported) {
     let mut matches = Matches::new(orders, known);
-    let mut outcome = OrdersImported { first: state.order_count() + 1, ..Default::default() };
+    let mut outcome = OrdersImported { first: state.next_order_number(), ..Default::default() };
     let mut planned = Vec::with_capacity(orders.len());
     for (position, past) in (0u32..).zip(orders) {
         let id = outcome.first + u64::from(outcome.created);

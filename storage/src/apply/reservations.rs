@@ -194,7 +194,7 @@ fn sell(
         let units = (line.item, line.quantity);
         shortfall.sell(state, (index, terms), units, effects, |item| release_line(item, line));
     }
-    let order = state.order_count() + 1;
+    let order = state.next_order_number();
     push_order(
         state,
         Order {

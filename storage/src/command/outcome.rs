@@ -85,6 +85,8 @@ pub enum Outcome {
     OrdersImported(#[serde(with = "Added::<9>")] Arc<OrdersImported>),
     /// A record of the registry was replaced.
     RegistryChanged(#[serde(with = "Added::<10>")] ()),
+    /// Numbers of orders and reservations were skipped.
+    NumbersSkipped(#[serde(with = "Added::<10>")] ()),
 }
 
 /// The outcome of a [`PlaceOrders`](super::PlaceOrders). Its size does not grow with the number of

@@ -442,6 +442,14 @@ fn registry_command_has_golden_bytes() {
 }
 
 #[test]
+fn skip_of_numbers_has_golden_bytes() {
+    let command = Command::SkipNumbers { last_order: 5, last_reservation: 6 };
+    let proposal = Proposal { stamp_ms: 0, key: None, command };
+    assert_eq!(hex(&proposal.encode()), "0a0000220506");
+    assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
+}
+
+#[test]
 fn dated_claim_has_golden_bytes() {
     let claim = KeyClaim::of(KeyHash([1; 16]), [2; 16]);
     let key = Some(KeyClaim { since: Some(9), is_generated: true, ..claim });

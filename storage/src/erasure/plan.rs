@@ -8,7 +8,7 @@ use crate::{
     command::{Erase, ErasedOrder, Outcome},
     error::Result,
     full_order::FullOrder,
-    ids::OrderId,
+    ids::{OrderId, ReservationId},
     level::STOCK_AND_MONEY,
     order_listing::OrderListing,
     orders::Order,
@@ -34,31 +34,48 @@ impl View {
         let filter = OrderFilter { customer: Some(customer.to_owned()), ..OrderFilter::default() };
         let listing = OrderListing { has_former: true, ..filter.into() };
         let page = self.scan_orders(&listing, after, ERASED_PER_ENTRY)?;
-        let (erase, is_complete) = self.plan(&page.rows, Some(customer), fields);
+        let is_former = |row: &FullOrder| row.customer() != Some(customer);
+        let (erase, is_complete) =
+            self.plan(&page.rows, &is_former, (Some(customer), &BTreeSet::new()), fields);
         Ok((erase, if is_complete { page.next_after } else { after.or(Some(0)) }))
     }
 
     /// The command that erases data from an order, its reservation and their idempotency records.
     /// It has a limited size: plan again after it, until it names no record.
     pub fn plan_order_erasure(&self, order: &FullOrder, fields: PersonalFields) -> Erase {
-        self.plan(std::slice::from_ref(order), None, fields).0
+        self.plan_repeated(std::slice::from_ref(order), false, &BTreeSet::new(), fields)
     }
 
-    /// The command for some orders and the other records of them or of a customer, and whether it
-    /// is complete. An incomplete one leaves the orders, because they lead to the other records.
+    /// Like [`plan_order_erasure`](Self::plan_order_erasure), for several orders and reservations.
+    pub(crate) fn plan_repeated(
+        &self,
+        orders: &[FullOrder],
+        is_former: bool,
+        reservations: &BTreeSet<ReservationId>,
+        fields: PersonalFields,
+    ) -> Erase {
+        self.plan(orders, &|_| is_former, (None, reservations), fields).0
+    }
+
+    /// The command for some orders and the other records of them, of a customer or of some
+    /// reservations, and whether it is complete. An incomplete one leaves the orders, because they
+    /// lead to the other records.
     fn plan(
         &self,
         orders: &[FullOrder],
-        customer: Option<&str>,
+        is_former: &dyn Fn(&FullOrder) -> bool,
+        (customer, named): (Option<&str>, &BTreeSet<ReservationId>),
         fields: PersonalFields,
     ) -> (Erase, bool) {
-        let is_former = |row: &FullOrder| customer.is_some() && row.customer() != customer;
         let own = || orders.iter().filter(|row| !is_former(row)).map(|row| &row.order);
         let ids: BTreeSet<OrderId> = own().map(|order| order.id).collect();
         let confirmed: BTreeSet<u64> = own().filter_map(|order| order.reservation).collect();
         let is_customer = |name: Option<&str>| name.is_some() && name == customer;
-        let is_theirs =
-            |row: &Reservation| is_customer(row.customer.as_deref()) || confirmed.contains(&row.id);
+        let is_theirs = |row: &Reservation| {
+            is_customer(row.customer.as_deref())
+                || confirmed.contains(&row.id)
+                || named.contains(&row.id)
+        };
         let reservations = self.state.reservations.values();
         let reservations =
             reservations.filter(|row| is_theirs(row) && row.without(fields).is_some());

@@ -66,9 +66,10 @@ impl<'a> ImportedRows<'a> {
         let packed = (0..view.state.orders.base() / CHUNK_ROWS).zip(view.history.index().orders());
         let chunks = packed.filter_map(|(number, summary)| {
             let span = summary.imported?;
-            let last = [span.last_ms, summary.first + CHUNK_ROWS, u64::MAX];
+            let ids = view.state.orders_of_chunk(number);
+            let last = [span.last_ms, *ids.end(), u64::MAX];
             let is_needed = self.next <= last && span.first_ms < self.to_ms;
-            is_needed.then_some(([span.first_ms, summary.first + 1, 0], number))
+            is_needed.then_some(([span.first_ms, *ids.start(), 0], number))
         });
         let mut chunks: Vec<_> = chunks.collect();
         chunks.sort_unstable();

@@ -14,6 +14,7 @@ use crate::{
 
 const MAGIC: &[u8; 8] = b"PYGMYSN1";
 const END: u8 = 0xff;
+const FRAME: &str = "a frame of a snapshot";
 
 pub(super) struct FrameWriter<'a> {
     out: &'a mut dyn Write,
@@ -62,7 +63,7 @@ impl<'a> FrameWriter<'a> {
             .ok()
             .filter(|_| sealed.len() <= codec::RECORD_BYTES_MAX)
             .ok_or_else(|| Error::TooLarge {
-                what: "a frame of a snapshot".to_owned(),
+                what: FRAME.to_owned(),
                 bytes: sealed.len(),
                 limit: codec::RECORD_BYTES_MAX,
             })?;
@@ -111,7 +112,8 @@ impl<'a> FrameReader<'a> {
         })
     }
 
-    pub(super) fn next(&mut self) -> Result<Frame> {
+    /// The next frame as it is stored; `None` after the end frame.
+    pub(super) fn next_sealed(&mut self) -> Result<Option<Vec<u8>>> {
         let mut length = [0; 4];
         self.exact(&mut length)?;
         let size = usize::try_from(u32::from_le_bytes(length)).unwrap_or(usize::MAX);
@@ -127,14 +129,24 @@ impl<'a> FrameReader<'a> {
         if read != size {
             return Err(damaged("it is truncated"));
         }
-        let (level, body) = codec::unseal_body(&sealed, "a frame of a snapshot")?;
+        let body = sealed.get(codec::HEADER_BYTES..).unwrap_or_default();
         if body.first() == Some(&END) {
-            self.check_end(body)?;
-            return Ok(Frame::End);
+            // The end frame has the same content at every level.
+            match codec::unseal_body(&sealed, FRAME) {
+                Ok(_) | Err(Error::UnknownFormat { .. }) => self.check_end(body)?,
+                Err(error) => return Err(error),
+            }
+            return Ok(None);
         }
         self.hasher.update(&length);
         self.hasher.update(&sealed);
         self.frames += 1;
+        Ok(Some(sealed))
+    }
+
+    pub(super) fn next(&mut self) -> Result<Frame> {
+        let Some(sealed) = self.next_sealed()? else { return Ok(Frame::End) };
+        let (level, body) = codec::unseal_body(&sealed, FRAME)?;
         let (key, payload) = body
             .split_at_checked(crate::key::KEY_BYTES)
             .ok_or_else(|| damaged("a frame has no key"))?;

@@ -147,9 +147,9 @@ pub(super) fn check_orders(
             Ok(chunk)
         },
         |order| {
+            let (id, number) = (order.id, state.order_numbers.of_row(expected));
             expected += 1;
-            let id = order.id;
-            findings.expect(id == expected, || format!("order {id} is in row {expected}"));
+            findings.expect(id == number, || format!("order {id} is in row {expected}"));
             findings.expect(order.index >= index, || format!("order {id} is out of order"));
             index = order.index;
             let total = total_of(&order.lines);

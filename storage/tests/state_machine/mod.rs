@@ -19,6 +19,7 @@ mod purge;
 mod random_commands;
 mod recovery;
 mod reservations;
+mod restore;
 mod returns;
 mod shop_model;
 mod titles;

@@ -175,6 +175,9 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             accepted("set", C::ChangeRegistry(RegistryChange::new("a", None, Some("b")))),
             refused("version", C::ChangeRegistry(RegistryChange::new("a", Some(UNKNOWN), None))),
         ],
+        SkipNumbers => [
+            accepted("skipped", C::SkipNumbers { last_order: 1 << 40, last_reservation: 1 << 40 }),
+        ],
         RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
         Purge => [accepted("started", C::Purge(()))],
         ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],
