@@ -13,6 +13,7 @@ mod bench;
 mod certs;
 mod changes;
 mod charges;
+mod cluster_settings;
 mod erase;
 mod files;
 mod import_report;
@@ -311,6 +312,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Cluster(args) => match args.command {
             ClusterCommand::Status(args) if args.watch => watch::watch(args.reading).await,
             ClusterCommand::Status(args) => members::status(args.reading).await,
+            ClusterCommand::Settings(args) => cluster_settings::settings(args).await,
             ClusterCommand::Remove(args) => members::change(MemberAction::Remove, args).await,
             ClusterCommand::Promote(args) => members::change(MemberAction::Promote, args).await,
             ClusterCommand::Demote(args) => members::change(MemberAction::Demote, args).await,

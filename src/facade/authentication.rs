@@ -3,7 +3,10 @@
 //! A member checks each forwarded request again. This check protects the replies that the facade
 //! gives itself: cached ones, and its metrics.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use http::{
     HeaderMap, StatusCode,
@@ -40,6 +43,11 @@ impl KnownTokens {
 }
 
 impl Core {
+    /// Whether a member has refused the last poll for its token, or for the lack of one.
+    pub(super) fn own_token_is_refused(&self) -> bool {
+        self.is_unauthorized.load(Ordering::Relaxed)
+    }
+
     /// The headers of the facade's own requests.
     pub(super) fn own_headers(&self) -> HeaderMap {
         // With `Via`, a facade detects that one of its seeds is itself.
@@ -48,11 +56,12 @@ impl Core {
     }
 }
 
-/// Checks that a request has the token that it needs. A facade without a token requires none.
+/// Checks that a request has the token that it needs. A facade without a token of its own requires
+/// one only while a member does.
 pub(super) async fn check(core: &Core, request: &Parts) -> Result<(), ApiError> {
     let Parts { method, uri, headers, .. } = request;
-    let scope =
-        core.settings.authorization.as_ref().and_then(|_| required_scope(method, uri.path()));
+    let is_required = core.settings.authorization.is_some() || core.own_token_is_refused();
+    let scope = is_required.then(|| required_scope(method, uri.path())).flatten();
     let Some(scope) = scope else { return Ok(()) };
     let hash = TokenHash::of(bearer(headers).ok_or_else(|| unauthenticated(headers))?);
     let (KnownTokens(tokens), known) = (&core.tokens, core.tokens.0.get(&hash));

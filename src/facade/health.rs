@@ -12,6 +12,9 @@ use crate::Core;
 /// The facade is ready if a member was heard from within this time.
 const HEARD_WITHIN: Duration = Duration::from_secs(3);
 
+pub(super) const TOKEN_REFUSED: &str = "The members refuse this facade: its token is missing, \
+    revoked, expired or lacks the scope read. Put a valid one into facade.token_file.";
+
 /// The process is alive: it replies.
 pub(super) fn livez() -> Response {
     json_response(&json!({ "status": "ok" }))
@@ -22,6 +25,9 @@ pub(super) fn readyz(core: &Core) -> Response {
     if core.is_stopping() {
         let detail = "This facade is shutting down. Send the request to another one.";
         return ApiError::new(Code::ShuttingDown, detail).into_response();
+    }
+    if core.own_token_is_refused() && !core.members.heard_within(HEARD_WITHIN) {
+        return ApiError::new(Code::NoLeader, TOKEN_REFUSED).into_response();
     }
     let view = core.members.view();
     if view.cluster_id.is_none() {

@@ -5,7 +5,11 @@
 //! member that knows the new leader is enough. All requests run concurrently: a slow member delays
 //! none of the others.
 
-use std::{collections::HashSet, sync::Arc, time::Duration};
+use std::{
+    collections::HashSet,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use futures_util::{StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use http::{HeaderMap, Request, StatusCode, Uri, header::VIA};
@@ -49,6 +53,8 @@ enum PollError {
     NoReport,
     /// The configuration of this facade does not fit the member. With the remedy.
     Refused(&'static str),
+    /// The member does not accept the token of this facade, or the lack of one.
+    Unauthorized,
 }
 
 /// Runs until the facade is dropped.
@@ -56,6 +62,7 @@ pub(super) async fn run(core: Arc<Core>) {
     let mut reports = Reports::new(&core.settings.seeds, core.settings.cluster_id.as_deref());
     let repeats = Repeats::default();
     let mut polled = HashSet::new();
+    let mut refusing = HashSet::new();
     let mut pending: FuturesUnordered<BoxFuture<'static, Finished>> = FuturesUnordered::new();
     let mut last_round = Instant::now();
     let mut next_round = last_round;
@@ -87,6 +94,7 @@ pub(super) async fn run(core: Arc<Core>) {
             Some(finished) = pending.next() => match finished {
                 Finished::Poll(address, result) => {
                     polled.remove(&address);
+                    note_authorization(&core, &mut refusing, &address, &result);
                     apply(&core, &mut reports, &repeats, address, result);
                 }
                 Finished::Check(replica, true) => replica.check_succeeded(),
@@ -120,6 +128,26 @@ fn interval(core: &Core) -> Duration {
         true => core.settings.poll_interval,
         false => core.settings.poll_interval.min(LEADERLESS_INTERVAL),
     }
+}
+
+/// Updates `refusing`: the members whose last reply has refused the token of this facade.
+fn note_authorization(
+    core: &Core,
+    refusing: &mut HashSet<String>,
+    address: &str,
+    result: &Result<ClusterStatus, PollError>,
+) {
+    match result {
+        Err(PollError::Unauthorized) => drop(refusing.insert(address.to_owned())),
+        // A silent member must not outvote the replies of the others.
+        Ok(_) => {
+            let view = core.members.view();
+            let replies = |other: &str| view.replica(other).is_some_and(|r| !r.is_unavailable());
+            refusing.retain(|other| other != address && replies(other));
+        }
+        Err(_) => {}
+    }
+    core.is_unauthorized.store(!refusing.is_empty(), Ordering::Relaxed);
 }
 
 /// Updates the view with the result of a poll.
@@ -156,16 +184,18 @@ fn apply(
         }
         Err(error) => {
             reports.remove(&address);
+            let refused = |remedy: &str| {
+                if repeats.due(remedy).is_some() {
+                    tracing::warn!(address, "a member refuses requests; {remedy}");
+                }
+                None
+            };
             let failure = match error {
                 PollError::Unreachable => Some(Failure::Unavailable),
                 PollError::TimedOut => Some(Failure::Ambiguous),
                 PollError::NoReport => None,
-                PollError::Refused(remedy) => {
-                    if repeats.due(remedy).is_some() {
-                        tracing::warn!(address, "a member refuses requests; {remedy}");
-                    }
-                    None
-                }
+                PollError::Refused(remedy) => refused(remedy),
+                PollError::Unauthorized => refused("name a valid token in facade.token_file"),
             };
             if let (Some(failure), Some(replica)) = (failure, old.replica(&address)) {
                 core.members.note_failure(replica, failure);
@@ -217,8 +247,8 @@ async fn poll(client: HttpClient, headers: HeaderMap, address: String) -> Finish
             StatusCode::BAD_REQUEST => {
                 return Err(PollError::Refused("if it uses TLS, set facade.nodes_ca_file"));
             }
-            StatusCode::UNAUTHORIZED => {
-                return Err(PollError::Refused("name a valid token in facade.token_file"));
+            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
+                return Err(PollError::Unauthorized);
             }
             _ => return Err(PollError::NoReport),
         }

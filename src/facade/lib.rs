@@ -93,6 +93,8 @@ struct Core {
     cache: Cache,
     cache_hits: AtomicU64,
     tokens: authentication::KnownTokens,
+    /// See [`Core::own_token_is_refused`].
+    is_unauthorized: AtomicBool,
     metrics: RequestMetrics,
     read_index: ReadIndex,
     /// Permits of requests in flight.
@@ -167,6 +169,7 @@ pub fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Facade> {
         cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
         cache_hits: AtomicU64::new(0),
         tokens: authentication::KnownTokens::new(),
+        is_unauthorized: AtomicBool::new(false),
         metrics: RequestMetrics::start(),
         read_index,
         requests: semaphore(settings.max_in_flight),

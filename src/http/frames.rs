@@ -97,7 +97,7 @@ pub struct Frames(Arc<Shared>);
 
 struct Shared {
     app: App,
-    require_token: bool,
+    requires_token: Box<dyn Fn() -> bool + Send + Sync>,
     stopping: watch::Sender<bool>,
     connections: Mutex<JoinSet<()>>,
     /// The bytes of the unwritten answers on all connections.
@@ -106,15 +106,19 @@ struct Shared {
 
 /// Wraps an app so that it also accepts requests as frames.
 pub fn with_frames(app: App) -> (App, Frames) {
-    with_guarded_frames(app, false)
+    with_guarded_frames(app, || false)
 }
 
 /// [`with_frames`] for an app that may require tokens. Then the upgrade needs one, too, so that
 /// anonymous clients cannot use up the connections. Each request still carries its own token.
-pub fn with_guarded_frames(app: App, require_token: bool) -> (App, Frames) {
+pub fn with_guarded_frames(
+    app: App,
+    requires_token: impl Fn() -> bool + Send + Sync + 'static,
+) -> (App, Frames) {
+    let requires_token = Box::new(requires_token);
     let (connections, unwritten) = Default::default();
     let stopping = watch::Sender::new(false);
-    let shared = Arc::new(Shared { app, require_token, stopping, connections, unwritten });
+    let shared = Arc::new(Shared { app, requires_token, stopping, connections, unwritten });
     (App::new(FrameUpgrade(Arc::clone(&shared))), Frames(shared))
 }
 
@@ -160,7 +164,7 @@ async fn open(frames: Arc<Shared>, mut request: Request) -> Response {
         return frames.app.answer(request).await;
     };
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().copied();
-    if frames.require_token {
+    if (frames.requires_token)() {
         *request.uri_mut() = Uri::from_static(IDENTITY);
         let identity = frames.app.answer(request).await;
         if identity.status() != StatusCode::OK {

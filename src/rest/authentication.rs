@@ -5,20 +5,25 @@ use std::time::{Duration, Instant};
 use axum::{
     body::{Body, HttpBody},
     extract::Request,
-    response::Response,
+    response::{IntoResponse, Response},
 };
 use futures_util::{StreamExt, future::BoxFuture};
 use http::{HeaderMap, header::VIA};
 use pygmy_client::api::{Identity, Scope};
 use pygmy_http::{
     access::{SECRET_PREFIX, authorize, bearer, unauthenticated},
+    endpoints::{Endpoint, Mark},
     problem::{ApiError, Code},
     refuse,
 };
-use pygmy_raft::{credentials::SecretProof, node::Freshness};
+use pygmy_raft::{credentials::SecretProof, node::Freshness, proposal::WriteError};
 use pygmy_storage::tokens::{Token, TokenHash};
 
-use crate::{audit::AuditRecord, node_api::Api};
+use crate::{
+    audit::AuditRecord,
+    errors::write_error,
+    node_api::{Api, check_divergence},
+};
 
 /// The time in which this replica must catch up before it calls a token unknown.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -26,14 +31,34 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 /// The name of a client that knows the cluster secret. No token can have it.
 const SECRET_NAME: &str = "(cluster secret)";
 
+/// The interval of checks whether this replica has recovered.
+const RECOVERY_POLL: Duration = Duration::from_millis(10);
+
+/// Whether a request must pass [`guard`]. In a store without tokens most do not.
+pub(super) fn is_guarded(api: &Api, endpoint: &Endpoint) -> bool {
+    // In this order: the state of a replica that has recovered has the setting of the cluster.
+    endpoint.scope.is_some()
+        && (!api.node.has_recovered()
+            || api.requires_token()
+            || endpoint.scope == Some(Scope::Admin)
+            || endpoint.is(Mark::Feed)
+            || endpoint.is(Mark::Download))
+}
+
 /// Passes a request to its handler if its client has the scope, and audits it.
 pub(super) async fn guard(
     api: &Api,
-    scope: Scope,
+    endpoint: Endpoint,
     mut request: Request,
     handler: impl FnOnce(Request) -> BoxFuture<'static, Response>,
 ) -> Response {
-    let is_required = api.settings.require_token;
+    let scope = endpoint.scope.unwrap_or(Scope::Admin);
+    if endpoint.writes()
+        && let Err(error) = await_requirement(api, request.headers()).await
+    {
+        return refuse(error, &request);
+    }
+    let (is_recovering, is_required) = (!api.node.has_recovered(), api.requires_token());
     let found = match is_required {
         true => authenticate(api, request.headers()).await,
         // The audit log names the token in either case.
@@ -43,20 +68,51 @@ pub(super) async fn guard(
         Ok(found) => found,
         Err(error) => return refuse(error, &request),
     };
+    // A read waits for the recovery in its handler. The requirement can arrive meanwhile.
+    let unchecked =
+        (is_recovering && !is_required && !endpoint.writes()).then(|| request.headers().clone());
     let record = AuditRecord::begin(scope, &client, &mut request);
-    let response = match authorize(&client, scope) {
+    let mut response = match authorize(&client, scope) {
         Err(error) if is_required => refuse(error, &request),
         _ => handler(request).await,
     };
+    if let Some(headers) = unchecked
+        && api.requires_token()
+        && let Err(error) =
+            authenticate(api, &headers).await.and_then(|(client, _)| authorize(&client, scope))
+    {
+        response = error.into_response();
+    }
     if let Some(record) = record {
         record.end(response.status());
     }
-    match hash {
-        Some(hash) if is_required && response.body().size_hint().exact().is_none() => {
-            response.map(|body| until_revoked(api.clone(), hash, body))
-        }
-        _ => response,
+    // The cluster secret is never revoked.
+    if response.body().size_hint().exact().is_some() || client.name.as_deref() == Some(SECRET_NAME)
+    {
+        return response;
     }
+    response.map(|body| while_allowed(api.clone(), hash, body))
+}
+
+/// Waits until this replica knows whether the cluster requires tokens. A new or restarted member
+/// would otherwise forward the writes of any client to the leader.
+async fn await_requirement(api: &Api, headers: &HeaderMap) -> Result<(), ApiError> {
+    let is_known = || api.node.has_recovered() || api.requires_token();
+    if is_known() {
+        return Ok(());
+    }
+    let deadline = Instant::now() + api.timeout(headers)?;
+    while !is_known() {
+        check_divergence(&api.node)?;
+        if api.node.is_draining() {
+            return Err(write_error(&WriteError::ShuttingDown));
+        }
+        if Instant::now() >= deadline {
+            return Err(write_error(&WriteError::NoLeader));
+        }
+        tokio::time::sleep(RECOVERY_POLL).await;
+    }
+    Ok(())
 }
 
 /// A client, and the hash of its token.
@@ -75,7 +131,7 @@ pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Clien
         })?;
         found = find(api, headers);
     }
-    let found = found.or_else(|| (!api.settings.require_token).then(anonymous));
+    let found = found.or_else(|| (!api.requires_token()).then(anonymous));
     found.ok_or_else(|| unauthenticated(headers))
 }
 
@@ -83,6 +139,11 @@ pub(super) async fn authenticate(api: &Api, headers: &HeaderMap) -> Result<Clien
 /// this precedes each write that is made from one.
 pub(super) fn recheck(api: &Api, headers: &HeaderMap) -> Result<(), ApiError> {
     find(api, headers).map(drop).ok_or_else(|| unauthenticated(headers))
+}
+
+/// Whether a request has a valid token with a scope, also if it needs none.
+pub(super) fn has_scope(api: &Api, headers: &HeaderMap, scope: Scope) -> bool {
+    find(api, headers).is_some_and(|(client, _)| client.scopes.contains(&scope))
 }
 
 /// The scopes of a token that this version knows.
@@ -107,12 +168,14 @@ fn find(api: &Api, headers: &HeaderMap) -> Option<Client> {
     Some((Identity::new(Some(token.name.clone()), &scopes(&token)), Some(hash)))
 }
 
-/// Aborts a feed or a download when its token is revoked.
-fn until_revoked(api: Api, hash: TokenHash, body: Body) -> Body {
+/// Aborts a feed or a download when its token is revoked, and one without a token when the cluster
+/// begins to require them.
+fn while_allowed(api: Api, hash: Option<TokenHash>, body: Body) -> Body {
     Body::from_stream(body.into_data_stream().map(move |chunk| {
-        match api.node.read_views().token(&hash) {
-            Some(_) => chunk,
-            None => Err(axum::Error::new("the token was revoked")),
-        }
+        let is_allowed = match &hash {
+            Some(hash) => api.node.read_views().token(hash).is_some(),
+            None => !api.requires_token(),
+        };
+        if is_allowed { chunk } else { Err(axum::Error::new("the client has no valid token")) }
     }))
 }

@@ -107,7 +107,7 @@ pub(super) async fn read(api: &Api, request: &Parts, body: Body) -> Result<Bytes
             all.extend_from_slice(&chunk);
         }
     }
-    if api.settings.require_token {
+    if api.requires_token() {
         authentication::recheck(api, &request.headers)?;
     }
     Ok(if all.is_empty() { first } else { all.into() })

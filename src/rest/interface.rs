@@ -5,11 +5,10 @@ use std::sync::Arc;
 use axum::{Router, body::HttpBody, extract::Request, handler::Handler, response::Response};
 use futures_util::{FutureExt, future::BoxFuture};
 use http::{HeaderValue, Method, header::ACCEPT};
-use pygmy_client::api::{Scope, header};
+use pygmy_client::api::header;
 use pygmy_http::{
-    access::required_scope,
     app::{Answer, App},
-    endpoints::{HEALTH, Mark, route_of},
+    endpoints::{self, HEALTH, Mark, route_of},
     event_stream, is_write,
     metrics::RequestMetrics,
     outcome::KeyMaker,
@@ -108,12 +107,13 @@ async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
 
 /// Routes a request, after the check of its token if it needs one or is audited.
 fn authorize(api: &Api, router: Router, request: Request) -> BoxFuture<'_, Response> {
-    match required_scope(request.method(), request.uri().path()) {
-        Some(scope) if api.settings.require_token || scope == Scope::Admin => {
-            authentication::guard(api, scope, request, |request| route(api, router, request))
+    let endpoint = endpoints::find(request.method(), request.uri().path()).endpoint;
+    match authentication::is_guarded(api, &endpoint) {
+        true => {
+            authentication::guard(api, endpoint, request, |request| route(api, router, request))
                 .boxed()
         }
-        _ => route(api, router, request),
+        false => route(api, router, request),
     }
 }
 

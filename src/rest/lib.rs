@@ -12,6 +12,7 @@ mod authentication;
 mod blocking;
 mod body;
 mod charges;
+pub mod cluster_settings;
 mod conditions;
 mod errors;
 mod extract;

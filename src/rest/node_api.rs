@@ -34,6 +34,7 @@ use tokio::sync::{Semaphore, watch};
 
 use crate::{
     Node, Settings, body,
+    cluster_settings::TokenRequirement,
     errors::{level_error, not_applied, read_error, rejection, write_error},
     feed::Feeds,
     pause::watch_pauses,
@@ -63,6 +64,7 @@ pub(super) struct Api(Arc<Shared>);
 pub(super) struct Shared {
     pub(super) node: Arc<Node>,
     pub(super) settings: Settings,
+    token_requirement: TokenRequirement,
     /// The node's name, for the header `Pygmy-Node`.
     pub(super) name: HeaderValue,
     pub(super) metrics: RequestMetrics,
@@ -107,6 +109,7 @@ impl Api {
         );
         watch_pauses();
         Self(Arc::new(Shared {
+            token_requirement: TokenRequirement::default(),
             name,
             metrics,
             order_history: sample_orders(&node),
@@ -122,6 +125,11 @@ impl Api {
             settings,
             node,
         }))
+    }
+
+    /// Whether the file of this member or the cluster requires tokens.
+    pub(super) fn requires_token(&self) -> bool {
+        self.settings.require_token || self.token_requirement.holds(&self.node)
     }
 }
 

@@ -8,6 +8,7 @@ mod cancel;
 mod catalog;
 mod charges;
 mod cluster;
+mod cluster_settings;
 mod customers;
 mod decimals;
 mod disk;

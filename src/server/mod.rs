@@ -4,12 +4,14 @@ mod backup_schedule;
 mod open_files;
 mod reload;
 pub(crate) mod restart;
+pub(crate) mod supervise;
+mod token_requirement;
 
 use std::{
     io::{self, IsTerminal},
     net::SocketAddr,
     pin::pin,
-    sync::{Arc, Mutex, mpsc},
+    sync::{Arc, Mutex, OnceLock, Weak, mpsc},
     thread,
     time::Duration,
 };
@@ -28,6 +30,7 @@ use pygmy_raft::{
     network::http::HttpTransport,
     production::{self, Node, peer_router},
 };
+use pygmy_rest::cluster_settings;
 use pygmy_storage::volume::DirVolume;
 use tokio::{
     net::TcpListener,
@@ -36,7 +39,7 @@ use tokio::{
     sync::{oneshot, watch},
 };
 
-use self::reload::Reloader;
+use self::{reload::Reloader, supervise::supervise};
 use crate::config::{FacadeConfig, NodeConfig, Sources};
 
 /// Time limit for requests in flight during shutdown.
@@ -189,7 +192,12 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
     };
     let request_timeout = Duration::from_millis(config.api.request_timeout_ms);
     let lifecycle = Lifecycle::new(&config.node.name, request_timeout);
-    let (app, frames) = with_guarded_frames(App::new(lifecycle.clone()), config.api.require_token);
+    let running = Arc::<OnceLock<Weak<Node>>>::default();
+    let (in_file, asked) = (config.api.require_token, Arc::clone(&running));
+    let (app, frames) = with_guarded_frames(App::new(lifecycle.clone()), move || {
+        let registry = asked.get().and_then(Weak::upgrade).map(|node| node.read_views().registry());
+        in_file || registry.is_some_and(|registry| cluster_settings::requires_token(&registry))
+    });
     let api = serve::serve_with(api_listener, api_tls, app, limits, stopped(stopping), DRAIN);
     let mut api = tokio::spawn(api);
 
@@ -210,13 +218,23 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
         let _ = tokio::time::timeout(START_DRAIN, api).await;
         return Ok(());
     };
-    let _reloading = reloader.with_node(node.clone(), &config.cluster).start();
+    running.get_or_init(|| Arc::downgrade(&node));
+    let mut reloading = reloader.with_node(node.clone(), &config.cluster).start();
+    let (_reloading, returned) = oneshot::channel::<()>();
+    supervise(&node, "the reload of settings and certificates", async move {
+        tokio::select! {
+            _ = reloading.join_next() => {}
+            _ = returned => {}
+        }
+    });
     if let Some(prepare) = restart::hook() {
         node.allow_restarts(prepare);
     }
-    drop(tokio::spawn(node.maintain_search_index()));
+    let comparison = token_requirement::compare(Arc::downgrade(&node), in_file);
+    supervise(&node, "the comparison of api.require_token", comparison);
+    supervise(&node, "the update of the search index", node.maintain_search_index());
     if let Some(schedule) = config.storage.backup_schedule() {
-        drop(tokio::spawn(schedule.run(node.clone())));
+        supervise(&node, "the backup schedule", schedule.run(node.clone()));
     }
 
     let (peer_stop, peer_stopping) = watch::channel(false);

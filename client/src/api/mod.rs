@@ -7,6 +7,7 @@ mod amendments;
 mod batches;
 mod changes;
 mod cluster;
+mod cluster_settings;
 mod confirmations;
 mod customers;
 mod files;
@@ -39,6 +40,7 @@ pub use cluster::{
     Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member, MemberAction, MemberChange,
     MemberHealth, MoneyPolicy, Policy, StoreCurrency, VerificationReport,
 };
+pub use cluster_settings::{ClusterSettings, ClusterSettingsPatch};
 pub use confirmations::{ConfirmBody, ConfirmLine};
 pub use customers::{EraseCustomer, EraseOrder, ErasedCustomer};
 pub use files::{ImportChange, ImportColumn, ImportReport, ItemFileRow, PreviewRow, RowProblem};

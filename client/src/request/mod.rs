@@ -2,6 +2,7 @@
 //!
 //! A request borrows its body, so the same value can be sent again with the same key.
 
+mod cluster_settings;
 mod currency;
 mod error;
 mod journal;
@@ -22,6 +23,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use self::sealed::Parts;
 pub use self::{
+    cluster_settings::{GetClusterSettings, PatchClusterSettings},
     currency::{GetCurrency, SetCurrency},
     error::RequestError,
     journal::{JournalFilter, ListJournal, ListJournalDays},

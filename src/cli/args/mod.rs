@@ -1,6 +1,7 @@
 //! The subcommands, their arguments and their help.
 
 mod catalog;
+mod cluster_settings;
 mod item_name;
 mod join;
 mod local;
@@ -24,6 +25,7 @@ pub(super) use self::{
         CreateItem, DeleteItem, Export, FileForm, Import, Item, Items, Ledger, Load,
         OptionalFields, PatchItem, PutItem, ReadItem, Search, Stock,
     },
+    cluster_settings::Settings,
     item_name::ItemName,
     join::{JoinCommand, NewMember, StartMember, UpdateMember},
     local::{Down, Local, LocalProcess, PROFILES, Up},

@@ -149,6 +149,8 @@ pub(in crate::cli) enum ClusterCommand {
   pygmy cluster status --watch
 Exits with 3 if the cluster has no leader.")]
     Status(ClusterStatus),
+    /// Show or change the settings of the cluster: tokens, backups and archive
+    Settings(super::Settings),
     /// Finish an upgrade: enable the features of the new version
     ///
     /// Every member must run the new version. Afterwards, earlier versions cannot join the cluster.

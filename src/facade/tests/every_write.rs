@@ -67,6 +67,7 @@ fn change_everything(network: &Network) {
     send(network, "POST", "/v1/cluster/maintenance", &json!({ "on": false }));
     send(network, "PUT", "/v1/policy/stock", &json!({ "commit_until_shipped": false }));
     send(network, "PUT", "/v1/policy/currency", &json!({ "currency": "USD" }));
+    send(network, "PATCH", "/v1/cluster/settings", &json!({ "keep_days": 77 }));
     let mut policy = send(network, "GET", "/v1/policy", &Value::Null);
     policy["restock_quantity"] = 77.into();
     send(network, "PUT", "/v1/policy", &policy);

@@ -15,7 +15,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     ["/erase", "/cluster/level", "/cluster/members"].iter().any(|end| request.target.ends_with(end))
 }
 
-pub(super) const ALL: [Write; 34] = [
+pub(super) const ALL: [Write; 35] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -91,6 +91,7 @@ pub(super) const ALL: [Write; 34] = [
         send(net, "POST", "/v1/cluster/maintenance", &json!({ "on": false }));
         request("POST", "/v1/cluster/maintenance", &json!({ "on": true }))
     },
+    |_, _| request("PATCH", "/v1/cluster/settings", &json!({ "keep_days": 30 })),
     |_, _| request("POST", "/v1/cluster/level", &Value::Null),
     |_, _| request("POST", "/v1/cluster/purge", &Value::Null),
     |_, _| {

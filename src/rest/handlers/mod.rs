@@ -15,6 +15,7 @@ mod backup;
 mod batch;
 mod changes;
 mod cluster;
+mod cluster_settings;
 mod customers;
 mod docs;
 pub(crate) mod document;
@@ -121,6 +122,8 @@ handlers! {
     PUT "/v1/policy/stock" => stock::put_policy,
     POST "/v1/cluster/maintenance" => policy::set_maintenance,
     POST "/v1/cluster/level" => cluster::raise_level,
+    GET "/v1/cluster/settings" => cluster_settings::get,
+    PATCH "/v1/cluster/settings" => cluster_settings::patch,
     GET "/v1/cluster/purge" => purge::get,
     POST "/v1/cluster/purge" => purge::start,
     GET "/livez" => health::livez,

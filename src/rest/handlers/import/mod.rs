@@ -180,7 +180,7 @@ async fn run(
     let (groups, mut queue) = mpsc::channel(1);
     let stock = options.stock;
     // Also if this node requires no token: a facade that does checks it only at the start.
-    let has_token = api.settings.require_token || recheck(api, headers).is_ok();
+    let has_token = api.requires_token() || recheck(api, headers).is_ok();
     let credentials = has_token.then_some(headers);
     let key = &key;
     let mut writer = Writer {

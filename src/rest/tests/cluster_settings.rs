@@ -1,0 +1,71 @@
+//! The settings of the cluster.
+
+use pygmy_client::api::WriteOutcome;
+use pygmy_http::problem::Code;
+use pygmy_storage::level::Level;
+use serde_json::{Value, json};
+
+use crate::fixtures::store::{Store, TestRequest, get, post, request};
+
+const PATH: &str = "/v1/cluster/settings";
+const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
+
+fn patch(body: &Value) -> TestRequest {
+    request("PATCH", PATH).json(&body.to_string())
+}
+
+#[tokio::test]
+async fn patch_keeps_other_settings() {
+    let store = Store::start().await;
+    let recipient = age::x25519::Identity::generate().to_public().to_string();
+    let first = json!({ "backup_to": "/a", "archive_to": "s3://b/c/", "encrypt_to": [recipient] });
+    for body in [first, json!({ "backup_to": null, "keep_days": 30 })] {
+        assert_eq!(store.send(patch(&body)).await.json(), body);
+    }
+    let all = json!({
+        "require_token": false, "backup_to": null, "backup_interval_s": 3600,
+        "archive_to": "s3://b/c/", "keep_days": 30, "encrypt_to": [recipient],
+    });
+    assert_eq!(store.get(PATH).await.json(), all);
+}
+
+#[tokio::test]
+async fn invalid_settings_are_refused() {
+    let store = Store::start().await;
+    let before = store.position();
+    for (name, value) in [
+        ("backup_to", json!("relative")),
+        ("backup_to", json!("")),
+        ("archive_to", json!("s3:///folder")),
+        ("archive_to", json!("s3://bucket/../x")),
+        ("archive_to", json!("/".repeat(1025))),
+        ("backup_interval_s", json!(0)),
+        ("keep_days", json!(36_501)),
+        ("encrypt_to", json!(["age1cut"])),
+    ] {
+        let reply = store.send(patch(&json!({ name: value }))).await;
+        assert!(reply.problem(Code::Invalid, NOT_APPLIED).errors[0].pointer.contains(name));
+    }
+    assert_eq!(store.position(), before);
+    let old = Store::start_at(Level::new(9)).await;
+    old.send(patch(&json!({ "keep_days": 1 }))).await.problem(Code::WrongState, NOT_APPLIED);
+}
+
+#[tokio::test]
+async fn requiring_tokens_needs_an_admin_token() {
+    let store = Store::start().await;
+    let bearer = async |scope: &str| {
+        let created = store.send(post("/v1/tokens", &json!({ "name": scope, "scopes": [scope] })));
+        format!("Bearer {}", created.await.json()["secret"].as_str().unwrap())
+    };
+    let (admin, read) = (bearer("admin").await, bearer("read").await);
+    let switch = |on: bool| patch(&json!({ "require_token": on }));
+    for request in [switch(true), switch(true).header("authorization", &read)] {
+        store.send(request).await.problem(Code::WrongState, NOT_APPLIED);
+    }
+    for (on, status) in [(true, 401), (false, 200)] {
+        assert_eq!(store.send(switch(on).header("authorization", &admin)).await.status, 200);
+        assert_eq!(store.get("/v1/items/1").await.status, status);
+        assert_eq!(store.send(get("/metrics").header("authorization", &read)).await.status, 200);
+    }
+}
