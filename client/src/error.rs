@@ -57,7 +57,7 @@ pub enum ClientError {
         last: Failure,
     },
     /// The reply to a read is not one of a store.
-    #[error("{url} does not answer like a store: {last}; check the address")]
+    #[error("{url} does not answer like a store: {last}; {}", unexpected_advice(.last))]
     Unexpected {
         /// The requested URL.
         url: String,
@@ -72,6 +72,16 @@ fn retries(attempts: u32, waited_ms: u128) -> String {
     match attempts {
         0 | 1 => String::new(),
         _ => format!(" ({attempts} attempts in {waited_ms} ms)"),
+    }
+}
+
+/// The advice for a reply that no store has sent.
+fn unexpected_advice(last: &Failure) -> &'static str {
+    match last {
+        Failure::Status { status: 413, .. } => {
+            "a proxy limits the size of requests; raise its limit (nginx: client_max_body_size)"
+        }
+        _ => "check the address",
     }
 }
 

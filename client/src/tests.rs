@@ -428,6 +428,9 @@ async fn read_retries_stores_but_not_other_servers() {
         assert_eq!(mock.seen().len(), 1);
         assert!(error.to_string().contains("check the address"), "{error}");
     }
+    let mock = Mock::script(vec![MockReply::text(413, "<html>")]).await;
+    let error = client(&mock, long()).await.item(1).await.expect_err("no store");
+    assert!(error.to_string().contains("client_max_body_size"), "{error}");
 }
 
 #[tokio::test]

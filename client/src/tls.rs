@@ -62,13 +62,30 @@ pub fn read_pem(path: &Path) -> io::Result<Vec<u8>> {
     if bytes.len() as u64 > FILE_BYTES_MAX {
         return Err(invalid(&format!("it is larger than the limit of {FILE_BYTES_MAX} bytes")));
     }
-    Ok(bytes)
+    Ok(with_plain_boundaries(&bytes))
+}
+
+/// Puts each `BEGIN` at the start of a line. The parser skips one that follows a byte order mark,
+/// or the end of a file without a final line break.
+fn with_plain_boundaries(pem: &[u8]) -> Vec<u8> {
+    let mut plain = Vec::with_capacity(pem.len());
+    for (place, byte) in pem.iter().enumerate() {
+        let follows = |end: &[u8]| pem[..place].ends_with(end);
+        if pem[place..].starts_with(b"-----BEGIN ")
+            && (follows(b"-----") || follows("\u{feff}".as_bytes()))
+        {
+            plain.push(b'\n');
+        }
+        plain.push(*byte);
+    }
+    plain
 }
 
 /// The certificates in a PEM text; at least one.
 pub fn certificates(pem: &[u8]) -> io::Result<Vec<CertificateDer<'static>>> {
     // The error of the parser is left out: it can quote a line, which may be part of a key.
-    let found: Option<Vec<_>> = CertificateDer::pem_slice_iter(pem).map(Result::ok).collect();
+    let pem = with_plain_boundaries(pem);
+    let found: Option<Vec<_>> = CertificateDer::pem_slice_iter(&pem).map(Result::ok).collect();
     found.filter(|found| !found.is_empty()).ok_or_else(|| {
         invalid("it has no complete certificate; name a PEM file with \"BEGIN CERTIFICATE\"")
     })
@@ -174,7 +191,24 @@ fn describe_certificate(error: &CertificateError) -> String {
         E::Other(other) if other.to_string().contains("CaUsedAsEndEntity") => {
             "is that of an authority (CA:TRUE); give the server one from `pygmy certs issue`"
         }
+        E::Other(other) if other.to_string().contains("UnsupportedCertVersion") => {
+            "has X.509 version 1; issue one with the extension subjectAltName"
+        }
         other => &format!("is refused ({other}); issue another one"),
     };
     format!("the certificate {reason}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn joined_files_and_marks_hide_no_certificate() {
+        let one = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----";
+        for between in ["", "\n", "\u{feff}", "\n\u{feff}"] {
+            let pem = format!("\u{feff}{one}{between}{one}");
+            assert_eq!(certificates(pem.as_bytes()).unwrap().len(), 2, "{between:?}");
+        }
+    }
 }

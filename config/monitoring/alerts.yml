@@ -3,7 +3,8 @@ groups:
   - name: pygmy
     rules:
       - alert: PygmyUnreachable
-        expr: up{job="pygmy"} == 0
+        # A member that was drained before it stopped has 30 minutes.
+        expr: up{job="pygmy"} == 0 unless on (instance) last_over_time(pygmy_drained[30m]) == 1
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A node or facade does not answer"}
@@ -12,12 +13,17 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "A node knows no leader with a quorum"}
+      - alert: PygmyClusterDown
+        expr: absent(pygmy_has_quorum == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "No node reports a quorum"}
       - alert: PygmyReplicaDiverged
         expr: pygmy_replica_diverged == 1
         labels: {severity: critical}
         annotations: {summary: "The state of a replica differs from that of other members"}
       - alert: PygmyMemberDown
-        expr: pygmy_member_up == 0
+        expr: pygmy_member_up == 0 unless on (member) last_over_time(pygmy_drained[30m]) == 1
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "The leader does not reach a member"}
@@ -52,12 +58,63 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Over 80 % of the file descriptors are in use"}
       - alert: PygmyRequestsFail
+        # Without health checks and polls, which fail during a drain, and without maintenance.
         expr: >-
-          sum by (instance) (rate(pygmy_http_requests_total{status=~"5.."}[5m]))
-          / sum by (instance) (rate(pygmy_http_requests_total[5m])) > 0.01
+          sum by (instance) (rate(pygmy_http_requests_total{status=~"5..",
+            route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m]))
+          / sum by (instance) (rate(pygmy_http_requests_total{
+            route!~"/(livez|readyz|clusterz|metrics|v1/(cluster|changes|identity))"}[5m])) > 0.01
+          unless on () max_over_time(pygmy_maintenance[5m]) == 1
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "Over 1 % of the requests fail"}
+      - alert: PygmyCertificateExpires
+        # Automatic renewals are due before the last quarter of a lifetime.
+        expr: >-
+          pygmy_certificate_expiry_timestamp_seconds - time() < clamp_max(
+            (pygmy_certificate_expiry_timestamp_seconds - pygmy_certificate_start_timestamp_seconds)
+            / 4, 30 * 86400)
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A certificate or an authority needs its renewal"}
+      - alert: PygmyCertificateEnding
+        expr: >-
+          pygmy_certificate_expiry_timestamp_seconds - time() < clamp_max(
+            (pygmy_certificate_expiry_timestamp_seconds - pygmy_certificate_start_timestamp_seconds)
+            / 10, 7 * 86400)
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "A certificate or an authority is about to expire"}
+      - alert: PygmyHandshakesFail
+        expr: rate(pygmy_tls_handshake_failures_total[2m]) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "TLS handshakes keep failing"}
+      - alert: PygmyTokenExpires
+        expr: min by (token) (pygmy_token_expiry_timestamp_seconds) - time() < 7 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "A long-lived token expires within 7 days"}
+      - alert: PygmyFacadeRefused
+        expr: pygmy_facade_token_refused == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The members refuse the token of a facade"}
+      - alert: PygmyDrainForgotten
+        expr: pygmy_drained == 1
+        for: 2h
+        labels: {severity: warning}
+        annotations: {summary: "A member is drained for over 2 hours"}
+      - alert: PygmyMaintenanceForgotten
+        expr: pygmy_maintenance == 1
+        for: 1h
+        labels: {severity: critical}
+        annotations: {summary: "Maintenance refuses writes for over an hour"}
+      - alert: PygmyFewVoters
+        expr: pygmy_voters == 2 or (pygmy_voters == 1 and pygmy_configured_members > 1)
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The cluster tolerates no failure of a voter"}
       - alert: PygmyBackupOld
         expr: time() - pygmy_last_backup_timestamp_seconds > 3 * 3600
         for: 10m

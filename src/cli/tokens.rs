@@ -17,8 +17,10 @@ use crate::{
 
 pub(super) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandError> {
     match command {
-        TokenCommand::Create { name, scope, mut admin } => {
-            let created = client(&mut admin)?.create_token(&CreateToken::new(name, scope)).await;
+        TokenCommand::Create { name, scope, expires_in, mut admin } => {
+            let mut new = CreateToken::new(name, scope);
+            new.ttl_seconds = expires_in;
+            let created = client(&mut admin)?.create_token(&new).await;
             let created = created.map_err(admin_error)?;
             if admin.reading.json {
                 return Ok(CommandOutput::json(&created, Exit::Ok));
@@ -32,10 +34,12 @@ pub(super) async fn run(command: TokenCommand) -> Result<CommandOutput, CommandE
                 return Ok(CommandOutput::json(&all, Exit::Ok));
             }
             let rows = all.tokens.into_iter().map(|token| {
-                let scopes: Vec<_> = token.scopes.iter().map(|scope| scope.as_str()).collect();
-                vec![token.name, scopes.join(", "), token.created_at]
+                let scopes = token.scopes.iter().chain(&token.narrow_scopes);
+                let scopes: Vec<_> = scopes.map(|scope| scope.as_str()).collect();
+                let expires = token.expires_at.unwrap_or_else(|| "never".to_owned());
+                vec![token.name, scopes.join(", "), token.created_at, expires]
             });
-            Ok(CommandOutput::ok(show::table(&["token", "scopes", "created"], rows)))
+            Ok(CommandOutput::ok(show::table(&["token", "scopes", "created", "expires"], rows)))
         }
         TokenCommand::Revoke { name, mut admin } => {
             client(&mut admin)?.revoke_token(&name).await.map_err(admin_error)?;

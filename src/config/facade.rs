@@ -181,6 +181,6 @@ impl FacadeSection {
 
     /// Limits of the listener.
     pub(crate) fn limits(&self) -> Limits {
-        limits(self.max_connections, self.header_timeout_ms, self.rate_limit.is_some())
+        limits(self.max_connections, self.header_timeout_ms)
     }
 }

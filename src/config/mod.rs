@@ -111,13 +111,13 @@ impl LogSection {
 }
 
 /// The limits of a listener, from the keys that `[api]` and `[facade]` have in common.
-fn limits(max_connections: usize, header_timeout_ms: u64, has_rate_limit: bool) -> Limits {
+fn limits(max_connections: usize, header_timeout_ms: u64) -> Limits {
     let header_timeout = Duration::from_millis(header_timeout_ms);
     Limits {
         max_connections,
         header_timeout,
         first_byte_timeout: header_timeout,
-        tell_peer: has_rate_limit,
+        tell_peer: true,
         ..Limits::default()
     }
 }

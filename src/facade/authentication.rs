@@ -15,7 +15,9 @@ use http::{
 };
 use pygmy_client::api::Identity;
 use pygmy_http::{
-    access::{IDENTITY, authorize, bearer, required_scope, unauthenticated},
+    access::{IDENTITY, authorize, bearer, has_expired, unauthenticated},
+    audit::AuditRecord,
+    endpoints,
     problem::{ApiError, Code},
     stale_reserve,
 };
@@ -51,7 +53,7 @@ impl Core {
     /// The headers of the facade's own requests.
     pub(super) fn own_headers(&self) -> HeaderMap {
         // With `Via`, a facade detects that one of its seeds is itself.
-        let token = self.settings.authorization.iter().map(|value| (AUTHORIZATION, value.clone()));
+        let token = self.own_token.borrow().clone().into_iter().map(|value| (AUTHORIZATION, value));
         token.chain([(VIA, self.via.clone())]).collect()
     }
 }
@@ -59,16 +61,29 @@ impl Core {
 /// Checks that a request has the token that it needs. A facade without a token of its own requires
 /// one only while a member does.
 pub(super) async fn check(core: &Core, request: &Parts) -> Result<(), ApiError> {
-    let Parts { method, uri, headers, .. } = request;
-    let is_required = core.settings.authorization.is_some() || core.own_token_is_refused();
-    let scope = is_required.then(|| required_scope(method, uri.path())).flatten();
-    let Some(scope) = scope else { return Ok(()) };
+    if core.settings.authorization.is_none() && !core.own_token_is_refused() {
+        return Ok(());
+    }
+    let endpoint = endpoints::find(&request.method, request.uri.path()).endpoint;
+    if endpoint.scope.is_none() {
+        return Ok(());
+    }
+    let refused = |token: Option<&str>, error: &ApiError| {
+        AuditRecord::refusal(&endpoint, token, request, error.code().status());
+    };
+    let client =
+        identify(core, &request.headers).await.inspect_err(|error| refused(None, error))?;
+    authorize(&client, &endpoint).inspect_err(|error| refused(client.name.as_deref(), error))
+}
+
+/// The client of a request.
+async fn identify(core: &Core, headers: &HeaderMap) -> Result<Arc<Identity>, ApiError> {
     let hash = TokenHash::of(bearer(headers).ok_or_else(|| unauthenticated(headers))?);
     let (KnownTokens(tokens), known) = (&core.tokens, core.tokens.0.get(&hash));
-    if let Some((client, checked)) = &known
-        && checked.elapsed() < TTL
-    {
-        return authorize(client, scope);
+    match &known {
+        Some((client, _)) if has_expired(client) => return Err(unauthenticated(headers)),
+        Some((client, checked)) if checked.elapsed() < TTL => return Ok(Arc::clone(client)),
+        _ => {}
     }
     let client = match (Box::pin(ask(core, headers, known.is_some())).await, known) {
         (Ok(Some(client)), _) => Arc::new(client),
@@ -81,7 +96,7 @@ pub(super) async fn check(core: &Core, request: &Parts) -> Result<(), ApiError> 
         (Err(error), None) => return Err(error),
     };
     tokens.insert(hash, (Arc::clone(&client), Instant::now()));
-    authorize(&client, scope)
+    Ok(client)
 }
 
 /// Asks a member for the client of a request. `None` if its token is invalid.

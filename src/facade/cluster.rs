@@ -11,7 +11,7 @@ use pygmy_client::api::header;
 use pygmy_http::problem::{ApiError, Code};
 use tokio::time::{Instant, timeout_at};
 
-use crate::{Core, upstream::UpstreamRequest, view::ClusterView};
+use crate::{Core, health::TOKEN_REFUSED, upstream::UpstreamRequest, view::ClusterView};
 
 impl Core {
     /// Names the cluster in a request to a member. Errors: see [`Core::check_cluster`].
@@ -72,6 +72,7 @@ impl Core {
             return loop_error();
         }
         let detail = match &self.settings.cluster_id {
+            _ if clusters.is_empty() && self.own_token_is_refused() => TOKEN_REFUSED.to_owned(),
             _ if clusters.is_empty() => "No member of a cluster has replied to this facade. Check \
                                          facade.seeds and the members."
                 .to_owned(),

@@ -93,6 +93,8 @@ struct Core {
     cache: Cache,
     cache_hits: AtomicU64,
     tokens: authentication::KnownTokens,
+    /// The current `Authorization` header of the facade's own requests.
+    own_token: tokio::sync::watch::Sender<Option<HeaderValue>>,
     /// See [`Core::own_token_is_refused`].
     is_unauthorized: AtomicBool,
     metrics: RequestMetrics,
@@ -169,6 +171,7 @@ pub fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Facade> {
         cache: Cache::new(settings.cache_entries, settings.cache_bytes, settings.cache_ttl),
         cache_hits: AtomicU64::new(0),
         tokens: authentication::KnownTokens::new(),
+        own_token: tokio::sync::watch::Sender::new(settings.authorization.clone()),
         is_unauthorized: AtomicBool::new(false),
         metrics: RequestMetrics::start(),
         read_index,
@@ -189,6 +192,11 @@ pub fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Facade> {
         tokio::spawn(read_index::run(Arc::clone(&core), pending_reads)).abort_handle(),
     ];
     Arc::new(Facade { core, tasks: Mutex::new(tasks) })
+}
+
+/// Replaces the token of a facade that has one.
+pub fn replace_token(facade: &Facade, authorization: HeaderValue) {
+    facade.core.own_token.send_replace(Some(authorization));
 }
 
 struct Interface(Arc<Facade>);

@@ -23,7 +23,7 @@ use pygmy_client::{
     attempts::Stated,
 };
 use pygmy_http::{
-    event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody, tls::Tls,
+    audit, event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody, tls::Tls,
 };
 
 use crate::{
@@ -115,6 +115,7 @@ impl UpstreamRequest {
     /// The request of a client as it is forwarded to a member. `via` names this facade.
     pub(super) fn forward(parts: Parts, body: Bytes, via: &HeaderValue) -> Self {
         let mut headers = forwarded_headers(&parts.headers, via);
+        audit::name_client(&parts, &mut headers);
         // The facade reads and caches replies, except live feeds, so it compresses them itself.
         if headers.contains_key(std_header::ACCEPT_ENCODING) && !event_stream::is_wanted(&headers) {
             headers.remove(std_header::ACCEPT_ENCODING);

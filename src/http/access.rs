@@ -1,10 +1,11 @@
 //! Authorization: the scope that each request needs. Nodes and facades share these rules.
 
-use http::{HeaderMap, Method, header::AUTHORIZATION};
+use http::{HeaderMap, header::AUTHORIZATION};
+use jiff::Timestamp;
 use pygmy_client::api::{Identity, Scope};
 
 use crate::{
-    endpoints,
+    endpoints::Endpoint,
     problem::{ApiError, Code},
 };
 
@@ -14,9 +15,38 @@ pub const IDENTITY: &str = "/v1/identity";
 /// With this prefix, a bearer token is a proof of the cluster secret. It creates the first token.
 pub const SECRET_PREFIX: &str = "cluster_";
 
-/// The scope that a request needs; `None` if it needs no token.
-pub fn required_scope(method: &Method, path: &str) -> Option<Scope> {
-    endpoints::find(method, path).endpoint.scope
+/// The routes that a narrow scope allows. It allows no route that is missing here.
+fn routes_of(narrow: Scope) -> &'static [(&'static str, &'static str)] {
+    match narrow {
+        Scope::Catalog => &[
+            ("GET", "/v1/items"),
+            ("GET", "/v1/items/{id}"),
+            ("GET", "/v1/items/{id}/prices"),
+            ("GET", "/v1/topics"),
+            ("GET", "/v1/policy/currency"),
+            ("GET", "/v1/policy/money"),
+            ("GET", "/v1/policy/stock"),
+            ("GET", "/"),
+            ("GET", "/search/{topic}/"),
+            ("GET", "/lookup/{n}/"),
+        ],
+        Scope::Checkout => &[
+            ("POST", "/v1/orders"),
+            ("POST", "/v1/reservations"),
+            ("POST", "/v1/reservations/{id}/confirm"),
+            ("POST", "/v1/reservations/{id}/extend"),
+            ("DELETE", "/v1/reservations/{id}"),
+        ],
+        Scope::Monitoring => &[
+            ("GET", "/metrics"),
+            ("GET", "/v1/cluster"),
+            ("GET", "/v1/metrics/requests"),
+            ("GET", "/v1/metrics/orders"),
+            ("GET", "/heartbeat/"),
+        ],
+        Scope::Backup => &[("GET", "/v1/backup"), ("GET", "/v1/cluster")],
+        _ => &[],
+    }
 }
 
 /// The bearer token of a request (RFC 6750).
@@ -29,14 +59,27 @@ pub fn bearer(headers: &HeaderMap) -> Option<&str> {
 pub fn unauthenticated(headers: &HeaderMap) -> ApiError {
     let detail = match bearer(headers) {
         None => "This store requires a token. Send it as `Authorization: Bearer TOKEN`.",
-        Some(_) => "The token is unknown or revoked. `pygmy token create` makes a new one.",
+        Some(_) => {
+            "The token is unknown, revoked or expired. `pygmy token create` makes a new one."
+        }
     };
     ApiError::new(Code::Unauthenticated, detail)
 }
 
-/// Checks that a client has a scope.
-pub fn authorize(client: &Identity, scope: Scope) -> Result<(), ApiError> {
-    if client.scopes.contains(&scope) {
+/// Whether the token of a client has expired, by the clock of this machine.
+pub fn has_expired(client: &Identity) -> bool {
+    let has_passed =
+        |time: &String| time.parse().map_or(true, |at: Timestamp| at <= Timestamp::now());
+    client.expires_at.as_ref().is_some_and(has_passed)
+}
+
+/// Checks that the scopes of a client allow an endpoint.
+pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError> {
+    let Some(scope) = endpoint.scope else { return Ok(()) };
+    let allows = |narrow: &Scope| {
+        endpoint.path == IDENTITY || routes_of(*narrow).contains(&(endpoint.method, endpoint.path))
+    };
+    if client.scopes.contains(&scope) || client.narrow_scopes.iter().any(allows) {
         return Ok(());
     }
     let (name, scope) = (client.name.as_deref().unwrap_or_default(), scope.as_str());

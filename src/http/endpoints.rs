@@ -17,8 +17,8 @@ pub struct Endpoint {
     pub method: &'static str,
     /// With placeholders for parameters. A trailing slash is optional in requests.
     pub path: &'static str,
-    /// The scope that a token needs; `None` if the request needs no token. Requests that need
-    /// `admin` are audited.
+    /// The scope that a token needs; `None` if the request needs no token. Narrow scopes
+    /// name their routes in [`access`](crate::access).
     pub scope: Option<Scope>,
     /// Whether it reads or writes.
     pub effect: Effect,

@@ -8,6 +8,7 @@
 
 pub mod access;
 pub mod app;
+pub mod audit;
 pub mod endpoints;
 pub mod event_stream;
 pub mod frames;
@@ -38,10 +39,11 @@ use axum::{
 };
 use futures_util::FutureExt;
 use http::{HeaderValue, Method, Uri, header::CACHE_CONTROL};
-use pygmy_client::api::WriteOutcome;
+use pygmy_client::api::{Scope, WriteOutcome};
+use pygmy_raft::member::Role;
 
 use self::{
-    endpoints::Mark,
+    endpoints::{Effect, Endpoint, Mark, Route},
     metrics::RequestMetrics,
     origin::Origins,
     outcome::{KeyMaker, WriteRequest},
@@ -128,13 +130,26 @@ pub async fn around<F: Future<Output = Response>>(
     // section 4.2.2). With it they revalidate each time, which an ETag makes cheap. Replies of the
     // legacy API do not change.
     if is_versioned && !response.headers().contains_key(CACHE_CONTROL) {
-        response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+        response.headers_mut().insert(CACHE_CONTROL, cache_control(measurement.route));
     }
     measurement.end(&response);
     if let Some(span) = span {
         span.end(&response);
     }
     response
+}
+
+/// Keeps personal data out of shared caches, and files with all of it out of any.
+fn cache_control(route: Option<&Route>) -> HeaderValue {
+    let has_customers = |endpoint: &&Endpoint| {
+        endpoint.scope == Some(Scope::Order)
+            || matches!(endpoint.effect, Effect::Read { role: Some(Role::Order), .. })
+    };
+    HeaderValue::from_static(match route {
+        Some(route) if route.is(Mark::Download) => "no-store",
+        Some(route) if route.endpoints.iter().any(has_customers) => "private, no-cache",
+        _ => "no-cache",
+    })
 }
 
 /// The reply for a request that is refused before a handler gets it. For a write it says that

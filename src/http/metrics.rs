@@ -92,6 +92,7 @@ impl RequestMetrics {
         scrape.add(self.durations.clone());
         let encoded = tokio::task::spawn_blocking(move || {
             collect_process(&scrape);
+            crate::tls::collect(&scrape);
             collect(&scrape);
             TextEncoder::new().encode_to_string(&scrape.0.gather())
         });

@@ -47,7 +47,7 @@ use crate::{
 const CLIENTS_MAX: usize = 65_536;
 
 /// The addresses that a request has passed, that of the client first.
-const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+pub(crate) const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
 /// The limit of each client.
 #[derive(Debug, Clone, PartialEq, Eq)]

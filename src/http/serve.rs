@@ -76,7 +76,7 @@ pub struct Limits {
     /// listener of the other members.
     pub essential: bool,
     /// Whether requests carry the address of the client, as axum's `ConnectInfo`. It costs an
-    /// allocation for each request, and only the rate limit needs it.
+    /// allocation for each request, and the rate limit and the audit log need it.
     pub tell_peer: bool,
 }
 

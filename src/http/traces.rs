@@ -4,27 +4,29 @@
 //! it with its own span, so a facade passes it on like any other header, also in frames.
 
 use std::{
-    sync::OnceLock,
-    time::{Duration, SystemTime},
+    sync::{Mutex, OnceLock, PoisonError},
+    time::{Duration, Instant, SystemTime},
 };
 
 use anyhow::Context as _;
 use axum::response::Response;
 use http::{HeaderMap, HeaderName};
 use opentelemetry::{
-    Context, KeyValue,
+    Context, Key, KeyValue,
     propagation::{Extractor, Injector, TextMapPropagator},
     trace::{Span, SpanKind, Status, TraceContextExt, Tracer, TracerProvider},
 };
-use opentelemetry_otlp::{SpanExporter, WithHttpConfig};
+use opentelemetry_otlp::{OTEL_EXPORTER_OTLP_TIMEOUT_DEFAULT, SpanExporter, WithHttpConfig};
 use opentelemetry_sdk::{
     Resource,
+    error::OTelSdkResult,
     propagation::TraceContextPropagator,
-    trace::{SdkTracer, SdkTracerProvider},
+    trace::{SdkTracer, SdkTracerProvider, SpanData},
 };
 use pygmy_client::api::header;
 
-const ENDPOINTS: [&str; 2] = ["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"];
+/// The shortest time between two log lines about failed exports.
+const FAILURE_LOG_INTERVAL: Duration = Duration::from_secs(60);
 
 static TRACER: OnceLock<SdkTracer> = OnceLock::new();
 
@@ -42,26 +44,73 @@ impl Drop for Exporter {
 /// Starts the export, if it is configured. A thread sends the spans, and drops new ones while its
 /// queue is full: requests never wait for the collector.
 pub async fn init(service: &'static str, instance: &str) -> anyhow::Result<Option<Exporter>> {
-    let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
-    let Some(endpoint) = ENDPOINTS.into_iter().find_map(variable) else { return Ok(None) };
+    let Some(endpoint) = variable("TRACES_ENDPOINT").or_else(|| variable("ENDPOINT")) else {
+        return Ok(None);
+    };
+    let is = |name, value| std::env::var(name).is_ok_and(|set| set.eq_ignore_ascii_case(value));
+    if is("OTEL_SDK_DISABLED", "true") || is("OTEL_TRACES_EXPORTER", "none") {
+        return Ok(None);
+    }
+    let protocol = variable("TRACES_PROTOCOL").or_else(|| variable("PROTOCOL"));
+    if let Some(protocol) = protocol.filter(|protocol| protocol != "http/protobuf") {
+        tracing::warn!(
+            target: "pygmy::traces",
+            protocol,
+            "only the protocol http/protobuf is supported; name the collector's HTTP port"
+        );
+    }
     let mut exporter = SpanExporter::builder().with_http();
     if endpoint.starts_with("http://") {
+        let timeout_ms = variable("TRACES_TIMEOUT").or_else(|| variable("TIMEOUT"));
+        let timeout = timeout_ms.and_then(|ms| ms.parse().ok()).map(Duration::from_millis);
+        let timeout = timeout.unwrap_or(OTEL_EXPORTER_OTLP_TIMEOUT_DEFAULT);
         // The default client fails on a system without root certificates.
-        let client = || reqwest::blocking::Client::builder().tls_certs_only([]).build();
-        exporter = exporter.with_http_client(tokio::task::spawn_blocking(client).await??);
+        let client = reqwest::blocking::Client::builder().tls_certs_only([]).timeout(timeout);
+        exporter =
+            exporter.with_http_client(tokio::task::spawn_blocking(|| client.build()).await??);
     }
     let exporter = exporter.build();
     let exporter = exporter.context("cannot export traces; check OTEL_EXPORTER_OTLP_*")?;
     let instance = KeyValue::new("service.instance.id", instance.to_owned());
     let mut resource = Resource::builder().with_attribute(instance);
-    if variable("OTEL_SERVICE_NAME").is_none() {
+    let named = Resource::builder().build().get(&Key::new("service.name"));
+    if named.is_none_or(|name| name.as_str().starts_with("unknown_service")) {
         resource = resource.with_service_name(service);
     }
     let provider = SdkTracerProvider::builder().with_resource(resource.build());
-    let provider = provider.with_batch_exporter(exporter).build();
+    let provider = provider.with_batch_exporter(Logged(exporter, Mutex::default())).build();
     TRACER.get_or_init(|| provider.tracer("pygmy"));
     tracing::info!(target: "pygmy::traces", "exporting traces over OTLP");
     Ok(Some(Exporter(provider)))
+}
+
+/// The value of `OTEL_EXPORTER_OTLP_{name}`, unless it is empty.
+fn variable(name: &str) -> Option<String> {
+    std::env::var(format!("OTEL_EXPORTER_OTLP_{name}")).ok().filter(|value| !value.is_empty())
+}
+
+/// An exporter that logs its failures, with the time of the last line.
+#[derive(Debug)]
+struct Logged(SpanExporter, Mutex<Option<Instant>>);
+
+impl opentelemetry_sdk::trace::SpanExporter for Logged {
+    async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
+        self.0.export(batch).await.inspect_err(|error| {
+            let mut logged = self.1.lock().unwrap_or_else(PoisonError::into_inner);
+            if logged.is_none_or(|at| at.elapsed() >= FAILURE_LOG_INTERVAL) {
+                *logged = Some(Instant::now());
+                tracing::warn!(target: "pygmy::traces", %error, "cannot export traces");
+            }
+        })
+    }
+
+    fn shutdown_with_timeout(&self, timeout: Duration) -> OTelSdkResult {
+        self.0.shutdown_with_timeout(timeout)
+    }
+
+    fn set_resource(&mut self, resource: &Resource) {
+        self.0.set_resource(resource);
+    }
 }
 
 /// The span of a request, until the head of its reply.

@@ -1,6 +1,9 @@
 //! Authentication: finds the client of a request by its token, in the state of this replica.
 
-use std::time::{Duration, Instant};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+};
 
 use axum::{
     body::{Body, HttpBody},
@@ -12,6 +15,7 @@ use http::{HeaderMap, header::VIA};
 use pygmy_client::api::{Identity, Scope};
 use pygmy_http::{
     access::{SECRET_PREFIX, authorize, bearer, unauthenticated},
+    audit::{AuditRecord, is_audited},
     endpoints::{Endpoint, Mark},
     problem::{ApiError, Code},
     refuse,
@@ -20,13 +24,16 @@ use pygmy_raft::{credentials::SecretProof, node::Freshness, proposal::WriteError
 use pygmy_storage::tokens::{Token, TokenHash};
 
 use crate::{
-    audit::AuditRecord,
     errors::write_error,
     node_api::{Api, check_divergence},
+    render::time,
 };
 
 /// The time in which this replica must catch up before it calls a token unknown.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Lets scanners for leaked secrets recognize a token.
+pub(super) const TOKEN_PREFIX: &str = "pygmy_";
 
 /// The name of a client that knows the cluster secret. No token can have it.
 const SECRET_NAME: &str = "(cluster secret)";
@@ -35,56 +42,72 @@ const SECRET_NAME: &str = "(cluster secret)";
 const RECOVERY_POLL: Duration = Duration::from_millis(10);
 
 /// Whether a request must pass [`guard`]. In a store without tokens most do not.
-pub(super) fn is_guarded(api: &Api, endpoint: &Endpoint) -> bool {
+pub(super) fn is_guarded(api: &Api, endpoint: &Endpoint, headers: &HeaderMap) -> bool {
     // In this order: the state of a replica that has recovered has the setting of the cluster.
     endpoint.scope.is_some()
         && (!api.node.has_recovered()
             || api.requires_token()
-            || endpoint.scope == Some(Scope::Admin)
-            || endpoint.is(Mark::Feed)
-            || endpoint.is(Mark::Download))
+            || is_audited(endpoint, headers)
+            || endpoint.is(Mark::Feed))
 }
 
 /// Passes a request to its handler if its client has the scope, and audits it.
 pub(super) async fn guard(
     api: &Api,
     endpoint: Endpoint,
-    mut request: Request,
+    request: Request,
     handler: impl FnOnce(Request) -> BoxFuture<'static, Response>,
 ) -> Response {
-    let scope = endpoint.scope.unwrap_or(Scope::Admin);
     if endpoint.writes()
         && let Err(error) = await_requirement(api, request.headers()).await
     {
         return refuse(error, &request);
     }
+    let (mut parts, body) = request.into_parts();
     let (is_recovering, is_required) = (!api.node.has_recovered(), api.requires_token());
     let found = match is_required {
-        true => authenticate(api, request.headers()).await,
+        true => authenticate(api, &parts.headers).await,
         // The audit log names the token in either case.
-        false => Ok(find(api, request.headers()).unwrap_or_else(anonymous)),
+        false => Ok(find(api, &parts.headers).unwrap_or_else(anonymous)),
     };
     let (client, hash) = match found {
         Ok(found) => found,
-        Err(error) => return refuse(error, &request),
+        Err(error) => {
+            AuditRecord::refusal(&endpoint, None, &parts, error.code().status());
+            return refuse(error, &Request::from_parts(parts, body));
+        }
     };
     // A read waits for the recovery in its handler. The requirement can arrive meanwhile.
     let unchecked =
-        (is_recovering && !is_required && !endpoint.writes()).then(|| request.headers().clone());
-    let record = AuditRecord::begin(scope, &client, &mut request);
-    let mut response = match authorize(&client, scope) {
-        Err(error) if is_required => refuse(error, &request),
-        _ => handler(request).await,
+        (is_recovering && !is_required && !endpoint.writes()).then(|| parts.headers.clone());
+    let record = AuditRecord::begin(&endpoint, client.name.as_deref(), &mut parts);
+    // The handlers of these clients can refuse them, too.
+    let limited = (record.is_none() && is_checkout(&client)).then(|| parts.clone());
+    let mut response = match authorize(&client, &endpoint) {
+        Err(error) if is_required => {
+            if record.is_none() && limited.is_none() {
+                AuditRecord::refusal(
+                    &endpoint,
+                    client.name.as_deref(),
+                    &parts,
+                    error.code().status(),
+                );
+            }
+            refuse(error, &Request::from_parts(parts, body))
+        }
+        _ => handler(Request::from_parts(parts, body)).await,
     };
     if let Some(headers) = unchecked
         && api.requires_token()
         && let Err(error) =
-            authenticate(api, &headers).await.and_then(|(client, _)| authorize(&client, scope))
+            authenticate(api, &headers).await.and_then(|(client, _)| authorize(&client, &endpoint))
     {
         response = error.into_response();
     }
     if let Some(record) = record {
-        record.end(response.status());
+        record.end(&response);
+    } else if let Some(parts) = limited {
+        AuditRecord::refusal(&endpoint, client.name.as_deref(), &parts, response.status());
     }
     // The cluster secret is never revoked.
     if response.body().size_hint().exact().is_some() || client.name.as_deref() == Some(SECRET_NAME)
@@ -146,6 +169,18 @@ pub(super) fn has_scope(api: &Api, headers: &HeaderMap, scope: Scope) -> bool {
     find(api, headers).is_some_and(|(client, _)| client.scopes.contains(&scope))
 }
 
+/// Whether a request has only the rights of the scope `checkout`: it may set no prices, and see no
+/// customer. That holds also if this node requires no token, because a facade may. A token that has
+/// just ended may have been one of these.
+pub(super) fn is_limited_to_checkout(api: &Api, headers: &HeaderMap) -> bool {
+    bearer(headers).is_some_and(|secret| secret.starts_with(TOKEN_PREFIX))
+        && find(api, headers).is_none_or(|(client, _)| is_checkout(&client))
+}
+
+fn is_checkout(client: &Identity) -> bool {
+    client.narrow_scopes.contains(&Scope::Checkout)
+}
+
 /// The scopes of a token that this version knows.
 pub(crate) fn scopes(token: &Token) -> Vec<Scope> {
     token.scopes.iter().filter_map(|name| Scope::parse(name)).collect()
@@ -164,16 +199,25 @@ fn find(api: &Api, headers: &HeaderMap) -> Option<Client> {
         return is_valid.then(|| (Identity::new(Some(SECRET_NAME.into()), Scope::ALL), None));
     }
     let hash = TokenHash::of(secret);
-    let token = api.node.read_views().token(&hash)?;
-    Some((Identity::new(Some(token.name.clone()), &scopes(&token)), Some(hash)))
+    let token = valid_token(api, &hash)?;
+    let mut client = Identity::new(Some(token.name.clone()), &scopes(&token));
+    client.expires_at = token.expires_ms.map(time);
+    Some((client, Some(hash)))
 }
 
-/// Aborts a feed or a download when its token is revoked, and one without a token when the cluster
-/// begins to require them.
+/// A token that has not expired. The wall clock decides, because log time stands still while the
+/// cluster is idle.
+fn valid_token(api: &Api, hash: &TokenHash) -> Option<Arc<Token>> {
+    let is_ahead = |ms| SystemTime::now() < UNIX_EPOCH + Duration::from_millis(ms);
+    api.node.read_views().token(hash).filter(|token| token.expires_ms.is_none_or(is_ahead))
+}
+
+/// Aborts a feed or a download when its token is revoked or expires, and one
+/// without a token when the cluster begins to require them.
 fn while_allowed(api: Api, hash: Option<TokenHash>, body: Body) -> Body {
     Body::from_stream(body.into_data_stream().map(move |chunk| {
         let is_allowed = match &hash {
-            Some(hash) => api.node.read_views().token(hash).is_some(),
+            Some(hash) => valid_token(&api, hash).is_some(),
             None => !api.requires_token(),
         };
         if is_allowed { chunk } else { Err(axum::Error::new("the client has no valid token")) }

@@ -13,6 +13,7 @@ use axum::{
 use http::{header::CONTENT_ENCODING, request::Parts};
 use http_body_util::BodyExt;
 use pygmy_http::{
+    audit::LoggedBody,
     gzip,
     problem::{ApiError, Code},
 };
@@ -110,5 +111,9 @@ pub(super) async fn read(api: &Api, request: &Parts, body: Body) -> Result<Bytes
     if api.requires_token() {
         authentication::recheck(api, &request.headers)?;
     }
-    Ok(if all.is_empty() { first } else { all.into() })
+    let body = if all.is_empty() { first } else { all.into() };
+    if let Some(logged) = request.extensions.get::<LoggedBody>() {
+        logged.set(&body);
+    }
+    Ok(body)
 }

@@ -108,7 +108,7 @@ async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
 /// Routes a request, after the check of its token if it needs one or is audited.
 fn authorize(api: &Api, router: Router, request: Request) -> BoxFuture<'_, Response> {
     let endpoint = endpoints::find(request.method(), request.uri().path()).endpoint;
-    match authentication::is_guarded(api, &endpoint) {
+    match authentication::is_guarded(api, &endpoint, request.headers()) {
         true => {
             authentication::guard(api, endpoint, request, |request| route(api, router, request))
                 .boxed()

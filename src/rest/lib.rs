@@ -7,11 +7,11 @@
 // Most items are public for the other crates of Pygmy only.
 #![allow(missing_docs)]
 
-mod audit;
 mod authentication;
 mod blocking;
 mod body;
 mod charges;
+mod checkout;
 pub mod cluster_settings;
 mod conditions;
 mod errors;

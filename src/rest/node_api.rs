@@ -26,7 +26,7 @@ use pygmy_storage::{
     command::{Command, KeyClaim, Rejection},
     idempotency::DATED_CLAIMS,
     ids::LogIndex,
-    level::STOCK_AND_MONEY,
+    level::{Level, STOCK_AND_MONEY},
     query::View,
 };
 use serde::Serialize;
@@ -340,11 +340,16 @@ impl Api {
     /// Refuses a request that needs the level of committed stock and the journal, although its
     /// command does not show that.
     pub(super) fn require_stock_and_money(&self, view: Option<&View>) -> Result<(), ApiError> {
+        self.require_level(STOCK_AND_MONEY, view)
+    }
+
+    /// Refuses a request that needs a feature level, although its command does not show that.
+    pub(super) fn require_level(&self, level: Level, view: Option<&View>) -> Result<(), ApiError> {
         let cluster = view.map_or_else(|| self.node.level(), |view| view.state.level());
-        if cluster >= STOCK_AND_MONEY {
+        if cluster >= level {
             return Ok(());
         }
-        let (needed, cluster) = (STOCK_AND_MONEY.number(), cluster.number());
+        let (needed, cluster) = (level.number(), cluster.number());
         Err(level_error(&WriteError::LevelTooLow(LevelTooLow { needed, cluster })))
     }
 

@@ -31,6 +31,7 @@ mod reads;
 mod refusals;
 mod reservations;
 mod retries;
+mod scopes;
 mod search;
 mod shipping;
 mod spreadsheets;

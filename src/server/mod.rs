@@ -1,6 +1,7 @@
 //! The composition root: starts a node or a facade from its parts, and shuts it down.
 
 mod backup_schedule;
+mod facade_token;
 mod open_files;
 mod reload;
 pub(crate) mod restart;
@@ -309,6 +310,9 @@ pub(crate) async fn run_facade(
 ) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
     let section = config.facade;
+    // A pipe cannot be read a second time.
+    let readable = sources.as_ref().filter(|all| all.file.as_ref().is_none_or(|f| f.is_file()));
+    let token_file = readable.and_then(Sources::facade_token_file).filter(|file| file.is_file());
     let reloader = Reloader::new(sources, [&section.tls, &section.nodes_tls])?;
     let [tls, nodes_tls] = reloader.tls();
     let _reloading = reloader.start();
@@ -331,6 +335,9 @@ pub(crate) async fn run_facade(
     let delay = Duration::from_millis(section.shutdown_delay_ms);
     let facade = pygmy_facade::start_with(settings, nodes_tls);
     lifecycle.serve(facade.app());
+    let token = token_file.zip(section.token.clone());
+    let following = token.map(|(file, token)| facade_token::follow(facade.clone(), file, token));
+    let _following = tokio::task::JoinSet::from_iter(following);
     let (stopping, app) = (facade.clone(), App::new(lifecycle.clone()));
     let stop = async move {
         signals.stop_after_delay(&lifecycle, delay).await;

@@ -74,6 +74,12 @@ async fn cluster_survives_kill_and_keeps_its_data_until_it_is_deleted() {
     local.ok(&["down"], "stopping node3");
     local.ok(&["up"], "The store is at");
     pygmy_ok(&["order", "1", "--url", &url]).await;
+    let pid_file = local.0.directory().join("run/node1/pid");
+    let pid = fs::read(&pid_file).unwrap();
+    fs::remove_file(&pid_file).unwrap();
+    let refused = local.run(&["down", "--delete"]);
+    fs::write(&pid_file, pid).unwrap();
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("nothing was deleted"));
     local.ok(&["down", "--delete"], "deleted");
     assert!(!local.0.directory().join("run/node1").exists());
 }
@@ -101,7 +107,7 @@ fn process_with_reused_pid_is_not_stopped() {
     let run = local.0.directory().join("run/node1");
     fs::create_dir_all(&run).unwrap();
     fs::write(run.join("pid"), other.id().to_string()).unwrap();
-    local.ok(&["down"], "nothing was running");
+    local.ok(&["down"], &format!("nothing was running in {}", local.0.directory().display()));
     assert!(other.try_wait().unwrap().is_none());
     other.kill().unwrap();
     other.wait().unwrap();

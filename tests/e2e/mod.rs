@@ -22,6 +22,7 @@ mod membership;
 mod memory_limit;
 mod monitoring;
 mod moved_members;
+mod nginx;
 mod open_files;
 mod order_history;
 mod paused_members;

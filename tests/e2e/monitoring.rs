@@ -7,6 +7,9 @@ use pygmy_harness::{
     cluster::{Cluster, Spec},
     skipped, until,
 };
+use serde_json::json;
+
+use super::tls::{https, secure};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -40,6 +43,29 @@ fn promtool(args: &[&str], input: &str) {
     }
 }
 
+/// The metrics of a facade with TLS after a failed handshake. It needs no member for them.
+async fn secured_facade_metrics() -> String {
+    let mut cluster = Cluster::prepare(Spec::one());
+    let client = secure(&cluster).await.client().build().unwrap();
+    cluster.start_facade();
+    let url = cluster.facade("/metrics");
+    until("plain HTTP is refused", async || cluster.http.try_get(&url).await).await;
+    let text = until("the handshake is counted", async || {
+        let text = client.get(https(&url)).send().await.unwrap().text().await.unwrap();
+        (!text.contains("pygmy_tls_handshake_failures_total 0")).then_some(text)
+    })
+    .await;
+    let days = |time: &str, key: &str| {
+        let series =
+            format!("pygmy_certificate_{time}_timestamp_seconds{{setting=\"facade.{key}\"}} ");
+        let seconds = text.lines().find_map(|line| line.strip_prefix(&series)).expect(&text);
+        ((seconds.parse::<f64>().unwrap() - Timestamp::now().as_second() as f64) / 86_400.0).round()
+    };
+    assert_eq!((days("start", "tls_cert_file"), days("expiry", "tls_cert_file")), (0.0, 365.0));
+    assert!(days("expiry", "nodes_ca_file") > 365.0);
+    text
+}
+
 #[tokio::test]
 async fn metrics_count_requests_and_match_their_files() {
     let backups = tempfile::tempdir().unwrap();
@@ -56,12 +82,17 @@ async fn metrics_count_requests_and_match_their_files() {
     await_value(&cluster, &node, series, |count| count >= 3.0).await;
     await_value(&cluster, &node, "pygmy_orders", |count| count == 1.0).await;
     await_value(&cluster, &node, "pygmy_log_sync_seconds_total", |time| time > 0.0).await;
+    let token = json!({ "name": "a", "scopes": ["read"], "ttl_seconds": 30 * 86_400 });
+    assert_eq!(cluster.http.post(&cluster.facade("/v1/tokens"), &token, None).await.status, 201);
     let series = "pygmy_last_backup_timestamp_seconds";
     let of_node = await_value(&cluster, &node, series, |time| time > 1e9).await;
     promtool(&["check", "metrics"], &of_node);
     promtool(&["check", "metrics"], &of_facade);
 
-    let served = &names(&of_node) | &names(&of_facade);
+    let of_secured = secured_facade_metrics().await;
+    promtool(&["check", "metrics"], &of_secured);
+
+    let served = &(&names(&of_node) | &names(&of_facade)) | &names(&of_secured);
     let read = |file| fs::read_to_string(format!("{ROOT}/{file}")).unwrap();
     assert_eq!(names(&read("docs/monitoring.md")), served);
     for file in ["config/monitoring/alerts.yml", "config/monitoring/dashboard.json"] {

@@ -53,7 +53,7 @@ impl Authority {
         pygmy_ok(&[args, &["--url", &https(url), "--ca-file", &self.file("ca.pem")]].concat()).await
     }
 
-    fn client(&self) -> reqwest::ClientBuilder {
+    pub(crate) fn client(&self) -> reqwest::ClientBuilder {
         let ca = Certificate::from_pem(&fs::read(self.file("ca.pem")).unwrap()).unwrap();
         Client::builder().no_proxy().timeout(DEADLINE).tls_certs_only([ca])
     }

@@ -18,6 +18,8 @@ use tokio::{
     sync::mpsc,
 };
 
+use super::tls::add;
+
 const SCOPES: [&str; 4] = ["read", "order", "stock", "admin"];
 
 /// Each operation of the OpenAPI document, by the scope that it needs.
@@ -59,6 +61,31 @@ const ROUTES: [(&str, &str); 5] = [
          POST /v1/cluster/level, GET /v1/cluster/purge, POST /v1/cluster/purge, \
          PUT /v1/policy/stock, PUT /v1/policy/money, POST /v1/orders/{id}/erase",
     ),
+];
+
+const CATALOG_ROUTES: &str = "GET /, GET /search/{topic}/, GET /lookup/{n}/, GET /v1/items, \
+    GET /v1/items/{id}, GET /v1/items/{id}/prices, GET /v1/topics, GET /v1/policy/currency, \
+    GET /v1/policy/money, GET /v1/policy/stock";
+
+/// The operations that each narrow scope allows, besides `GET /v1/identity`.
+const NARROW: [(&str, [&str; 2]); 4] = [
+    ("catalog", [CATALOG_ROUTES, ""]),
+    (
+        "checkout",
+        [
+            CATALOG_ROUTES,
+            "POST /v1/orders, POST /v1/reservations, DELETE /v1/reservations/{id}, \
+             POST /v1/reservations/{id}/confirm, POST /v1/reservations/{id}/extend",
+        ],
+    ),
+    (
+        "monitoring",
+        [
+            "GET /metrics, GET /v1/cluster, GET /heartbeat/",
+            "GET /v1/metrics/requests, GET /v1/metrics/orders",
+        ],
+    ),
+    ("backup", ["GET /v1/backup", "GET /v1/cluster"]),
 ];
 
 fn file(cluster: &Cluster, token: &str) -> String {
@@ -111,6 +138,10 @@ async fn each_route_needs_its_scope() {
     assert_eq!(listed, documented.collect());
 
     let mut clients = SCOPES.map(|scope| (scope, client(&cluster, scope))).to_vec();
+    for (scope, _) in NARROW {
+        let token = as_admin(&cluster, &["token", "create", scope, "--scope", scope]).await;
+        clients.push((scope, cluster.http.with_token(&token)));
+    }
     clients.push(("invalid", cluster.http.clone()));
     clients.push(("invalid", cluster.http.with_token("pygmy_wrong")));
     clients.push(("invalid", cluster.http.with_token(&format!("cluster_{:064}", 0))));
@@ -119,8 +150,13 @@ async fn each_route_needs_its_scope() {
         let parts = path.split('/').map(|part| if part.starts_with('{') { "1" } else { part });
         let path = parts.collect::<Vec<_>>().join("/");
         for (scope, http) in &clients {
+            let narrow = NARROW.iter().find(|(name, _)| name == scope).map(|(_, routes)| {
+                let mut routes = routes.iter().flat_map(|all| all.split(", "));
+                route == "GET /v1/identity" || routes.any(|allowed| allowed == route)
+            });
             let expected = match (needed, *scope) {
                 ("none", _) => None,
+                _ if narrow.is_some() => (narrow == Some(false)).then_some(403),
                 (_, "invalid") => Some(401),
                 ("read", _) | (_, "admin") => None,
                 _ => (needed != *scope).then_some(403),
@@ -286,15 +322,102 @@ async fn audit_log_names_tokens_and_no_secrets() {
         assert_eq!(output.status.code(), Some(2), "{output:?}");
         assert!(String::from_utf8_lossy(&output.stderr).contains("--token-file"), "{output:?}");
     }
+    as_admin(&cluster, &["maintenance", "off"]).await;
+    as_admin(&cluster, &["patch-item", "1", "--title", "Cheap"]).await;
+    as_admin(&cluster, &["import", CATALOG]).await;
+    let (read, export) = (client(&cluster, "read"), cluster.facade("/v1/export?what=orders"));
+    assert_eq!(read.get(&export).await.status, 200);
+    assert_eq!(read.post(&cluster.facade("/v1/orders"), &on, None).await.status, 403);
     let log = cluster.log("node1") + &cluster.log("facade");
     for line in [
         r#"token="(cluster secret)" method=POST path="/v1/tokens" status=201"#,
         r#"token="admin" method=POST path="/v1/customers/erase" status=200"#,
         r#"token="stock" method=POST path="/v1/cluster/maintenance" status=403"#,
         r#"path="/v1/cluster/maintenance" status=200 body="{\"on\":true}""#,
+        r#"token="admin" method=POST path="/v1/import" status=200 body="" action="imported items"#,
+        r#"token="admin" method=PATCH path="/v1/items/1" status=200 body="{\"title\":\"Cheap\"}""#,
+        r#"action="exported orders" address="127.0.0.1" forwarded_for="127.0.0.1""#,
+        r#"token="read" method=POST path="/v1/orders" status=403 body="" address="127.0.0.1""#,
+        r#"request method=GET path="/v1/items" status=401"#,
     ] {
         assert!(log.contains(line), "{line}: {log}");
     }
     assert!(!log.contains("lovelace"));
     assert!(SCOPES.iter().all(|scope| !log.contains(&secret(&cluster, scope))));
+}
+
+/// Nothing is written while the tokens live, so log time stands still.
+#[tokio::test]
+async fn expired_token_opens_neither_member_feed_nor_cache() {
+    let mut cluster = start(Spec::one()).await;
+    let create = async |cluster: &Cluster, name| {
+        let line = ["token", "create", name, "--scope", "read", "--expires-in", "4s"];
+        cluster.http.with_token(&as_admin(cluster, &line).await)
+    };
+    let short = create(&cluster, "short").await;
+    let feed = short.request(Method::GET, &cluster.node("node1", "/v1/changes")).timeout(DEADLINE);
+    let mut feed = feed.header("accept", "text/event-stream").send().await.unwrap();
+    assert_eq!(feed.status(), 200);
+    let url = cluster.node("node1", "/v1/items/1");
+    until(&url, async || (short.get(&url).await.status == 401).then_some(())).await;
+    as_admin(&cluster, &["buy", "2"]).await;
+    while let Ok(Some(events)) = feed.chunk().await {
+        assert!(!String::from_utf8_lossy(&events).contains("order"), "{events:?}");
+    }
+
+    let (cached, url) = (create(&cluster, "cached").await, cluster.facade("/metrics"));
+    assert_eq!(cached.get(&url).await.status, 200);
+    cluster.kill("node1");
+    until(&url, async || (cached.get(&url).await.status == 401).then_some(())).await;
+}
+
+#[tokio::test]
+async fn facade_names_refused_token_and_loads_another() {
+    let cluster = start(Spec::one()).await;
+    let token = as_admin(&cluster, &["token", "create", "next", "--scope", "read"]).await;
+    as_admin(&cluster, &["token", "revoke", "read"]).await;
+    let (ready, metrics) = (cluster.facade("/readyz"), cluster.facade("/metrics"));
+    let is_named = async || cluster.http.get(&ready).await.body.contains("facade.token_file");
+    until("the cause is named", async || is_named().await.then_some(())).await;
+    let metrics = client(&cluster, "admin").get(&metrics).await.body;
+    assert!(metrics.contains("pygmy_facade_token_refused 1"), "{metrics}");
+    fs::write(file(&cluster, "read"), token).unwrap();
+    until(&ready, async || (cluster.http.get(&ready).await.status == 200).then_some(())).await;
+}
+
+#[tokio::test]
+async fn cluster_setting_closes_members_and_facade() {
+    let mut cluster = Cluster::prepare(Spec::three());
+    add(&cluster, "node1", "api", "require_token = true");
+    cluster.start_all();
+    cluster.await_serving().await;
+    let open = cluster.node("node2", "");
+    let token = pygmy_ok(&["token", "create", "admin", "--scope", "admin", "--url", &open]).await;
+    fs::write(file(&cluster, "admin"), token).unwrap();
+    let warning = "node3 answers clients without a token, although node1 requires one";
+    until(warning, async || {
+        cluster.http.get(&format!("{open}/v1/cluster")).await.body.contains(warning).then_some(())
+    })
+    .await;
+    // From here on no file requires tokens.
+    cluster.kill("node1");
+    let metrics = cluster.facade("/metrics");
+    until(&metrics, async || (cluster.http.get(&metrics).await.status == 200).then_some(())).await;
+    let feed = cluster.http.request(Method::GET, &format!("{open}/v1/changes")).timeout(DEADLINE);
+    let switch = ["cluster", "settings", "--set", "require_token=true", "--url", &open];
+    assert_eq!(pygmy(&switch).await.status.code(), Some(1), "it would lock this client out");
+    let mut feed = feed.header("accept", "text/event-stream").send().await.unwrap();
+    let admin = file(&cluster, "admin");
+    pygmy_ok(&[&switch[..], &["--token-file", &admin]].concat()).await;
+
+    for url in [cluster.node("node3", "/metrics"), metrics, cluster.facade("/lookup/1/")] {
+        until(&url, async || (cluster.http.get(&url).await.status == 401).then_some(())).await;
+    }
+    let frames = cluster.http.request(Method::GET, &format!("{open}/frames"));
+    let frames = frames.header("connection", "upgrade").header("upgrade", "pygmy-frames/1");
+    assert_eq!(frames.send().await.unwrap().status(), 401);
+    pygmy_ok(&["load", CATALOG, "--url", &open, "--token-file", &admin]).await;
+    while let Ok(Some(events)) = feed.chunk().await {
+        assert!(!String::from_utf8_lossy(&events).contains("item"), "{events:?}");
+    }
 }

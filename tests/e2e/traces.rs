@@ -8,7 +8,7 @@ use pygmy_harness::{
     process::pygmy_ok,
     until,
 };
-use reqwest::Method;
+use reqwest::{Method, StatusCode};
 use tokio::{net::TcpListener, sync::mpsc};
 
 #[tokio::test]
@@ -45,4 +45,32 @@ async fn purchase_is_traced_from_facade_to_sync() {
         parent = span.span_id;
     }
     cluster.stop_all().await;
+}
+
+#[tokio::test]
+async fn standard_variables_apply_and_refusals_are_logged() {
+    let (sender, mut received) = mpsc::unbounded_channel();
+    let refuse = post(async move |body: Bytes| {
+        drop(sender.send(body));
+        StatusCode::UNAUTHORIZED
+    });
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let endpoint = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(axum::serve(listener, Router::new().route("/v1/traces", refuse)).into_future());
+    let mut cluster = Cluster::prepare(Spec::one());
+    cluster.set_variable("OTEL_EXPORTER_OTLP_ENDPOINT", &endpoint);
+    cluster.set_variable("OTEL_BSP_SCHEDULE_DELAY", "50");
+    cluster.set_variable("NO_PROXY", "127.0.0.1");
+    cluster.set_variable("PYGMY_LOG_FILTER", "info");
+    cluster.set_variable("OTEL_RESOURCE_ATTRIBUTES", "service.name=books-of-ada");
+    cluster.set_variable("OTEL_EXPORTER_OTLP_PROTOCOL", "grpc");
+    cluster.start_node("node1");
+    cluster.set_variable("OTEL_SDK_DISABLED", "true");
+    cluster.start_facade();
+    cluster.await_serving().await;
+    cluster.http.get(&cluster.facade("/v1/items")).await;
+    cluster.await_log("node1", 0, "cannot export traces").await;
+    assert!(String::from_utf8_lossy(&received.recv().await.unwrap()).contains("books-of-ada"));
+    assert!(cluster.log("node1").contains("only the protocol http/protobuf"));
+    assert!(!cluster.log("facade").contains("exporting traces"));
 }

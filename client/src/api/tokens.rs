@@ -4,7 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A permission of a token. Each one includes `read`, and `admin` includes all.
+/// A permission of a token. `order` and `stock` include `read`, and `admin` includes all. The
+/// narrow ones, from `catalog` on, do not include `read`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -18,11 +19,28 @@ pub enum Scope {
     Stock,
     /// Manage members, tokens, policy and backups, and erase customers.
     Admin,
+    /// Read items and their prices.
+    Catalog,
+    /// Read items, reserve, confirm and place orders at the prices of the catalog.
+    Checkout,
+    /// Read status and metrics.
+    Monitoring,
+    /// Download backups.
+    Backup,
 }
 
 impl Scope {
     /// All scopes of this version.
-    pub const ALL: &[Self] = &[Self::Read, Self::Order, Self::Stock, Self::Admin];
+    pub const ALL: &[Self] = &[
+        Self::Read,
+        Self::Order,
+        Self::Stock,
+        Self::Admin,
+        Self::Catalog,
+        Self::Checkout,
+        Self::Monitoring,
+        Self::Backup,
+    ];
 
     /// The name in JSON.
     pub fn as_str(self) -> &'static str {
@@ -31,6 +49,10 @@ impl Scope {
             Self::Order => "order",
             Self::Stock => "stock",
             Self::Admin => "admin",
+            Self::Catalog => "catalog",
+            Self::Checkout => "checkout",
+            Self::Monitoring => "monitoring",
+            Self::Backup => "backup",
         }
     }
 
@@ -41,7 +63,20 @@ impl Scope {
 
     /// Whether this scope allows all that another one allows.
     pub fn includes(self, other: Self) -> bool {
-        self == other || self == Self::Admin || other == Self::Read
+        self == other
+            || self == Self::Admin
+            || match other {
+                Self::Read | Self::Monitoring => !self.is_narrow(),
+                Self::Catalog => !self.is_narrow() || self == Self::Checkout,
+                Self::Checkout => self == Self::Order,
+                Self::Order | Self::Stock | Self::Admin | Self::Backup => false,
+            }
+    }
+
+    /// Whether it allows single routes. Replies list these apart, because released programs refuse
+    /// a scope that they do not know.
+    pub fn is_narrow(self) -> bool {
+        !matches!(self, Self::Read | Self::Order | Self::Stock | Self::Admin)
     }
 }
 
@@ -57,15 +92,22 @@ pub struct CreateToken {
     /// Its permissions.
     #[cfg_attr(feature = "openapi", schema(min_items = 1))]
     pub scopes: Vec<Scope>,
+    /// Seconds until it expires; without it, never.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 315_360_000))]
+    pub ttl_seconds: Option<u64>,
 }
 
 impl CreateToken {
+    /// The longest `ttl_seconds`: ten years.
+    pub const TTL_SECONDS_MAX: u64 = 3650 * 86_400;
+
     /// The longest name, in bytes.
     pub const NAME_BYTES_MAX: usize = 64;
 
     /// A request for a token.
     pub fn new(name: impl Into<String>, scopes: Vec<Scope>) -> Self {
-        Self { name: name.into(), scopes }
+        Self { name: name.into(), scopes, ttl_seconds: None }
     }
 }
 
@@ -100,16 +142,23 @@ impl fmt::Debug for CreatedToken {
 pub struct Token {
     /// Its name.
     pub name: String,
-    /// Its permissions.
+    /// Its permissions, without the narrow ones.
     pub scopes: Vec<Scope>,
     /// The time of its creation, RFC 3339 UTC.
     pub created_at: String,
+    /// Its narrow scopes; missing without any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub narrow_scopes: Vec<Scope>,
+    /// The time at which it expires, RFC 3339 UTC; missing for never.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expires_at: Option<String>,
 }
 
 impl Token {
     #[doc(hidden)]
     pub fn new(name: String, scopes: Vec<Scope>, created_at: String) -> Self {
-        Self { name, scopes, created_at }
+        let (narrow_scopes, scopes) = scopes.into_iter().partition(|scope| scope.is_narrow());
+        Self { name, scopes, created_at, narrow_scopes, expires_at: None }
     }
 }
 
@@ -136,14 +185,23 @@ impl Tokens {
 pub struct Identity {
     /// The name of its token; null if it has no valid one, and the store requires none.
     pub name: Option<String>,
-    /// All scopes that it has, also the included ones.
+    /// All scopes that it has, also the included ones, without the narrow ones.
     pub scopes: Vec<Scope>,
+    /// The narrow scopes that its other scopes do not include; missing without any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub narrow_scopes: Vec<Scope>,
+    /// The time at which it expires, RFC 3339 UTC; missing for never.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expires_at: Option<String>,
 }
 
 impl Identity {
     #[doc(hidden)]
     pub fn new(name: Option<String>, granted: &[Scope]) -> Self {
-        let has = |scope: &Scope| granted.iter().any(|granted| granted.includes(*scope));
-        Self { name, scopes: Scope::ALL.iter().copied().filter(has).collect() }
+        let includes = |all: &[Scope], scope: Scope| all.iter().any(|one| one.includes(scope));
+        let held = || Scope::ALL.iter().copied().filter(|scope| includes(granted, *scope));
+        let scopes: Vec<_> = held().filter(|scope| !scope.is_narrow()).collect();
+        let narrow_scopes = held().filter(|scope| !includes(&scopes, *scope)).collect();
+        Self { name, scopes, narrow_scopes, expires_at: None }
     }
 }

@@ -99,8 +99,21 @@ pub(super) fn parse_name(text: &str) -> Result<String, &'static str> {
 
 fn parse_host(text: &str) -> Result<String, &'static str> {
     let host = text.trim().trim_matches(['[', ']']);
+    if host.strip_prefix("*.").is_some_and(|domain| !domain.trim_end_matches('.').contains('.')) {
+        return Err("a wildcard needs two labels after it, as in *.pygmy-nodes.default.svc");
+    }
     match ServerName::try_from(host.strip_prefix("*.").unwrap_or(host)) {
         Ok(_) => Ok(host.to_owned()),
         Err(_) => Err("write a DNS name or an IP address, without scheme and port"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wildcard_needs_two_labels() {
+        assert!(parse_host("*.pygmy-nodes").is_err() && parse_host("*.pygmy-nodes.shop").is_ok());
     }
 }

@@ -5,7 +5,11 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use super::Reading;
-use crate::{api::Scope, cli::CommandError, client::Bearer};
+use crate::{
+    api::{CreateToken, Scope},
+    cli::CommandError,
+    client::Bearer,
+};
 
 /// No flag takes the token itself, because process lists show flags.
 #[derive(Debug, Default, Args)]
@@ -40,14 +44,19 @@ pub(in crate::cli) enum TokenCommand {
     /// Create a token, and print its secret
     #[command(after_help = "Examples:
   pygmy token create ops --scope admin --config node1.toml > ops.token
-  pygmy token create web --scope order --token-file ops.token
+  pygmy token create web --scope checkout --token-file ops.token
+  pygmy token create agency --scope catalog --expires-in 30d --token-file ops.token
 The secret is shown only once.")]
     Create {
         /// A unique name, for the audit log
         name: String,
-        /// Permissions, separated by commas: read, order, stock, admin
+        /// Permissions, separated by commas: read, order, stock, admin; or the narrow ones catalog,
+        /// checkout, monitoring, backup
         #[arg(long, required = true, value_delimiter = ',', value_parser = parse_scope)]
         scope: Vec<Scope>,
+        /// Let it expire after this time, such as 90s, 15m, 12h or 30d [default: never]
+        #[arg(long, value_name = "DURATION", value_parser = parse_lifetime)]
+        expires_in: Option<u64>,
         #[command(flatten)]
         admin: Admin,
     },
@@ -76,5 +85,16 @@ pub(in crate::cli) struct Admin {
 }
 
 fn parse_scope(text: &str) -> Result<Scope, &'static str> {
-    Scope::parse(text).ok_or("the scopes are read, order, stock and admin")
+    Scope::parse(text)
+        .ok_or("the scopes are read, order, stock, admin, catalog, checkout, monitoring and backup")
+}
+
+/// Parses a number with a unit into seconds.
+fn parse_lifetime(text: &str) -> Result<u64, &'static str> {
+    let units = [('s', 1), ('m', 60), ('h', 3600), ('d', 86_400)];
+    let seconds = units.into_iter().find_map(|(unit, seconds)| {
+        text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(seconds)
+    });
+    let seconds = seconds.filter(|seconds| (1..=CreateToken::TTL_SECONDS_MAX).contains(seconds));
+    seconds.ok_or("write a time from 1s to 3650d, with one of the units s, m, h and d")
 }

@@ -8,6 +8,7 @@ mod profile;
 use std::{fs, time::Duration};
 
 use futures_util::future::join_all;
+use pygmy_storage::volume::DirVolume;
 use rustix::process::Signal;
 
 use self::{
@@ -47,7 +48,11 @@ impl Local {
     }
 
     fn nothing_runs(&self) -> String {
-        format!("nothing is running; {} starts it", self.command("up", ""))
+        format!(
+            "nothing is running in {}; {} starts it",
+            self.directory().shown(),
+            self.command("up", "")
+        )
     }
 }
 
@@ -172,11 +177,19 @@ pub(super) async fn down(args: Down) -> Result<CommandOutput, CommandError> {
     let (facades, nodes): (Vec<_>, Vec<_>) =
         all.iter().filter(|p| p.is_running()).partition(|p| p.is_facade());
     if facades.is_empty() && nodes.is_empty() {
-        say("nothing was running");
+        say(format!("nothing was running in {}", directory.shown()));
     }
     // The facade first, so that it sends no requests to nodes that are shutting down.
     for group in [facades, nodes] {
         join_all(group.into_iter().map(stop)).await.into_iter().collect::<Result<(), _>>()?;
+    }
+    let is_in_use = |process: &&Process| DirVolume::is_locked(&process.directory().join("data"));
+    if let Some(process) = all.iter().filter(|_| args.delete).find(is_in_use) {
+        return Err(no(format!(
+            "cannot delete {}: a process without a pid file uses it, so nothing was deleted; stop \
+             that process (`ps -C pygmy` lists it), and run this command again",
+            process.directory().display()
+        )));
     }
     for path in all.iter().map(Process::directory).filter(|path| args.delete && path.exists()) {
         fs::remove_dir_all(&path).map_err(|error| cannot("delete", &path, &error))?;

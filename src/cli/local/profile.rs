@@ -49,6 +49,11 @@ impl Directory {
         Self(given.unwrap_or_else(|| if is_here { "." } else { DEFAULT_DIRECTORY }.into()))
     }
 
+    /// Its absolute path, for messages.
+    pub(super) fn shown(&self) -> String {
+        std::path::absolute(&self.0).as_ref().unwrap_or(&self.0).display().to_string()
+    }
+
     /// Creates the directory, and keeps other commands out while the returned file is open.
     pub(super) fn lock(&self) -> Result<File, CommandError> {
         let path = self.0.join("run/.lock");

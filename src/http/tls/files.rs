@@ -219,6 +219,11 @@ impl Loaded {
         authorities(&pem).map_err(|error| ca.refuse(error))
     }
 
+    /// The validity of each file with certificates, by its setting.
+    pub(super) fn validities(&self) -> impl Iterator<Item = (&str, &Validity)> {
+        self.validities.iter().map(|(file, validity)| (file.setting.as_str(), validity))
+    }
+
     /// A warning for each certificate that expires soon, or has expired.
     pub fn expiry_warnings(&self, now: Timestamp) -> Vec<String> {
         let ending = self.validities.iter().filter(|(_, validity)| validity.ends_soon(now));

@@ -7,15 +7,40 @@ mod validity;
 use std::{
     error::Error,
     fmt,
-    sync::{Arc, PoisonError, RwLock},
+    sync::{
+        Arc, Mutex, PoisonError, RwLock, Weak,
+        atomic::{AtomicU64, Ordering},
+    },
 };
 
+use jiff::Timestamp;
 use pygmy_client::tls::{explain, is_plain_reply};
 use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle, network::http::PeerTls};
 use rustls::{ClientConfig, ServerConfig};
 
 pub use self::files::TlsFiles;
 pub use self::{files::Loaded, validity::Validity};
+use crate::metrics::Scrape;
+
+/// All that this process has opened, for its metrics.
+static OPEN: Mutex<Vec<Weak<Tls>>> = Mutex::new(Vec::new());
+static FAILED_HANDSHAKES: AtomicU64 = AtomicU64::new(0);
+
+/// Adds the metrics of the certificates and handshakes of this process.
+pub(crate) fn collect(scrape: &Scrape) {
+    let open = OPEN.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let loaded: Vec<_> = open.iter().filter_map(Weak::upgrade).map(|tls| tls.current()).collect();
+    let times = |time: fn(&Validity) -> Timestamp| {
+        let all = loaded.iter().flat_map(|loaded| loaded.validities());
+        all.map(move |(setting, validity)| ([setting], time(validity).as_second() as f64))
+    };
+    let (name, help) = ("pygmy_certificate_start_timestamp_seconds", "The start of its validity.");
+    scrape.gauges(name, help, ["setting"], times(|validity| validity.from));
+    let (name, help) = ("pygmy_certificate_expiry_timestamp_seconds", "The end of its validity.");
+    scrape.gauges(name, help, ["setting"], times(|validity| validity.until));
+    let failed = FAILED_HANDSHAKES.load(Ordering::Relaxed) as f64;
+    scrape.counter("pygmy_tls_handshake_failures_total", "Handshakes that TLS refused.", failed);
+}
 
 /// The current certificates of a listener or a client. Each handshake takes the newest ones.
 pub struct Tls {
@@ -30,11 +55,12 @@ impl Tls {
     pub fn open(files: Option<&TlsFiles>) -> anyhow::Result<Option<Arc<Self>>> {
         let Some(files) = files else { return Ok(None) };
         let loaded = RwLock::new(Arc::new(files::load(files)?));
-        Ok(Some(Arc::new(Self {
-            loaded,
-            is_optional: files.is_optional,
-            failures: LogThrottle::default(),
-        })))
+        let (is_optional, failures) = (files.is_optional, LogThrottle::default());
+        let tls = Arc::new(Self { loaded, is_optional, failures });
+        let mut open = OPEN.lock().unwrap_or_else(PoisonError::into_inner);
+        open.retain(|other| other.strong_count() > 0);
+        open.push(Arc::downgrade(&tls));
+        Ok(Some(tls))
     }
 
     pub fn current(&self) -> Arc<Loaded> {
@@ -53,8 +79,9 @@ impl Tls {
         self.current().client.clone().expect("the files of a client include an authority")
     }
 
-    /// Logs a failed handshake, throttled by `key`, of which there must be few.
+    /// Counts a failed handshake, and logs it, throttled by `key`, of which there must be few.
     pub(crate) fn log_failure(&self, key: &str, address: &str, reason: &str) {
+        FAILED_HANDSHAKES.fetch_add(1, Ordering::Relaxed);
         if let Some(suppressed) = self.failures.due(key) {
             tracing::warn!(
                 target: "pygmy::tls",

@@ -14,7 +14,7 @@ const TAG_UTC_TIME: u8 = 0x17;
 /// The first and the last instant at which a certificate is valid.
 #[derive(Debug, Clone, Copy)]
 pub struct Validity {
-    from: Timestamp,
+    pub from: Timestamp,
     pub until: Timestamp,
 }
 

@@ -166,6 +166,8 @@ async fn feed(
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(CONTENT_TYPE_EVENTS));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    // Without it nginx delays the events until they fill its buffer.
+    headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
     if gzip {
         headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     }

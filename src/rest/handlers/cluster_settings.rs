@@ -151,12 +151,17 @@ fn check(patch: &ClusterSettingsPatch) -> Result<(), ApiError> {
     validator.check(recipients.len() <= RECIPIENTS_MAX, "/encrypt_to", limit);
     for (place, recipient) in recipients.iter().take(RECIPIENTS_MAX).enumerate() {
         validator.check(
-            recipient.parse::<age::x25519::Recipient>().is_ok(),
+            is_recipient(recipient),
             format_args!("/encrypt_to/{place}"),
             "must be a public key like age1..., as `age-keygen -y` prints it",
         );
     }
     validator.finish()
+}
+
+#[expect(deprecated, reason = "it is the kind of key that `age-keygen` makes by default")]
+fn is_recipient(text: &str) -> bool {
+    text.parse::<age::x25519::Recipient>().is_ok()
 }
 
 fn is_target(text: &str) -> bool {

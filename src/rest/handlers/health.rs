@@ -42,8 +42,8 @@ pub(super) async fn livez(State(api): State<Api>) -> Response {
     path = "/readyz",
     tag = "health",
     summary = "Checks that this node or facade can answer requests",
-    description = "It does not require a leader, so that the nodes of a stopped cluster can start \
-        in any order.",
+    description = "After its start, a node is ready once it has caught up with a leader. It then \
+        stays ready without one, for stale reads.",
     params(openapi::Probe),
     responses(
         (status = 200, description = "Ready", body = openapi::Health),

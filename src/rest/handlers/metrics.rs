@@ -7,6 +7,9 @@ use pygmy_http::metrics::Scrape;
 
 use crate::{Node, node_api::Api};
 
+/// A token with a shorter life is meant to expire, and has no time series.
+const LONG_LIVED_TOKEN_MS: u64 = 14 * 86_400_000;
+
 /// `GET /metrics`
 #[utoipa::path(
     get,
@@ -22,6 +25,7 @@ pub(super) async fn metrics(State(api): State<Api>) -> Response {
         scrape.gauge("pygmy_http_requests_in_flight", "Admitted requests.", in_flight as f64);
         collect_replication(&node, scrape);
         collect_storage(&node, scrape);
+        collect_operation(&node, scrape);
     };
     api.metrics.scrape(collect).await
 }
@@ -74,4 +78,24 @@ fn collect_storage(node: &Node, scrape: &Scrape) {
         scrape.gauge("pygmy_disk_free_bytes", "Free space of the disk.", space.free_bytes as f64);
         scrape.gauge("pygmy_disk_size_bytes", "The size of the disk.", space.total_bytes as f64);
     }
+}
+
+/// The states that an operator begins, and can forget.
+fn collect_operation(node: &Node, scrape: &Scrape) {
+    let drained = [([node.name()], node.is_drained().into())];
+    scrape.gauges("pygmy_drained", "1 if this member is drained.", ["member"], drained);
+    let view = node.view();
+    scrape.gauge("pygmy_maintenance", "1 during maintenance.", view.state.maintenance().into());
+    let voters = node.members().iter().filter(|(.., is_voter)| *is_voter).count();
+    scrape.gauge("pygmy_voters", "The voters of the cluster.", voters as f64);
+    let configured = node.settings().bootstrap.len() as f64;
+    scrape.gauge("pygmy_configured_members", "The members in this node's file.", configured);
+    let tokens = view.state.tokens().list().into_iter();
+    let ends = tokens.filter_map(|token| {
+        let end_ms = token.expires_ms?;
+        let is_long = end_ms.saturating_sub(token.created_ms) >= LONG_LIVED_TOKEN_MS;
+        is_long.then(|| ([token.name.as_str()], (end_ms / 1000) as f64))
+    });
+    let help = "The expiry of a token that lives for 14 days or longer.";
+    scrape.gauges("pygmy_token_expiry_timestamp_seconds", help, ["token"], ends);
 }

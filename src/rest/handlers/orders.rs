@@ -22,7 +22,9 @@ use pygmy_storage::{
 
 use crate::{
     blocking::{read_blocking, read_in_place},
-    charges, errors,
+    charges,
+    checkout::{self, Customer},
+    errors,
     extract::{self, Id, Json, Params, parse_write},
     node_api::{Api, ReadReply},
     openapi,
@@ -69,18 +71,20 @@ pub(crate) async fn create(
         check_order(&body, "", &mut validator);
         validator.finish()?;
         check_line_count(&api, body.lines.len())?;
-        Ok(Command::PlaceOrder(to_command(body)))
+        let order = to_command(body);
+        checkout::check_prices(&api, &headers, order.charges.as_ref())?;
+        Ok(Command::PlaceOrder(order))
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(order_reply(&reply))
+    Ok(order_reply(&reply, Customer::Shown))
 }
 
 /// The reply to a write that places one order. It shows the order as it was placed, also when it is
 /// replayed: later changes are in `GET /v1/orders/{id}` only.
-pub(super) fn order_reply(reply: &Reply) -> Response {
+pub(super) fn order_reply(reply: &Reply, customer: Customer) -> Response {
     match (&reply.applied.outcome, reply.orders.first()) {
         (Outcome::Ordered(id), Some(order)) => {
-            let shown = render::order(&FullOrder::as_placed(Arc::clone(order)));
+            let shown = customer.in_order(render::order(&FullOrder::as_placed(Arc::clone(order))));
             let response = versioned_reply(reply, StatusCode::CREATED, (&shown, order.index));
             with_location(response, &format!("/v1/orders/{id}"))
         }

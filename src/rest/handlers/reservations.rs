@@ -19,6 +19,7 @@ use super::orders;
 use crate::{
     blocking::compute,
     charges,
+    checkout::{self, Customer},
     errors::{self, not_applied},
     extract::{self, Id, Json, OptionalJson, Params, parse_write},
     node_api::Api,
@@ -73,7 +74,7 @@ pub(super) async fn create(
         }))
     })?;
     let reply = api.write(&headers, command).await?;
-    Ok(reservation_reply(&reply, StatusCode::CREATED))
+    Ok(reservation_reply(&reply, StatusCode::CREATED, Customer::Shown))
 }
 
 fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
@@ -90,10 +91,10 @@ fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
 }
 
 /// The reply to a write that creates, prolongs or releases a reservation.
-fn reservation_reply(reply: &Reply, status: StatusCode) -> Response {
+fn reservation_reply(reply: &Reply, status: StatusCode, customer: Customer) -> Response {
     match &reply.applied.outcome {
         Outcome::Reservation(reservation) => {
-            let shown = render::reservation(reservation);
+            let shown = customer.in_reservation(render::reservation(reservation));
             let response = versioned_reply(reply, status, (&shown, shown.version));
             match status == StatusCode::CREATED {
                 true => with_location(response, &format!("/v1/reservations/{}", shown.id)),
@@ -174,12 +175,18 @@ pub(super) async fn confirm(
         orders::check_customer_and_reference(customer, reference, "", &mut validator);
         let confirm = charges::confirmation(id, body, &mut validator);
         validator.finish()?;
+        checkout::check_prices(&api, &headers, confirm.charges.as_ref())?;
         Ok(Box::new(confirm))
     })?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
     let reply = write(&api, &headers, id, ReservationChange::Confirm(confirm)).await?;
-    let response = orders::order_reply(&reply);
+    let customer = Customer::for_client(&api, &headers);
+    let response = orders::order_reply(&reply, customer);
     Ok(match (&reply.applied.outcome, reply.orders.first()) {
+        (Outcome::Rejected(why), Some(order)) if customer == Customer::Hidden => {
+            let placed = render::order(&FullOrder::as_placed(Arc::clone(order)));
+            confirmed_before(response, why, customer.in_order(placed))
+        }
         (Outcome::Rejected(why), Some(order)) => {
             // It may have been cancelled since.
             let now = async {
@@ -248,7 +255,7 @@ pub(super) async fn extend(
         Ok(ReservationChange::Extend { ttl_ms: ttl_seconds.saturating_mul(1000) })
     })?;
     let reply = write(&api, &headers, id, change).await?;
-    Ok(reservation_reply(&reply, StatusCode::OK))
+    Ok(reservation_reply(&reply, StatusCode::OK, Customer::for_client(&api, &headers)))
 }
 
 /// `DELETE /v1/reservations/{id}`
@@ -280,7 +287,7 @@ pub(super) async fn release(
 ) -> Result<Response, ApiError> {
     params.finish().map_err(not_applied)?;
     let reply = write(&api, &headers, id, ReservationChange::Release).await?;
-    Ok(reservation_reply(&reply, StatusCode::OK))
+    Ok(reservation_reply(&reply, StatusCode::OK, Customer::for_client(&api, &headers)))
 }
 
 /// `GET /v1/reservations/{id}`

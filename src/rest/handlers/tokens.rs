@@ -9,11 +9,12 @@ use pygmy_client::api::{self, Consistency, CreateToken, Scope, WriteOutcome};
 use pygmy_http::problem::{self, ApiError, Code};
 use pygmy_storage::{
     command::{Command, Outcome},
+    registry::REGISTRY,
     tokens::{TokenChange, TokenHash},
 };
 
 use crate::{
-    authentication::{authenticate, scopes},
+    authentication::{TOKEN_PREFIX, authenticate, scopes},
     errors,
     extract::{Json, Params, PathText, parse_write},
     node_api::Api,
@@ -21,9 +22,6 @@ use crate::{
     render::{json_reply, time, with_write_headers},
     validation::Validator,
 };
-
-/// Lets scanners for leaked secrets recognize a token.
-const TOKEN_PREFIX: &str = "pygmy_";
 
 /// `GET /v1/identity`
 #[utoipa::path(
@@ -65,7 +63,11 @@ pub(super) async fn list(
     params.finish()?;
     let reply = api.read(freshness).await?;
     let tokens = reply.view.state.tokens().list().into_iter();
-    let tokens = tokens.map(|t| api::Token::new(t.name.clone(), scopes(t), time(t.created_ms)));
+    let tokens = tokens.map(|token| {
+        let mut shown = api::Token::new(token.name.clone(), scopes(token), time(token.created_ms));
+        shown.expires_at = token.expires_ms.map(time);
+        shown
+    });
     Ok(reply.json(&api::Tokens::new(tokens.collect())))
 }
 
@@ -93,13 +95,20 @@ pub(super) async fn create(
     params: Params,
     body: Result<Json<CreateToken>, ApiError>,
 ) -> Result<Response, ApiError> {
-    let (CreateToken { name, scopes, .. }, timeout) = parse_write(|| {
+    let (CreateToken { name, scopes, ttl_seconds, .. }, timeout) = parse_write(|| {
         params.finish()?;
         let Json(new) = body?;
         let mut validator = Validator::default();
         validator.check(is_name(&new.name), "/name", "must be 1 to 64 letters, digits, - or _");
         validator.check(!new.scopes.is_empty(), "/scopes", "must have at least one scope");
+        let max = CreateToken::TTL_SECONDS_MAX;
+        let is_valid = new.ttl_seconds.is_none_or(|seconds| (1..=max).contains(&seconds));
+        validator.check(is_valid, "/ttl_seconds", format_args!("must be from 1 to {max}"));
         validator.finish()?;
+        if new.scopes.iter().any(|scope| scope.is_narrow()) {
+            // Members of earlier versions would not enforce the limits of `checkout`.
+            api.require_level(REGISTRY, None)?;
+        }
         Ok((new, api.timeout(&headers)?))
     })?;
     // The default generator is cryptographically secure, and seeded by the operating system.
@@ -109,7 +118,8 @@ pub(super) async fn create(
     let scopes: Vec<_> = scopes.map(|scope| scope.as_str().to_owned()).collect();
     let with_secret = |secret: &str| {
         let (name, scopes, hash) = (name.clone(), scopes.clone(), TokenHash::of(secret));
-        Command::ChangeToken(TokenChange::Create { name, scopes, hash, ttl_ms: None })
+        let ttl_ms = ttl_seconds.map(|seconds| seconds * 1000);
+        Command::ChangeToken(TokenChange::Create { name, scopes, hash, ttl_ms })
     };
     // Each attempt has another secret.
     let claim = parse_write(|| api.claim(&headers, &with_secret("")))?;

@@ -1,11 +1,18 @@
 //! The settings of the cluster.
 
-use pygmy_client::api::WriteOutcome;
+use std::{pin::pin, sync::Arc};
+
+use futures_util::FutureExt;
+use pygmy_client::api::{ClusterSettings, WriteOutcome};
 use pygmy_http::problem::Code;
-use pygmy_storage::level::Level;
+use pygmy_raft::production;
+use pygmy_storage::{level::Level, volume::MemoryVolume};
 use serde_json::{Value, json};
 
-use crate::fixtures::store::{Store, TestRequest, get, post, request};
+use crate::{
+    fixtures::store::{Store, TIMEOUT, TestRequest, get, post, request, settings},
+    registry,
+};
 
 const PATH: &str = "/v1/cluster/settings";
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
@@ -17,7 +24,7 @@ fn patch(body: &Value) -> TestRequest {
 #[tokio::test]
 async fn patch_keeps_other_settings() {
     let store = Store::start().await;
-    let recipient = age::x25519::Identity::generate().to_public().to_string();
+    let recipient = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
     let first = json!({ "backup_to": "/a", "archive_to": "s3://b/c/", "encrypt_to": [recipient] });
     for body in [first, json!({ "backup_to": null, "keep_days": 30 })] {
         assert_eq!(store.send(patch(&body)).await.json(), body);
@@ -49,6 +56,23 @@ async fn invalid_settings_are_refused() {
     assert_eq!(store.position(), before);
     let old = Store::start_at(Level::new(9)).await;
     old.send(patch(&json!({ "keep_days": 1 }))).await.problem(Code::WrongState, NOT_APPLIED);
+}
+
+/// Its state does not tell yet whether the cluster requires tokens.
+#[tokio::test]
+async fn recovering_node_forwards_no_anonymous_write() {
+    let store = Store::without_cluster(Arc::new(MemoryVolume::new()), settings()).await;
+    let write = post("/v1/tokens", &json!({ "name": "a", "scopes": ["admin"] }));
+    let mut pending = pin!(store.send(write));
+    assert!(pending.as_mut().now_or_never().is_none());
+    production::establish(&store.node).await.unwrap();
+    registry::update(&store.node, TIMEOUT, |settings: &mut ClusterSettings| {
+        settings.require_token = true;
+        Ok(())
+    })
+    .await
+    .unwrap();
+    pending.await.problem(Code::Unauthenticated, NOT_APPLIED);
 }
 
 #[tokio::test]

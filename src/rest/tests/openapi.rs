@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use http::header::{ALLOW, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use pygmy_client::api::{
-    AMOUNT_MAX, BATCH_ORDERS_MAX, CANCEL_REASON_BYTES_MAX, IDEMPOTENCY_KEY_BYTES_MAX,
+    AMOUNT_MAX, BATCH_ORDERS_MAX, CANCEL_REASON_BYTES_MAX, CreateToken, IDEMPOTENCY_KEY_BYTES_MAX,
     IMPORT_MAP_BYTES_MAX, LABEL_BYTES_MAX, LINE_UNITS_MAX, LINES_MAX, METADATA_ENTRIES_MAX,
     METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX, MemberChange, PAGE_LIMIT_DEFAULT,
     PAGE_LIMIT_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX, RESERVATION_TTL_SECONDS_DEFAULT,
@@ -136,6 +136,7 @@ fn document_has_the_checked_limits() {
         ("ExtendReservation", "ttl_seconds", "minimum", 1),
         ("ExtendReservation", "ttl_seconds", "default", RESERVATION_TTL_SECONDS_DEFAULT),
         ("MemberChange", "member", "maxLength", MemberChange::MEMBER_BYTES_MAX as u64),
+        ("CreateToken", "ttl_seconds", "maximum", CreateToken::TTL_SECONDS_MAX),
         ("EraseCustomer", "customer", "maxLength", REFERENCE_BYTES_MAX as u64),
     ] {
         assert_eq!(field(shape, name, limit), json!(checked), "{shape}.{name}: {limit}");

@@ -140,7 +140,11 @@ async fn replies_require_revalidation_by_caches() {
     for path in ["/v1/items/1", "/v1/items", "/v1/items/99", "/v1/nothing", "/v1/cluster"] {
         assert_eq!(store.get(path).await.header("cache-control"), "no-cache", "{path}");
     }
-    assert_eq!(store.send(buy(1, 1)).await.header("cache-control"), "no-cache");
+    assert_eq!(store.send(buy(1, 1)).await.header("cache-control"), "private, no-cache");
+    assert_eq!(store.get("/v1/orders/1").await.header("cache-control"), "private, no-cache");
+    for path in ["/v1/backup", "/v1/export"] {
+        assert_eq!(store.get(path).await.header("cache-control"), "no-store", "{path}");
+    }
     // Replies of the legacy API are unchanged.
     assert_eq!(store.get("/buy/1/").await.header("cache-control"), "no-store");
     assert_eq!(store.get("/lookup/1/").await.header("cache-control"), "");

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use pygmy_http::{
-    access::required_scope,
+    endpoints,
     problem::{AddedCode, CONTENT_TYPE_PROBLEM, Code},
 };
 use serde_json::{Map, Value, json};
@@ -88,7 +88,7 @@ pub(super) fn finish(mut document: Value) -> Value {
 /// store may require none.
 fn add_security(method: &str, path: &str, operation: &mut Value) {
     let method = method.to_uppercase().parse().expect("it is one of METHODS");
-    let Some(scope) = required_scope(&method, path) else { return };
+    let Some(scope) = endpoints::find(&method, path).endpoint.scope else { return };
     operation["security"] = json!([{ "token": [scope] }, {}]);
     for code in [Code::Unauthenticated, Code::Forbidden] {
         let response = &mut operation["responses"][code.status().as_str()];

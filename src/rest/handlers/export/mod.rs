@@ -22,7 +22,10 @@ use http::{
     header::{CONTENT_DISPOSITION, CONTENT_TYPE},
 };
 use pygmy_client::api::Consistency;
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    audit::Action,
+    problem::{ApiError, Code},
+};
 use pygmy_storage::{
     currency::Currency,
     ids::LogTimeMs,
@@ -141,6 +144,7 @@ pub(super) async fn export(
     let disposition = HeaderValue::from_str(&disposition).expect("an ASCII name");
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(kind));
     response.headers_mut().insert(CONTENT_DISPOSITION, disposition);
+    response.extensions_mut().insert(Action(format!("exported {what}")));
     Ok(response)
 }
 

@@ -26,6 +26,7 @@ use axum::{
 use http::{HeaderMap, HeaderValue, StatusCode};
 use pygmy_client::api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header};
 use pygmy_http::{
+    audit::Action,
     problem::{self, ApiError, Code},
     request_headers::write_key,
 };
@@ -234,6 +235,10 @@ async fn run(
     report.preview = file.preview;
     report.currency_decimals = currency_decimals(currency);
     let mut response = json_reply(StatusCode::OK, &report);
+    let (verb, created, replaced) =
+        (if options.dry_run { "previewed" } else { "imported" }, report.created, report.replaced);
+    let action = format!("{verb} items: {created} created, {replaced} replaced, {refused} refused");
+    response.extensions_mut().insert(Action(action));
     if let Some(dry_run) = &dry_run {
         return Ok(dry_run.with_headers(response));
     }

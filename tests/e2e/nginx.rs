@@ -1,0 +1,51 @@
+//! The site of `docs/operating/proxy.md`, in a real nginx.
+
+use std::{fs, process::Stdio};
+
+use pygmy_harness::{
+    cluster::{Cluster, Spec},
+    ports::free_port,
+    process::pygmy_ok,
+    skipped, until,
+};
+use reqwest::Method;
+use tokio::process::Command;
+
+const MANUAL: &str = include_str!("../../docs/operating/proxy.md");
+
+#[tokio::test]
+async fn feed_and_large_import_pass_nginx() {
+    if Command::new("nginx").arg("-v").output().await.is_err() {
+        return skipped::report("nginx", "it is missing; `.ci/run tools` unpacks it");
+    }
+    let cluster = Cluster::start(Spec::one()).await;
+    let (directory, address) = (cluster.directory(), format!("127.0.0.1:{}", free_port()));
+    let site = MANUAL.split("```nginx").nth(1).unwrap().split("```").next().unwrap();
+    let facade = cluster.facade("").replace("http://", "");
+    let site = site.replace("127.0.0.1:8000", &address).replace("127.0.0.1:8080", &facade);
+    let temporary = ["client_body", "proxy", "fastcgi", "scgi", "uwsgi"];
+    let temporary = temporary.map(|kind| format!("{kind}_temp_path {kind};")).concat();
+    // One process, so that no worker outlives the test.
+    let main = "daemon off; master_process off; pid nginx.pid; events {}";
+    let file = directory.join("nginx.conf");
+    fs::write(&file, format!("{main} http {{ access_log off; {temporary} {site} }}")).unwrap();
+    let mut nginx = Command::new("nginx");
+    nginx.args(["-e", "stderr", "-p"]).arg(directory).arg("-c").arg(&file).stdin(Stdio::null());
+    let _nginx = nginx.kill_on_drop(true).spawn().unwrap();
+    let url = format!("http://{address}");
+    until("nginx answers", async || cluster.http.try_get(&format!("{url}/livez")).await).await;
+
+    let feed = cluster.http.request(Method::GET, &format!("{url}/v1/changes"));
+    let mut feed = feed.header("accept", "text/event-stream").send().await.unwrap();
+    pygmy_ok(&["buy", "5", "--url", &url]).await;
+    while !String::from_utf8_lossy(&feed.chunk().await.unwrap().unwrap()).contains("order") {}
+    drop(feed);
+
+    let ignored = "x".repeat(2000);
+    let rows: String = (100..1100).map(|id| format!("{id},Title,Topic,5,{ignored}\n")).collect();
+    let import = cluster.http.request(Method::POST, &format!("{url}/v1/import"));
+    let body = format!("id,title,topic,price_cents,remark\n{rows}");
+    let reply = import.header("content-type", "text/csv").body(body).send().await.unwrap();
+    let report = reply.text().await.unwrap();
+    assert!(report.contains(r#""created":1000"#), "{report}");
+}
