@@ -209,5 +209,9 @@ fn load_if_changed(tls: &Tls) -> Result<()> {
 }
 
 fn set_secrets(node: &RunningNode, cluster: &ClusterSection) {
-    node.set_secrets(cluster.secret.expose(), cluster.accepted_secrets.iter().map(Secret::expose));
+    // An editor may have put a byte order mark into the file of some members. It is not removed,
+    // because members of earlier versions know the secret only with it.
+    let own = cluster.secret.expose();
+    let twin = own.strip_prefix('\u{feff}').map_or_else(|| format!("\u{feff}{own}"), str::to_owned);
+    node.set_secrets(own, cluster.accepted_secrets.iter().map(Secret::expose).chain([&*twin]));
 }

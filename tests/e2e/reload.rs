@@ -126,3 +126,12 @@ async fn authority_is_replaced_by_reloads() {
     new.run(&cluster.facade(""), &["import", pygmy_harness::cluster::CATALOG]).await;
     new.run(&cluster.facade(""), &["verify"]).await;
 }
+
+#[tokio::test]
+async fn byte_order_mark_in_a_secret_splits_no_cluster() {
+    let mut cluster = Cluster::prepare(Spec::three());
+    super::tls::edit(&cluster, "node1", "secret = \"", "secret = \"\\uFEFF");
+    cluster.start_all();
+    cluster.await_serving().await;
+    cluster.verify().await;
+}

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 /// A permission of a token. `order` and `stock` include `read`, and `admin` includes all. The
 /// narrow ones, from `catalog` on, do not include `read`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Scope {
@@ -27,6 +26,41 @@ pub enum Scope {
     Monitoring,
     /// Download backups.
     Backup,
+}
+
+/// Released clients that were generated from the document refuse further values of `Scope`, so the
+/// narrow ones have a schema and fields of their own.
+#[cfg(feature = "openapi")]
+mod schema {
+    use utoipa::{
+        PartialSchema, ToSchema,
+        openapi::{ObjectBuilder, RefOr, Schema, Type},
+    };
+
+    use super::Scope;
+
+    pub(super) struct NarrowScope;
+
+    fn names(is_narrow: bool, description: &str) -> RefOr<Schema> {
+        let scopes = Scope::ALL.iter().filter(|scope| scope.is_narrow() == is_narrow);
+        let schema = ObjectBuilder::new().schema_type(Type::String).description(Some(description));
+        schema.enum_values(Some(scopes.map(|scope| scope.as_str()))).into()
+    }
+
+    impl PartialSchema for Scope {
+        fn schema() -> RefOr<Schema> {
+            names(false, "A permission. Each one includes `read`, and `admin` includes all.")
+        }
+    }
+
+    impl PartialSchema for NarrowScope {
+        fn schema() -> RefOr<Schema> {
+            names(true, "A permission for single routes, without `read`.")
+        }
+    }
+
+    impl ToSchema for Scope {}
+    impl ToSchema for NarrowScope {}
 }
 
 impl Scope {
@@ -73,7 +107,7 @@ impl Scope {
             }
     }
 
-    /// Whether it allows single routes. Replies list these apart, because released programs refuse
+    /// Whether it allows single routes. The API lists these apart, because released programs refuse
     /// a scope that they do not know.
     pub fn is_narrow(self) -> bool {
         !matches!(self, Self::Read | Self::Order | Self::Stock | Self::Admin)
@@ -89,9 +123,13 @@ pub struct CreateToken {
     /// A unique name, which the audit log shows: letters, digits, `-` and `_`.
     #[cfg_attr(feature = "openapi", schema(pattern = "^[A-Za-z0-9_-]{1,64}$"))]
     pub name: String,
-    /// Its permissions.
-    #[cfg_attr(feature = "openapi", schema(min_items = 1))]
+    /// Its permissions. It needs one here or in `narrow_scopes`.
+    #[serde(default)]
     pub scopes: Vec<Scope>,
+    /// Its narrow scopes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<schema::NarrowScope>))]
+    pub narrow_scopes: Vec<Scope>,
     /// Seconds until it expires; without it, never.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 315_360_000))]
@@ -107,7 +145,8 @@ impl CreateToken {
 
     /// A request for a token.
     pub fn new(name: impl Into<String>, scopes: Vec<Scope>) -> Self {
-        Self { name: name.into(), scopes, ttl_seconds: None }
+        let (narrow_scopes, scopes) = scopes.into_iter().partition(|scope| scope.is_narrow());
+        Self { name: name.into(), scopes, narrow_scopes, ttl_seconds: None }
     }
 }
 
@@ -148,6 +187,7 @@ pub struct Token {
     pub created_at: String,
     /// Its narrow scopes; missing without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<schema::NarrowScope>))]
     pub narrow_scopes: Vec<Scope>,
     /// The time at which it expires, RFC 3339 UTC; missing for never.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -189,6 +229,7 @@ pub struct Identity {
     pub scopes: Vec<Scope>,
     /// The narrow scopes that its other scopes do not include; missing without any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<schema::NarrowScope>))]
     pub narrow_scopes: Vec<Scope>,
     /// The time at which it expires, RFC 3339 UTC; missing for never.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -97,7 +97,8 @@ pub(super) async fn create(
 ) -> Result<Response, ApiError> {
     let (CreateToken { name, scopes, ttl_seconds, .. }, timeout) = parse_write(|| {
         params.finish()?;
-        let Json(new) = body?;
+        let Json(mut new) = body?;
+        new.scopes.append(&mut new.narrow_scopes);
         let mut validator = Validator::default();
         validator.check(is_name(&new.name), "/name", "must be 1 to 64 letters, digits, - or _");
         validator.check(!new.scopes.is_empty(), "/scopes", "must have at least one scope");

@@ -89,7 +89,7 @@ async fn replies_list_narrow_scopes_apart() {
 async fn narrow_and_expiring_tokens_need_their_level() {
     let store = Store::start_at(Level::new(9)).await;
     for body in [
-        json!({ "name": "a", "scopes": ["checkout"] }),
+        json!({ "name": "a", "narrow_scopes": ["checkout"] }),
         json!({ "name": "a", "scopes": ["read"], "ttl_seconds": 60 }),
     ] {
         store.send(post("/v1/tokens", &body)).await.problem(Code::WrongState, NOT_APPLIED);
