@@ -62,6 +62,14 @@ def map_query(context, query):
     return query
 
 
+def spoil_targets(case):
+    """Spoils targets of backups, so that the store writes to no generated directory or bucket."""
+    for name in ("backup_to", "archive_to") if isinstance(case.body, dict) else ():
+        target = case.body.get(name)
+        if isinstance(target, str) and target.startswith(("/", "s3://")):
+            case.body[name] = "x" + target[1:]
+
+
 def lines_of(body):
     """Returns the lines of an order or of the orders of a batch, if the body has any."""
     if not isinstance(body, dict):
@@ -134,6 +142,7 @@ def filter_case(context, case):
 @schemathesis.hook
 def before_call(context, case, **kwargs):
     """Sends headers as strings, limits log indexes to the log, and avoids short deadlines."""
+    spoil_targets(case)
     # schemathesis may use the number of an order as an X-Request-Id.
     for name, value in list((case.headers or {}).items()):
         if type(value) is int:
