@@ -38,6 +38,7 @@ fi
 
 mkdir -p "$context/lib/pygmy" "$root/etc/pygmy"
 install -D -m 644 -t "$root/usr/share/pygmy" config/catalog.csv LICENSE-MIT LICENSE-APACHE
+scripts/notices.py >"$root/usr/share/pygmy/third-party-notices"
 echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
 echo 'pygmy:x:65532:65532::/var/lib/pygmy:' >"$root/etc/passwd"
 echo 'pygmy:x:65532:' >"$root/etc/group"

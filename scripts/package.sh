@@ -27,6 +27,7 @@ install -D -m 644 -t "$units" config/debian/*.service
 install -D -m 644 -t "$units/pygmy-.service.d" config/debian/common.conf
 install -D -m 644 -t "$share/pygmy" config/catalog.csv config/monitoring/*
 cat LICENSE-MIT LICENSE-APACHE | put "$share/doc/pygmy/copyright"
+scripts/notices.py | put "$share/doc/pygmy/third-party-notices"
 cp -r README.md ARCHITECTURE.md CHANGELOG.md docs "$share/doc/pygmy"
 "$BIN" manual "$share/man/man1"
 gzip -9n "$share"/man/man1/*
