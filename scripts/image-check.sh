@@ -15,7 +15,7 @@ source scripts/common.sh
 source scripts/venv.sh
 venv image
 "$VENV/bin/check-jsonschema" --builtin-schema vendor.compose-spec config/container/compose.yaml
-"$VENV/bin/kubernetes-validate" --strict config/kubernetes/{nodes,facade,network}.yaml
+"$VENV/bin/kubernetes-validate" --strict config/kubernetes/{nodes,facade,network,restore}.yaml
 
 if ! unshare --mount --net --pid --fork true 2>/dev/null; then
     say "skipped: running the image needs root and namespaces"

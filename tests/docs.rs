@@ -284,3 +284,11 @@ fn documents_are_parsed() {
     assert_eq!(calls(&code, "make"), [["x"], ["y"]]);
     assert_eq!(calls(&code, "pygmy"), [["buy", "5"]]);
 }
+
+#[test]
+fn manifests_pin_this_version() {
+    for (file, before) in [("kustomization.yaml", "newTag: "), ("restore.yaml", "/pygmy:")] {
+        let text = fs::read_to_string(root().join("config/kubernetes").join(file)).expect("a file");
+        assert!(text.contains(&format!("{before}{}\n", env!("CARGO_PKG_VERSION"))), "{file}");
+    }
+}

@@ -5,4 +5,5 @@ resources: [nodes.yaml, facade.yaml, network.yaml]
 images:
   - name: localhost/pygmy
     newName: registry.example.com/pygmy
-    newTag: latest
+    # Never a moving tag: an evicted pod would upgrade itself.
+    newTag: 0.4.0
