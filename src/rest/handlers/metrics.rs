@@ -94,7 +94,7 @@ fn collect_operation(node: &Node, scrape: &Scrape) {
     let ends = tokens.filter_map(|token| {
         let end_ms = token.expires_ms?;
         let is_long = end_ms.saturating_sub(token.created_ms) >= LONG_LIVED_TOKEN_MS;
-        is_long.then(|| ([token.name.as_str()], (end_ms / 1000) as f64))
+        is_long.then_some(([token.name.as_str()], (end_ms / 1000) as f64))
     });
     let help = "The expiry of a token that lives for 14 days or longer.";
     scrape.gauges("pygmy_token_expiry_timestamp_seconds", help, ["token"], ends);

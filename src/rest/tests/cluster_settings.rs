@@ -2,12 +2,14 @@
 
 use std::{pin::pin, sync::Arc};
 
-use futures_util::FutureExt;
+use axum::body::Body;
+use futures_util::{FutureExt, stream};
 use pygmy_client::api::{ClusterSettings, WriteOutcome};
 use pygmy_http::problem::Code;
 use pygmy_raft::production;
 use pygmy_storage::{level::Level, volume::MemoryVolume};
 use serde_json::{Value, json};
+use tokio::sync::oneshot;
 
 use crate::{
     fixtures::store::{Store, TIMEOUT, TestRequest, get, post, request, settings},
@@ -19,6 +21,15 @@ const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
 fn patch(body: &Value) -> TestRequest {
     request("PATCH", PATH).json(&body.to_string())
+}
+
+async fn require_tokens(store: &Store) {
+    registry::update(&store.node, TIMEOUT, |settings: &mut ClusterSettings| {
+        settings.require_token = true;
+        Ok(())
+    })
+    .await
+    .unwrap();
 }
 
 #[tokio::test]
@@ -66,12 +77,7 @@ async fn recovering_node_forwards_no_anonymous_write() {
     let mut pending = pin!(store.send(write));
     assert!(pending.as_mut().now_or_never().is_none());
     production::establish(&store.node).await.unwrap();
-    registry::update(&store.node, TIMEOUT, |settings: &mut ClusterSettings| {
-        settings.require_token = true;
-        Ok(())
-    })
-    .await
-    .unwrap();
+    require_tokens(&store).await;
     pending.await.problem(Code::Unauthenticated, NOT_APPLIED);
 }
 
@@ -92,4 +98,22 @@ async fn requiring_tokens_needs_an_admin_token() {
         assert_eq!(store.get("/v1/items/1").await.status, status);
         assert_eq!(store.send(get("/metrics").header("authorization", &read)).await.status, 200);
     }
+}
+
+#[tokio::test]
+async fn requirement_ends_an_anonymous_import() {
+    let store = Store::start().await;
+    let (began, has_begun) = oneshot::channel();
+    let (send, sent) = oneshot::channel();
+    let file = stream::once(async {
+        began.send(()).unwrap();
+        sent.await
+    });
+    let import = request("POST", "/v1/import").header("content-type", "text/csv");
+    let (reply, ()) = tokio::join!(store.send(import.body(Body::from_stream(file))), async {
+        has_begun.await.unwrap();
+        require_tokens(&store).await;
+        send.send("id,title,topic,price_cents\n9,Title,A,1\n").unwrap();
+    });
+    assert_eq!((reply.status.as_u16(), store.node.view().state.item_count()), (401, 3));
 }

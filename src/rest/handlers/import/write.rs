@@ -116,8 +116,10 @@ impl Writer<'_> {
         mut group: Vec<EntryRows>,
         progress: &mut Progress,
     ) -> Result<(), ApiError> {
-        if let Some(headers) = self.credentials {
-            recheck(self.api, headers)?;
+        match self.credentials {
+            Some(headers) => recheck(self.api, headers)?,
+            None if self.api.requires_token() => recheck(self.api, &HeaderMap::new())?,
+            None => {}
         }
         let mut repeated = HashMap::new();
         for entry in &mut group {
