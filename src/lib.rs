@@ -9,6 +9,7 @@ pub use pygmy_client::api;
 
 pub use self::exports::{facade, http, shop};
 
+mod backup;
 pub mod cli;
 pub mod config;
 mod exports;

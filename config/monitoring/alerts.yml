@@ -116,10 +116,22 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The cluster tolerates no failure of a voter"}
       - alert: PygmyBackupOld
-        expr: time() - pygmy_last_backup_timestamp_seconds > 3 * 3600
+        expr: >
+          time() - pygmy_last_backup_timestamp_seconds > 3 * 3600
+          unless time() - pygmy_last_backup_timestamp_seconds < 2 * pygmy_backup_interval_seconds
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The newest scheduled backup is over 3 hours old"}
+      - alert: PygmyArchiveBehind
+        expr: pygmy_archive_lag_seconds > 30 and pygmy_archive_restorable_timestamp_seconds > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "The archive may lack the writes of more than 30 seconds"}
+      - alert: PygmyArchiveEmpty
+        expr: pygmy_archive_restorable_timestamp_seconds == 0
+        for: 20m
+        labels: {severity: warning}
+        annotations: {summary: "The archive has no base backup"}
       - alert: PygmyWarning
         expr: pygmy_warnings > 0
         for: 5m

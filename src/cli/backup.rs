@@ -3,28 +3,33 @@
 
 use std::{
     fs::File,
-    io::{self, BufReader, BufWriter, IsTerminal, Read, Write},
+    io::{self, BufWriter, IsTerminal, Write},
     os::fd::AsFd,
     path::Path,
     sync::Arc,
 };
 
 use futures_util::StreamExt;
-use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
+use indicatif::HumanBytes;
 use pygmy_raft::offline_backup::{self, Extent};
+use pygmy_rest::time;
 use pygmy_storage::{
-    snapshot,
+    Error, snapshot,
     volume::{DirVolume, Volume},
 };
 use serde::Serialize;
 
-use super::{CommandError, CommandOutput, Exit, args::Backup, no};
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::Backup,
+    backup_source::{BackupFile, Source, bar, identities, spinner},
+    no,
+    serve::with_causes,
+};
 use crate::partial_file::{Partial, cannot};
 
 /// The page cache for reading a data directory.
 const CACHE_BYTES: u64 = 64 << 20;
-/// Buffer size for reading a backup.
-const READ_BYTES: usize = 256 * 1024;
 
 /// The contents of a backup.
 #[derive(Debug, Serialize)]
@@ -38,24 +43,40 @@ struct Summary {
     term: u64,
     /// The id of that entry's leader.
     leader: u64,
+    /// The time of the newest write in it.
+    log_time: String,
 }
 
 pub(super) async fn backup(args: Backup) -> Result<CommandOutput, CommandError> {
     let (summary, note) = match args.check {
-        true => (check(&args.file, &args.file).await?, None),
+        true => (Some(check_named(&args).await?), None),
         false if args.file == Path::new("-") => return to_standard_output(&args).await,
         false => take(&args).await?,
     };
+    let Some(summary) = summary else { return Ok(of_later_version(&args, note)) };
     if args.reading.json {
         return Ok(CommandOutput { note, ..CommandOutput::json(&summary, Exit::Ok) });
     }
-    let Summary { file, index, orders, items, bytes, term, leader } = summary;
+    let Summary { file, index, orders, items, bytes, term, leader, log_time } = summary;
     let text = format!(
         "{file}: index {index}, {orders} orders, {items} items, {bytes} bytes ({}), term {term}, \
-         leader {leader}",
+         leader {leader}, as of {log_time}",
         HumanBytes(bytes)
     );
     Ok(CommandOutput { text, note, exit: Exit::Ok })
+}
+
+/// The result for a backup whose records this program cannot decode.
+fn of_later_version(args: &Backup, note: Option<String>) -> CommandOutput {
+    let file = args.file.display().to_string();
+    let advice = "The store is newer than this program. The backup is complete, and needs the \
+                  version of the store for a restore.";
+    let note = Some(note.map_or_else(|| advice.to_owned(), |note| format!("{note}\n{advice}")));
+    let output = match args.reading.json {
+        true => CommandOutput::json(&serde_json::json!({ "file": file }), Exit::Ok),
+        false => CommandOutput::ok(format!("{file}: its checksum is right")),
+    };
+    CommandOutput { note, ..output }
 }
 
 async fn to_standard_output(args: &Backup) -> Result<CommandOutput, CommandError> {
@@ -69,7 +90,7 @@ async fn to_standard_output(args: &Backup) -> Result<CommandOutput, CommandError
 }
 
 /// Writes a backup, checks it, syncs it to disk, and moves it to its final name.
-async fn take(args: &Backup) -> Result<(Summary, Option<String>), CommandError> {
+async fn take(args: &Backup) -> Result<(Option<Summary>, Option<String>), CommandError> {
     let file = &args.file;
     let check_absent = || match args.force || !exists(file)? {
         true => Ok(()),
@@ -81,7 +102,7 @@ async fn take(args: &Backup) -> Result<(Summary, Option<String>), CommandError> 
     check_absent()?;
     let partial = Partial::create_private(file, "backup")?;
     let note = write(args, &partial.out, &partial.path).await?;
-    let summary = check(&partial.path, file).await?;
+    let summary = check_new(&partial.path, file).await?;
     check_absent()?;
     tokio::task::spawn_blocking(move || partial.commit())
         .await
@@ -95,8 +116,7 @@ fn exists(file: &Path) -> Result<bool, CommandError> {
 
 /// Writes a backup from the source that the arguments name. Returns what it may lack.
 async fn write(args: &Backup, out: &File, name: &Path) -> Result<Option<String>, CommandError> {
-    let template = "{spinner} {bytes} {bytes_per_sec}";
-    let progress = ProgressBar::new_spinner().with_style(style(template));
+    let progress = spinner();
     let out = progress.wrap_write(out.try_clone().map_err(|error| cannot("write", name, &error))?);
     let note = match &args.data {
         Some(directory) => read_directory(directory, out).await.map(Some),
@@ -166,49 +186,56 @@ async fn read_directory(
     Ok(note)
 }
 
-fn style(template: &str) -> ProgressStyle {
-    ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
-}
-
-/// A progress bar for reading a file of this size.
-pub(super) fn bar(bytes: u64) -> ProgressBar {
-    let template = "{msg} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta}";
-    ProgressBar::new(bytes).with_style(style(template))
-}
-
-/// Opens a backup; returns the file and its size.
-pub(super) fn open(file: &Path) -> io::Result<(File, u64)> {
-    let opened = File::open(file)?;
-    let metadata = opened.metadata()?;
-    match metadata.is_dir() {
-        true => Err(io::ErrorKind::IsADirectory.into()),
-        false => Ok((opened, metadata.len())),
-    }
-}
-
-/// A buffered reader that advances the progress bar.
-pub(super) fn with_progress(file: File, bar: &ProgressBar) -> impl Read + use<> {
-    BufReader::with_capacity(READ_BYTES, bar.wrap_read(file))
-}
-
-/// Checks a complete file. `name` is its final name, for messages.
-async fn check(file: &Path, name: &Path) -> Result<Summary, CommandError> {
-    let name = name.display().to_string();
-    let (opened, bytes) = open(file)
-        .map_err(|error| CommandError::usage(format!("cannot read {}: {error}", file.display())))?;
-    let bar = bar(bytes).with_message("checking");
-    let verify = move || {
-        let header = snapshot::verify(&mut with_progress(opened, &bar));
-        bar.finish_and_clear();
-        header
+/// Checks a backup that the operator names.
+async fn check_named(args: &Backup) -> Result<Summary, CommandError> {
+    let (name, keys) = (args.file.display().to_string(), identities(&args.identity)?);
+    let Source::Backup(source) = Source::find(&args.file).await? else {
+        return Err(CommandError::usage(format!(
+            "cannot read {name}: it is a folder; name a file, or check an archive with `pygmy \
+             restore --dry-run`"
+        )));
     };
-    let header = tokio::task::spawn_blocking(verify)
-        .await
-        .map_err(|error| no(format!("cannot check {name}: {error}")))?
-        .map_err(|error| {
+    let (scratch, shown) = (tempfile::tempdir(), name.clone());
+    let work = move || {
+        let scratch = scratch?;
+        summary(&source.fetch(scratch.path(), &keys)?, shown)
+    };
+    checked(&name, work).await
+}
+
+/// Checks a new file. `None` if it is complete, and from a later version than this program.
+async fn check_new(file: &Path, name: &Path) -> Result<Option<Summary>, CommandError> {
+    let (file, name) =
+        (BackupFile::new(file.to_owned(), &Arc::default()), name.display().to_string());
+    let shown = name.clone();
+    let work = move || match summary(&file, shown) {
+        Err(error) if matches!(error.downcast_ref(), Some(Error::UnknownFormat { .. })) => {
+            snapshot::verify_checksum(&mut file.open(&bar("checking"))?)?;
+            Ok(None)
+        }
+        summary => summary.map(Some),
+    };
+    checked(&name, work).await
+}
+
+async fn checked<T: Send + 'static>(
+    name: &str,
+    work: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
+) -> Result<T, CommandError> {
+    let result = tokio::task::spawn_blocking(work).await.map_err(anyhow::Error::from);
+    result.flatten().map_err(|error| match error.downcast_ref::<Error>() {
+        Some(error) if !matches!(error, Error::UnknownFormat { .. }) => {
             no(format!("{name} is not a complete backup: {error}; create another one"))
-        })?;
-    let (index, orders) = (header.applied.unwrap_or(0), header.orders);
+        }
+        Some(_) | None => no(format!("cannot check {name}: {}", with_causes(&error))),
+    })
+}
+
+/// Reads a whole backup.
+fn summary(backup: &BackupFile, file: String) -> anyhow::Result<Summary> {
+    let header = snapshot::verify(&mut backup.open(&bar("checking"))?)?;
+    let (index, orders, items) = (header.applied.unwrap_or(0), header.orders, header.items);
     let (term, leader) = offline_backup::last_leader(&header).unwrap_or_default();
-    Ok(Summary { file: name, index, orders, items: header.items, bytes, term, leader })
+    let (bytes, log_time) = (backup.path.metadata()?.len(), time(header.log_time_ms));
+    Ok(Summary { file, index, orders, items, bytes, term, leader, log_time })
 }

@@ -131,6 +131,15 @@ fn members(cluster: &ClusterStatus) -> String {
         let age = jiff::SignedDuration::from_secs(age_s.cast_signed());
         format!("\nnewest backup: {age:#} ago, by {name}")
     });
+    let archive = cluster.archive.as_ref().map_or_else(String::new, |archive| {
+        let lag_s = archive.lag_ms.div_ceil(1000);
+        match archive.restorable_time.as_ref().zip(archive.restorable_index) {
+            Some((time, index)) => {
+                format!("\narchive: restorable to {time} (index {index}), at most {lag_s} s behind")
+            }
+            None => "\narchive: no base backup yet".to_owned(),
+        }
+    });
     let summary = format!("cluster {cluster_id}, term {term}, feature level {level}");
-    format!("{table}\n{summary}{backup}{more}{warnings}")
+    format!("{table}\n{summary}{backup}{archive}{more}{warnings}")
 }

@@ -8,6 +8,7 @@ mod amend;
 mod amounts;
 mod args;
 mod backup;
+mod backup_source;
 mod batch;
 mod bench;
 mod certs;

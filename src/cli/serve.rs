@@ -9,6 +9,7 @@ use super::{
     args::{Facade, Own, Serve},
 };
 use crate::{
+    backup::repository::check_variables,
     config::{FacadeConfig, LogSection, NodeConfig, Sources},
     logging,
     server::{self, Threads, restart},
@@ -28,6 +29,9 @@ pub(super) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {
     let is_single = args.own.single;
     let (config, sources) = load_node(args.own, sources)?;
     if args.overrides.check {
+        if config.storage.backup_url.is_some() {
+            check_variables().map_err(|error| CommandError::usage(error.to_string()))?;
+        }
         return Ok(CommandOutput::ok(format!(
             "the configuration of node {} is valid",
             config.node.name
@@ -141,7 +145,7 @@ fn ended(result: anyhow::Result<()>) -> Result<CommandOutput, CommandError> {
 
 /// A message and its causes on one line, because tools often show only the last line. Some messages
 /// contain their cause already.
-fn with_causes(error: &anyhow::Error) -> String {
+pub(super) fn with_causes(error: &anyhow::Error) -> String {
     error.chain().map(ToString::to_string).fold(String::new(), |text, cause| {
         match (text.is_empty(), text.contains(&cause)) {
             (true, _) => cause,

@@ -5,7 +5,7 @@ use std::{path::PathBuf, time::Duration};
 use pygmy_raft::{node::Settings, state_machine::CheckpointPolicy};
 
 use super::{
-    backup_schedule::{Location, Schedule, Target},
+    backup_schedule::{Keep, Location, Schedule, Target},
     reader::Reader,
 };
 
@@ -76,12 +76,12 @@ impl StorageSection {
 
     /// The schedule of backups, if there is one.
     pub(crate) fn backup_schedule(&self) -> Option<Schedule> {
-        let (interval, keep) = (Duration::from_secs(self.backup_interval_s), self.backup_keep);
+        let interval = Duration::from_secs(self.backup_interval_s);
         let target = match &self.backup_url {
             Some(url) => Target::Bucket(Location::parse(url)?),
             None => Target::Directory(self.backup_dir.clone()?),
         };
-        Some(Schedule { target, interval, keep })
+        Some(Schedule { target, interval, keep: Keep::Newest(self.backup_keep) })
     }
 
     /// Sets what this section configures.

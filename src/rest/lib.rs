@@ -8,6 +8,7 @@
 #![allow(missing_docs)]
 
 mod authentication;
+pub mod backup_record;
 mod blocking;
 mod body;
 mod charges;

@@ -1,6 +1,6 @@
 //! The composition root: starts a node or a facade from its parts, and shuts it down.
 
-mod backup_schedule;
+mod backups;
 mod facade_token;
 mod open_files;
 mod reload;
@@ -234,9 +234,7 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
     let comparison = token_requirement::compare(Arc::downgrade(&node), in_file);
     supervise(&node, "the comparison of api.require_token", comparison);
     supervise(&node, "the update of the search index", node.maintain_search_index());
-    if let Some(schedule) = config.storage.backup_schedule() {
-        supervise(&node, "the backup schedule", schedule.run(node.clone()));
-    }
+    let backups = backups::Backups::start(&node, &config);
 
     let (peer_stop, peer_stopping) = watch::channel(false);
     let mut peers = tokio::spawn(serve::serve_with(
@@ -285,6 +283,7 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
         Err(error) => tracing::warn!(%error, "closing the API listener failed"),
     }
     frames.end(DRAIN).await;
+    backups.finish().await;
     node.stop().await;
     peer_stop.send_replace(true);
     if let Err(error) = peers.await {

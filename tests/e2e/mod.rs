@@ -1,5 +1,6 @@
 //! Tests with real processes and files: clusters behind a facade, and single nodes.
 
+mod archive;
 mod backups;
 mod batches;
 mod bench;
@@ -31,6 +32,7 @@ mod purge;
 mod reload;
 mod reservations;
 mod rolling_restart;
+mod s3_server;
 mod scheduled_backups;
 mod several_addresses;
 mod shop_month;

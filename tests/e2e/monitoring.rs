@@ -84,6 +84,11 @@ async fn metrics_count_requests_and_match_their_files() {
     await_value(&cluster, &node, "pygmy_log_sync_seconds_total", |time| time > 0.0).await;
     let token = json!({ "name": "a", "scopes": ["read"], "ttl_seconds": 30 * 86_400 });
     assert_eq!(cluster.http.post(&cluster.facade("/v1/tokens"), &token, None).await.status, 201);
+    let targets =
+        ["backup_to", "archive_to"].map(|key| format!("{key}={}", backups.path().display()));
+    super::scheduled_backups::set(&cluster, &[&targets[0], &targets[1]]).await;
+    let series = "pygmy_archive_restorable_timestamp_seconds";
+    await_value(&cluster, &node, series, |time| time > 1e9).await;
     let series = "pygmy_last_backup_timestamp_seconds";
     let of_node = await_value(&cluster, &node, series, |time| time > 1e9).await;
     promtool(&["check", "metrics"], &of_node);

@@ -1,14 +1,21 @@
-//! Backups that a node writes to `backup_dir` or `backup_url`.
+//! Backups that a node writes to `backup_dir` or `backup_url`, and a cluster to `backup_to`.
 
-use std::{fs, path::Path};
+use std::{
+    fs,
+    path::Path,
+    time::{Duration, SystemTime},
+};
 
+use axum::{Router, body::Bytes, response::IntoResponse};
+use http::{HeaderMap, Method, StatusCode, Uri};
 use pygmy_harness::{
     cluster::{CATALOG, Cluster, Spec},
-    ports::free_port,
-    process::pygmy_ok,
-    skipped, until,
+    process::{pygmy_ok, pygmy_with},
+    until,
 };
-use tokio::process::Command;
+use tokio::net::TcpListener;
+
+use super::s3_server::S3Server;
 
 #[tokio::test]
 async fn newest_backups_are_kept_and_missing_directory_is_reported() {
@@ -21,31 +28,23 @@ async fn newest_backups_are_kept_and_missing_directory_is_reported() {
     check_retention(cluster, &target).await;
 }
 
-/// rclone serves the directories of its root as buckets, and checks signatures.
 #[tokio::test]
 async fn newest_backups_are_kept_in_s3() {
-    let help = Command::new("rclone").args(["serve", "s3", "--help"]).output().await;
-    if !help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains("--auth-key")) {
-        return skipped::report("newest_backups_are_kept_in_s3", "it needs rclone 1.65 or newer");
-    }
-    let (root, address) = (tempfile::tempdir().unwrap(), format!("127.0.0.1:{}", free_port()));
-    let mut server = Command::new("rclone");
-    server.args([
-        "serve",
-        "s3",
-        "-q",
-        "--dir-cache-time=0",
-        "--auth-key=shopbackup,only-for-tests",
-    ]);
-    server.args(["--addr", &address]).arg(root.path()).kill_on_drop(true);
-    let _server = server.spawn().unwrap();
+    let Some(s3) = S3Server::start("newest_backups_are_kept_in_s3").await else { return };
     let keys = "[storage]\nbackup_url = 's3://shop/hourly'\nbackup_interval_s = 1\nbackup_keep = 2";
     let mut cluster = Cluster::prepare(Spec::one().with_node_sections(keys));
-    cluster.set_variable("AWS_ENDPOINT", &format!("http://{address}"));
-    cluster.set_variable("AWS_ALLOW_HTTP", "true");
-    cluster.set_variable("AWS_SECRET_ACCESS_KEY", "only-for-tests");
-    cluster.set_variable("NO_PROXY", "127.0.0.1");
-    for (key, warning) in [("wrong", "InvalidAccessKeyId"), ("shopbackup", "NoSuchBucket")] {
+    s3.configure(&mut cluster);
+    let mut environment = s3.environment();
+    environment.set_variable("AWS_ENDPOINT", "127.0.0.1:1");
+    let config = cluster.config("node1");
+    let check = ["serve", "--check", "--config", config.to_str().unwrap()];
+    let checked = pygmy_with(&check, &environment).await;
+    assert_eq!(checked.status.code(), Some(2), "{checked:?}");
+    for (key, warning) in [
+        ("shopbackup\n", "AWS_ACCESS_KEY_ID has a space"),
+        ("wrong", "InvalidAccessKeyId"),
+        ("shopbackup", "NoSuchBucket"),
+    ] {
         cluster.stop_all().await;
         cluster.set_variable("AWS_ACCESS_KEY_ID", key);
         cluster.start_all();
@@ -53,10 +52,86 @@ async fn newest_backups_are_kept_in_s3() {
         await_status(&cluster, &format!("s3://shop/hourly: {warning}")).await;
     }
     pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
-    check_retention(cluster, &root.path().join("shop/hourly")).await;
+    check_retention(cluster, &s3.directory("shop/hourly")).await;
 }
 
-async fn await_status(cluster: &Cluster, text: &str) {
+/// A server in front of the S3 server that refuses each deletion. Returns its address.
+async fn without_deletes(endpoint: String) -> String {
+    let client = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
+    let forward = async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
+        assert_ne!(uri.query(), Some("delete"), "some stores lack the bulk call");
+        if method == Method::DELETE {
+            return (StatusCode::FORBIDDEN, "<Code>AccessDenied</Code>").into_response();
+        }
+        let request = client.request(method, format!("{endpoint}{uri}")).headers(headers);
+        let reply = request.body(body).send().await.unwrap();
+        (reply.status(), reply.headers().clone(), reply.bytes().await.unwrap()).into_response()
+    };
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = format!("http://{}", listener.local_addr().unwrap());
+    drop(tokio::spawn(axum::serve(listener, Router::new().fallback(forward)).into_future()));
+    address
+}
+
+#[tokio::test]
+async fn refused_delete_is_no_failed_backup() {
+    let Some(s3) = S3Server::start("refused_delete_is_no_failed_backup").await else { return };
+    fs::create_dir_all(s3.directory("shop")).unwrap();
+    let keys = "[storage]\nbackup_url = 's3://shop/hourly'\nbackup_interval_s = 1\nbackup_keep = 1";
+    let mut cluster = Cluster::prepare(Spec::one().with_node_sections(keys));
+    s3.configure(&mut cluster);
+    cluster.set_variable("AWS_ENDPOINT", &without_deletes(s3.endpoint.clone()).await);
+    cluster.start_all();
+    cluster.await_log("node1", 0, "wrote a backup").await;
+    pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
+    await_status(&cluster, "cannot delete old backups in s3://shop/hourly: AccessDenied").await;
+    let log = cluster.log("node1");
+    assert!(log.matches("wrote a backup").count() >= 2 && !log.contains("cannot write"), "{log}");
+}
+
+#[tokio::test]
+async fn backups_of_replaced_member_do_not_end_silently() {
+    let target = tempfile::tempdir().unwrap();
+    let (path, mut cluster) = (target.path().to_str().unwrap(), Cluster::prepare(Spec::three()));
+    cluster.start_node_with("node1", &["--set", &format!("storage.backup_dir={path}")]);
+    cluster.start_all();
+    cluster.await_serving().await;
+    await_status(&cluster, "ago, by node1").await;
+    cluster.kill("node1");
+    fs::remove_dir_all(cluster.data("node1")).unwrap();
+    cluster.start_node_with("node1", &["--join"]);
+    await_status(&cluster, "scheduled backups have ended").await;
+
+    // The schedule of the cluster deletes its own backups by age, and outlives the leader.
+    let id = cluster.status().await.cluster_id;
+    let backup = |name: String, days: u64| {
+        let file = target.path().join(format!("{name}.backup"));
+        let written = SystemTime::now() - Duration::from_secs(days * 24 * 3600);
+        fs::File::create(&file).unwrap().set_modified(written).unwrap();
+        file
+    };
+    let old = backup(format!("{id}-{:020}", 1), 3);
+    let kept = [backup(format!("{id}-{:020}", 2), 1), backup(format!("{:032}-1", 0), 3)];
+    set(&cluster, &[&format!("backup_to={path}"), "backup_interval_s=1", "keep_days=2"]).await;
+    until("the old backup is deleted", async || (!old.exists()).then_some(())).await;
+    assert!(kept.iter().all(|file| file.exists()));
+    let leader = cluster.leader().await;
+    cluster.stop(&leader).await;
+    let successor = cluster.leader().await;
+    await_status(&cluster, &format!("ago, by {successor}")).await;
+    let metrics = cluster.http.get(&cluster.node(&successor, "/metrics")).await.body;
+    assert!(metrics.contains("\npygmy_last_backup_timestamp_seconds 1"), "{metrics}");
+}
+
+/// Changes settings of the cluster.
+pub(crate) async fn set(cluster: &Cluster, settings: &[&str]) {
+    let url = cluster.facade("");
+    let mut args = vec!["cluster", "settings", "--url", &url];
+    args.extend(settings.iter().flat_map(|setting| ["--set", setting]));
+    pygmy_ok(&args).await;
+}
+
+pub(crate) async fn await_status(cluster: &Cluster, text: &str) {
     until(text, async || {
         let status = pygmy_ok(&["cluster", "status", "--url", &cluster.facade("")]).await;
         status.contains(text).then_some(())

@@ -6,6 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use pygmy_client::mock::{Mock, MockReply};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::pygmy,
@@ -170,4 +171,19 @@ async fn newer_backup_is_refused() {
         expect_advice(&String::from_utf8(output.stderr).unwrap());
     }
     assert!(!data.exists(), "a refused restore leaves no directory");
+}
+
+#[tokio::test]
+async fn complete_download_from_newer_store_is_kept() {
+    let directory = TempDir::new().unwrap();
+    let backup = RELEASES[0].unpack(directory.path()).backup();
+    rewrite_snapshot(&backup);
+    let (whole, file) = (fs::read(backup).unwrap(), directory.path().join("new.backup"));
+    let mut changed = whole.clone();
+    changed[whole.len() / 2] ^= 1;
+    for (bytes, exit) in [(whole[..whole.len() - 1].to_vec(), 1), (changed, 1), (whole, 0)] {
+        let store = Mock::start(move |_| MockReply::bytes(200, bytes.clone())).await;
+        let output = pygmy(&["backup", file.to_str().unwrap(), "--url", &store.url]).await;
+        assert_eq!((output.status.code(), file.exists()), (Some(exit), exit == 0), "{output:?}");
+    }
 }

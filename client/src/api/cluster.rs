@@ -35,6 +35,24 @@ pub struct ClusterStatus {
     /// The measurements of each member. Empty in the reply of an earlier version.
     #[serde(default)]
     pub health: Vec<MemberHealth>,
+    /// The archive of the log. Missing without one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub archive: Option<ArchiveStatus>,
+}
+
+/// How far the archive of the log reaches, as the leader has reported it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ArchiveStatus {
+    /// The time of the newest write that a restore can reach; null before the first base backup.
+    #[cfg_attr(feature = "openapi", schema(format = DateTime))]
+    pub restorable_time: Option<String>,
+    /// The log index of that write.
+    pub restorable_index: Option<u64>,
+    /// The writes of at most this many milliseconds are missing in the archive.
+    pub lag_ms: u64,
 }
 
 /// A member, as the answering member measures it every second. All values are null if it is down
@@ -85,6 +103,7 @@ impl Default for ClusterStatus {
             members: Vec::new(),
             warnings: Vec::new(),
             health: Vec::new(),
+            archive: None,
         }
     }
 }

@@ -37,8 +37,8 @@ pub use batches::{
 };
 pub use changes::{ChangeDetails, ChangeDetailsPage};
 pub use cluster::{
-    Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member, MemberAction, MemberChange,
-    MemberHealth, MoneyPolicy, Policy, StoreCurrency, VerificationReport,
+    ArchiveStatus, Check, ClusterStatus, FeatureLevel, HashAt, Maintenance, Member, MemberAction,
+    MemberChange, MemberHealth, MoneyPolicy, Policy, StoreCurrency, VerificationReport,
 };
 pub use cluster_settings::{ClusterSettings, ClusterSettingsPatch};
 pub use confirmations::{ConfirmBody, ConfirmLine};

@@ -38,6 +38,7 @@ impl ClusterStatus {
             members,
             warnings,
             health: Vec::new(),
+            archive: None,
         }
     }
 }

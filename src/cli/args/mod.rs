@@ -383,7 +383,7 @@ The backup shows the store at one point in time; orders are accepted meanwhile. 
 after it is complete and checked. An existing file is replaced only with --force.
 Exits with 1 if the file exists or the backup is damaged.")]
     Backup(Backup),
-    /// Restore a backup into the empty data directory of a node
+    /// Restore a backup or an archive into the empty data directory of a node
     #[command(
         after_help = "Example, for a cluster of three stopped nodes with empty data directories:
   pygmy restore --config config/cluster/node1.toml store.backup
@@ -393,7 +393,10 @@ Exits with 1 if the file exists or the backup is damaged.")]
 The node becomes the only member of a new cluster, and serves the data of the backup. The other
 nodes join with empty directories and copy the data from it. Writes after the backup are lost.
 Restore on one node only. An interrupted restore can be repeated.
-Exits with 1 if the directory is not empty or the backup is damaged; nothing was changed then."
+To a point in time, from the archive:
+  pygmy restore --config node1.toml s3://shop/archive --time 2025-01-31T14:02:00Z --dry-run
+Exits with 1 if the directory is not empty, or the source is damaged or has a gap; nothing was
+changed then."
     )]
     Restore(Restore),
     /// Wait until the store answers linearizable reads

@@ -265,9 +265,12 @@ pub(in crate::cli) struct Backup {
     /// Take the state of one running node; needs no quorum, and may lack the newest writes
     #[arg(long, conflicts_with = "check")]
     pub(in crate::cli) stale: bool,
-    /// Check an existing file, without a store
+    /// Check an existing file, standard input or an s3:// address, without a store
     #[arg(long, conflicts_with = "force")]
     pub(in crate::cli) check: bool,
+    /// With --check: file with a private key of age; can be repeated
+    #[arg(long, value_name = "FILE", requires = "check")]
+    pub(in crate::cli) identity: Vec<PathBuf>,
     /// Replace an existing file
     #[arg(long)]
     pub(in crate::cli) force: bool,
@@ -277,11 +280,28 @@ pub(in crate::cli) struct Backup {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Restore {
-    /// The backup file
+    /// A backup file, - for standard input, the directory of an archive, or the s3:// address of
+    /// either
     #[arg(value_name = "BACKUP")]
     pub(in crate::cli) file: PathBuf,
     #[command(flatten)]
     pub(in crate::cli) own: Own,
+    /// Restore an archive up to this time, for example 2025-01-31T14:02:00Z [default: its end]
+    #[arg(long, value_name = "TIME", value_parser = super::prices::parse_timestamp)]
+    pub(in crate::cli) time: Option<jiff::Timestamp>,
+    /// Restore an archive up to this log index
+    #[arg(long, value_name = "N", conflicts_with = "time")]
+    pub(in crate::cli) index: Option<u64>,
+    /// File with a private key of age, for an encrypted backup or archive; can be repeated
+    #[arg(long, value_name = "FILE")]
+    pub(in crate::cli) identity: Vec<PathBuf>,
+    /// Skip this many further numbers of orders and of reservations, which lost ones may have had
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    #[arg(value_parser = clap::value_parser!(u64).range(..=1_000_000_000))]
+    pub(in crate::cli) skip_orders: u64,
+    /// Do all of the work in a temporary folder, and leave the data directory as it is
+    #[arg(long)]
+    pub(in crate::cli) dry_run: bool,
     /// Correct a store whose log time is in the future: replace times later than the clock of this
     /// machine by its time, so check this clock first. Idempotency keys and reservations expire
     /// counted from that time

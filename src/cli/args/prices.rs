@@ -20,6 +20,6 @@ pub(in crate::cli) struct RestorePrices {
     pub(in crate::cli) reading: Reading,
 }
 
-fn parse_timestamp(text: &str) -> Result<Timestamp, String> {
+pub(super) fn parse_timestamp(text: &str) -> Result<Timestamp, String> {
     parse_time(text)?.parse().map_err(|error: jiff::Error| error.to_string())
 }

@@ -108,7 +108,8 @@ async fn backup_replaces_file_only_with_force() {
     let said: Value = serde_json::from_str(&ran.out).unwrap();
     let bytes = backup.len();
     let expected = json!({
-        "file": path, "index": 2, "orders": 1, "items": 1, "bytes": bytes, "term": 0, "leader": 0
+        "file": path, "index": 2, "orders": 1, "items": 1, "bytes": bytes, "term": 0, "leader": 0,
+        "log_time": "2023-11-14T22:13:20.000Z"
     });
     assert_eq!(said, expected);
     assert_eq!(fs::read(&file).unwrap(), backup);

@@ -11,6 +11,7 @@ use pygmy_raft::node::{ClusterStatus, RaiseError};
 use pygmy_storage::{level::Level, verify};
 
 use crate::{
+    backup_record::BackupRecord,
     blocking::read_blocking,
     errors::{not_applied, write_error},
     extract::{OptionalJson, Params, parse_write},
@@ -67,6 +68,19 @@ pub(super) fn cluster(api: &Api, status: &ClusterStatus) -> api::ClusterStatus {
     let mut reply =
         api::ClusterStatus::new(cluster, level, available_level, status.warnings.clone());
     reply.health = reply.members.iter().map(|member| health(api, member)).collect();
+    if let Some(newest) = BackupRecord::newest_of(&api.node)
+        && let Some(writer) = reply.health.iter_mut().find(|health| health.id == newest.member)
+    {
+        let age_s = newest.written.elapsed().unwrap_or_default().as_secs();
+        writer.backup_age_s = writer.backup_age_s.into_iter().chain([age_s]).min();
+    }
+    reply.archive = api.node.archive().map(|progress| {
+        let mut archive = api::ArchiveStatus::default();
+        archive.restorable_time = progress.restorable.map(|(_, time_ms)| crate::time(time_ms));
+        archive.restorable_index = progress.restorable.map(|(index, _)| index);
+        archive.lag_ms = progress.lag_ms;
+        archive
+    });
     reply
 }
 

@@ -1,11 +1,11 @@
 //! `GET /metrics` of a node.
 
-use std::time::UNIX_EPOCH;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use axum::{extract::State, response::Response};
 use pygmy_http::metrics::Scrape;
 
-use crate::{Node, node_api::Api};
+use crate::{Node, backup_record::BackupRecord, node_api::Api};
 
 /// A token with a shorter life is meant to expire, and has no time series.
 const LONG_LIVED_TOKEN_MS: u64 = 14 * 86_400_000;
@@ -58,10 +58,29 @@ fn collect_replication(node: &Node, scrape: &Scrape) {
         let help = "How far the clock is ahead of the members' median.";
         scrape.gauge("pygmy_clock_offset_seconds", help, ms as f64 / 1000.0);
     }
-    if let Some(time) = metrics.last_backup {
+    collect_backups(node, metrics.last_backup, scrape);
+}
+
+/// `own` is the time of the newest backup of the schedule in the member's file.
+fn collect_backups(node: &Node, own: Option<SystemTime>, scrape: &Scrape) {
+    let settings =
+        crate::cluster_settings::current(node).ok().filter(|all| all.backup_to.is_some());
+    let of_cluster = settings.map(|settings| {
+        let help = "The interval of the backup schedule of the cluster.";
+        scrape.gauge("pygmy_backup_interval_seconds", help, settings.backup_interval_s as f64);
+        BackupRecord::newest_of(node).map_or(UNIX_EPOCH, |newest| newest.written)
+    });
+    if let Some(time) = own.max(of_cluster) {
         let seconds = time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
         let help = "The time of the newest scheduled backup; 0 without one.";
         scrape.gauge("pygmy_last_backup_timestamp_seconds", help, seconds);
+    }
+    if let Some(progress) = node.archive() {
+        let seconds = progress.restorable.map_or(0, |(_, time_ms)| time_ms) as f64 / 1000.0;
+        let help = "The newest time that the archive can restore; 0 without a base.";
+        scrape.gauge("pygmy_archive_restorable_timestamp_seconds", help, seconds);
+        let help = "The time for which writes may be missing in the archive.";
+        scrape.gauge("pygmy_archive_lag_seconds", help, progress.lag_ms as f64 / 1000.0);
     }
 }
 

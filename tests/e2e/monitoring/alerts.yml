@@ -101,10 +101,31 @@ tests:
     input_series:
       - {series: 'pygmy_last_backup_timestamp_seconds{instance="bad"}', values: -20000+0x30}
       - {series: 'pygmy_last_backup_timestamp_seconds{instance="good"}', values: 0+0x30}
+      - {series: 'pygmy_backup_interval_seconds{instance="bad"}', values: 3600+0x30}
+      - {series: 'pygmy_last_backup_timestamp_seconds{instance="daily"}', values: -20000+0x30}
+      - {series: 'pygmy_backup_interval_seconds{instance="daily"}', values: 86400+0x30}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
         eval_time: 30m
         exp_samples: [{labels: '{alertname="PygmyBackupOld",instance="bad"}', value: 1}]
+  # An idle store has an old restorable time, and a first base can take minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'pygmy_archive_lag_seconds{instance="bad"}', values: 0+60x30}
+      - {series: 'pygmy_archive_restorable_timestamp_seconds{instance="bad"}', values: 1+0x30}
+      - {series: 'pygmy_archive_lag_seconds{instance="empty"}', values: 0+60x30}
+      - {series: 'pygmy_archive_restorable_timestamp_seconds{instance="empty"}', values: 0+0x30}
+      - {series: 'pygmy_archive_lag_seconds{instance="idle"}', values: 1+0x30}
+      - {series: 'pygmy_archive_restorable_timestamp_seconds{instance="idle"}', values: 1+0x30}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="PygmyArchiveBehind",instance="bad"}', value: 1}]
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="PygmyArchiveBehind",instance="bad"}', value: 1}
+          - {labels: '{alertname="PygmyArchiveEmpty",instance="empty"}', value: 1}
   - interval: 1m
     input_series:
       - {series: 'pygmy_warnings{instance="bad"}', values: 1+0x30}

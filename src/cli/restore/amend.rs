@@ -1,0 +1,97 @@
+//! The commands that a restore applies after the restored point. They pass through `apply` like all
+//! others, so the state stays consistent with its hash.
+
+use anyhow::{bail, ensure};
+use pygmy_raft::archive::{Position, Replay};
+use pygmy_rest::{
+    backup_record::BackupRecord,
+    cluster_settings::ClusterSettings,
+    registry::{self, Record},
+};
+use pygmy_storage::{
+    carry_over::CarryOver,
+    command::{Command, Outcome},
+    order_numbers::SKIPPED_NUMBER_MAX,
+    registry::{REGISTRY, Registry, RegistryChange},
+    tokens::TokenChange,
+};
+use serde::Serialize;
+
+/// The later erasures and revocations that a restore has repeated.
+#[derive(Debug, Default, PartialEq, Serialize)]
+pub(super) struct Repeated {
+    pub(super) erased_orders: u64,
+    pub(super) erased_reservations: u64,
+    pub(super) revoked_tokens: Vec<String>,
+}
+
+fn execute(replay: &mut Replay, command: &Command) -> anyhow::Result<Outcome> {
+    match replay.execute(command)? {
+        Outcome::Rejected(why) => bail!("the restored store refuses a change: {why}"),
+        outcome => Ok(outcome),
+    }
+}
+
+pub(super) fn repeat(replay: &mut Replay, mut carried: CarryOver) -> anyhow::Result<Repeated> {
+    let revoked_tokens: Vec<_> = carried.revoked().map(str::to_owned).collect();
+    for name in &revoked_tokens {
+        execute(replay, &Command::ChangeToken(TokenChange::Revoke(name.clone())))?;
+    }
+    let mut repeated = Repeated { revoked_tokens, ..Repeated::default() };
+    let maintenance = replay.state().maintenance();
+    while let Some(erase) = carried.next_erasure(&replay.view())? {
+        // Maintenance refuses erasures.
+        if replay.state().maintenance() {
+            execute(replay, &Command::SetMaintenance(false))?;
+        }
+        if let Outcome::Erased { orders, reservations } = execute(replay, &Command::Erase(erase))? {
+            repeated.erased_orders += orders;
+            repeated.erased_reservations += reservations;
+        }
+    }
+    if maintenance != replay.state().maintenance() {
+        execute(replay, &Command::SetMaintenance(maintenance))?;
+    }
+    Ok(repeated)
+}
+
+/// Skips the numbers up to those of `given`, and `more` further numbers of orders and reservations.
+pub(super) fn skip_numbers(replay: &mut Replay, given: Position, more: u64) -> anyhow::Result<()> {
+    let own = Position::of(replay.state());
+    let last_order = own.last_order.max(given.last_order).saturating_add(more);
+    let last_reservation = own.last_reservation.max(given.last_reservation).saturating_add(more);
+    if (last_order, last_reservation) == (own.last_order, own.last_reservation) {
+        return Ok(());
+    }
+    ensure!(
+        last_order.max(last_reservation) <= SKIPPED_NUMBER_MAX,
+        "the skipped numbers exceed the limit of {SKIPPED_NUMBER_MAX}"
+    );
+    // The new cluster has one member, which supports the level.
+    if replay.state().level() < REGISTRY {
+        execute(replay, &Command::RaiseLevel(REGISTRY))?;
+    }
+    execute(replay, &Command::SkipNumbers { last_order, last_reservation }).map(drop)
+}
+
+/// The commands that keep a drill away from the backups and the archive of its original.
+pub(super) fn detachment(registry: &Registry) -> anyhow::Result<Vec<Command>> {
+    let Ok((mut settings, version)) = registry::get::<ClusterSettings>(registry) else {
+        bail!("the settings in the backup are unreadable; restore it with a newer build");
+    };
+    let mut commands = Vec::new();
+    if [settings.backup_to.take(), settings.archive_to.take()] != [None, None] {
+        commands.push(registry::replace(version, &settings));
+    }
+    if let Some(record) = registry.get(BackupRecord::NAME) {
+        let removal = RegistryChange::new(BackupRecord::NAME, Some(record.version), None);
+        commands.push(Command::ChangeRegistry(removal));
+    }
+    Ok(commands)
+}
+
+/// Applies the [`detachment`].
+pub(super) fn detach(replay: &mut Replay) -> anyhow::Result<()> {
+    let commands = detachment(replay.state().registry())?;
+    commands.iter().try_for_each(|command| execute(replay, command).map(drop))
+}

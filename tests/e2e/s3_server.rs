@@ -1,0 +1,68 @@
+//! The S3 server of the tests. rclone serves the directories of its root as buckets, and checks
+//! signatures.
+
+use std::{net::TcpStream, path::PathBuf};
+
+use pygmy_harness::{cluster::Cluster, ports::free_port, preload::Preload, skipped, until};
+use tempfile::TempDir;
+use tokio::process::{Child, Command};
+
+pub(crate) struct S3Server {
+    _process: Child,
+    root: TempDir,
+    pub(crate) endpoint: String,
+}
+
+impl S3Server {
+    /// `None` if the test must be skipped.
+    pub(crate) async fn start(test: &str) -> Option<Self> {
+        let help = Command::new("rclone").args(["serve", "s3", "--help"]).output().await;
+        if !help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains("--auth-key")) {
+            skipped::report(test, "it needs rclone 1.65 or newer");
+            return None;
+        }
+        Some(Self::serve(TempDir::new().unwrap()).await)
+    }
+
+    /// The same buckets at another address. rclone keeps a CPU busy after an aborted upload.
+    pub(crate) async fn restarted(self) -> Self {
+        Self::serve(self.root).await
+    }
+
+    async fn serve(root: TempDir) -> Self {
+        let address = format!("127.0.0.1:{}", free_port());
+        let mut server = Command::new("rclone");
+        server.args(["serve", "s3", "-q", "--dir-cache-time=0", "--addr", &address]);
+        server.arg("--auth-key=shopbackup,only-for-tests").arg(root.path()).kill_on_drop(true);
+        let process = server.spawn().unwrap();
+        until("rclone listens", async || TcpStream::connect(&address).ok()).await;
+        Self { _process: process, root, endpoint: format!("http://{address}") }
+    }
+
+    /// The directory of a bucket, or of a folder in one.
+    pub(crate) fn directory(&self, path: &str) -> PathBuf {
+        self.root.path().join(path)
+    }
+
+    fn variables(&self) -> [(&'static str, &str); 5] {
+        [
+            ("AWS_ENDPOINT", &self.endpoint),
+            ("AWS_ALLOW_HTTP", "true"),
+            ("AWS_ACCESS_KEY_ID", "shopbackup"),
+            ("AWS_SECRET_ACCESS_KEY", "only-for-tests"),
+            ("NO_PROXY", "127.0.0.1"),
+        ]
+    }
+
+    /// For the processes of a cluster that start from now on.
+    pub(crate) fn configure(&self, cluster: &mut Cluster) {
+        self.variables().iter().for_each(|(name, value)| cluster.set_variable(name, value));
+    }
+
+    /// For a command.
+    pub(crate) fn environment(&self) -> Preload {
+        let mut environment = Preload::default();
+        self.variables().iter().for_each(|(name, value)| environment.set_variable(name, value));
+        environment
+    }
+}
