@@ -3,7 +3,7 @@
 
 use std::{
     fs::File,
-    io::{self, BufRead},
+    io::{self, BufRead, IsTerminal},
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
     sync::Arc,
@@ -48,6 +48,7 @@ impl Source {
 
     async fn open(argument: &Path) -> anyhow::Result<Self> {
         if argument == Path::new("-") {
+            anyhow::ensure!(!io::stdin().is_terminal(), "it is a terminal; send a backup to it");
             return Ok(Self::Backup(BackupSource::Stream(Box::new(io::stdin()))));
         }
         if let Some(url) = argument.to_str().filter(|text| text.starts_with("s3://")) {

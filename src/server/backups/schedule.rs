@@ -135,7 +135,9 @@ impl Job {
         node: &Node,
         data_dir: &Path,
     ) -> anyhow::Result<(Repository, Option<SystemTime>)> {
-        let repository = Repository::open(&self.schedule.target, Some(data_dir)).await?;
+        // The schedule of a file is bounded by `backup_keep`.
+        let data_dir = (!self.is_own).then_some(data_dir);
+        let repository = Repository::open(&self.schedule.target, data_dir).await?;
         let newest = self.list(node, &repository).await?.pop();
         Ok((repository, newest.map(|(_, time)| time)))
     }
@@ -151,7 +153,7 @@ impl Job {
         Ok(files)
     }
 
-    /// Returns the name of the backup. An unchanged store replaces its newest one.
+    /// Returns the name of the backup. It replaces one with the same index.
     async fn write(&self, node: &Node, repository: &Repository) -> anyhow::Result<String> {
         let (recipients, prefix) = (Recipients::parse(&self.encrypt_to)?, self.prefix(node));
         repository.remove_abandoned("", &prefix).await?;
