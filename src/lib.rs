@@ -14,5 +14,6 @@ pub mod cli;
 pub mod config;
 mod exports;
 pub mod logging;
+mod machine;
 mod partial_file;
 pub mod server;

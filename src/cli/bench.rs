@@ -6,13 +6,17 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use tokio::task::LocalSet;
 
-use super::{CommandError, CommandOutput, Exit, args::Bench, print, show};
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::{self, Bench},
+    print, show,
+};
 use crate::{
     bench::{
         End, Fault, Items, Kind, OpenLoop, Operation, Outcome, Plan, Second, Session, Store, Tally,
         Target, prepare, run,
     },
-    client::{Client, Timeouts},
+    client::Timeouts,
     config::MEMBERS_MAX,
 };
 
@@ -31,11 +35,12 @@ fn from_io(error: io::Error) -> CommandError {
     CommandError { message, exit: Exit::No }
 }
 
-async fn measure(args: Bench) -> Result<CommandOutput, CommandError> {
+async fn measure(mut args: Bench) -> Result<CommandOutput, CommandError> {
     let plan = plan(&args);
     let timeout = Duration::from_secs(args.timeout);
-    let client = Client::with_trust(&args.url, Timeouts::default(), args.ca.trust()?)?;
-    let client = client.with_token(args.token.read()?);
+    let target = args::Target::find(&args.url, &args.given, &args.ca)?;
+    args.url.clone_from(&target.url);
+    let client = target.client(Timeouts::default(), args.token.read()?)?;
     let store = if args.direct {
         let store = Store::direct_client(&client, args.scheme.or(client.scheme()), timeout).await?;
         if args.spread_writes { store.spread_writes() } else { store }

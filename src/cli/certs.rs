@@ -9,10 +9,7 @@ use std::{
 
 use jiff::{SignedDuration, Timestamp};
 use pygmy_http::tls::Validity;
-use rcgen::{
-    BasicConstraints, Certificate, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyPair, KeyUsagePurpose, date_time_ymd,
-};
+use rcgen::{Certificate, KeyPair};
 use rustls::{
     client::verify_server_cert_signed_by_trust_anchor, crypto::aws_lc_rs, pki_types::UnixTime,
     server::ParsedCertificate,
@@ -25,13 +22,12 @@ use super::{
 };
 use crate::{
     client::tls::{authorities, certificates, read_pem},
+    machine::authority::{self, Subject},
     partial_file::{Partial, cannot},
 };
 
 /// The name of the authority's files.
 pub(super) const AUTHORITY: &str = "ca";
-/// A certificate is valid from this time before its creation, for clocks that are behind.
-const BACKDATING: SignedDuration = SignedDuration::from_hours(1);
 
 pub(super) fn run(command: CertsCommand) -> Result<CommandOutput, CommandError> {
     match command {
@@ -48,10 +44,9 @@ pub(super) fn paths(dir: &Path, name: &str) -> [PathBuf; 2] {
 fn init(args: &InitCerts) -> Result<CommandOutput, CommandError> {
     let created = DirBuilder::new().recursive(true).mode(0o700).create(&args.dir);
     created.map_err(|error| cannot("create", &args.dir, &error))?;
-    let key = KeyPair::generate().map_err(failed)?;
-    let (mut params, until) = (authority(&key), after_days(args.days));
-    set_validity(&mut params, until);
-    let cert = params.self_signed(&key).map_err(failed)?;
+    let key = authority::new_key().map_err(failed)?;
+    let until = after_days(args.days);
+    let cert = authority::create(&key, until).map_err(failed)?;
     let files = paths(&args.dir, AUTHORITY);
     write(&files, &cert, &key, Some("name another --dir for a new authority"))?;
     let [cert, key] = files.each_ref().map(|file| file.display());
@@ -84,19 +79,10 @@ fn issue(args: &IssueCert) -> Result<CommandOutput, CommandError> {
     let is_valid = validity.check(Timestamp::now());
     is_valid.map_err(|reason| no(format!("cannot use {}: {reason}", ca_file.display())))?;
 
-    let mut params = CertificateParams::new(args.host.clone()).map_err(failed)?;
-    params.distinguished_name.push(DnType::CommonName, args.name.as_str());
-    params.is_ca = IsCa::ExplicitNoCa;
-    params.use_authority_key_identifier_extension = true;
-    params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
-    if !args.facade {
-        params.extended_key_usages.push(ExtendedKeyUsagePurpose::ClientAuth);
-    }
-    let until = after_days(args.days).min(validity.until);
-    set_validity(&mut params, until);
-    let key = KeyPair::generate().map_err(failed)?;
-    let cert = params.signed_by(&key, &Issuer::new(authority(&ca_key), ca_key)).map_err(failed)?;
+    let subject = Subject { name: &args.name, hosts: &args.host, is_member: !args.facade };
+    let (key, until) =
+        (authority::new_key().map_err(failed)?, after_days(args.days).min(validity.until));
+    let cert = authority::sign(&ca_key, subject, &key, until).map_err(failed)?;
     // An authority from another program has another name, and would not accept the certificate.
     let algorithms = aws_lc_rs::default_provider().signature_verification_algorithms.all;
     let verified = ParsedCertificate::try_from(cert.der()).and_then(|cert| {
@@ -111,25 +97,8 @@ fn issue(args: &IssueCert) -> Result<CommandOutput, CommandError> {
     Ok(CommandOutput::ok(format!("wrote {cert} and {key} for {hosts}, valid until {until:.0}")))
 }
 
-/// The fields of an authority. Its name is derived from its key, so it is unique, and issuing needs
-/// no parser of certificates. Existing authorities depend on this derivation.
-fn authority(key: &KeyPair) -> CertificateParams {
-    let mut params = CertificateParams::default();
-    let id = blake3::hash(key.public_key_raw()).to_hex();
-    params.distinguished_name.push(DnType::CommonName, format!("Pygmy CA {}", &id[..16]));
-    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    params
-}
-
 fn after_days(days: u16) -> Timestamp {
     Timestamp::now() + SignedDuration::from_hours(24 * i64::from(days))
-}
-
-fn set_validity(params: &mut CertificateParams, until: Timestamp) {
-    let convert = |time: Timestamp| date_time_ymd(1970, 1, 1) + time.as_duration().unsigned_abs();
-    params.not_before = convert(Timestamp::now() - BACKDATING);
-    params.not_after = convert(until);
 }
 
 /// Writes a certificate and its key. With `advice`, existing files are an error.

@@ -3,7 +3,7 @@
 use super::{
     CommandError, CommandOutput, Exit,
     args::{ChangeMember, Reading},
-    show,
+    machines, show,
 };
 use crate::{
     api::{ClusterStatus, Member, MemberAction, MemberChange},
@@ -16,8 +16,14 @@ pub(super) async fn change(
 ) -> Result<CommandOutput, CommandError> {
     let mut change = MemberChange::new(action, args.member);
     change.force = args.force;
-    let cluster = args.reading.remote.client()?.change_member(&change).await;
-    Ok(changed(&cluster.map_err(admin_error)?, args.reading.json))
+    let client = args.reading.remote.client()?;
+    let cluster = client.change_member(&change).await.map_err(admin_error)?;
+    let mut output = changed(&cluster, args.reading.json);
+    if action == MemberAction::Remove {
+        let members: Vec<_> = cluster.members.iter().map(|member| member.name.as_str()).collect();
+        output.note = Some(machines::await_retirement(&client, &members).await);
+    }
+    Ok(output)
 }
 
 /// An error without the usual advice, which is about items and idempotency keys.

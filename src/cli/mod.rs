@@ -23,6 +23,7 @@ mod journal;
 mod layout;
 mod load;
 mod local;
+mod machines;
 mod members;
 mod named_items;
 mod order_history;
@@ -322,6 +323,8 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
             ClusterCommand::Restart(args) => rolling_restart::restart(args).await,
             ClusterCommand::Transfer(args) => members::change(MemberAction::Transfer, args).await,
             ClusterCommand::Join(command) => Box::pin(join::run(*command)).await,
+            ClusterCommand::Machines(args) => machines::list(args).await,
+            ClusterCommand::RotateSecret(args) => machines::rotate_secret(args).await,
             ClusterCommand::RaiseLevel(args) => policy::raise_level(args).await,
         },
         Command::Purge(args) => purge::purge(args).await,

@@ -9,6 +9,7 @@ use super::{
     args::{Facade, Own, Serve},
 };
 use crate::{
+    api::MachineRole,
     backup::repository::check_variables,
     config::{FacadeConfig, LogSection, NodeConfig, Sources},
     logging,
@@ -27,6 +28,9 @@ pub(super) async fn node(args: Serve) -> Result<CommandOutput, CommandError> {
         sources = sources.with_flag("--learner", "cluster.learner", "true");
     }
     let is_single = args.own.single;
+    if !args.overrides.check {
+        refresh(&Sources { file: args.own.config.clone(), ..sources.clone() }).await?;
+    }
     let (config, sources) = load_node(args.own, sources)?;
     if args.overrides.check {
         if config.storage.backup_url.is_some() {
@@ -93,7 +97,10 @@ fn load_node(own: Own, mut sources: Sources) -> Result<(NodeConfig, Sources), Co
         };
         sources = sources.with_flag("--data", "node.data_dir", data);
     }
-    let load = if own.single { NodeConfig::load_single } else { NodeConfig::load };
+    let load = if own.single { NodeConfig::load_single } else { NodeConfig::load_with_credentials };
+    if let Some(credentials) = sources.credentials() {
+        credentials.replace_expired().map_err(|error| CommandError::usage(format!("{error:#}")))?;
+    }
     Ok((load(&sources)?, sources))
 }
 
@@ -103,13 +110,45 @@ pub(super) async fn facade(args: Facade) -> Result<CommandOutput, CommandError> 
         sources = sources.with_flag("--listen", "facade.listen", listen);
     }
     sources.file = Some(args.config);
-    let config = FacadeConfig::load(&sources)?;
     if args.overrides.check {
+        let config = FacadeConfig::load_with_credentials(&sources)?;
         return Ok(CommandOutput::ok(format!(
             "the configuration of facade {} is valid",
             config.facade.name
         )));
     }
+    run_facade(sources).await
+}
+
+/// Runs the server of a machine with credentials, as `pygmy serve` or `pygmy facade` does.
+pub(super) async fn run_machine(
+    role: MachineRole,
+    file: &Path,
+) -> Result<CommandOutput, CommandError> {
+    let sources = Sources::file(file).with_process_env();
+    if role == MachineRole::Facade {
+        return run_facade(sources).await;
+    }
+    refresh(&sources).await?;
+    let config =
+        node_config(Own { config: Some(file.into()), single: false, data: None }, sources)?;
+    log_to(&config.log)?;
+    run_file(config, file).await
+}
+
+/// Brings the credentials up to date, if the configuration has some.
+async fn refresh(sources: &Sources) -> Result<(), CommandError> {
+    let Some(credentials) = sources.credentials() else { return Ok(()) };
+    server::machines::refresh(&credentials).await.map_err(|error| {
+        // A service manager repeats the start unless the exit code is that of a mistake.
+        let exit = if error.is::<server::machines::Removed>() { Exit::Usage } else { Exit::No };
+        CommandError { message: with_causes(&error), exit }
+    })
+}
+
+async fn run_facade(sources: Sources) -> Result<CommandOutput, CommandError> {
+    refresh(&sources).await?;
+    let config = FacadeConfig::load_with_credentials(&sources)?;
     log_to(&config.log)?;
     let threads = Threads { count: cpu_count(), batch_scheduling: config.facade.batch_scheduling };
     let server = async {

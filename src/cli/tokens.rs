@@ -58,11 +58,12 @@ fn client(Admin { config, reading }: &mut Admin) -> Result<Client, CommandError>
     }
     let mut sources = serve::sources(&[]);
     sources.file = config.take();
-    let config = NodeConfig::load(&sources)?;
+    let config = NodeConfig::load_with_credentials(&sources)?;
     // PYGMY_URL may name another store, which must not get this secret.
     if !remote.given.url {
         let scheme = if config.api.tls.is_some() { "https" } else { "http" };
         remote.url = format!("{scheme}://{}", config.member().api);
+        remote.given.is_url_set = true;
     }
     // The token file may be the one that this command is writing.
     remote.token = super::args::TokenSource::default();

@@ -7,7 +7,11 @@ use std::{
 
 use indicatif::ProgressBar;
 
-use super::{CommandError, CommandOutput, Exit, args::Wait, print_error};
+use super::{
+    CommandError, CommandOutput, Exit,
+    args::{Target, Wait},
+    print_error,
+};
 use crate::client::{Client, ClientError, ItemQuery, Readiness, Timeouts};
 
 /// Time limit for one request. It is short, because the next request may succeed.
@@ -20,7 +24,7 @@ pub(super) async fn wait(args: Wait) -> Result<CommandOutput, CommandError> {
     let attempt = ATTEMPT.min(limit);
     let timeouts =
         Timeouts { connect: attempt, attempt, total: attempt, nobody_there: Duration::ZERO };
-    let client = Client::with_trust(&args.url, timeouts, args.ca.trust()?)?;
+    let client = Target::find(&args.url, &args.given, &args.ca)?.client(timeouts, None)?;
     let progress = Progress::new(args.quiet);
     let start = Instant::now();
     loop {

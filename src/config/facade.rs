@@ -82,7 +82,10 @@ pub struct FacadeSection {
 impl FacadeConfig {
     /// Reads and checks a facade's configuration.
     pub fn load(sources: &Sources) -> Result<Self, ConfigError> {
-        let mut document = Document::load(sources, &SECTIONS)?;
+        Self::read(Document::load(sources, &SECTIONS)?)
+    }
+
+    pub(super) fn read(mut document: Document) -> Result<Self, ConfigError> {
         let facade = FacadeSection::read(document.section("facade"));
         let log = LogSection::read(document.section("log"));
         document.check_tls([&facade.tls, &facade.nodes_tls]);

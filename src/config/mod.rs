@@ -20,6 +20,7 @@
 mod api;
 pub(crate) mod backup_schedule;
 mod cluster;
+mod credentials;
 mod document;
 mod facade;
 mod node;

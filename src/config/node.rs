@@ -150,7 +150,7 @@ impl NodeConfig {
         settings
     }
 
-    fn read(mut document: Document) -> Result<Self, ConfigError> {
+    pub(super) fn read(mut document: Document) -> Result<Self, ConfigError> {
         let (node, name) = NodeSection::read(document.section("node"));
         let api = ApiSection::read(document.section("api"));
         let mut peer = PeerSection::read(document.section("peer"));

@@ -11,12 +11,16 @@ use super::{
 impl Sources {
     /// The value of `node.name`; empty if it is missing.
     pub(crate) fn node_name(&self) -> Result<String, ConfigError> {
-        Ok(Document::load(self, &node::SECTIONS)?.section("node").text("name", None).value)
+        Ok(Document::load(self, &[&node::SECTIONS[..], &[super::credentials::SECTION]].concat())?
+            .section("node")
+            .text("name", None)
+            .value)
     }
 
     /// The given values by `section.key`. They include secrets: compare them, and never show them.
     pub(crate) fn values(&self) -> Result<BTreeMap<String, String>, ConfigError> {
-        let known = [&node::SECTIONS[..], &facade::SECTIONS[..]].concat();
+        let known =
+            [&node::SECTIONS[..], &facade::SECTIONS[..], &[super::credentials::SECTION]].concat();
         let mut values = BTreeMap::new();
         for (section, table) in Document::load(self, &known)?.sections {
             for (key, entry) in table {

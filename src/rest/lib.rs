@@ -24,6 +24,7 @@ mod handlers;
 mod interface;
 mod line_names;
 mod listing;
+pub mod machines;
 mod node_api;
 mod openapi;
 mod pause;

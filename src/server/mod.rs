@@ -2,6 +2,7 @@
 
 mod backups;
 mod facade_token;
+pub(crate) mod machines;
 mod open_files;
 mod reload;
 pub(crate) mod restart;
@@ -38,6 +39,7 @@ use tokio::{
     runtime::{Builder, Handle},
     signal::unix::{Signal, SignalKind, signal},
     sync::{oneshot, watch},
+    task::JoinSet,
 };
 
 use self::{reload::Reloader, supervise::supervise};
@@ -159,6 +161,7 @@ pub fn serve_node(config: NodeConfig) -> BoxFuture<'static, anyhow::Result<()>> 
 /// [`serve_node`]. SIGHUP reloads the configuration from `sources`.
 pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
+    let credentials = sources.as_ref().and_then(Sources::credentials);
     let reloader = Reloader::new(sources, [&config.api.tls, &config.peer.tls])?;
     let [api_tls, peer_tls] = reloader.tls();
     let files = open_files::raise_limit();
@@ -248,7 +251,13 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
     let (end_feeds, feeds_ending) = watch::channel(false);
     let settings = config.api.settings(&config.cluster.members);
     let settings = pygmy_rest::Settings { max_feeds: files.feeds, ..settings };
-    lifecycle.serve(pygmy_rest::app(node.clone(), settings, feeds_ending));
+    let mut app = pygmy_rest::app(node.clone(), settings, feeds_ending);
+    let mut upkeep = JoinSet::new();
+    if let Some(credentials) = credentials {
+        app = machines::in_front_of(app, node.clone(), credentials.clone());
+        upkeep.spawn(machines::run_member(node.clone(), credentials));
+    }
+    lifecycle.serve(app);
 
     let mut established = tokio::spawn(production::establish(&node));
     let mut is_establishing = true;
@@ -262,6 +271,10 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
                 Err(error) => break Some(format!("bootstrap or join was aborted: {error}")),
             },
             reason = node.stopped() => break Some(reason),
+            Some(ended) = upkeep.join_next() => break Some(match ended {
+                Ok(error) => error.to_string(),
+                Err(error) => format!("the renewal of the credentials was aborted: {error}"),
+            }),
             ended = &mut api => break Some(format!("the API listener ended: {ended:?}")),
             ended = &mut peers => {
                 break Some(format!("the listener for other members ended: {ended:?}"));
@@ -312,6 +325,8 @@ pub(crate) async fn run_facade(
     // A pipe cannot be read a second time.
     let readable = sources.as_ref().filter(|all| all.file.as_ref().is_none_or(|f| f.is_file()));
     let token_file = readable.and_then(Sources::facade_token_file).filter(|file| file.is_file());
+    let credentials = sources.as_ref().and_then(Sources::credentials);
+    let _renewal = JoinSet::from_iter(credentials.map(machines::run_facade));
     let reloader = Reloader::new(sources, [&section.tls, &section.nodes_tls])?;
     let [tls, nodes_tls] = reloader.tls();
     let _reloading = reloader.start();

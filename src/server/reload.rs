@@ -119,12 +119,12 @@ impl Reloader {
         let (log, files, cluster) = if self.node.is_some() {
             // Only a single node runs without a file.
             let config = match sources.file {
-                Some(_) => NodeConfig::load(sources)?,
+                Some(_) => NodeConfig::load_with_credentials(sources)?,
                 None => NodeConfig::load_single(sources)?,
             };
             (config.log, [config.api.tls, config.peer.tls], Some(config.cluster))
         } else {
-            let config = FacadeConfig::load(sources)?;
+            let config = FacadeConfig::load_with_credentials(sources)?;
             (config.log, [config.facade.tls, config.facade.nodes_tls], None)
         };
         let values = sources.values()?;

@@ -18,6 +18,7 @@ mod linearizable_reads;
 mod local_cluster;
 mod long_replies;
 mod lost_quorum;
+mod machines;
 mod member_changes;
 mod membership;
 mod memory_limit;

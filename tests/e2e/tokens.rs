@@ -58,6 +58,8 @@ const ROUTES: [(&str, &str); 5] = [
          DELETE /v1/tokens/{name}, POST /v1/customers/erase, PUT /v1/policy, \
          PUT /v1/policy/currency, POST /v1/cluster/members, POST /v1/cluster/maintenance, \
          POST /v1/orders/import, GET /v1/cluster/settings, PATCH /v1/cluster/settings, \
+         GET /v1/cluster/machines, POST /v1/cluster/join-tokens, POST /v1/cluster/secret, \
+         DELETE /v1/cluster/join-tokens/{name}, \
          POST /v1/cluster/level, GET /v1/cluster/purge, POST /v1/cluster/purge, \
          PUT /v1/policy/stock, PUT /v1/policy/money, POST /v1/orders/{id}/erase",
     ),

@@ -6,6 +6,7 @@ mod cluster_settings;
 mod currency;
 mod error;
 mod journal;
+mod machines;
 mod order_changes;
 mod orders;
 mod past_orders;
@@ -27,6 +28,7 @@ pub use self::{
     currency::{GetCurrency, SetCurrency},
     error::RequestError,
     journal::{JournalFilter, ListJournal, ListJournalDays},
+    machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
     order_changes::{Cancel, EraseOrder, Return, Ship},
     orders::{CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder},
     past_orders::ImportOrders,

@@ -10,15 +10,13 @@ mod order_history;
 mod orders;
 mod overview;
 mod prices;
+mod target;
 mod tls;
 mod tokens;
 
-use std::time::Duration;
+use std::{ops::RangeInclusive, time::Duration};
 
-use clap::{
-    ArgMatches, Args, FromArgMatches, Parser, Subcommand, builder::RangedU64ValueParser,
-    parser::ValueSource, value_parser,
-};
+use clap::{Args, Parser, Subcommand, builder::RangedU64ValueParser, value_parser};
 
 pub(super) use self::{
     catalog::{
@@ -27,7 +25,7 @@ pub(super) use self::{
     },
     cluster_settings::Settings,
     item_name::ItemName,
-    join::{JoinCommand, NewMember, StartMember, UpdateMember},
+    join::{Init, Invitation, JoinCommand, MachineFlags, NewMember, StartMember, UpdateMember},
     local::{Down, Local, LocalProcess, PROFILES, Up},
     operate::{
         Backup, Bench, ChangeMember, Cluster, ClusterCommand, Completions, Facade, Maintenance,
@@ -41,11 +39,11 @@ pub(super) use self::{
         parse_time,
     },
     prices::RestorePrices,
+    target::{Given, Remote, Target},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
 };
-use super::CommandError;
-use crate::client::{Client, Timeouts, is_key};
+use crate::client::is_key;
 
 const EXIT_CODES: &str = "\
 Exit codes:
@@ -60,6 +58,13 @@ Start: pygmy up --example        Then: pygmy shop";
 /// Parses a duration of at most a day; a longer one is probably a typing error.
 fn seconds() -> RangedU64ValueParser {
     value_parser!(u64).range(1..=86_400)
+}
+
+/// Parses a time with its unit, such as `90s` or `30d`.
+fn parse_duration(text: &str, seconds: RangeInclusive<u64>) -> Option<Duration> {
+    let span = text.parse::<jiff::Span>().ok()?;
+    let duration = span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()).ok()?;
+    Duration::try_from(duration).ok().filter(|duration| seconds.contains(&duration.as_secs()))
 }
 
 /// Pygmy, the world's smallest book store: a replicated catalog and order store.
@@ -427,72 +432,6 @@ zsh reads ~/.zfunc if .zshrc has fpath+=~/.zfunc before compinit.")]
     #[command(after_help = "Example:
   pygmy manual ~/.local/share/man/man1")]
     Manual(Manual),
-}
-
-/// The address of a facade with its default configuration.
-const URL_DEFAULT: &str = "http://127.0.0.1:8080";
-
-/// Address and time limit of requests to a store.
-#[derive(Debug, Args)]
-pub(super) struct Remote {
-    // Before the others, because parsing them removes them from the matches.
-    #[command(flatten)]
-    pub(super) given: Given,
-    #[command(flatten)]
-    pub(super) token: TokenSource,
-    /// URL of the store: a facade, a node, or several nodes separated by commas
-    #[arg(long, env = "PYGMY_URL", default_value = URL_DEFAULT)]
-    pub(super) url: String,
-    #[command(flatten)]
-    ca: CaFile,
-    /// Time limit for all attempts, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 15, value_parser = seconds())]
-    pub(super) timeout: u64,
-}
-
-impl Remote {
-    pub(super) fn client(&self) -> Result<Client, CommandError> {
-        let mut timeouts = Timeouts::within(Duration::from_secs(self.timeout));
-        if self.given.timeout {
-            timeouts.nobody_there = timeouts.total;
-        }
-        // An empty variable counts as not set, as for the settings of servers.
-        let is_unset = self.url.is_empty() && !self.given.url;
-        let url = if is_unset { URL_DEFAULT } else { &self.url };
-        Ok(Client::with_trust(url, timeouts, self.ca.trust()?)?.with_token(self.token.read()?))
-    }
-}
-
-/// The flags of [`Remote`] that the command line has.
-#[derive(Debug)]
-pub(super) struct Given {
-    pub(super) url: bool,
-    /// With `--timeout` a refused connection is retried for as long. Without it the address is
-    /// probably wrong, and the command fails soon.
-    pub(super) timeout: bool,
-}
-
-impl FromArgMatches for Given {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let has = |flag| matches.value_source(flag) == Some(ValueSource::CommandLine);
-        Ok(Self { url: has("url"), timeout: has("timeout") })
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = Self::from_arg_matches(matches)?;
-        Ok(())
-    }
-}
-
-/// It has no arguments of its own.
-impl Args for Given {
-    fn augment_args(command: clap::Command) -> clap::Command {
-        command
-    }
-
-    fn augment_args_for_update(command: clap::Command) -> clap::Command {
-        command
-    }
 }
 
 /// [`Remote`] for commands with output.

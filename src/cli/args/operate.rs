@@ -6,7 +6,7 @@ use clap::{Args, Subcommand, value_parser};
 use clap_complete::Shell;
 use serde_json::Value;
 
-use super::{CaFile, MemberScheme, Reading, TokenSource, Writing, seconds};
+use super::{CaFile, Given, MemberScheme, Reading, TokenSource, Writing, seconds};
 use crate::bench::Mix;
 
 /// The configuration of a node on this machine.
@@ -161,6 +161,15 @@ Exits with 1 if a member does not support the level; then nothing was changed.")
     RaiseLevel(RaiseLevel),
     #[command(flatten)]
     Join(Box<super::JoinCommand>),
+    /// List the machines and the join tokens of a cluster that `pygmy cluster init` has set up
+    #[command(after_help = "Example:
+  pygmy cluster machines")]
+    Machines(Reading),
+    /// Replace the secret of such a cluster on all members, while it serves
+    #[command(after_help = "Example:
+  pygmy cluster rotate-secret
+A member that is down gets the new secret when it is back. A removal also rotates the secret.")]
+    RotateSecret(Reading),
     /// Remove a member for good; its process ends
     #[command(after_help = "Example, from five members to three:
   pygmy cluster remove node5 --force
@@ -330,6 +339,8 @@ pub(in crate::cli) struct Purge {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Wait {
+    #[command(flatten)]
+    pub(in crate::cli) given: Given,
     /// URL of the store: a facade or a node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
     pub(in crate::cli) url: String,
@@ -360,6 +371,8 @@ pub(in crate::cli) struct Manual {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Bench {
+    #[command(flatten)]
+    pub(in crate::cli) given: Given,
     /// URL of the store: a facade or a node; with --direct any node
     #[arg(long, env = "PYGMY_URL", default_value = "http://127.0.0.1:8080")]
     pub(in crate::cli) url: String,

@@ -15,6 +15,10 @@ pub(in crate::cli) struct CaFile {
 }
 
 impl CaFile {
+    pub(super) fn is_given(&self) -> bool {
+        self.ca_file.as_ref().is_some_and(|path| !path.is_empty())
+    }
+
     pub(in crate::cli) fn trust(&self) -> Result<Trust, CommandError> {
         // An empty variable counts as not set.
         let Some(path) = self.ca_file.as_ref().filter(|path| !path.is_empty()) else {
@@ -97,7 +101,7 @@ pub(super) fn parse_name(text: &str) -> Result<String, &'static str> {
     }
 }
 
-fn parse_host(text: &str) -> Result<String, &'static str> {
+pub(super) fn parse_host(text: &str) -> Result<String, &'static str> {
     let host = text.trim().trim_matches(['[', ']']);
     if host.strip_prefix("*.").is_some_and(|domain| !domain.trim_end_matches('.').contains('.')) {
         return Err("a wildcard needs two labels after it, as in *.pygmy-nodes.default.svc");

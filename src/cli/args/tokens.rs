@@ -91,10 +91,7 @@ fn parse_scope(text: &str) -> Result<Scope, &'static str> {
 
 /// Parses a number with a unit into seconds.
 fn parse_lifetime(text: &str) -> Result<u64, &'static str> {
-    let units = [('s', 1), ('m', 60), ('h', 3600), ('d', 86_400)];
-    let seconds = units.into_iter().find_map(|(unit, seconds)| {
-        text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(seconds)
-    });
-    let seconds = seconds.filter(|seconds| (1..=CreateToken::TTL_SECONDS_MAX).contains(seconds));
+    let seconds =
+        super::parse_duration(text, 1..=CreateToken::TTL_SECONDS_MAX).map(|d| d.as_secs());
     seconds.ok_or("write a time from 1s to 3650d, with one of the units s, m, h and d")
 }

@@ -3,7 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::Write,
-    net::SocketAddr,
+    net::{SocketAddr, TcpListener},
     path::{self, Path},
 };
 
@@ -16,8 +16,9 @@ use toml::{Table, Value};
 
 use super::{sources, token::Token};
 use crate::{
-    cli::{CommandError, args::NewMember, certs},
-    config::{MEMBERS_MAX, NodeConfig, TlsFiles},
+    cli::{CommandError, args::NewMember, certs, no},
+    config::{ConfigError, MEMBERS_MAX, Sources, TlsFiles},
+    machine::places::Place,
     partial_file::{Partial, cannot},
 };
 
@@ -28,13 +29,69 @@ const HEADER: &str =
 pub(super) struct Draft(BTreeMap<String, Table>);
 
 impl Draft {
-    pub(super) fn new(args: &NewMember, token: &Token, data: &Path) -> Result<Self, CommandError> {
+    /// A file with the values of `--set`, which win over all that are added.
+    pub(super) fn with(set: &[(String, String)]) -> Self {
         let mut draft = Self(BTreeMap::new());
-        for (key, text) in args.set.iter().rev() {
+        for (key, text) in set.iter().rev() {
             let (section, key) = key.split_once('.').unwrap_or_default();
             draft.add(section, key, text.parse().unwrap_or_else(|_| Value::from(text.as_str())));
         }
-        draft.add("node", "name", args.name.as_str());
+        draft
+    }
+
+    /// The file of a member with credentials.
+    pub(super) fn of_member(
+        mut self,
+        cluster: &str,
+        own: &Member,
+        place: &Place,
+    ) -> Result<Self, CommandError> {
+        self.add("credentials", "dir", absolute(place.credentials.directory())?);
+        self.add("node", "name", own.name.as_str());
+        self.add("node", "data_dir", absolute(&place.data)?);
+        self.add("api", "listen", listen_address(&own.api));
+        self.add("peer", "listen", listen_address(&own.peer));
+        self.add("cluster", "name", cluster);
+        // The leader assigns the real id to a member that joins.
+        self.add("cluster", "members", vec![entry((1, own))]);
+        Ok(self)
+    }
+
+    /// The file of a facade with credentials.
+    pub(super) fn of_facade(mut self, own: &Member, place: &Place) -> Result<Self, CommandError> {
+        self.add("credentials", "dir", absolute(place.credentials.directory())?);
+        self.add("facade", "name", own.name.as_str());
+        self.add("facade", "listen", listen_address(&own.api));
+        Ok(self)
+    }
+
+    /// Checks that the server could listen, before a join token is used.
+    pub(super) fn check_ports(&self) -> Result<(), CommandError> {
+        let addresses = self.0.values().filter_map(|section| section.get("listen")?.as_str());
+        let bind = |address| {
+            TcpListener::bind(address).map_err(|error| {
+                no(format!(
+                    "cannot listen on {address}: {error}; name another --address, --api or --peer"
+                ))
+            })
+        };
+        addresses.map(bind).collect::<Result<Vec<_>, _>>().map(drop)
+    }
+
+    pub(super) fn text(&self, header: &str) -> String {
+        let sections = self.0.iter().map(|(name, keys)| (name.clone(), keys.clone().into()));
+        format!("{header}\n\n{}", sections.collect::<Table>())
+    }
+
+    /// The file of a member with the secret in its token.
+    pub(super) fn new(
+        args: &NewMember,
+        name: &str,
+        token: &Token,
+        data: &Path,
+    ) -> Result<Self, CommandError> {
+        let mut draft = Self::with(&args.set);
+        draft.add("node", "name", name);
         draft.add("node", "data_dir", absolute(data)?);
         draft.add("cluster", "name", token.cluster.as_str());
         draft.add("api", "require_token", token.require_token);
@@ -48,7 +105,7 @@ impl Draft {
                 draft.add(section, "insecure", true);
             }
             if let Some(dir) = &args.certs {
-                let [cert, key] = certs::paths(dir, &args.name);
+                let [cert, key] = certs::paths(dir, name);
                 draft.add(section, "tls_cert_file", absolute(&cert)?);
                 draft.add(section, "tls_key_file", absolute(&key)?);
             }
@@ -60,7 +117,7 @@ impl Draft {
     }
 
     /// Sets a key unless it has a value.
-    fn add(&mut self, section: &str, key: &str, value: impl Into<Value>) {
+    pub(super) fn add(&mut self, section: &str, key: &str, value: impl Into<Value>) {
         self.0.entry(section.to_owned()).or_default().entry(key).or_insert(value.into());
     }
 
@@ -91,8 +148,7 @@ impl Draft {
         let mut names = BTreeSet::new();
         let unique = all.filter(|(_, member)| names.insert(member.name.clone()));
         self.add("cluster", "members", unique.take(MEMBERS_MAX).map(entry).collect::<Vec<_>>());
-        let sections: Table = self.0.into_iter().map(|(name, keys)| (name, keys.into())).collect();
-        format!("{HEADER}\n\n{sections}")
+        self.text(HEADER)
     }
 }
 
@@ -125,10 +181,14 @@ pub(super) fn listen_address(address: &str) -> String {
 }
 
 /// Writes and checks a configuration. It gets the name `file` when it is committed.
-pub(super) fn prepare(file: &Path, text: &str) -> Result<(Partial, NodeConfig), CommandError> {
+pub(super) fn prepare<C>(
+    file: &Path,
+    text: &str,
+    load: fn(&Sources) -> Result<C, ConfigError>,
+) -> Result<(Partial, C), CommandError> {
     let mut partial = Partial::create_private(file, "configuration")?;
     partial.out.write_all(text.as_bytes()).map_err(|error| cannot("write", file, &error))?;
-    let config = NodeConfig::load(&sources(&partial.path)).map_err(|error| {
+    let config = load(&sources(&partial.path)).map_err(|error| {
         let [temporary, file] = [&partial.path, file].map(|path| path.display().to_string());
         let problems = error.to_string().replace(&temporary, &file);
         CommandError::usage(format!(

@@ -1,8 +1,13 @@
-//! `pygmy cluster join`, `replace` and `update`: write the configuration of a member, and run it.
+//! `pygmy cluster init`, `join`, `replace` and `update`: write the configuration of a machine, and
+//! run its server.
 //!
 //! The node itself joins or announces its addresses, as it does under `pygmy serve`.
 
+mod addresses;
 mod config_file;
+mod enroll;
+mod init;
+mod launch;
 mod progress;
 mod token;
 mod update;
@@ -21,11 +26,14 @@ use pygmy_raft::{
 use pygmy_storage::volume::DirVolume;
 use tokio::task::JoinSet;
 
-use self::{config_file::Draft, token::Token};
+use self::{
+    config_file::Draft,
+    token::{AnyToken, Token},
+};
 use super::{
     CommandError, CommandOutput, Exit,
     args::{JoinCommand, NewMember},
-    no, serve,
+    machines, no, serve,
 };
 use crate::config::{NodeConfig, Sources};
 
@@ -42,7 +50,18 @@ enum Place {
 
 pub(super) async fn run(command: JoinCommand) -> Result<CommandOutput, CommandError> {
     match command {
-        JoinCommand::JoinToken { config } => {
+        JoinCommand::Init(args) => init::init(args).await,
+        JoinCommand::JoinToken { revoke: Some(id), reading, .. } => {
+            machines::revoke(&id, reading).await
+        }
+        JoinCommand::JoinToken { config: None, invitation, reading, .. } => {
+            machines::join_token(invitation, reading).await
+        }
+        JoinCommand::JoinToken { config: Some(config), .. } => {
+            if sources(&config).credentials().is_some() {
+                let mistake = "this cluster issues join tokens that expire; leave out --config";
+                return Err(CommandError::usage(mistake));
+            }
             let config = NodeConfig::load(&sources(&config))?;
             let note = format!(
                 "The token contains the cluster secret. Use it with `pygmy cluster join {}`.",
@@ -70,7 +89,18 @@ fn written(file: &Path) -> String {
 }
 
 async fn join(args: NewMember, place: Place) -> Result<CommandOutput, CommandError> {
-    let name = &args.name;
+    let token = match AnyToken::read(args.token_file.as_deref())? {
+        AnyToken::Invitation(token) => return enroll::enroll(args, place, token).await,
+        AnyToken::Secret(token) => token,
+    };
+    let has_addresses = matches!(place, Place::OfLostMember)
+        || args.start.api.is_some() && args.start.peer.is_some();
+    let (Some(seed), Some(name), true) = (&args.seed, &args.name, has_addresses) else {
+        return Err(CommandError::usage(
+            "this join token has no addresses; name the peer address of a member and --name, and \
+             for a new member also --api and --peer",
+        ));
+    };
     let file = args.config.clone().unwrap_or_else(|| PathBuf::from(format!("{name}.toml")));
     let data = args.data.clone().unwrap_or_else(|| file.with_file_name(format!("{name}-data")));
     if file.exists() {
@@ -80,19 +110,18 @@ async fn join(args: NewMember, place: Place) -> Result<CommandOutput, CommandErr
             file.display()
         )));
     }
-    let token = Token::read(args.token_file.as_deref())?;
-    let draft = Draft::new(&args, &token, &data)?;
+    let draft = Draft::new(&args, name, &token, &data)?;
     let tls = Tls::open(draft.peer_tls().as_ref());
     let tls = tls.map_err(|error| CommandError::usage(error.to_string()))?;
     let transport = HttpTransport::new().map_err(|error| no(error.to_string()))?.with_tls(tls);
     let proof = SecretProof::new(&token.cluster, token.secret.expose());
-    let mut inquiry = Inquiry::new(transport, proof, &args.seed);
+    let mut inquiry = Inquiry::new(transport, proof, seed);
     let status = leader_status(&mut inquiry, &args).await?;
-    let (own, learner) = own_entry(&args, place, &status, &inquiry).await?;
+    let (own, learner) = own_entry(&args, name, place, &status, &inquiry).await?;
 
     let id = status.members.iter().map(|member| member.id).max().unwrap_or(0) + 1;
     let text = draft.finish(id, &own, learner, &status);
-    let (partial, config) = config_file::prepare(&file, &text)?;
+    let (partial, config) = config_file::prepare(&file, &text, NodeConfig::load)?;
     let data = config.node.data_dir.clone();
     if DirVolume::has_data(&data) {
         return Err(no(format!(
@@ -133,7 +162,7 @@ async fn leader_status(
             }
             Err(error) => {
                 if let CallError::Unreachable { address, .. } = &error {
-                    seed_failures += u32::from(*address == args.seed);
+                    seed_failures += u32::from(Some(address) == args.seed.as_ref());
                 }
                 format!(
                     "{error}\nName the peer address of a running member, and pass --certs if the \
@@ -152,11 +181,11 @@ async fn leader_status(
 /// This node as a member, and whether it stays a learner.
 async fn own_entry(
     args: &NewMember,
+    name: &String,
     place: Place,
     status: &LeaderStatus,
     inquiry: &Inquiry,
 ) -> Result<(Member, bool), CommandError> {
-    let name = &args.name;
     // An interrupted replacement leaves a learner beside the voter.
     let old = status.members.iter().filter(|m| m.member.name == *name).max_by_key(|m| m.voter);
     let (default, learner) = match (place, old) {

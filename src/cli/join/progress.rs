@@ -1,37 +1,78 @@
-//! Shows how far a new member has caught up, as the leader sees it.
+//! Shows how far a new member has caught up, as the leader sees it. The bar is drawn only on a
+//! terminal.
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use pygmy_raft::{member::NodeId, network::inquiry::Inquiry};
 
 use super::POLL_INTERVAL;
-use crate::logging;
+use crate::{client::Client, logging};
 
-/// Runs until the member has caught up, and votes unless it is a `learner`. Members of its name
-/// with an id below `first_id` are the replaced ones. The bar is drawn only on a terminal.
-pub(super) async fn show(mut inquiry: Inquiry, name: String, first_id: NodeId, learner: bool) {
-    let template = "{spinner} {bar:30} {human_pos} of {human_len} entries, {elapsed}  {msg}";
-    let style = ProgressStyle::with_template(template).expect("the template is valid");
-    let bar = ProgressBar::no_length().with_style(style).with_finish(ProgressFinish::AndClear);
-    logging::write_above(&bar);
-    bar.set_message("joining");
-    loop {
+struct Progress {
+    bar: ProgressBar,
+    stays_learner: bool,
+}
+
+impl Progress {
+    fn new(stays_learner: bool) -> Self {
+        let template = "{spinner} {bar:30} {human_pos} of {human_len} entries, {elapsed}  {msg}";
+        let style = ProgressStyle::with_template(template).expect("the template is valid");
+        let bar = ProgressBar::no_length().with_style(style).with_finish(ProgressFinish::AndClear);
+        logging::write_above(&bar);
+        bar.set_message("joining");
+        Self { bar, stays_learner }
+    }
+
+    async fn pause(&self) {
         tokio::time::sleep(POLL_INTERVAL).await;
-        bar.tick();
-        let Ok(Some(status)) = inquiry.status().await else { continue };
+        self.bar.tick();
+    }
+
+    /// Shows the position of the member, and returns whether its join is complete.
+    fn is_complete(&self, index: Option<u64>, last_index: u64, is_voter: bool) -> bool {
         // Under load a member is always some entries behind, so its goal is that of the last poll.
-        let goal = bar.length().unwrap_or(status.last_index);
-        bar.set_length(status.last_index);
-        let own = status.members.iter().rfind(|m| m.member.name == name && m.id >= first_id);
-        let Some(own) = own else { continue };
-        if own.voter && status.membership_committed || learner && own.matched_index >= Some(goal) {
-            bar.finish_and_clear();
-            tracing::info!(voter = own.voter, "the join is complete");
-            return;
-        }
-        bar.set_position(own.matched_index.unwrap_or(0));
-        bar.set_message(match own.matched_index {
+        let goal = self.bar.length().unwrap_or(last_index);
+        self.bar.set_length(last_index);
+        self.bar.set_position(index.unwrap_or(0));
+        self.bar.set_message(match index {
             Some(_) => "catching up",
             None => "waiting for the first entries or a snapshot",
         });
+        let is_complete = is_voter || self.stays_learner && index >= Some(goal);
+        if is_complete {
+            self.bar.finish_and_clear();
+            tracing::info!(voter = is_voter, "the join is complete");
+        }
+        is_complete
+    }
+}
+
+/// Runs until the member has caught up, and votes unless it is a `learner`. Members of its name
+/// with an id below `first_id` are the replaced ones.
+pub(super) async fn show(mut inquiry: Inquiry, name: String, first_id: NodeId, learner: bool) {
+    let progress = Progress::new(learner);
+    loop {
+        progress.pause().await;
+        let Ok(Some(status)) = inquiry.status().await else { continue };
+        let own = status.members.iter().rfind(|m| m.member.name == name && m.id >= first_id);
+        let Some(own) = own else { continue };
+        let is_voter = own.voter && status.membership_committed;
+        if progress.is_complete(own.matched_index, status.last_index, is_voter) {
+            return;
+        }
+    }
+}
+
+/// [`show`] by the REST interface, for a member whose secret changes meanwhile. Returns its kind.
+pub(super) async fn follow(client: &Client, name: &str, learner: bool) -> String {
+    let progress = Progress::new(learner);
+    loop {
+        progress.pause().await;
+        let Ok(mut status) = client.cluster_status().await else { continue };
+        let last_index = status.members.iter().filter_map(|m| m.applied_index).max().unwrap_or(0);
+        status.members.retain(|member| member.name == name && member.up);
+        let Some(own) = status.members.pop() else { continue };
+        if progress.is_complete(own.applied_index, last_index, own.kind == "voter") {
+            return own.kind;
+        }
     }
 }

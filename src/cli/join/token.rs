@@ -1,4 +1,5 @@
-//! The join token: the name and the secret of a cluster in one word.
+//! Reads a join token of either kind. That of a cluster without an authority of its own is defined
+//! here: its name and its secret in one word.
 
 use std::{
     env,
@@ -7,10 +8,13 @@ use std::{
     path::Path,
 };
 
-use crate::{cli::CommandError, config::Secret};
+use crate::{
+    cli::{CommandError, machines::TOKEN_VARIABLE as VARIABLE},
+    config::Secret,
+    machine::join_token::JoinToken,
+};
 
 const PREFIX: &str = "pygmy-join-1";
-const VARIABLE: &str = "PYGMY_JOIN_TOKEN";
 /// Above the token of the longest secret.
 const BYTES_MAX: u64 = 4 << 20;
 
@@ -38,6 +42,21 @@ impl Token {
         let (secret, _) = form_urlencoded::parse(parts.next()?.as_bytes()).next()?;
         let (secret, require_token) = (Secret::new(secret), parts.next()?.parse().ok()?);
         Some(Self { cluster, secret, require_token }).filter(|token| token.encode() == text)
+    }
+}
+
+/// A join token of either kind.
+pub(super) enum AnyToken {
+    Secret(Token),
+    Invitation(JoinToken),
+}
+
+impl AnyToken {
+    /// A file may have the whole line that `pygmy cluster join-token` prints.
+    fn decode(text: &str) -> Option<Self> {
+        let in_line = text.strip_prefix(VARIABLE).and_then(|line| line.get(1..)?.split(' ').next());
+        let invitation = JoinToken::decode(in_line.unwrap_or(text)).map(Self::Invitation);
+        invitation.or_else(|| Token::decode(text).map(Self::Secret))
     }
 
     /// Reads it from a file, standard input or the environment. It is never an argument, because

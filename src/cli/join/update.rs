@@ -6,8 +6,9 @@ use pygmy_storage::volume::DirVolume;
 use toml::de::{DeTable, DeValue};
 
 use super::{
+    addresses,
     config_file::{listen_address, prepare},
-    sources, written,
+    launch, sources, written,
 };
 use crate::{
     cli::{
@@ -15,6 +16,8 @@ use crate::{
         args::{StartMember, UpdateMember},
         no, serve,
     },
+    config::NodeConfig,
+    machine::Facts,
     partial_file::cannot,
 };
 
@@ -31,7 +34,18 @@ pub(super) async fn update(args: UpdateMember) -> Result<CommandOutput, CommandE
             file.display()
         ))
     })?;
-    let (partial, config) = prepare(&file, &text)?;
+    let credentials = sources(&file).credentials();
+    if let Some(credentials) = &credentials {
+        let new = [&args.start.api, &args.start.peer].into_iter().flatten();
+        let certify = || {
+            let mut facts = credentials.facts()?;
+            facts.hosts = addresses::hosts(new, &facts.hosts);
+            credentials.issue_own(&facts)?;
+            credentials.set_facts(&facts)
+        };
+        certify().map_err(launch::failed)?;
+    }
+    let (partial, config) = prepare(&file, &text, NodeConfig::load_with_credentials)?;
     let data = &config.node.data_dir;
     if !DirVolume::has_data(data) {
         return Err(no(format!(
@@ -47,6 +61,12 @@ pub(super) async fn update(args: UpdateMember) -> Result<CommandOutput, CommandE
     let kept = fs::metadata(&file).and_then(|old| partial.out.set_permissions(old.permissions()));
     kept.map_err(|error| cannot("write", &file, &error))?;
     partial.commit()?;
+    if let Some(credentials) = &credentials {
+        let api = config.member().api.clone();
+        let moved =
+            credentials.facts().and_then(|old| credentials.set_facts(&Facts { api, ..old }));
+        moved.map_err(launch::failed)?;
+    }
     if args.start.no_start {
         return Ok(CommandOutput::ok(written(&args.config)));
     }

@@ -17,7 +17,7 @@ use self::{
 };
 use super::{
     CommandError, CommandOutput,
-    args::{Down, FileForm, Local, LocalProcess, PROFILES, Up, Wait},
+    args::{Down, FileForm, Given, Local, LocalProcess, PROFILES, Up, Wait},
     load, members, no, print, wait,
 };
 use crate::{
@@ -149,7 +149,14 @@ async fn start_and_wait(
     let url = last.url()?;
     let answers = async {
         let wait = |url, ready, quiet| {
-            wait::wait(Wait { ca: Default::default(), url, timeout: START_TIMEOUT_S, ready, quiet })
+            wait::wait(Wait {
+                given: Given::URL,
+                ca: Default::default(),
+                url,
+                timeout: START_TIMEOUT_S,
+                ready,
+                quiet,
+            })
         };
         say(wait(url.clone(), ready, false).await?.text);
         // A majority answers without a node that is about to fail.

@@ -240,11 +240,12 @@ fn healthy(facade: &Arc<Facade>) -> &Arc<Facade> {
     facade
 }
 
-/// The header that an `unknown` must give for its retry. A change of a member has no key.
+/// The header that an `unknown` must give for its retry. Changes of machines have no key.
 fn advised_header(target: &str, reply: &HeaderMap) -> Option<HeaderMap> {
-    let advised = match target {
-        "/v1/cluster/members" => (header::RETRY_SINCE, 0.into()),
-        _ => (header::IDEMPOTENCY_KEY, reply.get(header::IDEMPOTENCY_KEY)?.clone()),
+    let keyless = ["/v1/cluster/members", "/v1/cluster/join-tokens", "/v1/cluster/secret"];
+    let advised = match keyless.iter().any(|start| target.starts_with(start)) {
+        true => (header::RETRY_SINCE, 0.into()),
+        false => (header::IDEMPOTENCY_KEY, reply.get(header::IDEMPOTENCY_KEY)?.clone()),
     };
     Some(HeaderMap::from_iter([advised]))
 }

@@ -12,10 +12,17 @@ pub(super) type Write = fn(&Network, u64) -> UpstreamRequest;
 
 /// Whether the store executes a write again when it is repeated, because that has no effect.
 pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
-    ["/erase", "/cluster/level", "/cluster/members"].iter().any(|end| request.target.ends_with(end))
+    let parts = ["/erase", "/cluster/level", "/cluster/members", "/join-tokens", "/cluster/secret"];
+    parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 35] = [
+pub(super) const ALL: [Write; 38] = [
+    |_, n| request("POST", "/v1/cluster/join-tokens", &join_token(n)),
+    |net, n| {
+        send(net, "POST", "/v1/cluster/join-tokens", &join_token(n));
+        request("DELETE", "/v1/cluster/join-tokens/00000000", &Value::Null)
+    },
+    |_, _| request("POST", "/v1/cluster/secret", &Value::Null),
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -130,6 +137,12 @@ fn order(item: u64) -> Value {
 
 fn item(price_cents: u64) -> Value {
     json!({ "title": "Title", "topic": "A", "price_cents": price_cents })
+}
+
+/// Two tokens alternate, which stays below the limit of their number.
+fn join_token(case: u64) -> Value {
+    let hash = format!("{:064}", case % 2);
+    json!({ "secret_hash": hash, "role": "member", "uses": 1, "ttl_seconds": 3600 })
 }
 
 fn token() -> Value {

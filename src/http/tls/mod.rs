@@ -2,6 +2,7 @@
 
 pub mod files;
 mod member;
+pub mod pinned;
 mod validity;
 
 use std::{

@@ -25,6 +25,7 @@ pub(crate) mod import;
 pub(crate) mod items;
 mod journal;
 mod legacy;
+mod machines;
 mod members;
 mod metrics;
 mod metrics_history;
@@ -105,6 +106,10 @@ handlers! {
     GET "/v1/backup" => backup::backup,
     GET "/v1/cluster" => cluster::members,
     POST "/v1/cluster/members" => members::change,
+    GET "/v1/cluster/machines" => machines::get,
+    POST "/v1/cluster/join-tokens" => machines::create_join_token,
+    DELETE "/v1/cluster/join-tokens/{name}" => machines::revoke_join_token,
+    POST "/v1/cluster/secret" => machines::rotate_secret,
     GET "/v1/metrics/requests" => metrics_history::requests,
     GET "/v1/metrics/orders" => metrics_history::orders,
     GET "/v1/identity" => tokens::identity,

@@ -6,9 +6,10 @@ use http::header::{ALLOW, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYP
 use pygmy_client::api::{
     AMOUNT_MAX, BATCH_ORDERS_MAX, CANCEL_REASON_BYTES_MAX, CreateToken, IDEMPOTENCY_KEY_BYTES_MAX,
     IMPORT_MAP_BYTES_MAX, LABEL_BYTES_MAX, LINE_UNITS_MAX, LINES_MAX, METADATA_ENTRIES_MAX,
-    METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX, MemberChange, PAGE_LIMIT_DEFAULT,
-    PAGE_LIMIT_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX, RESERVATION_TTL_SECONDS_DEFAULT,
-    SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX, policy_range as range,
+    METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX, MemberChange, NewJoinToken,
+    PAGE_LIMIT_DEFAULT, PAGE_LIMIT_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
+    RESERVATION_TTL_SECONDS_DEFAULT, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX,
+    policy_range as range,
 };
 use pygmy_http::{
     endpoints::{ENDPOINTS, route_of, routes},
@@ -136,6 +137,8 @@ fn document_has_the_checked_limits() {
         ("ExtendReservation", "ttl_seconds", "minimum", 1),
         ("ExtendReservation", "ttl_seconds", "default", RESERVATION_TTL_SECONDS_DEFAULT),
         ("MemberChange", "member", "maxLength", MemberChange::MEMBER_BYTES_MAX as u64),
+        ("NewJoinToken", "ttl_seconds", "maximum", NewJoinToken::TTL_SECONDS_MAX),
+        ("NewJoinToken", "uses", "maximum", NewJoinToken::USES_MAX.into()),
         ("CreateToken", "ttl_seconds", "maximum", CreateToken::TTL_SECONDS_MAX),
         ("EraseCustomer", "customer", "maxLength", REFERENCE_BYTES_MAX as u64),
     ] {
@@ -201,6 +204,7 @@ async fn example_of_each_body_is_accepted() {
                     example => example.to_string(),
                 };
                 let store = Store::start().await;
+                store.set_up_machines().await;
                 let sku = request("PATCH", "/v1/items/1").json(r#"{"sku":"RR-1"}"#);
                 let policy = json!({ "commit_until_shipped": path.ends_with("/ship") });
                 for first in [sku, put("/v1/policy/stock", &policy)] {

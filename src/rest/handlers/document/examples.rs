@@ -72,6 +72,9 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         "set_maintenance" => json!({ "on": false }),
         "create_token" => json!({ "name": "example", "scopes": ["read"] }),
         "raise_level" => json!({}),
+        "create_join_token" => json!({
+            "secret_hash": "0".repeat(64), "role": "facade", "uses": 1, "ttl_seconds": 60,
+        }),
         "change_member" => json!({ "action": "promote", "member": "1" }),
         _ => return None,
     })

@@ -1,0 +1,48 @@
+//! Renews the certificate of a facade at a member, and records the addresses of the members.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle};
+
+use super::with_files;
+use crate::machine::{
+    self, Credentials,
+    protocol::{self, Caller, Renewal},
+};
+
+/// The longest interval of calls. A short certificate gets this many of them in its life.
+const INTERVAL_MAX: Duration = Duration::from_secs(60);
+const CALLS_PER_LIFE: u32 = 20;
+
+/// Runs until it is dropped.
+pub(in crate::server) async fn run(credentials: Credentials) {
+    let lifetime = credentials.facts().map_or(Duration::MAX, |facts| facts.certificate_lifetime());
+    let failures = LogThrottle::<Tokio>::default();
+    loop {
+        if let Err(error) = renew(&credentials).await
+            && failures.due("renewal").is_some()
+        {
+            tracing::warn!("{error:#}");
+        }
+        tokio::time::sleep(INTERVAL_MAX.min(lifetime / CALLS_PER_LIFE)).await;
+    }
+}
+
+pub(super) async fn renew(credentials: &Credentials) -> Result<()> {
+    let read = |files: &Credentials| {
+        Ok((files.facts()?, files.read(machine::TOKEN)?, files.fingerprint()?))
+    };
+    let (facts, token, authority) = with_files(credentials, read).await?;
+    let caller = Caller::new(&authority)?;
+    let renewal = caller.post(&facts.others(), protocol::CERTIFICATE, &token, &()).await;
+    let Renewal { certificate, members } =
+        renewal.context("cannot renew the certificate of this facade")?;
+    let store = move |files: &Credentials| {
+        if files.needs_certificate(&facts) {
+            files.write(machine::CERTIFICATE, &certificate)?;
+        }
+        files.set_members(members)
+    };
+    with_files(credentials, store).await
+}

@@ -1,0 +1,79 @@
+//! Keeps the credentials of a server current, and lets new machines join.
+//! docs/internals/credentials.md has the design.
+
+mod admission;
+mod facade;
+mod leader;
+mod member;
+
+use std::{sync::Arc, time::Duration};
+
+use anyhow::{Result, anyhow, bail};
+use pygmy_http::problem::ApiError;
+use pygmy_raft::production::Node;
+use pygmy_rest::machines::Machine;
+use pygmy_storage::{
+    command::{Command, Outcome, Rejection},
+    tokens::{TokenChange, TokenRefusal},
+};
+
+pub(crate) use self::member::Removed;
+pub(super) use self::{
+    admission::in_front_of, facade::run as run_facade, member::run as run_member,
+};
+use crate::{
+    api::{MachineRole, Scope},
+    machine::{Credentials, protocol::Caller},
+};
+
+/// For one change of the record or of a token.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Brings the credentials of a stopped server up to date, before its configuration is checked. The
+/// certificate of a facade may have expired, and a member may have missed a rotation.
+pub(crate) async fn refresh(credentials: &Credentials) -> Result<()> {
+    let facts = credentials.facts()?;
+    if facts.role == MachineRole::Facade {
+        // With a valid certificate it starts at once, and renews that in the background.
+        return if credentials.has_certificate() {
+            Ok(())
+        } else {
+            facade::renew(credentials).await
+        };
+    }
+    match Caller::new(&credentials.fingerprint()?)?.newest_secrets(&facts.others()).await {
+        Some(sealed) => member::adopt(credentials, &sealed).map(drop),
+        None => Ok(()),
+    }
+}
+
+/// Runs work on the files of the credentials, which may be on a slow disk.
+async fn with_files<T: Send + 'static>(
+    credentials: &Credentials,
+    work: impl FnOnce(&Credentials) -> Result<T> + Send + 'static,
+) -> Result<T> {
+    let credentials = credentials.clone();
+    tokio::task::spawn_blocking(move || work(&credentials)).await?
+}
+
+/// Creates the access token of a machine, unless it exists.
+async fn create_token(node: &Arc<Node>, machine: &Machine) -> Result<()> {
+    let scope = if machine.role() == MachineRole::Member { Scope::Admin } else { Scope::Read };
+    let (name, scopes) = (machine.token.clone(), vec![scope.as_str().to_owned()]);
+    let hash = machine.token_hash;
+    change_token(node, TokenChange::Create { name, scopes, hash, ttl_ms: None }).await
+}
+
+/// Changes a token. It is no error if an earlier attempt has done so.
+async fn change_token(node: &Arc<Node>, change: TokenChange) -> Result<()> {
+    use TokenRefusal::{Exists, Missing};
+    match node.write(None, Command::ChangeToken(change), WRITE_TIMEOUT).await?.applied.outcome {
+        Outcome::Rejected(Rejection::Token(Exists(_) | Missing(_))) => Ok(()),
+        Outcome::Rejected(refusal) => bail!("{refusal}"),
+        _ => Ok(()),
+    }
+}
+
+fn failure(error: ApiError) -> anyhow::Error {
+    anyhow!(error.to_problem().detail)
+}
