@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the Debian package in target/package, and checks its configuration files and units.
-# PYGMY_BIN names another binary and skips the build.
+# PYGMY_BIN names another binary and skips the build; DEBFULLNAME and DEBEMAIL name the maintainer.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -24,7 +24,9 @@ put() { install -D -m 644 /dev/stdin "$1"; }
 install -D -s "$BIN" "$root/usr/bin/pygmy"
 install -D -t "$root/DEBIAN" config/debian/postinst config/debian/prerm
 install -D -m 644 -t "$units" config/debian/*.service
-install -D -m 644 -t "$units/pygmy-.service.d" config/debian/common.conf
+for unit in pygmy-node pygmy-facade; do
+    install -D -m 644 -t "$units/$unit.service.d" config/debian/common.conf
+done
 install -D -m 644 -t "$share/pygmy" config/catalog.csv config/monitoring/*
 cat LICENSE-MIT LICENSE-APACHE | put "$share/doc/pygmy/copyright"
 scripts/notices.py | put "$share/doc/pygmy/third-party-notices"
@@ -38,12 +40,14 @@ sed -e 's|^data_dir = .*|data_dir = "/var/lib/pygmy/data"|' \
     -e 's|^secret = .*|secret_file = "/etc/pygmy/secret"|' config/cluster/node1.toml |
     put "$root/etc/pygmy/node.toml"
 put "$root/etc/pygmy/facade.toml" <config/cluster/facade.toml
+# `pygmy cluster init` and `join` replace a file only if it still equals its copy.
+install -m 644 -t "$share/pygmy" "$root"/etc/pygmy/*.toml
 printf '/etc/pygmy/%s.toml\n' node facade | put "$root/DEBIAN/conffiles"
 put "$root/DEBIAN/control" <<END
 Package: pygmy
 Version: $("$BIN" --version | cut -d' ' -f2)
 Architecture: $(dpkg --print-architecture)
-Maintainer: Pygmy maintainers
+Maintainer: ${DEBFULLNAME:-Pygmy maintainers} <${DEBEMAIL:-root@localhost}>
 Depends: libc6 (>= $(getconf GNU_LIBC_VERSION | cut -d' ' -f2)), libgcc-s1, passwd
 Installed-Size: $(du -sk "$root" | cut -f1)
 Section: database
