@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Executes the commands of docs/operating/: scripts/guide/scenario.py. Takes about a minute.
 #
-# It runs in a network namespace of its own, which has the addresses of the guide and reaches no
-# others. Needs python3, openssl, ip, and root or user namespaces. PYGMY_BIN names another binary
-# and skips the build.
+# Each machine is a network namespace. A bridge connects them, and reaches no other addresses.
+# Needs python3, ip, and root or user namespaces. PYGMY_BIN names another binary and skips
+# the build.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -15,5 +15,5 @@ namespaces=(--net --pid --fork --kill-child --mount-proc)
 ((EUID == 0)) || namespaces+=(--map-root-user)
 PATH="$PATH:/usr/sbin:/sbin" exec unshare "${namespaces[@]}" bash -ec '
     ip link set lo up
-    ip address add 10.0.0.1/24 dev lo
+    ip link add lan up type bridge
     python3 -B scripts/guide/scenario.py "$0" || exit' "$program"

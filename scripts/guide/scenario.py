@@ -1,4 +1,4 @@
-"""The life of a secured cluster, by docs/operating/. All machines share one directory."""
+"""The life of a secured cluster, by docs/operating/. Commands run on node1, unless named."""
 
 import json
 import os
@@ -8,18 +8,37 @@ import tempfile
 from pathlib import Path
 
 from shell import (
-    attempt, block, documented, exit_code, lose, not_executed, run, run_block, servers, start, stop,
-    until,
+    ROOT, attempt, directory_of, documented, exit_code, kill, not_executed, on, printed, run,
+    run_block, servers, start, stop, until,
 )
 
 THREE = ["node1", "node2", "node3"]
 # Long enough that a busy machine causes no elections, whose errors the guide says to retry.
 TIMES = {"PYGMY_RAFT_ELECTION_MIN_MS": "700", "PYGMY_RAFT_ELECTION_MAX_MS": "1000"}
+# The machine of each server.
+machines = {"facade": 9, **{f"node{number}": number for number in range(1, 6)}}
 orders = []
 
 
-def serve(name, flags=""):
-    start(name, f"pygmy serve --config {name}.toml {flags}".strip())
+def at(name):
+    return on(machines[name])
+
+
+def serve(name):
+    with at(name):
+        start(name, "pygmy serve --config node.toml")
+
+
+def join(name, line, flags=""):
+    with at(name):
+        start(name, f"{line.strip()} {flags}".strip())
+
+
+def lose(*names):
+    """Kills members, and deletes their data."""
+    kill(*names)
+    for name in names:
+        shutil.rmtree(directory_of(machines[name]) / "data")
 
 
 def await_members(voters, learners=()):
@@ -33,13 +52,16 @@ def await_members(voters, learners=()):
 
 
 def sells():
-    """The store takes an order, has all earlier ones, and no member is open without a token."""
+    """The facade takes an order, all earlier ones exist, and no member is open without a token."""
     orders.append(f"order-{len(orders)}")
-    until(f"pygmy buy 1 --key {orders[-1]} --reference {orders[-1]} --token-file web.token")
+    shop = f"--url https://10.0.0.9:8080 --token-file {ROOT[0]}/web.token"
+    with at("facade"):
+        until(f"pygmy buy 1 --key {orders[-1]} --reference {orders[-1]} {shop}")
     assert [o["reference"] for o in json.loads(run("pygmy orders --json"))["orders"]] == orders
     until("pygmy verify")
     for member in json.loads(run("pygmy cluster status --json"))["members"]:
-        refused = attempt(f"env -u PYGMY_TOKEN_FILE pygmy items --url https://{member['api']}")
+        outsider = "PYGMY_DIR=none pygmy items --ca-file node-credentials/ca.pem"
+        refused = attempt(f"{outsider} --url https://{member['api']}")
         assert "requires a token" in refused.stderr, refused
 
 
@@ -61,40 +83,40 @@ def tries_it_on_one_machine():
 
 
 def builds_a_secured_cluster():
-    run_block("pygmy certs init")
-    own, shared = block("# node1.toml").split("[cluster]")
-    for name in THREE:
-        changed = own.replace("node1", name).replace("10.0.0.1", f"10.0.0.{name[-1]}")
-        Path(f"{name}.toml").write_text(f"{changed}[cluster]{shared}")
-        run(f"pygmy serve --config {name}.toml --check")
-        serve(name)
-    run_block("pygmy token create ops")
-    Path("facade.toml").write_text(block("# facade.toml"))
-    start("facade", "pygmy facade --config facade.toml")
+    start("node1", documented("pygmy cluster init"))
+    lines = [printed("node1", f"PYGMY_JOIN_TOKEN=.*/{role}/.*") for role in ("member", "facade")]
+    for name in THREE[1:]:
+        join(name, lines[0])
+        printed(name, f"{name} has joined as a voter")
+    join("facade", lines[1])
+    printed("facade", "facade1 runs at https://10.0.0.9:8080")
+    stop("facade")
+    with at("facade"):
+        start("facade", "pygmy facade --config facade.toml")
+    run("pygmy serve --config node.toml --check")
     run_block("pygmy token create web")
-    run("pygmy load config/catalog.csv", "pygmy stock 1 --set 100", "pygmy token list")
+    run(f"mv web.token {ROOT[0]}", f"pygmy load {ROOT[0]}/config/catalog.csv")
+    run("pygmy stock 1 --set 100", "pygmy token list")
     assert "round trip" in run("pygmy cluster status --watch | sed /round.trip/q")
     run_block("pygmy cluster status")
     sells()
 
 
 def grows_to_five_and_shrinks():
-    run(documented("(umask"), *(f"pygmy certs issue node{n} --host 10.0.0.{n}" for n in (4, 5)))
-    join = documented("pygmy cluster join 10")
-    start("node4", join)
+    unused = json.loads(run("pygmy cluster join-token --facade --json"))["id"]
+    assert unused in run("pygmy cluster machines")
+    assert unused not in run(f"pygmy cluster join-token --revoke {unused}")
+    join("node4", run(documented("pygmy cluster join-token")))
     await_members([*THREE, "node4"])
-    stop("node4")
-    serve("node4")
-    until(join.replace("4", "5") + " --no-start")
-    serve("node5", "--join --learner")
+    join("node5", run("pygmy cluster join-token"), "--learner")
     await_members([*THREE, "node4"], ["node5"])
     until("pygmy cluster promote node5")
     until("pygmy cluster demote node5 --force")
     until("pygmy cluster promote node5")
     until("pygmy cluster transfer node2")
     lose("node4")
-    serve("node4", "--join")
-    until("pygmy wait --url https://10.0.0.4:8101")
+    serve("node4")
+    printed("node4", "(?s)is now a voter.*is now a voter")
     await_members([*THREE, "node4", "node5"])
     sells()
     run_block("pygmy cluster remove node5")
@@ -102,10 +124,11 @@ def grows_to_five_and_shrinks():
 
 
 def replaces_a_dead_machine():
-    lose("node2")
-    os.remove("node2.toml")
-    start("node2", documented("pygmy cluster replace"))
-    until("pygmy wait --url https://10.0.0.2:8101")
+    kill("node2")
+    until("pygmy cluster status", lambda output: "DOWN" in output)
+    machines["node2"] = 6
+    join("node2", run("pygmy cluster join-token").replace(" join", " replace"), "--name node2")
+    until("pygmy cluster status", lambda output: "10.0.0.2:" not in output)
     await_members(THREE)
     sells()
 
@@ -115,7 +138,8 @@ def upgrades():
     until("pygmy cluster drain node2")
     until("pygmy cluster resume node2")
     # As a package manager does: another file gets the name.
-    run("cp bin/pygmy bin/new", "mv bin/new bin/pygmy")
+    with on(None):
+        run("cp bin/pygmy bin/new", "mv bin/new bin/pygmy")
     is_new = lambda name: os.path.samefile(f"/proc/{servers[name].pid}/exe", "bin/pygmy")
     until("pygmy cluster restart node3")
     assert list(map(is_new, THREE)) == [False, False, True]
@@ -166,8 +190,9 @@ def corrects_times():
 
 def moves_a_member():
     stop("node2")
-    run("pygmy certs issue node2 --host 10.0.0.7 --force")
-    start("node2", documented("pygmy cluster update"))
+    with at("node2"):
+        run("ip address add 10.0.0.7/24 dev eth0")
+        start("node2", documented("pygmy cluster update"))
     until("pygmy cluster status --json", lambda output: "10.0.0.7:8101" in output)
     await_members(THREE)
     sells()
@@ -178,9 +203,10 @@ def main(directory):
         shutil.copytree(name, directory / name)
     shutil.copy("Makefile", directory)
     os.chdir(directory)
+    ROOT.append(directory)
     os.mkdir("bin")
     shutil.copy(sys.argv[1], "bin/pygmy")
-    for name in [name for name in os.environ if name.startswith(("PYGMY_", "MAKE"))]:
+    for name in [name for name in os.environ if name.startswith(("PYGMY_", "MAKE", "XDG_"))]:
         del os.environ[name]
     os.environ.update(TIMES, PYGMY_BIN="pygmy", PATH=f"{directory}/bin:{os.environ['PATH']}")
     for step in (
@@ -189,7 +215,8 @@ def main(directory):
         moves_a_member,
     ):
         try:
-            step()
+            with on(None if step is tries_it_on_one_machine else 1):
+                step()
         except Exception:
             print(attempt("tail -n 12 *.log").stdout)
             raise

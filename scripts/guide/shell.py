@@ -4,6 +4,7 @@ import os
 import re
 import subprocess
 import time
+from contextlib import contextmanager
 from pathlib import Path
 
 INDEX = Path("docs/operating/README.md")
@@ -17,6 +18,57 @@ TIMEOUT_S = 90
 
 executed = set()
 servers = {}
+# The process that holds the network namespace of each machine, by the last part of its address.
+namespaces = {}
+# The machine on which commands run; the last one counts. None is the machine of the scenario.
+logins = [None]
+ROOT = []
+
+
+def directory_of(number):
+    """Where a machine has its files. Its commands run there."""
+    return ROOT[0] / f"home{number}/.local/state/pygmy"
+
+
+def boot(number):
+    """Creates a machine at 10.0.0.NUMBER, with its own network and home directory."""
+    holder = subprocess.Popen(
+        ["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE
+    )
+    holder.stdout.readline()
+    namespaces[number] = holder
+    directory_of(number).mkdir(parents=True)
+    with on(None):
+        run(f"ip link add lan{number} up master lan type veth peer name eth0 netns {holder.pid}")
+    with on(number):
+        run("ip link set lo up", f"ip address add 10.0.0.{number}/24 dev eth0")
+        run("ip link set eth0 up", "ip route add default via 10.0.0.254")
+
+
+@contextmanager
+def on(number):
+    if number is not None and number not in namespaces:
+        boot(number)
+    logins.append(number)
+    try:
+        yield
+    finally:
+        logins.pop()
+
+
+def process(command):
+    """The arguments of `subprocess` for a command on the current machine."""
+    executed.add(command)
+    arguments = ["bash", "-eo", "pipefail", "-c", command]
+    number = logins[-1]
+    if number is None:
+        return {"args": arguments, "stdin": subprocess.DEVNULL}
+    return {
+        "args": ["nsenter", f"--net=/proc/{namespaces[number].pid}/ns/net", *arguments],
+        "stdin": subprocess.DEVNULL,
+        "cwd": directory_of(number),
+        "env": {**os.environ, "HOME": str(ROOT[0] / f"home{number}")},
+    }
 
 
 def block(text):
@@ -37,26 +89,24 @@ def documented(start):
 def not_executed():
     """The commands of the guide that were not run. One in a sentence may lack its arguments."""
     blocks = [code for kind, code in BLOCK.findall(GUIDE) if kind == "sh"]
-    missing = {command for code in blocks for command in commands_of(code)} - executed
+    shown = {re.sub(r"(pygmy-join-2/)\S+", r"\1...", command) for command in executed}
+    missing = {command for code in blocks for command in commands_of(code)} - shown
     for text in re.findall(r"`((?:pygmy |make cluster-|make node-)[^`]+)`", BLOCK.sub("", GUIDE)):
-        pattern = re.escape(" ".join(text.split())).replace("FILE", r"\S+")
+        pattern = re.escape(" ".join(text.split()))
+        pattern = re.sub("FILE|ID", r"\\S+", pattern)
         if not any(re.match(pattern + "( |$)", command) for command in executed):
             missing.add(text)
     return sorted(missing)
 
 
 def attempt(command):
-    executed.add(command)
-    arguments = ["bash", "-eo", "pipefail", "-c", command]
-    options = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True}
-    return subprocess.run(arguments, timeout=TIMEOUT_S, check=False, **options)
+    options = {"capture_output": True, "text": True, "timeout": TIMEOUT_S}
+    return subprocess.run(**process(command), check=False, **options)
 
 
 def run(*commands):
     """Runs commands that must succeed, and returns the output of the last one."""
     for command in commands:
-        if command.startswith("export "):
-            os.environ.update(word.split("=") for word in command.split()[1:])
         ran = attempt(command)
         assert ran.returncode == 0, ran
     return ran.stdout
@@ -75,10 +125,18 @@ def until(command, holds=lambda output: True):
 
 
 def start(name, command):
-    executed.add(command)
-    with open(f"{name}.log", "a") as log:
-        arguments = ["bash", "-c", f"exec {command}"]
-        servers[name] = subprocess.Popen(arguments, stdin=subprocess.DEVNULL, stderr=log)
+    """Starts a server. bash executes a single command in its own place."""
+    with open(ROOT[0] / f"{name}.log", "a") as log:
+        servers[name] = subprocess.Popen(**process(command), stdout=log, stderr=log)
+
+
+def printed(name, pattern):
+    """Waits until a server has printed a text, and returns its last match."""
+    deadline = time.monotonic() + TIMEOUT_S
+    while not (found := re.findall(pattern, (ROOT[0] / f"{name}.log").read_text())):
+        assert time.monotonic() < deadline and servers[name].poll() is None, (name, pattern)
+        time.sleep(0.1)
+    return found[-1]
 
 
 def exit_code(name):
@@ -91,9 +149,7 @@ def stop(*names):
         assert exit_code(name) == 0, name
 
 
-def lose(*names):
-    """Kills members, and deletes their data."""
+def kill(*names):
     for name in names:
         servers[name].kill()
         exit_code(name)
-        run(f"rm -r {name}-data")
