@@ -2,7 +2,7 @@
 # Executes the commands of docs/operating/: scripts/guide/scenario.py. Takes about a minute.
 #
 # Each machine is a network namespace. A bridge connects them, and reaches no other addresses.
-# Needs python3, ip, and root or user namespaces. PYGMY_BIN names another binary and skips
+# Needs python3, ip, age, and root or user namespaces. PYGMY_BIN names another binary and skips
 # the build.
 
 set -euo pipefail
@@ -15,5 +15,6 @@ namespaces=(--net --pid --fork --kill-child --mount-proc)
 ((EUID == 0)) || namespaces+=(--map-root-user)
 PATH="$PATH:/usr/sbin:/sbin" exec unshare "${namespaces[@]}" bash -ec '
     ip link set lo up
+    mount -t tmpfs tmpfs /mnt
     ip link add lan up type bridge
     python3 -B scripts/guide/scenario.py "$0" || exit' "$program"

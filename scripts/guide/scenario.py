@@ -2,14 +2,16 @@
 
 import json
 import os
+import re
 import shutil
 import sys
 import tempfile
+from datetime import datetime, timezone
 from pathlib import Path
 
 from shell import (
-    ROOT, attempt, directory_of, documented, exit_code, kill, not_executed, on, printed, run,
-    run_block, servers, start, stop, until,
+    ROOT, attempt, block, commands_of, directory_of, documented, executed, exit_code, kill,
+    not_executed, on, printed, run, run_block, servers, start, stop, until,
 )
 
 THREE = ["node1", "node2", "node3"]
@@ -155,37 +157,80 @@ def backs_up_and_drills():
     start("drill", documented("pygmy serve --single --data drill"))
     until(documented("pygmy verify --url"))
     assert orders[-1] in run("pygmy orders --json --url 127.0.0.1:8099")
+    run("pygmy patch-item 2 --title Mistake")
+    run_block("pygmy export -o before.csv")
+    assert "Mistake" not in run("pygmy item 2")
     stop("drill")
-    os.remove("store.backup")
-    run("pygmy purge")
+    run("rm store.backup", f"pygmy restore-prices --at {now()} --dry-run", "pygmy purge")
     until("pygmy purge --status")
 
 
 def restore(command):
-    run(documented(command))
-    serve("node1")
+    """Restores on node1. The others have their credentials, and no data."""
+    run(command)
+    start("node1", documented("pygmy serve --config node.toml"))
     for name in THREE[1:]:
-        serve(name, "--join")
+        serve(name)
     await_members(THREE)
 
 
 def loses_two_of_three():
-    run("pygmy wait --url https://10.0.0.2:8101")
-    lose("node1", "node3")
-    run("pygmy backup --stale --url https://10.0.0.2:8101 stale.backup")
-    stop("node2")
-    run(documented("pygmy backup --data"), "mv node2.backup store.backup", "rm -r node2-data")
-    restore("pygmy restore --config")
-    os.remove("store.backup")
+    run("pygmy wait --url https://10.0.0.3:8101")
+    lose("node1", "node2")
+    run("pygmy backup --stale --url https://10.0.0.3:8101 stale.backup")
+    stop("node3")
+    with at("node3"):
+        run(documented("pygmy backup --data"), "rm -r data")
+        run(f"mv node3.backup {directory_of(1)}/store.backup")
+    restore(documented("pygmy restore --config node.toml store.backup"))
+    run("rm store.backup")
     sells()
 
 
 def corrects_times():
     run_block("pygmy maintenance on")
     lose(*THREE)
-    restore("pygmy restore --correct-times")
+    restore(documented("pygmy restore --correct-times"))
     run_block("pygmy maintenance off")
     sells()
+
+
+def now():
+    return datetime.now(timezone.utc).isoformat(timespec="milliseconds")
+
+
+def loses_all_machines_and_goes_back():
+    run("mkdir /mnt/archive /mnt/backups")
+    run_block("archive_to=/mnt/archive")
+    until("pygmy cluster status", lambda output: "restorable to" in output)
+    sells()
+    time = now()
+    mistake = json.loads(run("pygmy buy 1 --json"))["index"]
+    archived = lambda output: int(re.search(r"restorable to .*?index (\d+)", output)[1]) >= mistake
+    until("pygmy cluster status", archived)
+    kill(*THREE, "facade")
+    for name in [*THREE, "facade"]:
+        with at(name):
+            run("rm -r ./*")
+    run("pygmy cluster init --no-start")
+    for command in commands_of(block("/mnt/archive --time")):
+        run(re.sub(r"--time \S+", f"--time {time}", command))
+        executed.add(command)
+    serve("node1")
+    until("pygmy cluster machines")
+    for name in THREE[1:]:
+        join(name, run("pygmy cluster join-token"), f"--name {name}")
+    join("facade", run("pygmy cluster join-token --facade"))
+    await_members(THREE)
+    sells()
+
+
+def encrypts_its_backups():
+    run_block("age-keygen -o key.txt")
+    run_block("backup_to=/mnt/backups")
+    until("pygmy backup --check --identity key.txt /mnt/backups/*.age")
+    run("pygmy backup - | age -r $(age-keygen -y key.txt) > store.age")
+    executed.add("pygmy backup - | age -r age1… > store.age")
 
 
 def moves_a_member():
@@ -212,7 +257,7 @@ def main(directory):
     for step in (
         tries_it_on_one_machine, builds_a_secured_cluster, grows_to_five_and_shrinks,
         replaces_a_dead_machine, upgrades, backs_up_and_drills, loses_two_of_three, corrects_times,
-        moves_a_member,
+        loses_all_machines_and_goes_back, encrypts_its_backups, moves_a_member,
     ):
         try:
             with on(None if step is tries_it_on_one_machine else 1):

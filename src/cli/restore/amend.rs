@@ -80,7 +80,9 @@ pub(super) fn detachment(registry: &Registry) -> anyhow::Result<Vec<Command>> {
         bail!("the settings in the backup are unreadable; restore it with a newer build");
     };
     let mut commands = Vec::new();
-    if [settings.backup_to.take(), settings.archive_to.take()] != [None, None] {
+    // A single node has no secret with which its operator could create a token.
+    let required_tokens = std::mem::take(&mut settings.require_token);
+    if [settings.backup_to.take(), settings.archive_to.take()] != [None, None] || required_tokens {
         commands.push(registry::replace(version, &settings));
     }
     if let Some(record) = registry.get(BackupRecord::NAME) {
