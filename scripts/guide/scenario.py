@@ -172,6 +172,7 @@ def restore(command):
     for name in THREE[1:]:
         serve(name)
     await_members(THREE)
+    until("pygmy cluster rotate-secret")
 
 
 def loses_two_of_three():

@@ -138,8 +138,7 @@ pub(super) async fn run_machine(
 
 /// Brings the credentials up to date, if the configuration has some.
 async fn refresh(sources: &Sources) -> Result<(), CommandError> {
-    let Some(credentials) = sources.credentials() else { return Ok(()) };
-    server::machines::refresh(&credentials).await.map_err(|error| {
+    server::machines::refresh(sources).await.map_err(|error| {
         // A service manager repeats the start unless the exit code is that of a mistake.
         let exit = if error.is::<server::machines::Removed>() { Exit::Usage } else { Exit::No };
         CommandError { message: with_causes(&error), exit }

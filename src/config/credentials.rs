@@ -32,6 +32,13 @@ impl Sources {
         self.file.as_ref().filter(|file| file.is_file())?;
         load(self, &[&node::SECTIONS[..], &facade::SECTIONS].concat()).ok()?.1
     }
+
+    /// The addresses in `facade.seeds`, without those that the credentials supply.
+    pub(crate) fn seeds(&self) -> Vec<String> {
+        let loaded = load(self, &facade::SECTIONS).ok();
+        let seeds = loaded.and_then(|(mut all, _)| all.section("facade").texts_if_given("seeds"));
+        seeds.into_iter().flat_map(|seeds| seeds.value).map(|seed| seed.value).collect()
+    }
 }
 
 impl NodeConfig {

@@ -61,6 +61,11 @@ pub(crate) fn is_name(text: &str) -> bool {
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
 }
 
+/// A random access token.
+pub(crate) fn new_token() -> String {
+    format!("pygmy_{}", Secret::random().expose())
+}
+
 /// What a machine knows of itself and of its cluster.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Facts {
@@ -126,7 +131,7 @@ impl Credentials {
         let keys = [
             (KEY, authority::new_key()?.serialize_pem()),
             (IDENTITY, Identity::generate().to_string().expose_secret().to_owned()),
-            (TOKEN, format!("pygmy_{}", Secret::random().expose())),
+            (TOKEN, new_token()),
         ];
         let mut missing = keys.iter().filter(|(file, _)| !self.path(file).exists());
         missing.try_for_each(|(file, key)| self.write(file, key))

@@ -207,7 +207,10 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
 
     let (cancel, cancelled) = oneshot::channel();
     let node = tokio::select! {
-        started = start_node(config.clone(), peer_tls.clone(), cancelled) => started?,
+        started = start_node(config.clone(), peer_tls.clone(), cancelled) => match started {
+            Err(error) if credentials.is_some() => return Err(machines::explain(error)),
+            started => started?,
+        },
         signal = signals.next() => {
             tracing::info!(signal, "stopping during the start");
             None
@@ -325,8 +328,8 @@ pub(crate) async fn run_facade(
     // A pipe cannot be read a second time.
     let readable = sources.as_ref().filter(|all| all.file.as_ref().is_none_or(|f| f.is_file()));
     let token_file = readable.and_then(Sources::facade_token_file).filter(|file| file.is_file());
-    let credentials = sources.as_ref().and_then(Sources::credentials);
-    let _renewal = JoinSet::from_iter(credentials.map(machines::run_facade));
+    let renewal = |all: &Sources| Some(machines::run_facade(all.credentials()?, all.seeds()));
+    let _renewal = JoinSet::from_iter(sources.as_ref().and_then(renewal));
     let reloader = Reloader::new(sources, [&section.tls, &section.nodes_tls])?;
     let [tls, nodes_tls] = reloader.tls();
     let _reloading = reloader.start();

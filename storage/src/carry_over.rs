@@ -1,10 +1,14 @@
-//! The erasures and revocations that followed a restored state, which a restore must not undo.
+//! What followed a restored state and must not be undone: erasures, revocations and settings.
 //!
 //! The commands in the log cannot be applied as they are: they name records that the restored state
 //! lacks, and carry hashes of records that it has in an earlier form. So only their targets are
 //! collected, and the erasures are planned again.
 
-use std::{collections::BTreeSet, io::Read};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io::Read,
+    sync::Arc,
+};
 
 use crate::{
     amendments::Amendment,
@@ -13,7 +17,7 @@ use crate::{
     command::{Command, Erase},
     erasure::PersonalFields,
     error::Result,
-    ids::{OrderId, ReservationId},
+    ids::{LogIndex, OrderId, ReservationId},
     key::Key,
     query::View,
     reservation_page,
@@ -32,7 +36,12 @@ const RECORDS_PER_COMMAND: usize = 1000;
 pub struct CarryOver {
     erasures: Vec<Erasure>,
     revoked: BTreeSet<String>,
+    /// The newest values of the records that the restored registry has.
+    records: BTreeMap<String, (Recency, Option<Arc<str>>)>,
 }
+
+/// A version of a record, and whether a value is the one that has replaced it.
+type Recency = (Option<LogIndex>, bool);
 
 /// The records that lose the same fields.
 #[derive(Debug, Default)]
@@ -54,6 +63,10 @@ impl CarryOver {
             {
                 self.revoked.insert(name.clone());
             }
+            // Of the changes that name one version, the first has succeeded.
+            Command::ChangeRegistry(change) => {
+                self.add_record(state, &change.name, (change.version, true), change.value.clone());
+            }
             Command::Erase(Erase { fields, orders, reservations, keys, .. }) => {
                 for one in orders.iter().filter(|one| state.order_row(one.order).is_some()) {
                     self.erasure(*fields, one.is_former).orders.insert(one.order);
@@ -72,8 +85,12 @@ impl CarryOver {
         snapshot::each_record(input, &mut |key, record| {
             let amendments: Vec<Amendment> = match key {
                 Key::Meta => {
-                    let later = Meta::read(&record, "the meta frame of a snapshot")?.tokens;
-                    self.revoked.extend(state.tokens.missing_in(&later).map(str::to_owned));
+                    let later = Meta::read(&record, "the meta frame of a snapshot")?;
+                    self.revoked.extend(state.tokens.missing_in(&later.tokens).map(str::to_owned));
+                    for (name, record) in &later.registry.0 {
+                        let value = Some(record.value.clone());
+                        self.add_record(state, name, (Some(record.version), false), value);
+                    }
                     return Ok(());
                 }
                 Key::ReservationPage(_) => {
@@ -90,6 +107,19 @@ impl CarryOver {
             amendments.into_iter().for_each(|row| self.add_amendment(state, row));
             Ok(())
         })
+    }
+
+    fn add_record(&mut self, state: &State, name: &str, recency: Recency, value: Option<Arc<str>>) {
+        let Some(own) = state.registry.get(name) else { return };
+        let known = self.records.get(name).map_or((Some(own.version), false), |(known, _)| *known);
+        if recency > known {
+            self.records.insert(name.to_owned(), (recency, value));
+        }
+    }
+
+    /// The newest value of a record of the registry, if it was changed.
+    pub fn record(&self, name: &str) -> Option<&str> {
+        self.records.get(name)?.1.as_deref()
     }
 
     fn add_reservation(&mut self, state: &State, later: &Reservation) {

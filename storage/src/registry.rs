@@ -28,9 +28,9 @@ pub struct Registered {
 /// See [`Command::ChangeRegistry`](crate::command::Command::ChangeRegistry).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RegistryChange {
-    name: String,
-    version: Option<LogIndex>,
-    value: Option<Arc<str>>,
+    pub(crate) name: String,
+    pub(crate) version: Option<LogIndex>,
+    pub(crate) value: Option<Arc<str>>,
 }
 
 impl RegistryChange {
@@ -47,7 +47,7 @@ impl RegistryChange {
 
 /// All records of a store.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Registry(BTreeMap<String, Registered>);
+pub struct Registry(pub(crate) BTreeMap<String, Registered>);
 
 impl Registry {
     /// The record with a name.

@@ -281,6 +281,41 @@ async fn restore_to_time_repeats_erasures_and_refuses_bad_input() {
 }
 
 #[tokio::test]
+async fn archive_follows_old_copy_of_the_data() {
+    let (mut cluster, target) = (Cluster::start(Spec::one()).await, TempDir::new().unwrap());
+    let (data, copy) = (cluster.data("node1"), cluster.directory().join("copy"));
+    let (archive, hidden) = (target.path().join("archive"), target.path().join("hidden"));
+    let restart = async |cluster: &mut Cluster, meanwhile: &dyn Fn()| {
+        cluster.stop_all().await;
+        meanwhile();
+        cluster.start_all();
+        cluster.await_serving().await;
+    };
+    fs::create_dir(&archive).unwrap();
+    set(&cluster, &[&format!("archive_to={}", archive.display())]).await;
+    buy_archived(&cluster, "ada").await;
+    let save =
+        || assert!(Command::new("cp").arg("-a").args([&data, &copy]).status().unwrap().success());
+    restart(&mut cluster, &save).await;
+    let abandoned = buy_archived(&cluster, "bob").await;
+    let put_back = || {
+        fs::remove_dir_all(&data).unwrap();
+        fs::rename(&copy, &data).unwrap();
+        fs::rename(&archive, &hidden).unwrap();
+    };
+    restart(&mut cluster, &put_back).await;
+    while index(&buy(&cluster, "cy").await) < index(&abandoned) + 2 {}
+    restart(&mut cluster, &|| fs::rename(&hidden, &archive).unwrap()).await;
+    let last = buy_archived(&cluster, "di").await;
+    let (drill, unused) = (Drill::new(&[text(&archive)]), target.path().join("unused"));
+    until("the end can be restored", async || {
+        drill.run(&unused, &["--dry-run"]).await.status.success().then_some(())
+    })
+    .await;
+    assert_eq!(drill.restore(&[]).await.0["orders"], last["id"]);
+}
+
+#[tokio::test]
 async fn archive_begins_again_after_loss_and_gap() {
     let (cluster, parent) = (Cluster::start(Spec::one()).await, TempDir::new().unwrap());
     let (url, target) = (cluster.facade(""), parent.path().join("archive"));
@@ -300,7 +335,7 @@ async fn archive_begins_again_after_loss_and_gap() {
     let in_gap = buy(&cluster, "ada").await;
     pygmy_ok(&["erase-customer", "ada", "--name-only", "--url", &url]).await;
     pygmy_ok(&["purge", "--url", &url]).await;
-    set(&cluster, &[&setting]).await;
+    set(&cluster, &[&setting, "keep_days=33"]).await;
     await_status(&cluster, "has a gap after").await;
     buy_archived(&cluster, "di").await;
 
@@ -311,6 +346,14 @@ async fn archive_begins_again_after_loss_and_gap() {
     let (report, view) = drill.restore(&["--index", &index(&before_gap).to_string()]).await;
     assert_eq!(customers(&view), [None, Some("bob".into()), Some("cy".into())], "{report}");
     assert_eq!((&report["next_order"], &report["unread"]), (&json!(6), &Value::Null));
+
+    // Later settings are kept: from the base after a gap, and from the log.
+    let settings = |view: &View| view.state.registry().get("settings").unwrap().value.clone();
+    assert!(settings(&view).contains(r#""keep_days":33"#));
+    let point = index(&buy_archived(&cluster, "ed").await).to_string();
+    set(&cluster, &["keep_days=44"]).await;
+    buy_archived(&cluster, "fe").await;
+    assert!(settings(&drill.restore(&["--index", &point]).await.1).contains(r#""keep_days":44"#));
 }
 
 #[tokio::test]

@@ -276,12 +276,12 @@ async fn bad_join_token_changes_nothing() {
     let id = site.machines("node1").await.join_tokens.pop().unwrap().id;
     site.line("node1", &["--revoke", &id]).await;
 
-    // The reply to a join is lost: the machine has only its keys. It needs no second use.
+    // A repeated join needs no second use, and can correct its flags.
     let used = site.line("node1", &[]).await;
     let join = [site.arguments("join", "node2", Some(&used)), words(&["--learner"])].concat();
-    let interrupted = [&join[..], &words(&["--no-start"])].concat();
+    let interrupted =
+        [site.arguments("join", "node2", Some(&used)), words(&["--no-start"])].concat();
     site.ok("node2", &interrupted.iter().map(String::as_str).collect::<Vec<_>>()).await;
-    fs::remove_file(site.dir("node2").join("node.toml")).unwrap();
     site.start("node2", &join, "node2 has joined as a learner").await.kill();
     let _learner = site.start("node2", &join, "node2 has joined as a learner").await;
 
@@ -315,6 +315,36 @@ async fn bad_join_token_changes_nothing() {
 }
 
 #[tokio::test]
+async fn facade_renews_at_moved_member() {
+    let (site, node) = Site::init(&[]).await;
+    site.join("facade1", &site.lines[1]).await.kill();
+    node.kill();
+    let (api, config) =
+        (format!("127.0.0.2:{}", free_port()), site.serve_arguments("node1").remove(2));
+    let update = words(&["cluster", "update", "--config", &config, "--api", &api]);
+    let _node = site.start("node1", &update, "reads are served").await;
+    fs::remove_file(site.credential("facade1", "machine.pem")).unwrap();
+    let serve =
+        [site.serve_arguments("facade1"), vec![format!("--set=facade.seeds={api}")]].concat();
+    let _facade = site.start("facade1", &serve, "starting").await;
+    assert!(site.certificate_end("facade1") > Timestamp::now());
+}
+
+#[tokio::test]
+async fn member_replaces_its_revoked_token() {
+    let (site, _node) = Site::init(&[]).await;
+    let (name, leaked) =
+        (site.machines("node1").await.machines.remove(0).token, site.dir("leaked"));
+    fs::copy(site.credential("node1", "token"), &leaked).unwrap();
+    site.ok("node1", &["token", "revoke", &name]).await;
+    let works = async |flags: &[&str]| {
+        site.run("node1", &[&["items"], flags].concat()).await.status.success()
+    };
+    until("it has a new token", async || works(&[]).await.then_some(())).await;
+    assert!(!works(&["--token-file", leaked.to_str().unwrap()]).await);
+}
+
+#[tokio::test]
 async fn restored_cluster_has_only_its_own_machines() {
     let (site, node) = Site::init(&[]).await;
     let backup = site.dir("backup");
@@ -323,6 +353,13 @@ async fn restored_cluster_has_only_its_own_machines() {
     site.ok("node1", &["backup", backup]).await;
     let old = site.machines("node1").await;
     node.kill();
+
+    let (drill, listen) = (site.dir("drill"), format!("127.0.0.1:{}", free_port()));
+    let single = ["--single", "--data", drill.to_str().unwrap()];
+    site.ok("drill", &[&["restore", backup], &single[..]].concat()).await;
+    let serve = words(&[&["serve", "--listen", &listen], &single[..]].concat());
+    let _drill = site.start("drill", &serve, "reads are served").await;
+    site.ok("drill", &["items", "--url", &listen]).await;
 
     let init = [site.arguments("init", "new", None), words(&["--no-start"])].concat();
     site.ok("new", &init.iter().map(String::as_str).collect::<Vec<_>>()).await;

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     api::MachineRole,
-    cli::{CommandError, CommandOutput, Exit, args::NewMember, no},
+    cli::{CommandError, CommandOutput, Exit, args::NewMember, no, print_error},
     machine::{
         self, Credentials, Facts,
         join_token::JoinToken,
@@ -30,11 +30,16 @@ pub(super) async fn enroll(
     check_flags(&args, place, &token)?;
     let launch = Launch::new(token.role, &args.machine, args.config.clone(), args.data.clone())?;
     let credentials = &launch.place.credentials;
-    if !launch.is_set_up() {
-        launch.check_data()?;
-        set_up(&launch, &args, place, &token).await?;
-    } else if !credentials.facts().is_ok_and(|facts| facts.join_token == Some(token.id())) {
-        return Err(launch.already_set_up());
+    let is_repeated = credentials.facts().is_ok_and(|facts| facts.join_token == Some(token.id()));
+    match launch.check_data() {
+        _ if launch.is_set_up() && !is_repeated => return Err(launch.already_set_up()),
+        Ok(()) => set_up(&launch, &args, place, &token).await?,
+        // The cluster has its addresses by now.
+        Err(_) if launch.is_set_up() => print_error(&format!(
+            "Continuing the join with {}; the flags of this command are ignored.",
+            launch.place.config.display()
+        )),
+        Err(error) => return Err(error),
     }
     let (client, facts) = (launch.client()?, credentials.facts().map_err(launch::failed)?);
     let is_learner = launch.stays_learner();
@@ -77,8 +82,8 @@ fn check_flags(args: &NewMember, place: Place, token: &JoinToken) -> Result<(), 
     Err(CommandError::usage(mistake))
 }
 
-/// Joins, and writes the credentials and the configuration. The configuration comes last: without
-/// it, the command starts again from here.
+/// Joins, and writes the credentials and the configuration. It can be repeated, also with other
+/// flags, until the member has data.
 async fn set_up(
     launch: &Launch,
     args: &NewMember,

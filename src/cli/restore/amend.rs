@@ -33,6 +33,12 @@ fn execute(replay: &mut Replay, command: &Command) -> anyhow::Result<Outcome> {
 }
 
 pub(super) fn repeat(replay: &mut Replay, mut carried: CarryOver) -> anyhow::Result<Repeated> {
+    // Otherwise the new archive would go back to an earlier key, or to none.
+    if let Some(settings) = carried.record(ClusterSettings::NAME) {
+        let version = replay.state().registry().get(ClusterSettings::NAME).map(|old| old.version);
+        let change = RegistryChange::new(ClusterSettings::NAME, version, Some(settings));
+        execute(replay, &Command::ChangeRegistry(change))?;
+    }
     let revoked_tokens: Vec<_> = carried.revoked().map(str::to_owned).collect();
     for name in &revoked_tokens {
         execute(replay, &Command::ChangeToken(TokenChange::Revoke(name.clone())))?;

@@ -89,8 +89,8 @@ impl Outcome {
         notes.extend(skipped.map(|why| format!("WARNING: {why}. An earlier base was used.")));
         if !report.unread.is_empty() {
             notes.push(format!(
-                "WARNING: later parts of the archive are unreadable. Repeat their erasures and \
-                 revocations yourself.\n  {}",
+                "WARNING: later parts of the archive are unreadable. Repeat their erasures, \
+                 revocations and changes of settings yourself.\n  {}",
                 report.unread.join("\n  ")
             ));
         }
@@ -111,7 +111,7 @@ impl Outcome {
         if self.restored.is_some() && !job.is_single {
             lines.push(
                 "Then start each other member with an empty directory: pygmy serve --config FILE \
-                 --join"
+                 --join\nWhen all are back, rotate the cluster secret: lost members have it."
                     .to_owned(),
             );
         }
@@ -175,12 +175,19 @@ impl Outcome {
         let kept =
             targets.iter().filter_map(|(key, value)| Some(format!("{key}={}", value.as_ref()?)));
         let kept = kept.collect::<Vec<_>>().join(", ");
+        let encryption = match settings.encrypt_to.join(",") {
+            none if none.is_empty() => "not encrypted".to_owned(),
+            keys => format!("encrypted to {keys}"),
+        };
         match job.is_single {
-            true => Some("A single node starts without backup_to and archive_to.".to_owned()),
+            true => Some(
+                "A single node starts without backup_to, archive_to and require_token.".to_owned(),
+            ),
             false if kept.is_empty() => None,
-            false => {
-                Some(format!("Under its new id, the cluster continues with {}.", printable(&kept)))
-            }
+            false => Some(format!(
+                "Under its new id, the cluster continues with {}.",
+                printable(&format!("{kept}, {encryption}"))
+            )),
         }
     }
 

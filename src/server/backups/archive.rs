@@ -128,6 +128,9 @@ struct State {
     base: Option<ArchiveFile>,
     /// The newest segment that this writer has written or continued.
     segment: Option<ArchiveFile>,
+    /// Whether the files are known to be from this history of the cluster. After a restart of all
+    /// members they need not be: these may have started from old copies of their directories.
+    is_own: bool,
     progress: Progress,
     /// The lag is the time since this one.
     complete_at: Instant,
@@ -151,6 +154,7 @@ impl<'a> Writer<'a> {
             opened: None,
             base: None,
             segment: None,
+            is_own: progress.restorable.is_some(),
             progress,
             complete_at,
             gap_found_at: None,
@@ -356,7 +360,8 @@ impl<'a> Writer<'a> {
         let Some(base) = state.base.as_ref().map(|base| base.last) else { return true };
         let entries = state.progress.next.saturating_sub(base.index + 1);
         let newest_ms = state.progress.restorable.map_or(0, |(_, time_ms)| time_ms);
-        base.index < self.plan.version
+        !state.is_own
+            || base.index < self.plan.version
             || entries >= BASE_ENTRIES
             || newest_ms.saturating_sub(base.log_time_ms) >= BASE_INTERVAL_MS
     }
@@ -369,7 +374,7 @@ impl<'a> Writer<'a> {
         export::write(self.node, view, (&archive.repository, &file.path), recipients).await?;
         tracing::info!(path = file.path, "wrote a base of the archive");
         let mut state = self.state();
-        state.base = Some(file);
+        (state.base, state.is_own) = (Some(file), true);
         state.update_restorable();
         Ok(())
     }

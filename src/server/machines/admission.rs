@@ -212,8 +212,11 @@ fn admit(
         (Some((name, joining_since_ms)), _) => {
             check_place(&name, &request.applicant, members, true)?;
             let machine = all.machines.get_mut(&name).expect("it was just found");
+            machine.joining_since_ms = joining_since_ms.map(|_| now_ms);
             // The command may name other hosts now.
-            (machine.kind, machine.joining_since_ms) = (kind, joining_since_ms.map(|_| now_ms));
+            if role == MachineRole::Facade {
+                machine.kind = kind;
+            }
             return Ok(name);
         }
         (None, Some(name)) => name.clone(),

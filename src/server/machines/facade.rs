@@ -16,11 +16,11 @@ const INTERVAL_MAX: Duration = Duration::from_secs(60);
 const CALLS_PER_LIFE: u32 = 20;
 
 /// Runs until it is dropped.
-pub(in crate::server) async fn run(credentials: Credentials) {
+pub(in crate::server) async fn run(credentials: Credentials, seeds: Vec<String>) {
     let lifetime = credentials.facts().map_or(Duration::MAX, |facts| facts.certificate_lifetime());
     let failures = LogThrottle::<Tokio>::default();
     loop {
-        if let Err(error) = renew(&credentials).await
+        if let Err(error) = renew(&credentials, &seeds).await
             && failures.due("renewal").is_some()
         {
             tracing::warn!("{error:#}");
@@ -29,13 +29,15 @@ pub(in crate::server) async fn run(credentials: Credentials) {
     }
 }
 
-pub(super) async fn renew(credentials: &Credentials) -> Result<()> {
+/// `seeds` lead to members that have all moved since the last call.
+pub(super) async fn renew(credentials: &Credentials, seeds: &[String]) -> Result<()> {
     let read = |files: &Credentials| {
         Ok((files.facts()?, files.read(machine::TOKEN)?, files.fingerprint()?))
     };
     let (facts, token, authority) = with_files(credentials, read).await?;
     let caller = Caller::new(&authority)?;
-    let renewal = caller.post(&facts.others(), protocol::CERTIFICATE, &token, &()).await;
+    let members = [seeds, &facts.others()].concat();
+    let renewal = caller.post(&members, protocol::CERTIFICATE, &token, &()).await;
     let Renewal { certificate, members } =
         renewal.context("cannot renew the certificate of this facade")?;
     let store = move |files: &Credentials| {

@@ -9,6 +9,7 @@ use pygmy_rest::{
     machines::{Kind, Machine, Machines, SealedSecrets},
     registry,
 };
+use pygmy_storage::tokens::TokenHash;
 use tokio::time::{Instant, sleep};
 
 use super::{WRITE_TIMEOUT, create_token, failure, leader::Leader, with_files};
@@ -153,6 +154,9 @@ impl Member<'_> {
         if node.is_draining() {
             return Ok(());
         }
+        if self.record.0.is_of(node) {
+            self.replace_revoked_token().await?;
+        }
         self.report().await?;
         match node.is_leader() {
             true => self.leader.step(node, &self.record.0, &self.own, &self.secrets).await,
@@ -186,32 +190,54 @@ impl Member<'_> {
         }
     }
 
-    /// Records the epoch that this member has. The first member, and one that was a member before a
-    /// restore, add their whole entry.
+    /// Replaces the access token of this machine if the operator has revoked it.
+    async fn replace_revoked_token(&mut self) -> Result<()> {
+        let hash = TokenHash::of(&self.own.token);
+        let entry = self.record.0.machines.get(self.node.name());
+        if entry.is_some_and(|entry| entry.token_hash == hash && entry.joining_since_ms.is_none())
+            && self.node.read_views().token(&hash).is_none()
+        {
+            let store = |files: &Credentials| {
+                let token = machine::new_token();
+                files.write(machine::TOKEN, &token).map(|()| token)
+            };
+            self.own.token = with_files(self.credentials, store).await?;
+        }
+        Ok(())
+    }
+
+    /// Records the epoch and the token that this member has. The first member, and one that was a
+    /// member before a restore, add their whole entry.
     async fn report(&self) -> Result<()> {
-        let (node, all, stored) = (self.node, &self.record.0, self.secrets.epoch());
-        let recipient = self.own.recipient.clone();
-        let kind = Kind::Member { recipient, epoch: stored, joined_after: 0 };
-        let own = Machine::new(node.name(), &self.own.token, kind);
-        // A retired token may have the name of its own.
-        let may_add = |all: &Machines| {
-            let is_member = node.members().iter().any(|(id, ..)| *id == node.id());
-            is_member && all.retired_tokens.is_empty() && !all.machines.contains_key(node.name())
+        let (node, epoch) = (self.node, self.secrets.epoch());
+        let reported = |all: &Machines| {
+            let old = all.machines.get(node.name());
+            let joined_after = match old.map(|old| &old.kind) {
+                Some(Kind::Member { recipient, joined_after, .. })
+                    if *recipient == self.own.recipient =>
+                {
+                    *joined_after
+                }
+                // A retired token may have the name of its own.
+                None if all.retired_tokens.is_empty()
+                    && node.members().iter().any(|(id, ..)| *id == node.id()) =>
+                {
+                    0
+                }
+                Some(_) | None => return None,
+            };
+            let kind = Kind::Member { recipient: self.own.recipient.clone(), epoch, joined_after };
+            let joining_since_ms = old.and_then(|old| old.joining_since_ms);
+            let new =
+                Machine { joining_since_ms, ..Machine::new(node.name(), &self.own.token, kind) };
+            (all.is_of(node) && old != Some(&new)).then_some(new)
         };
-        match all.machines.get(node.name()) {
-            _ if !all.is_of(node) => return Ok(()),
-            Some(entry) if entry.token == own.token && entry.epoch() < Some(stored) => {}
-            None if may_add(all) => create_token(node, &own).await?,
-            Some(_) | None => return Ok(()),
+        let Some(new) = reported(&self.record.0) else { return Ok(()) };
+        if self.record.0.machines.get(node.name()).is_none_or(|old| old.token != new.token) {
+            create_token(node, &new).await?;
         }
         let report = |all: &mut Machines| {
-            if may_add(all) {
-                return all.add(node.name(), own.clone());
-            }
-            let entry = all.machines.get_mut(node.name()).filter(|entry| entry.token == own.token);
-            if let Some(Machine { kind: Kind::Member { epoch, .. }, .. }) = entry {
-                *epoch = stored;
-            }
+            all.machines.extend(reported(all).map(|new| (node.name().to_owned(), new)));
             Ok(())
         };
         registry::update(node, WRITE_TIMEOUT, report).await.map_err(failure)

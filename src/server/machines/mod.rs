@@ -10,7 +10,7 @@ use std::{sync::Arc, time::Duration};
 
 use anyhow::{Result, anyhow, bail};
 use pygmy_http::problem::ApiError;
-use pygmy_raft::production::Node;
+use pygmy_raft::{network::Refusal, node::StartError, production::Node};
 use pygmy_rest::machines::Machine;
 use pygmy_storage::{
     command::{Command, Outcome, Rejection},
@@ -23,6 +23,7 @@ pub(super) use self::{
 };
 use crate::{
     api::{MachineRole, Scope},
+    config::Sources,
     machine::{Credentials, protocol::Caller},
 };
 
@@ -31,19 +32,34 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Brings the credentials of a stopped server up to date, before its configuration is checked. The
 /// certificate of a facade may have expired, and a member may have missed a rotation.
-pub(crate) async fn refresh(credentials: &Credentials) -> Result<()> {
+pub(crate) async fn refresh(sources: &Sources) -> Result<()> {
+    let Some(credentials) = &sources.credentials() else { return Ok(()) };
     let facts = credentials.facts()?;
     if facts.role == MachineRole::Facade {
         // With a valid certificate it starts at once, and renews that in the background.
         return if credentials.has_certificate() {
             Ok(())
         } else {
-            facade::renew(credentials).await
+            facade::renew(credentials, &sources.seeds()).await
         };
     }
     match Caller::new(&credentials.fingerprint()?)?.newest_secrets(&facts.others()).await {
         Some(sealed) => member::adopt(credentials, &sealed).map(drop),
         None => Ok(()),
+    }
+}
+
+/// Corrects the advice for a refused secret, which is not in the file of such a member.
+pub(super) fn explain(error: anyhow::Error) -> anyhow::Error {
+    match error.downcast_ref() {
+        Some(StartError::Refused(reason)) if reason.contains(&Refusal::WrongSecret.to_string()) => {
+            anyhow!(
+                "cannot join the cluster: it has another secret, as after a restore on a member \
+                 that had missed a rotation; move the credentials and the configuration of this \
+                 node away, and run the line of `pygmy cluster join-token`"
+            )
+        }
+        _ => error,
     }
 }
 
