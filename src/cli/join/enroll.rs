@@ -42,7 +42,7 @@ pub(super) async fn enroll(
         Err(error) => return Err(error),
     }
     let (client, facts) = (launch.client()?, credentials.facts().map_err(launch::failed)?);
-    let is_learner = launch.stays_learner();
+    let (is_learner, authority) = (launch.stays_learner(), launch.authority());
     let joined = async move {
         if facts.role == MachineRole::Member {
             let kind = progress::follow(&client, &facts.name, is_learner).await;
@@ -51,7 +51,6 @@ pub(super) async fn enroll(
         while client.cluster_status().await.is_err() {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        let authority = credentials.path(machine::AUTHORITY);
         Ok(format!(
             "{} runs at {}. Clients trust {}.",
             facts.name,

@@ -1,7 +1,7 @@
 //! `pygmy cluster init`: creates the authority and the secret of a new cluster, and runs its first
 //! member.
 
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 use jiff::{SignedDuration, Timestamp};
 use pygmy_raft::member::{Member, Role};
@@ -59,7 +59,7 @@ pub(super) async fn init(args: Init) -> Result<CommandOutput, CommandError> {
     create(credentials, &facts).map_err(launch::failed)?;
     launch.write_config(&draft)?;
     let client = launch.client()?;
-    launch.start(args.no_start, invite(client, credentials)).await
+    launch.start(args.no_start, invite(client, &launch.authority())).await
 }
 
 fn create(credentials: &Credentials, facts: &Facts) -> anyhow::Result<()> {
@@ -73,7 +73,7 @@ fn create(credentials: &Credentials, facts: &Facts) -> anyhow::Result<()> {
 }
 
 /// Waits for the new cluster, and returns the lines for the other machines.
-async fn invite(client: Client, credentials: &Credentials) -> Result<String, CommandError> {
+async fn invite(client: Client, authority: &Path) -> Result<String, CommandError> {
     // The token of this machine exists when the member has added itself.
     while !client.execute(GetMachines::new()).await.is_ok_and(|all| !all.machines.is_empty()) {
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -90,7 +90,7 @@ async fn invite(client: Client, credentials: &Credentials) -> Result<String, Com
          And this beside your web server, for a facade:\n\n  {}\n\n\
          Keep the lines secret. They expire in 3 h; `pygmy cluster join-token` prints more.",
         client.url(),
-        credentials.path(machine::AUTHORITY).display(),
+        authority.display(),
         machines::line(&member),
         machines::line(&facade),
     ))

@@ -108,9 +108,25 @@ impl Launch {
             _ => config_file::prepare(file, &text, FacadeConfig::load_with_credentials)?.0,
         };
         // It has no secret, and a service reads it as another user.
-        let readable = partial.out.set_permissions(fs::Permissions::from_mode(0o644));
+        let mode = fs::Permissions::from_mode(0o644);
+        let readable = partial.out.set_permissions(mode.clone());
         readable.map_err(|error| cannot("write", file, &error))?;
+        let authority = self.authority();
+        if self.place.service.is_some() {
+            let pem = self.place.credentials.read(machine::AUTHORITY).map_err(failed)?;
+            let written = fs::write(&authority, pem + "\n")
+                .and_then(|()| fs::set_permissions(&authority, mode));
+            written.map_err(|error| cannot("write", &authority, &error))?;
+        }
         Ok(partial.commit()?)
+    }
+
+    /// The certificate of the authority, for clients. Only a service can read its own credentials.
+    pub(super) fn authority(&self) -> PathBuf {
+        match self.place.service {
+            Some(_) => self.place.config.with_file_name("cluster-ca.pem"),
+            None => self.place.credentials.path(machine::AUTHORITY),
+        }
     }
 
     pub(super) fn stays_learner(&self) -> bool {
