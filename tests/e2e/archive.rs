@@ -281,6 +281,25 @@ async fn restore_to_time_repeats_erasures_and_refuses_bad_input() {
 }
 
 #[tokio::test]
+async fn new_leader_warns_of_hanging_archive() {
+    let Some(s3) = S3Server::start("new_leader_warns_of_hanging_archive").await else { return };
+    fs::create_dir(s3.directory("shop")).unwrap();
+    let mut cluster = Cluster::prepare(Spec::three());
+    s3.configure(&mut cluster);
+    cluster.start_all();
+    cluster.await_serving().await;
+    pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
+    set(&cluster, &["archive_to=s3://shop/archive"]).await;
+    for name in cluster.names() {
+        await_archived(&cluster, &name, 0).await;
+    }
+    s3.pause();
+    cluster.kill(&cluster.leader().await);
+    pygmy_ok(&["buy", "1", "--url", &cluster.facade("")]).await;
+    await_status(&cluster, "is more than 5 s behind").await;
+}
+
+#[tokio::test]
 async fn archive_follows_old_copy_of_the_data() {
     let (mut cluster, target) = (Cluster::start(Spec::one()).await, TempDir::new().unwrap());
     let (data, copy) = (cluster.data("node1"), cluster.directory().join("copy"));

@@ -4,11 +4,12 @@
 use std::{net::TcpStream, path::PathBuf};
 
 use pygmy_harness::{cluster::Cluster, ports::free_port, preload::Preload, skipped, until};
+use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
 pub(crate) struct S3Server {
-    _process: Child,
+    process: Child,
     root: TempDir,
     pub(crate) endpoint: String,
 }
@@ -36,7 +37,13 @@ impl S3Server {
         server.arg("--auth-key=shopbackup,only-for-tests").arg(root.path()).kill_on_drop(true);
         let process = server.spawn().unwrap();
         until("rclone listens", async || TcpStream::connect(&address).ok()).await;
-        Self { _process: process, root, endpoint: format!("http://{address}") }
+        Self { process, root, endpoint: format!("http://{address}") }
+    }
+
+    /// Makes it hang, with its connections open.
+    pub(crate) fn pause(&self) {
+        let pid = Pid::from_raw(self.process.id().unwrap().cast_signed()).unwrap();
+        kill_process(pid, Signal::STOP).unwrap();
     }
 
     /// The directory of a bucket, or of a folder in one.

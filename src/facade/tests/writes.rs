@@ -17,12 +17,6 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
 }
 
 pub(super) const ALL: [Write; 38] = [
-    |_, n| request("POST", "/v1/cluster/join-tokens", &join_token(n)),
-    |net, n| {
-        send(net, "POST", "/v1/cluster/join-tokens", &join_token(n));
-        request("DELETE", "/v1/cluster/join-tokens/00000000", &Value::Null)
-    },
-    |_, _| request("POST", "/v1/cluster/secret", &Value::Null),
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -112,6 +106,12 @@ pub(super) const ALL: [Write; 38] = [
         send(net, "POST", "/v1/tokens", &token());
         request("DELETE", "/v1/tokens/shop", &Value::Null)
     },
+    |_, n| request("POST", "/v1/cluster/join-tokens", &join_token(n)),
+    |net, n| {
+        send(net, "POST", "/v1/cluster/join-tokens", &join_token(n));
+        request("DELETE", "/v1/cluster/join-tokens/00000000", &Value::Null)
+    },
+    |_, _| request("POST", "/v1/cluster/secret", &Value::Null),
 ];
 
 /// A request with a JSON body, or without one for null.

@@ -200,7 +200,7 @@ impl<'a> Writer<'a> {
             self.conditions.set("gap", None);
         }
         // The first base of a large store takes longer.
-        if lag > LAG_MAX && state.base.is_some() {
+        if lag > LAG_MAX && state.progress.restorable.is_some() {
             let (target, seconds) = (&self.plan.target, LAG_MAX.as_secs());
             self.node.warn(format!("the archive {target} is more than {seconds} s behind"));
         }
