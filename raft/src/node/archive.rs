@@ -21,7 +21,7 @@ const ENTRY_BYTES: usize = 16;
 pub(super) const PURGE_WAIT_MAX: Duration = Duration::from_secs(30);
 
 impl<E: Environment, T: Transport> Node<E, T> {
-    /// The applied entries from an index on, or the first [`SEGMENT_BYTES`] of them, with the
+    /// The applied entries from an index on, or the first `SEGMENT_BYTES` of them, with the
     /// position of the last one. `None` if there are none.
     ///
     /// Errors: [`io::ErrorKind::NotFound`] if the log no longer has the first entry.
