@@ -209,7 +209,13 @@ async fn await_last_snapshot(cluster: &Cluster, id: NodeId) {
         if status.snapshot_index.is_some_and(|index| Some(index + 25) > status.applied_index) {
             return;
         }
-        cluster.buy_with_retries(&format!("filler {id} {round}")).await;
+        // Enough for the next snapshot, and a few more, so that each round ends at another distance
+        // from it. Then a pause: under steady orders, a slow build would never be close to the end.
+        cluster.buy_many(&format!("filler {id} {round}"), 57).await;
+        eventually("a snapshot is built", || async {
+            cluster.node(id).status().snapshot_index > status.snapshot_index
+        })
+        .await;
     }
 }
 
