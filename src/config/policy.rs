@@ -37,6 +37,9 @@ pub struct PolicySection {
 /// The default of `restock_interval_s`. [`Policy::default`] has no interval, because restocking is
 /// off.
 const RESTOCK_INTERVAL_S: u64 = 30;
+/// The default of `key_limit`. [`Policy::default`] keeps a lower one, because it is part of the
+/// state before the first policy, and so of every replay of a log from its start.
+const KEY_LIMIT: u64 = 10_000_000;
 
 impl PolicySection {
     pub(super) fn read(mut reader: Reader<'_>) -> Self {
@@ -49,7 +52,7 @@ impl PolicySection {
                     range::KEY_RETENTION_HOURS,
                 )
                 .value,
-            key_limit: reader.number("key_limit", default.key_limit, range::KEY_LIMIT).value,
+            key_limit: reader.number("key_limit", KEY_LIMIT, range::KEY_LIMIT).value,
             restock: reader.switch("restock", default.restock_interval_ms.is_some()).value,
             restock_quantity: reader
                 .number("restock_quantity", default.restock_quantity, range::RESTOCK_QUANTITY)

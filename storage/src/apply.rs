@@ -3,7 +3,7 @@
 //! The result depends on the state and the entry alone: no clock, no randomness, no environment, no
 //! iteration in random order. Every replica applies the same entries and must reach the same state,
 //! however the entries are divided into batches. The only I/O precedes all effects: it fetches the
-//! records of an old order.
+//! records of its keys and of an old order.
 
 mod allocation;
 mod batch;
@@ -84,7 +84,7 @@ impl RecordCounts {
 ///
 /// # Panics
 ///
-/// If the entry needs an old order that cannot be read.
+/// If the entry needs an old record that cannot be read.
 pub fn apply(
     target: &mut ApplyState,
     index: LogIndex,
@@ -96,14 +96,15 @@ pub fn apply(
 
 /// Applies an entry that carries a proposal.
 ///
-/// Errors: the entry needs an old order that cannot be read. It has had no effect then. Only a
-/// state from a [`StateStore`](crate::store::StateStore) can read old orders.
+/// Errors: the entry needs an old record that cannot be read. It has had no effect then. Only a
+/// state from a [`StateStore`](crate::store::StateStore) can read old records.
 pub fn try_apply(
     target: &mut ApplyState,
     index: LogIndex,
     proposal: &Proposal,
     effects: &mut Effects,
 ) -> error::Result<Applied> {
+    idempotency::fetch(target, proposal)?;
     let state = &mut target.state;
     let fetched = fetch::fetch(state, &proposal.command)?;
     debug_assert!(

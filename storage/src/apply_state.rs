@@ -4,14 +4,15 @@
 //! the rest of a sale. So it is no part of [`State`], of which readers get clones: it is changed in
 //! place, and rebuilt when the state is replaced.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
     apply::Effects,
     checkpoint::DirtyPages,
     command::KeyHash,
+    error::Result,
     history::History,
-    idempotency::{KeyIndex, KeyRecord, Pool},
+    idempotency::{KeyIndex, KeyRecord, Pool, Tag},
     state::{Packed, State},
 };
 
@@ -21,13 +22,15 @@ pub struct ApplyState {
     pub(crate) state: State,
     /// Has every key in `state.keys`.
     index: KeyIndex,
+    /// The newest record of each key of the current entry that has one, and its pool.
+    fetched: BTreeMap<KeyHash, (Pool, KeyRecord)>,
 }
 
 impl ApplyState {
     /// Continues from a state.
     pub fn new(state: State) -> Self {
         let index = KeyIndex::of(&state.keys);
-        Self { state, index }
+        Self { state, index, fetched: BTreeMap::new() }
     }
 
     /// The state.
@@ -40,7 +43,7 @@ impl ApplyState {
         self.state.raft = bytes;
     }
 
-    /// Reads old orders from this copy of the history from now on.
+    /// Reads old records from this copy of the history from now on.
     pub fn set_history(&mut self, history: &Arc<History>) {
         self.state.history = Arc::downgrade(history);
     }
@@ -58,26 +61,38 @@ impl ApplyState {
         reservations + std::mem::take(&mut self.state.title_bytes)
     }
 
-    /// The record of a key.
-    pub(crate) fn key(&self, key: &KeyHash) -> Option<&KeyRecord> {
-        self.state.keys.get(self.index.get(key)?)
+    /// Reads the records of the keys of an entry, before it has any effect. Only these keys can be
+    /// looked up afterwards.
+    pub(crate) fn fetch_keys(&mut self, keys: impl Iterator<Item = KeyHash>) -> Result<()> {
+        if !self.fetched.is_empty() {
+            self.fetched.clear();
+        }
+        let records = &self.state.keys;
+        let mut found = Vec::new();
+        for key in keys {
+            found.extend(self.index.find(Tag::of(&key), records).map(|number| (number, key)));
+        }
+        // Each chunk is read once, and the newest record of a key comes last.
+        found.sort_unstable();
+        for (number, key) in found {
+            let record = records.get(number, self.state.history.upgrade().as_deref())?;
+            if record.key == key {
+                self.fetched.insert(key, (Pool::of(number), record));
+            }
+        }
+        Ok(())
     }
 
-    /// Whether any of these keys may have a record. Looks up all of them, found or not, so that the
-    /// CPU waits for several cache misses at a time.
-    pub(crate) fn may_have_any_key(&self, keys: impl Iterator<Item = KeyHash>) -> bool {
-        keys.filter(|key| self.index.get(key).is_some()).count() > 0
+    /// The record that a key had before the current entry. It may have expired.
+    pub(crate) fn key(&self, key: &KeyHash) -> Option<&KeyRecord> {
+        self.fetched.get(key).map(|(_, record)| record)
     }
 
     /// The pool for a new record of a key: that of its expired record, if it has one. Otherwise the
-    /// newer record could be pruned first, and only a rebuilt index would find the older one.
+    /// newer record could be pruned first.
     fn pool_of(&self, key: &KeyHash, is_generated: bool) -> Pool {
-        let keys = &self.state.keys;
-        if !is_generated && keys.count(Pool::Generated) == 0 {
-            return Pool::Client;
-        }
-        match self.index.get(key).filter(|number| !keys.is_pruned(*number)) {
-            Some(number) => Pool::of(number),
+        match self.fetched.get(key) {
+            Some((pool, _)) => *pool,
             None if is_generated => Pool::Generated,
             None => Pool::Client,
         }
@@ -87,20 +102,7 @@ impl ApplyState {
     pub(crate) fn push_key(&mut self, record: KeyRecord, is_generated: bool) {
         let key = record.key;
         let number = self.state.push_key(self.pool_of(&key, is_generated), record);
-        self.index.insert(key, number, &self.state.keys);
-    }
-
-    /// Adds idempotency records of different keys of clients. Updates the index in a loop of its
-    /// own, for the reason given at [`ApplyState::may_have_any_key`].
-    pub(crate) fn push_keys(&mut self, records: Vec<KeyRecord>) {
-        let mut numbers = Vec::with_capacity(records.len());
-        for record in records {
-            let key = record.key;
-            numbers.push((key, self.state.push_key(self.pool_of(&key, false), record)));
-        }
-        for (key, number) in numbers {
-            self.index.insert(key, number, &self.state.keys);
-        }
+        self.index.insert(Tag::of(&key), number, &self.state.keys);
     }
 
     /// Whether the index finds exactly the records in the state.

@@ -2,13 +2,10 @@
 //! memory. An amendment in [memory](crate::amendment_set) has precedence over the archived one.
 //!
 //! Unlike the chunks of a history, a page changes: an old order can get a return. A view that finds
-//! an amendment from after its own log index takes the earlier one from the [`UndoLog`].
+//! an amendment from after its own log index takes the earlier one from the
+//! [undo log](crate::undo_log).
 
-use std::{
-    collections::BTreeMap,
-    ops::RangeInclusive,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
-};
+use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
@@ -119,54 +116,6 @@ pub(crate) fn archived_below(state: &State) -> OrderId {
 pub(crate) fn merged(stored: Page, newer: impl Iterator<Item = Arc<Amendment>>) -> Page {
     let by_order = stored.into_iter().chain(newer).map(|row| (row.order, row));
     by_order.collect::<BTreeMap<_, _>>().into_values().collect()
-}
-
-/// The archived amendments that were read for a change, as they were before it.
-///
-/// A state refers to the newest segment, and each segment to the next one. So a view keeps the
-/// segments from its own on, and no others stay in memory.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct UndoLog(Arc<Segment>);
-
-#[derive(Default)]
-struct Segment {
-    rows: Mutex<BTreeMap<OrderId, Arc<Amendment>>>,
-    next: OnceLock<Arc<Segment>>,
-}
-
-impl std::fmt::Debug for Segment {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Segment")
-    }
-}
-
-/// In a loop, because a recursion over many segments would overflow the stack.
-impl Drop for Segment {
-    fn drop(&mut self) {
-        let mut next = self.next.take();
-        while let Some(mut segment) = next.and_then(Arc::into_inner) {
-            next = segment.next.take();
-        }
-    }
-}
-
-impl UndoLog {
-    pub(crate) fn add(&self, row: Arc<Amendment>) {
-        self.0.rows.lock().unwrap_or_else(PoisonError::into_inner).entry(row.order).or_insert(row);
-    }
-
-    /// Begins a segment. Must be called whenever amendments leave memory, so that a segment needs
-    /// one row for an order.
-    pub(crate) fn begin_segment(&mut self) {
-        self.0 = Arc::clone(self.0.next.get_or_init(Arc::default));
-    }
-
-    /// The oldest row of an order.
-    fn oldest(&self, order: OrderId) -> Option<Arc<Amendment>> {
-        std::iter::successors(Some(&self.0), |segment| segment.next.get()).find_map(|segment| {
-            segment.rows.lock().unwrap_or_else(PoisonError::into_inner).get(&order).cloned()
-        })
-    }
 }
 
 impl View {

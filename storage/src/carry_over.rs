@@ -74,7 +74,7 @@ impl CarryOver {
                 let erasure = self.erasure(*fields, false);
                 let held = reservations.iter().filter(|id| state.reservations.contains_key(*id));
                 erasure.reservations.extend(held);
-                erasure.keys.extend(keys.iter().filter(|row| state.keys.get(**row).is_some()));
+                erasure.keys.extend(keys.iter().filter(|row| state.keys.contains(**row)));
             }
             _ => {}
         }
@@ -174,7 +174,7 @@ impl CarryOver {
             let orders = ids.iter().filter_map(|id| view.full_order(*id).transpose());
             let orders = orders.collect::<Result<Vec<_>>>()?;
             let mut erase =
-                view.plan_repeated(&orders, one.is_former, &one.reservations, one.fields);
+                view.plan_repeated(&orders, one.is_former, &one.reservations, one.fields)?;
             erase
                 .keys
                 .extend(std::iter::from_fn(|| one.keys.pop_first()).take(RECORDS_PER_COMMAND));

@@ -27,7 +27,7 @@ use crate::{
     error::{Error, Result},
     fulfillment::StockPolicy,
     history::History,
-    idempotency::{KeyCounters, KeyRecords, Pool},
+    idempotency::{KeyCounters, KeyRecords, Pool, RECENT_KEYS},
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     key::Key,
     level::{Level, STOCK_AND_MONEY, Since},
@@ -238,7 +238,7 @@ impl DirtyPages {
 
 /// Writes the changes since the last checkpoint and syncs. `packed` is the value that the last
 /// checkpoint returned; the new value is returned. The index of the history gets the summaries of
-/// newly completed chunks. Pruned changes are deleted, and erased data is removed from packed
+/// newly completed chunks. Pruned chunks are deleted, and erased data is removed from packed
 /// orders, unless an older view is pinned. `throttle` is called after every `PAGES_PER_PAUSE` pages
 /// and every chunk.
 ///
@@ -251,7 +251,7 @@ pub fn write(
     throttle: &mut dyn FnMut(),
 ) -> Result<Packed> {
     let (engine, index) = (&**history.engine(), history.index());
-    let changes_from = history.prune_changes(state.changes.first_chunk());
+    let retained = history.prune(state);
     let packer = codec::Packer::for_readers(state.level)?;
     let mut writer = BatchWriter { engine, batch: Batch::default(), packer, pages: 0, throttle };
     for &page in &dirty.items {
@@ -273,15 +273,15 @@ pub fn write(
     writer.pack(&state.cancellations, packed.cancellations, Key::Cancellations)?;
     // Whole chunks of these may have been pruned since the last checkpoint, packed or not.
     let changes_begin = state.changes.first_chunk();
-    writer.delete_chunks(0..changes_from.min(changes_begin), Key::Changes)?;
+    writer.delete_chunks(0..retained.changes, Key::Changes)?;
     let unpacked = packed.changes.max(changes_begin * CHUNK_ROWS);
     writer.pack(&state.changes.rows, unpacked, Key::Changes)?;
     for (pool, packed) in Pool::ALL.into_iter().zip([packed.keys, packed.generated_keys]) {
-        let keys = &state.keys[pool];
-        writer.delete_chunks(pool.first() / CHUNK_ROWS..keys.base() / CHUNK_ROWS, Key::Keys)?;
-        writer.pack(keys, packed.max(keys.base()), Key::Keys)?;
-        for number in keys.chunks_from(keys.base()).filter(|number| dirty.keys.contains(number)) {
-            writer.chunk(keys, number, Key::Keys(number))?;
+        let (recent, kept) = (state.keys.recent(pool), retained.keys[pool as usize]);
+        writer.delete_chunks(pool.first() / CHUNK_ROWS..kept, Key::Keys)?;
+        writer.pack(recent, packed.max(recent.base()), Key::Keys)?;
+        for &number in dirty.keys.range(state.keys.chunks(pool)) {
+            writer.chunk(&state.keys.whole_chunk(number, Some(history))?, Key::Keys(number))?;
         }
     }
     let BatchWriter { mut batch, mut packer, throttle, .. } = writer;
@@ -303,7 +303,7 @@ pub fn write(
     }
     blob::put(engine, &mut batch, Key::Meta, &Record::of(&Meta::of(state)))?;
     engine.allocate(batch.bytes() as u64)?;
-    history.write(batch, &erased, archived)?;
+    history.write(batch, [&erased, &dirty.keys], archived)?;
     engine.sync()?;
     index.extend(new_summaries);
     history.end_rewrite(is_left);
@@ -383,18 +383,13 @@ impl BatchWriter<'_> {
             return Ok(());
         }
         for number in sequence.chunks_from(packed) {
-            self.chunk(sequence, number, key(number))?;
+            self.chunk(&sequence.chunk(number), key(number))?;
         }
         Ok(())
     }
 
-    fn chunk<T: Serialize + Clone>(
-        &mut self,
-        sequence: &Sequence<T>,
-        number: u64,
-        key: Key,
-    ) -> Result<()> {
-        let record = self.packer.pack(&sequence.chunk(number))?;
+    fn chunk<T: Serialize>(&mut self, chunk: &Chunk<T>, key: Key) -> Result<()> {
+        let record = self.packer.pack(chunk)?;
         blob::put(self.engine, &mut self.batch, key, &record)?;
         (self.throttle)();
         Ok(())
@@ -420,11 +415,24 @@ impl BatchWriter<'_> {
 ///
 /// Errors: [`Error::Corrupt`] if anything is missing or damaged, or does not match the stored hash.
 pub fn load(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<(State, Packed)>> {
-    // Otherwise the loaded state could take many times the memory of the one that was written.
-    texts::sharing(|| read_state(engine, throttle))
+    load_evicting(engine, false, throttle)
 }
 
-fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<(State, Packed)>> {
+/// Like [`load`]. With `evicts_keys`, the caller gives the state a history of this engine.
+pub(crate) fn load_evicting(
+    engine: &dyn Engine,
+    evicts_keys: bool,
+    throttle: &mut dyn FnMut(),
+) -> Result<Option<(State, Packed)>> {
+    // Otherwise the loaded state could take many times the memory of the one that was written.
+    texts::sharing(|| read_state(engine, evicts_keys, throttle))
+}
+
+fn read_state(
+    engine: &dyn Engine,
+    evicts_keys: bool,
+    throttle: &mut dyn FnMut(),
+) -> Result<Option<(State, Packed)>> {
     let Some(record) = blob::get(engine, Key::Meta)? else { return Ok(None) };
     let meta = Meta::read(&record, "the meta record")?;
     let mut state = State {
@@ -487,7 +495,8 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
     state.changed_items = ChangedItems::default();
     let keys_next = [meta.keys_next, Pool::Generated.first() + meta.key_counters.generated];
     for (pool, next) in Pool::ALL.into_iter().zip(keys_next) {
-        load_keys(engine, &mut state, pool, next, throttle)?;
+        let evicted_below = if evicts_keys { next.saturating_sub(RECENT_KEYS) } else { 0 };
+        load_keys(engine, &mut state, pool, evicted_below..next, throttle)?;
     }
     // The other sums were computed again above. These are taken from the record, because most of
     // their rows were not read; `verify` checks them.
@@ -505,22 +514,27 @@ fn read_state(engine: &dyn Engine, throttle: &mut dyn FnMut()) -> Result<Option<
     Ok(Some((state, packed)))
 }
 
-/// Reads the idempotency records of a pool, up to the number `next`.
+/// Reads the idempotency records of a pool. Only the chunks with the `newest` stay in memory.
 fn load_keys(
     engine: &dyn Engine,
     state: &mut State,
     pool: Pool,
-    next: u64,
+    newest: Range<u64>,
     throttle: &mut dyn FnMut(),
 ) -> Result<()> {
-    let base = state.keys[pool].base();
+    let (base, next) = (state.keys[pool].base(), newest.end);
     // Without records, the open chunk may never have been written.
     for chunk in (base / CHUNK_ROWS..next.div_ceil(CHUNK_ROWS)).take_while(|_| base < next) {
-        let chunk = Chunk::read(engine, Key::Keys(chunk))?;
+        let is_evicted = chunk < newest.start / CHUNK_ROWS;
+        let read = || Chunk::read(engine, Key::Keys(chunk));
+        let chunk = if is_evicted { texts::unshared(read) } else { read() }?;
         for (number, row) in (chunk.first..).zip(chunk.rows) {
             if number == state.keys[pool].next() {
                 state.push_key(pool, row);
             }
+        }
+        if is_evicted {
+            state.keys.evict_loaded(pool);
         }
         throttle();
     }

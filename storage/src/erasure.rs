@@ -145,6 +145,20 @@ impl Outcome {
         }
     }
 
+    /// Whether [`without`](Self::without) finds data for any field.
+    pub(crate) fn has_personal_data(&self) -> bool {
+        match self {
+            Self::Reservation(row) => {
+                row.customer.is_some() || row.reference.is_some() || !row.metadata.is_empty()
+            }
+            Self::Cancelled(row) => row.reason.is_some(),
+            Self::OrderChanged(row) => {
+                row.customer.is_some() || row.reference.is_some() || row.metadata.is_some()
+            }
+            _ => false,
+        }
+    }
+
     /// The order whose change it shows.
     pub(crate) fn changed_order(&self) -> Option<u64> {
         match self {

@@ -11,16 +11,19 @@ use std::{
     },
 };
 
+use serde::de::DeserializeOwned;
+
 use crate::{
     archive::{self, PageSummaries, PageSummary},
     catalog::LedgerRow,
     changes::Change,
-    chunk_index::{ChunkIndex, Indexed},
+    chunk_index::ChunkIndex,
     codec::Record,
     damage::Damage,
     engine::{Batch, Engine},
     erasure::unfinished,
     error::{Error, Result},
+    idempotency::{KeyRecord, Pool},
     ids::LogIndex,
     journal::RefundRow,
     key::Key,
@@ -49,21 +52,40 @@ pub struct History {
     archive: Mutex<PageSummaries>,
     orders: Cache<Order>,
     ledger: Cache<LedgerRow>,
+    keys: Cache<KeyRecord>,
     retained: Mutex<Retained>,
     /// Whether some chunks of orders still have erased data.
     has_erased_data: AtomicBool,
 }
 
-/// The history that views can still read as it was. Only the oldest changes are deleted, and only
-/// chunks of orders with erased data are rewritten.
+/// The history that views can still read as it was. Only the oldest changes and idempotency records
+/// are deleted, and only chunks with erased data are rewritten.
 #[derive(Debug, Default)]
 struct Retained {
-    /// Chunks of changes below this one are deleted, or will be by the current checkpoint.
-    from: u64,
+    /// The chunks below these are deleted, or will be by the current checkpoint.
+    from: FirstChunks,
     /// The log index of the newest state whose checkpoint has rewritten orders, or will.
     rewritten: LogIndex,
     /// The number of pinned views.
     pins: usize,
+}
+
+/// The first chunk of each history that is pruned.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct FirstChunks {
+    pub(crate) changes: u64,
+    /// For each [`Pool`].
+    pub(crate) keys: [u64; 2],
+}
+
+impl FirstChunks {
+    fn has(self, key: Key) -> bool {
+        match key {
+            Key::Changes(chunk) => chunk >= self.changes,
+            Key::Keys(chunk) => chunk >= self.keys[Pool::of(chunk * CHUNK_ROWS) as usize],
+            _ => true,
+        }
+    }
 }
 
 /// Prevents changes of the history that a view needs, until it is dropped.
@@ -89,6 +111,7 @@ impl History {
             archive: Mutex::default(),
             orders: Cache::default(),
             ledger: Cache::default(),
+            keys: Cache::default(),
             retained: Mutex::default(),
             has_erased_data: AtomicBool::new(false),
         }
@@ -112,11 +135,14 @@ impl History {
         self.retained.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Prevents the deletion of the changes from a chunk on, and changes of orders that a view at
-    /// this log index does not have. `None` if that has happened before.
-    pub(crate) fn pin(self: &Arc<Self>, changes_from: u64, index: LogIndex) -> Option<Pin> {
+    /// Prevents the deletion of the chunks that a state reads, and changes of orders that it does
+    /// not have. `None` if that has happened before.
+    pub(crate) fn pin(self: &Arc<Self>, state: &State) -> Option<Pin> {
+        let keys = Pool::ALL.into_iter().filter_map(|pool| state.keys.evicted(pool).next());
+        let mut first = keys.map(Key::Keys).chain([Key::Changes(state.changes.first_chunk())]);
         let mut retained = self.retained();
-        if changes_from < retained.from || index < retained.rewritten {
+        let is_rewritten = state.applied.unwrap_or(0) < retained.rewritten;
+        if is_rewritten || !first.all(|key| retained.from.has(key)) {
             return None;
         }
         retained.pins += 1;
@@ -124,14 +150,22 @@ impl History {
         Some(Pin { history: self.clone() })
     }
 
-    /// Allows the deletion of the changes below a chunk, unless a view is pinned. Returns the chunk
-    /// below which they may be deleted.
-    pub(crate) fn prune_changes(&self, below: u64) -> u64 {
+    /// Allows the deletion of the chunks that a state has pruned, unless a view is pinned. Returns
+    /// the chunks below which they may be deleted.
+    pub(crate) fn prune(&self, state: &State) -> FirstChunks {
+        let own = FirstChunks {
+            changes: state.changes.first_chunk(),
+            keys: Pool::ALL.map(|pool| state.keys.chunks(pool).start),
+        };
+        let each = |one: FirstChunks, choose: fn(u64, u64) -> u64| FirstChunks {
+            changes: choose(one.changes, own.changes),
+            keys: [0, 1].map(|pool| choose(one.keys[pool], own.keys[pool])),
+        };
         let mut retained = self.retained();
         if retained.pins == 0 {
-            retained.from = retained.from.max(below);
+            retained.from = each(retained.from, u64::max);
         }
-        retained.from
+        each(retained.from, u64::min)
     }
 
     /// Allows a checkpoint of the state at this log index to remove erased data from orders, unless
@@ -145,17 +179,18 @@ impl History {
         is_allowed
     }
 
-    /// Writes the batch of a checkpoint, which may rewrite these chunks of orders and these pages
-    /// of the archive. Does not sync.
+    /// Writes the batch of a checkpoint, which may rewrite these chunks of orders and of idempotency
+    /// records, and these pages of the archive. Does not sync.
     pub(crate) fn write(
         &self,
         batch: Batch,
-        rewritten: &BTreeSet<u64>,
+        [orders, keys]: [&BTreeSet<u64>; 2],
         archived: Vec<(u64, Arc<PageSummary>)>,
     ) -> Result<()> {
         let _exclusive = self.batches.write().unwrap_or_else(PoisonError::into_inner);
         self.engine.write(batch)?;
-        self.orders.remove(rewritten);
+        self.orders.remove(orders);
+        self.keys.remove(keys);
         self.archive.lock().unwrap_or_else(PoisonError::into_inner).extend(archived);
         Ok(())
     }
@@ -204,9 +239,24 @@ impl History {
         key: Key,
         read: impl FnOnce(&dyn Engine) -> Result<T>,
     ) -> Result<Option<T>> {
-        self.read(|engine| match (read(engine), key) {
-            (Err(_), Key::Changes(number)) if number < self.retained().from => Ok(None),
-            (read, _) => read.map(Some),
+        self.read(|engine| match read(engine) {
+            Err(_) if !self.retained().from.has(key) => Ok(None),
+            read => read.map(Some),
+        })
+    }
+
+    /// The idempotency records of a full chunk; `None` if it was deleted, which can happen to views
+    /// that are not pinned.
+    pub(crate) fn key_chunk(&self, number: u64) -> Result<Option<Chunk<KeyRecord>>> {
+        let key = Key::Keys(number);
+        self.read_retained(key, |engine| Chunk::read(engine, key))
+    }
+
+    /// An idempotency record of the newest checkpoint, in a full chunk.
+    pub(crate) fn key_record(&self, number: u64) -> Result<KeyRecord> {
+        self.read(|engine| {
+            let chunk = self.keys.get(engine, Key::Keys(number / CHUNK_ROWS), Access::Repeated)?;
+            Ok(KeyRecord::clone(chunk.row(number)?))
         })
     }
 
@@ -263,7 +313,7 @@ impl History {
         let number = row / CHUNK_ROWS;
         let offset = usize::try_from(row % CHUNK_ROWS).expect("less than a chunk's rows");
         self.read(|engine| {
-            let chunk = self.orders.get(engine, number, Access::Repeated)?;
+            let chunk = self.orders.get(engine, Key::Orders(number), Access::Repeated)?;
             chunk.rows.get(offset).cloned().ok_or_else(|| {
                 Error::corrupt(format!("{:?}", Key::Orders(number)), "it has too few rows")
             })
@@ -272,12 +322,12 @@ impl History {
 
     /// The orders of a chunk, for a scan. They may have data that was erased since.
     pub fn order_chunk(&self, number: u64) -> Result<SharedChunk<Order>> {
-        self.read(|engine| self.orders.get(engine, number, Access::Sequential))
+        self.read(|engine| self.orders.get(engine, Key::Orders(number), Access::Sequential))
     }
 
     /// The ledger rows of a chunk, for a scan.
     pub fn ledger_chunk(&self, number: u64) -> Result<SharedChunk<LedgerRow>> {
-        self.read(|engine| self.ledger.get(engine, number, Access::Sequential))
+        self.read(|engine| self.ledger.get(engine, Key::Ledger(number), Access::Sequential))
     }
 }
 
@@ -289,6 +339,7 @@ pub fn packed_chunks(state: &State) -> impl Iterator<Item = Key> + Send + use<> 
         .chain(chunks(0, state.cancellations.base(), Key::Cancellations))
         .chain(chunks(0, state.refunds.base(), Key::Refunds))
         .chain(chunks(state.changes.first_chunk(), state.changes.rows.base(), Key::Changes))
+        .chain(Pool::ALL.map(|pool| state.keys.evicted(pool)).into_iter().flatten().map(Key::Keys))
 }
 
 /// The kind of an access to a chunk.
@@ -320,8 +371,9 @@ impl<T> Cache<T> {
     }
 }
 
-impl<T: Indexed> Cache<T> {
-    fn get(&self, engine: &dyn Engine, number: u64, access: Access) -> Result<SharedChunk<T>> {
+impl<T: DeserializeOwned> Cache<T> {
+    fn get(&self, engine: &dyn Engine, key: Key, access: Access) -> Result<SharedChunk<T>> {
+        let number = key.number();
         let lock = || self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
         {
             let mut cached = lock();
@@ -335,7 +387,7 @@ impl<T: Indexed> Cache<T> {
                 return Ok(chunk);
             }
         }
-        let chunk = Arc::new(Chunk::read(engine, T::chunk(number))?);
+        let chunk = Arc::new(Chunk::read(engine, key)?);
         let mut cached = lock();
         if cached.len() >= CACHED_CHUNKS {
             cached.pop_front();
@@ -370,7 +422,7 @@ mod tests {
         engine.write(batch).unwrap();
         let cache = Cache::<LedgerRow>::default();
         let get = |number, access| {
-            let chunk = cache.get(&engine, number, access).unwrap();
+            let chunk = cache.get(&engine, Key::Ledger(number), access).unwrap();
             assert_eq!(chunk.first, number * CHUNK_ROWS);
         };
         for number in 0..16 {

@@ -78,4 +78,5 @@ pub mod store;
 mod texts;
 mod throttle;
 pub mod tokens;
+mod undo_log;
 pub mod verify;

@@ -337,8 +337,7 @@ impl View {
     /// Errors: [`Error::Gone`] if some of it was deleted. The newest view always has all retained
     /// history.
     pub fn pin(&self) -> Result<Pin> {
-        let pinned = self.history.pin(self.state.changes.first_chunk(), self.index());
-        pinned.ok_or(Error::Gone { what: "the history" })
+        self.history.pin(&self.state).ok_or(Error::Gone { what: "the history" })
     }
 
     /// Orders with numbers above `after` that match a filter, sorted by number, as they were sold.

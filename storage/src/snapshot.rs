@@ -98,11 +98,7 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     export_cancellations(view, &mut writer)?;
     let first_chunk = state.changes.first_chunk();
     export_history(view, &mut writer, &state.changes.rows, first_chunk, Key::Changes)?;
-    for keys in Pool::ALL.map(|pool| &state.keys[pool]) {
-        for number in keys.chunks_from(keys.base()) {
-            writer.chunk(Key::Keys(number), &keys.chunk(number))?;
-        }
-    }
+    export_keys(view, &mut writer)?;
     writer.end()
 }
 
@@ -173,6 +169,22 @@ fn export_cancellations(view: &View, writer: &mut FrameWriter<'_>) -> Result<()>
         writer.chunk(Key::Cancellations(number), &*view.cancelled_chunk(number)?)?;
     }
     export_history(view, writer, rows, rewritten, Key::Cancellations)
+}
+
+/// Like [`export_history`], but without pruned records, and with erasures as the view has them.
+fn export_keys(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
+    let keys = &view.state.keys;
+    for pool in Pool::ALL {
+        for number in keys.chunks(pool) {
+            let key = Key::Keys(number);
+            let packed = keys.evicted(pool).contains(&number).then(|| view.history.record(key));
+            match packed.transpose()?.filter(|_| keys.is_as_packed(number)) {
+                Some(record) => writer.frame(key, &record)?,
+                None => writer.chunk(key, &keys.chunk(number, Some(&view.history))?)?,
+            }
+        }
+    }
+    Ok(())
 }
 
 fn copy_chunk(view: &View, writer: &mut FrameWriter<'_>, key: Key) -> Result<()> {

@@ -14,7 +14,6 @@ use serde::Serialize;
 use crate::{
     amendment_set::AmendmentSet,
     amendments::Amendment,
-    archive::UndoLog,
     catalog::{Item, LedgerRow},
     changed_items::ChangedItems,
     changes::{Change, ChangeKind, ChangeLog, Event},
@@ -23,7 +22,7 @@ use crate::{
     fulfillment::StockPolicy,
     history::History,
     id_runs::IdRuns,
-    idempotency::{DATED_CLAIMS, KeyCounters, KeyRecord, KeyRecords, Pool},
+    idempotency::{ChunkChange, DATED_CLAIMS, KeyCounters, KeyRecord, KeyRecords, Pool},
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     journal::RefundRow,
     level::{Level, STOCK_AND_MONEY, Since},
@@ -35,6 +34,7 @@ use crate::{
     sequence::{CHUNK_ROWS, Sequence},
     state_hash::{RecordKind, StateHash, record_hash},
     tokens::Tokens,
+    undo_log::UndoLog,
 };
 
 /// Log entries between two hashes in the [`State::hash_ring`].
@@ -125,11 +125,11 @@ pub struct State {
     pub(crate) ring: imbl::Vector<(LogIndex, u128)>,
     /// Not part of the content: the share of new orders in `ApplyState::take_title_bytes`.
     pub(crate) title_bytes: usize,
-    /// Not part of the content: where `apply` reads old orders. Weak, so that a state does not keep
-    /// the engine open.
+    /// Not part of the content: where `apply` reads old records. Weak, so that a state does not
+    /// keep the engine open.
     pub(crate) history: Weak<History>,
     /// Not part of the content: archived amendments that were changed after this state.
-    pub(crate) undo: UndoLog,
+    pub(crate) undo: UndoLog<Arc<Amendment>>,
 }
 
 /// Hashed fields that were added after the first release.
@@ -305,14 +305,14 @@ impl State {
 
     /// The number of idempotency records.
     pub fn key_count(&self) -> u64 {
-        self.keys.count(Pool::Client) + self.keys.count(Pool::Generated)
+        self.keys.count()
     }
 
     /// How long the keys of clients are kept, if `key_limit` removes them before their retention
     /// ends: the age of the oldest one.
     pub fn shortened_key_retention_ms(&self) -> Option<LogTimeMs> {
-        let age_ms = self.log_time_ms.saturating_sub(self.keys.oldest(Pool::Client)?.at_ms);
-        let is_shortened = self.keys.count(Pool::Client) >= self.policy.key_limit
+        let age_ms = self.log_time_ms.saturating_sub(self.keys[Pool::Client].oldest()?.at_ms);
+        let is_shortened = self.keys[Pool::Client].count() >= self.policy.key_limit
             && age_ms < self.policy.key_retention_ms;
         is_shortened.then_some(age_ms)
     }
@@ -574,25 +574,22 @@ impl State {
 
     /// Adds an idempotency record and returns its number.
     pub(crate) fn push_key(&mut self, pool: Pool, record: KeyRecord) -> u64 {
-        self.hash.keys = self.hash.keys.wrapping_add(record_hash(RecordKind::Key, &record));
-        self.keys[pool].push(record)
+        let (number, hash) = self.keys.push(pool, record);
+        self.hash.keys = self.hash.keys.wrapping_add(hash);
+        number
     }
 
-    /// Changes an idempotency record in place.
-    pub(crate) fn update_key(&mut self, number: u64, change: impl FnOnce(&mut KeyRecord)) {
-        let Some(record) = self.keys[Pool::of(number)].get_mut(number) else { return };
-        let before = record_hash(RecordKind::Key, record);
-        change(record);
-        let sum = self.hash.keys.wrapping_add(record_hash(RecordKind::Key, record));
-        self.hash.keys = sum.wrapping_sub(before);
+    /// Replaces idempotency records.
+    pub(crate) fn change_keys(&mut self, index: LogIndex, change: &ChunkChange) {
+        self.hash.keys = self.hash.keys.wrapping_add(self.keys.change(index, change));
     }
 
     /// Removes the oldest idempotency record of a pool.
     pub(crate) fn pop_key(&mut self, pool: Pool) {
-        if let Some((_, record)) = self.keys[pool].pop() {
-            self.hash.keys = self.hash.keys.wrapping_sub(record_hash(RecordKind::Key, &record));
+        if let Some(stub) = self.keys.pop(pool) {
+            self.hash.keys = self.hash.keys.wrapping_sub(stub.hash);
             if self.level >= DATED_CLAIMS {
-                self.keys.pruned_up_to[pool as usize] = record.index;
+                self.keys.pruned_up_to[pool as usize] = stub.date.index;
             }
         }
     }
@@ -618,6 +615,10 @@ impl State {
         self.refunds.evict_packed(packed.refunds, RECENT_CANCELLATIONS);
         self.amendments.evict(packed.archived_below, packed.index);
         self.undo.begin_segment();
+        // Without a history, a retry could not be answered.
+        let has_history = self.history.strong_count() > 0;
+        let keys = if has_history { [packed.keys, packed.generated_keys] } else { [0; 2] };
+        self.keys.evict_packed(keys, packed.index);
     }
 }
 

@@ -334,7 +334,8 @@ fn open_and_load(volume: &dyn Volume, name: &str) -> Result<Option<Loaded>> {
 }
 
 fn load(engine: Arc<dyn Engine>, throttle: &mut dyn FnMut()) -> Result<Option<Loaded>> {
-    let Some((state, packed)) = checkpoint::load(&*engine, throttle)? else { return Ok(None) };
+    let loaded = checkpoint::load_evicting(&*engine, true, throttle)?;
+    let Some((state, packed)) = loaded else { return Ok(None) };
     let history = History::open(engine, packed, state.level(), throttle)?;
     Ok(Some((Arc::new(history), state, packed)))
 }

@@ -82,6 +82,14 @@ pub(crate) fn sharing<R>(decode: impl FnOnce() -> R) -> R {
     with_table(&SHARED, true, decode)
 }
 
+/// Decodes records that are dropped soon. During [`sharing`], its table would keep their texts.
+pub(crate) fn unshared<R>(decode: impl FnOnce() -> R) -> R {
+    let shared = SHARED.take();
+    let decoded = decode();
+    SHARED.set(shared);
+    decoded
+}
+
 fn share<T: Eq + Hash + ?Sized>(value: Arc<T>, set: fn(&mut Shared) -> &mut Set<T>) -> Arc<T> {
     SHARED.with_borrow_mut(|shared| {
         let Some(set) = shared.as_mut().map(set) else { return value };

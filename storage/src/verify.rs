@@ -9,6 +9,7 @@
 
 mod amendments;
 mod history;
+mod keys;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -23,10 +24,8 @@ use crate::{
     catalog::Item,
     changes::{Change, ChangeAction},
     charges::Charged,
-    command::Outcome,
     error::Result,
     id_runs::IdRuns,
-    idempotency::Pool,
     ids::{ItemId, LogIndex, OrderId, ReservationId},
     journal::RefundRow,
     orders::{Cancellation, Order, OrderLine},
@@ -139,7 +138,7 @@ pub fn verify(view: &View) -> Result<Vec<Check>> {
         check_prices(view, &mut derived),
         check_lists(view),
         check_skus(view),
-        check_keys(view, &mut derived.hash),
+        keys::check_keys(view, &mut derived.hash)?,
         check_hash(view, &derived.hash),
     ];
     let index = view.history.index();
@@ -367,49 +366,6 @@ fn check_skus(view: &View) -> Check {
         format!("{count} items have a SKU, {} are listed", state.skus.len())
     });
     findings.into_check("SKUs: unique", format!("{count} items"))
-}
-
-fn check_keys(view: &View, hash: &mut StateHash) -> Check {
-    let mut findings = Findings::new();
-    let state = &view.state;
-    let mut newest_ms = [0; Pool::ALL.len()];
-    for (number, record) in state.keys.numbered() {
-        let at_ms = &mut newest_ms[Pool::of(number) as usize];
-        let mut check_order = |id: OrderId| {
-            findings.expect(state.order_row(id).is_some(), || {
-                format!("{:?} has placed order {id}, which does not exist", record.key)
-            });
-        };
-        match &record.outcome {
-            Outcome::Ordered(id) | Outcome::Amended(id) => check_order(*id),
-            Outcome::Batch(batch) => batch.orders().for_each(check_order),
-            Outcome::Cancelled(cancellation) => check_order(cancellation.order),
-            Outcome::OrderChanged(revision) => check_order(revision.order),
-            Outcome::Item(_)
-            | Outcome::Restocked(_)
-            | Outcome::PolicySet
-            | Outcome::NodeId(_)
-            | Outcome::Rejected(_)
-            | Outcome::Deleted { .. }
-            | Outcome::Imported(_)
-            | Outcome::Reservation(_)
-            | Outcome::MaintenanceSet(_)
-            | Outcome::TokenChanged(())
-            | Outcome::RegistryChanged(())
-            | Outcome::NumbersSkipped(())
-            | Outcome::Ticked
-            | Outcome::PurgeStarted(())
-            | Outcome::OrdersImported(_)
-            | Outcome::Level(_)
-            | Outcome::Erased { .. } => {}
-        }
-        findings.expect(record.at_ms >= *at_ms, || {
-            format!("{:?} is older than the record before it", record.key)
-        });
-        *at_ms = record.at_ms;
-        hash.keys = hash.keys.wrapping_add(record_hash(RecordKind::Key, record));
-    }
-    findings.into_check("idempotency records", format!("{} records", state.key_count()))
 }
 
 #[cfg(test)]

@@ -30,7 +30,7 @@ fn missing_keys_have_documented_defaults() {
     assert_eq!(config.storage.log_limit_mb, 1024);
     assert_eq!(config.storage.cache_mb, 64);
     assert_eq!(config.policy.key_retention_hours, 24);
-    assert_eq!(config.policy.key_limit, 1_000_000);
+    assert_eq!(config.policy.key_limit, 10_000_000);
     assert!(!config.policy.restock);
     assert_eq!((config.policy.restock_quantity, config.policy.restock_interval_s), (50, 30));
     assert_eq!(config.log, LogSection::default());

@@ -106,7 +106,8 @@ pub(super) async fn erase_order(
         Ok(PersonalFields { customer: true, reference, metadata, reasons })
     })?;
     let plan = move |view: &View, _| {
-        Ok(view.full_order(id)?.map(|row| (view.plan_order_erasure(&row, fields), None)))
+        let Some(row) = view.full_order(id)? else { return Ok(None) };
+        Ok(Some((view.try_plan_order_erasure(&row, fields)?, None)))
     };
     erase_all(&api, &headers, Some(id), plan).await
 }

@@ -16,12 +16,14 @@ use std::{
 
 use super::{
     Effects,
-    idempotency::{find_record, new_record, store_record},
+    idempotency::{find_record, store_record},
     orders::{Plan, Shortfall, add_order, plan_order, sale_terms},
 };
 use crate::{
     apply_state::ApplyState,
-    command::{BatchOrder, BatchOutcome, BatchRefusal, KeyHash, Outcome, PlaceOrders, Rejection},
+    command::{
+        BatchOrder, BatchOutcome, BatchRefusal, KeyClaim, KeyHash, Outcome, PlaceOrders, Rejection,
+    },
     ids::{ItemId, LogIndex, OrderId},
 };
 
@@ -54,12 +56,9 @@ pub(super) fn place_orders(
     let mut plans = Vec::with_capacity(batch.orders.len());
     let mut taken: BTreeMap<ItemId, u64> = BTreeMap::new();
     let mut seen: BTreeSet<KeyHash> = BTreeSet::new();
-    // Almost always no key has a record, and one pass over the index is the fastest way to know.
-    let any_known =
-        target.may_have_any_key(batch.orders.iter().filter_map(|one| Some(one.key?.key)));
     for (position, one) in (0u32..).zip(&batch.orders) {
         count = position + 1;
-        let decision = match decide_by_key(target, one, any_known, &mut seen) {
+        let decision = match decide_by_key(target, one, &mut seen) {
             Some(decision) => decision,
             None if refused.len() == BATCH_REFUSALS_MAX => continue,
             None => {
@@ -98,15 +97,14 @@ pub(super) fn place_orders(
         // The last orders wait.
         let waiting = plans.iter().rev().map(|(_, plan)| shortfall.take(&plan.lines));
         let mut waiting: Vec<_> = waiting.collect();
-        let mut records = Vec::with_capacity(plans.len());
         for (one, plan) in plans {
             let plan = (plan, waiting.pop().flatten());
             let id = add_order(&mut target.state, index, &one.order, plan, effects);
             if let Some(claim) = one.key {
-                records.push(new_record(target, index, claim, Outcome::Ordered(id)));
+                let claim = KeyClaim { is_generated: false, ..claim };
+                store_record(target, index, claim, Outcome::Ordered(id));
             }
         }
-        target.push_keys(records);
     }
     Outcome::Batch(Arc::new(BatchOutcome { count, first, replayed, refused }))
 }
@@ -121,7 +119,6 @@ pub(super) fn is_replay(target: &ApplyState, batch: &PlaceOrders) -> bool {
 fn decide_by_key(
     target: &ApplyState,
     one: &BatchOrder,
-    any_known: bool,
     seen: &mut BTreeSet<KeyHash>,
 ) -> Option<Decision> {
     let claim = one.key?;
@@ -129,9 +126,6 @@ fn decide_by_key(
     // The API refuses two orders with the same key. Here the second one is refused as well.
     if !seen.insert(claim.key) {
         return Some(reused);
-    }
-    if !any_known {
-        return None;
     }
     let record = find_record(target, &claim)?;
     if record.fingerprint != claim.fingerprint {

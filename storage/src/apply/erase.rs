@@ -7,7 +7,8 @@ use crate::{
     changes::{ChangeKind, Event},
     command::{Erase, ErasedOrder, Outcome},
     erasure::PersonalFields,
-    idempotency::Pool,
+    error::Result,
+    idempotency::{ChunkChange, KeyRecord},
     ids::{LogIndex, OrderId},
     level::STOCK_AND_MONEY,
     orders::Cancellation,
@@ -41,29 +42,29 @@ pub(super) fn erase(
             reservations += 1;
         }
     }
-    for row in erase.keys.iter().copied().chain(later_keys(state, erase)) {
-        state.update_key(row, |record| {
-            if let Some(erased) = record.outcome.without(erase.fields) {
-                record.outcome = erased;
-            }
-        });
-        effects.keys.push(row);
+    for change in fetched.map_or(&[][..], |fetched| &fetched.keys) {
+        effects.keys.extend(change.numbers());
+        state.change_keys(index, change);
     }
     Outcome::Erased { orders, reservations }
 }
 
-/// The idempotency records of changes of the orders that the proposer could not know yet.
-fn later_keys(state: &State, erase: &Erase) -> Vec<u64> {
-    let Some(found_at) = erase.found_at else { return Vec::new() };
+/// Reads the idempotency records that an erasure changes: those that it names, and those of changes
+/// of its orders that the proposer could not know yet.
+pub(super) fn prepare_keys(state: &State, erase: &Erase) -> Result<Vec<ChunkChange>> {
+    let (history, mut numbers) = (state.history.upgrade(), erase.keys.clone());
     let own = erase.orders.iter().filter(|one| !one.is_former);
     let orders: BTreeSet<OrderId> = own.map(|one| one.order).collect();
-    let later = Pool::ALL.into_iter().flat_map(|pool| {
-        let first = state.keys[pool].partition_point(|record| record.index <= found_at);
-        (first..).zip(state.keys[pool].from(first))
-    });
-    let is_theirs =
-        |outcome: &Outcome| outcome.changed_order().is_some_and(|id| orders.contains(&id));
-    later.filter(|(_, record)| is_theirs(&record.outcome)).map(|(number, _)| number).collect()
+    if let Some(found_at) = erase.found_at.filter(|_| !orders.is_empty()) {
+        state.keys.each_after(found_at, history.as_deref(), |number, record| {
+            if record.outcome.changed_order().is_some_and(|id| orders.contains(&id)) {
+                numbers.push(number);
+            }
+        })?;
+    }
+    state.keys.prepare_changes(numbers, history.as_deref(), |record| {
+        Some(KeyRecord { outcome: record.outcome.without(erase.fields)?, ..*record })
+    })
 }
 
 /// Returns whether the order has changed. It has not if another command was faster.

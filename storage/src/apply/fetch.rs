@@ -1,4 +1,4 @@
-//! Reads the records of old orders that a command needs, before it has any effect.
+//! Reads the old records that a command needs, before it has any effect.
 //!
 //! No outcome depends on which records are in memory: each replica has the same ones in its engine.
 //! A replica that cannot read them applies nothing more.
@@ -10,6 +10,7 @@ use crate::{
     command::{Command, Erase},
     error::{Error, Result},
     history::History,
+    idempotency::ChunkChange,
     ids::OrderId,
     imported::{self, Known},
     level::STOCK_AND_MONEY,
@@ -28,18 +29,20 @@ pub(super) struct Fetched {
     pub(super) cancellations: Vec<Arc<Cancellation>>,
     /// For each order that it imports.
     pub(super) imported: Vec<Known>,
+    /// The idempotency records that it erases data from.
+    pub(super) keys: Vec<ChunkChange>,
 }
 
 /// Below the level [`STOCK_AND_MONEY`], commands carry the facts of the sale, and all amendments
 /// are in memory.
 pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetched>> {
     let order = match command {
+        Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
         _ if state.level < STOCK_AND_MONEY => return Ok(None),
         Command::ChangeOrder(change) => change.order,
         Command::CancelOrder(cancel) => cancel.order,
         Command::AmendOrder(amend) => amend.order,
         Command::ReturnUnits(request) => request.order,
-        Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
         Command::ImportOrders(orders) => {
             let imported = imported::find(state, state.history.upgrade().as_deref(), orders)?;
             return Ok(Some(Fetched { imported, ..Fetched::default() }));
@@ -60,11 +63,15 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
 }
 
 fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
+    let keys = super::erase::prepare_keys(state, erase)?;
+    if state.level < STOCK_AND_MONEY {
+        return Ok(Fetched { keys, ..Fetched::default() });
+    }
     let orders = || erase.orders.iter().map(|one| one.order);
     fetch_amendments(state, orders())?;
     let with_reasons = orders().filter(|_| erase.fields.reasons);
     let cancellations = with_reasons.filter_map(|order| cancellation(state, order).transpose());
-    Ok(Fetched { cancellations: cancellations.collect::<Result<_>>()?, ..Fetched::default() })
+    Ok(Fetched { cancellations: cancellations.collect::<Result<_>>()?, keys, ..Fetched::default() })
 }
 
 fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>) -> Result<()> {
@@ -77,7 +84,7 @@ fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>
             page = (page_of(order), history(state)?.archive_page(page_of(order))?);
         }
         if let Some(row) = page.1.iter().find(|row| row.order == order) {
-            state.undo.add(Arc::clone(row));
+            state.undo.add(order, Arc::clone(row));
             state.amendments.insert(Arc::clone(row));
         }
     }

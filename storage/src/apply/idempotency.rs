@@ -3,13 +3,25 @@
 use crate::{
     apply_state::ApplyState,
     command::{Applied, Command, KeyClaim, Outcome, Proposal, Rejection},
+    error::Result,
     idempotency::{KeyRecord, Pool},
-    ids::LogIndex,
+    ids::{LogIndex, LogTimeMs},
     state::State,
 };
 
 /// Generated keys keep this part of `key_limit`, as a divisor, even if clients use all of it.
 const GENERATED_SHARE: u64 = 10;
+
+/// Reads the records of all keys that a proposal names.
+pub(super) fn fetch(target: &mut ApplyState, proposal: &Proposal) -> Result<()> {
+    let (of_batch, orders) = match &proposal.command {
+        Command::PlaceOrderOfBatch(one) => (Some(one.batch), &[][..]),
+        Command::PlaceOrders(batch) => (None, &batch.orders[..]),
+        _ => (None, &[][..]),
+    };
+    let claims = [proposal.key, of_batch].into_iter().chain(orders.iter().map(|one| one.key));
+    target.fetch_keys(claims.flatten().map(|claim| claim.key))
+}
 
 /// The outcome of a proposal that its key decides. `None` for a new request.
 pub(super) fn replay(target: &ApplyState, index: LogIndex, proposal: &Proposal) -> Option<Applied> {
@@ -45,7 +57,7 @@ fn forgotten(target: &ApplyState, index: LogIndex, claim: &KeyClaim) -> Option<R
     // An index that this log has not reached is from another one, as before a restore.
     let is_doubtful = pruned_up_to > since || since >= index;
     let is_forgotten = match target.key(&claim.key) {
-        Some(record) => is_expired(state, record) && (is_doubtful || record.index > since),
+        Some(record) => is_expired(state, record.at_ms) && (is_doubtful || record.index > since),
         None => is_doubtful,
     };
     is_forgotten.then_some(Rejection::KeyForgotten { since })
@@ -55,14 +67,14 @@ fn forgotten(target: &ApplyState, index: LogIndex, claim: &KeyClaim) -> Option<R
 pub(super) fn begin_dating(state: &mut State, index: LogIndex) {
     let keys = &mut state.keys;
     if keys[Pool::Client].base() > 0 {
-        let oldest = keys.oldest(Pool::Client).map_or(index, |record| record.index);
+        let oldest = keys[Pool::Client].oldest().map_or(index, |date| date.index);
         keys.pruned_up_to[Pool::Client as usize] = oldest;
     }
 }
 
 /// The record of a key, unless it has expired.
 pub(super) fn find_record<'a>(target: &'a ApplyState, claim: &KeyClaim) -> Option<&'a KeyRecord> {
-    target.key(&claim.key).filter(|record| !is_expired(&target.state, record))
+    target.key(&claim.key).filter(|record| !is_expired(&target.state, record.at_ms))
 }
 
 /// Records the outcome of a request.
@@ -72,18 +84,9 @@ pub(super) fn store_record(
     claim: KeyClaim,
     outcome: Outcome,
 ) {
-    let record = new_record(target, index, claim, outcome);
-    target.push_key(record, claim.is_generated);
-}
-
-pub(super) fn new_record(
-    target: &ApplyState,
-    index: LogIndex,
-    claim: KeyClaim,
-    outcome: Outcome,
-) -> KeyRecord {
-    let KeyClaim { key, fingerprint, .. } = claim;
-    KeyRecord { key, fingerprint, outcome, index, at_ms: target.state.log_time_ms }
+    let KeyClaim { key, fingerprint, is_generated, .. } = claim;
+    let record = KeyRecord { key, fingerprint, outcome, index, at_ms: target.state.log_time_ms };
+    target.push_key(record, is_generated);
 }
 
 /// The recorded outcome of a claim, or a refusal if the key was used for another request.
@@ -96,8 +99,8 @@ fn replay_claim(target: &ApplyState, index: LogIndex, claim: &KeyClaim) -> Optio
     Some(Applied { index, replayed, outcome })
 }
 
-fn is_expired(state: &State, record: &KeyRecord) -> bool {
-    record.at_ms.saturating_add(state.policy.key_retention_ms) <= state.log_time_ms
+fn is_expired(state: &State, at_ms: LogTimeMs) -> bool {
+    at_ms.saturating_add(state.policy.key_retention_ms) <= state.log_time_ms
 }
 
 /// Prunes expired records and those over the limit. Generated keys get what clients leave of the
@@ -105,14 +108,14 @@ fn is_expired(state: &State, record: &KeyRecord) -> bool {
 pub(super) fn prune_keys(state: &mut State, at_most: u64) {
     let limit = state.policy.key_limit;
     prune_pool(state, Pool::Client, limit, at_most);
-    let left = limit.saturating_sub(state.keys.count(Pool::Client));
+    let left = limit.saturating_sub(state.keys[Pool::Client].count());
     prune_pool(state, Pool::Generated, left.max(limit.div_ceil(GENERATED_SHARE)), at_most);
 }
 
 fn prune_pool(state: &mut State, pool: Pool, limit: u64, at_most: u64) {
     for _ in 0..at_most {
-        let Some(oldest) = state.keys.oldest(pool) else { return };
-        if state.keys.count(pool) <= limit && !is_expired(state, oldest) {
+        let Some(oldest) = state.keys[pool].oldest() else { return };
+        if state.keys[pool].count() <= limit && !is_expired(state, oldest.at_ms) {
             return;
         }
         state.pop_key(pool);

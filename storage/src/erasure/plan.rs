@@ -5,20 +5,23 @@ use std::collections::BTreeSet;
 use super::PersonalFields;
 use crate::{
     amendments::Amendment,
-    command::{Erase, ErasedOrder, Outcome},
-    error::Result,
+    command::{Erase, ErasedOrder},
+    error::{Error, Result},
     full_order::FullOrder,
+    idempotency::{KeyRecord, Subjects},
     ids::{OrderId, ReservationId},
     level::STOCK_AND_MONEY,
     order_listing::OrderListing,
     orders::Order,
     query::{OrderFilter, View},
-    reservations::Reservation,
+    sequence::Chunk,
     state_hash::{RecordKind, record_hash},
 };
 
 /// The most records of each kind that one command erases data from.
 const ERASED_PER_ENTRY: usize = 1000;
+/// The most chunks of idempotency records that one command changes. `apply` reads each of them.
+const KEY_CHUNKS_PER_ENTRY: usize = 128;
 
 impl View {
     /// The command that erases a customer's data from the orders with numbers above `after`, and
@@ -36,14 +39,28 @@ impl View {
         let page = self.scan_orders(&listing, after, ERASED_PER_ENTRY)?;
         let is_former = |row: &FullOrder| row.customer() != Some(customer);
         let (erase, is_complete) =
-            self.plan(&page.rows, &is_former, (Some(customer), &BTreeSet::new()), fields);
+            self.plan(&page.rows, &is_former, (Some(customer), &BTreeSet::new()), fields)?;
         Ok((erase, if is_complete { page.next_after } else { after.or(Some(0)) }))
     }
 
     /// The command that erases data from an order, its reservation and their idempotency records.
     /// It has a limited size: plan again after it, until it names no record.
-    pub fn plan_order_erasure(&self, order: &FullOrder, fields: PersonalFields) -> Erase {
+    pub fn try_plan_order_erasure(
+        &self,
+        order: &FullOrder,
+        fields: PersonalFields,
+    ) -> Result<Erase> {
         self.plan_repeated(std::slice::from_ref(order), false, &BTreeSet::new(), fields)
+    }
+
+    /// Like [`try_plan_order_erasure`](Self::try_plan_order_erasure), for a caller that cannot
+    /// handle a damaged history.
+    ///
+    /// # Panics
+    ///
+    /// If an idempotency record cannot be read.
+    pub fn plan_order_erasure(&self, order: &FullOrder, fields: PersonalFields) -> Erase {
+        self.try_plan_order_erasure(order, fields).expect("the history is readable")
     }
 
     /// Like [`plan_order_erasure`](Self::plan_order_erasure), for several orders and reservations.
@@ -53,8 +70,8 @@ impl View {
         is_former: bool,
         reservations: &BTreeSet<ReservationId>,
         fields: PersonalFields,
-    ) -> Erase {
-        self.plan(orders, &|_| is_former, (None, reservations), fields).0
+    ) -> Result<Erase> {
+        Ok(self.plan(orders, &|_| is_former, (None, reservations), fields)?.0)
     }
 
     /// The command for some orders and the other records of them, of a customer or of some
@@ -66,44 +83,59 @@ impl View {
         is_former: &dyn Fn(&FullOrder) -> bool,
         (customer, named): (Option<&str>, &BTreeSet<ReservationId>),
         fields: PersonalFields,
-    ) -> (Erase, bool) {
+    ) -> Result<(Erase, bool)> {
         let own = || orders.iter().filter(|row| !is_former(row)).map(|row| &row.order);
-        let ids: BTreeSet<OrderId> = own().map(|order| order.id).collect();
-        let confirmed: BTreeSet<u64> = own().filter_map(|order| order.reservation).collect();
-        let is_customer = |name: Option<&str>| name.is_some() && name == customer;
-        let is_theirs = |row: &Reservation| {
-            is_customer(row.customer.as_deref())
-                || confirmed.contains(&row.id)
-                || named.contains(&row.id)
+        let confirmed = own().filter_map(|order| order.reservation);
+        let subjects = Subjects {
+            customer,
+            orders: own().map(|order| order.id).collect(),
+            reservations: confirmed.chain(named.iter().copied()).collect(),
         };
-        let reservations = self.state.reservations.values();
-        let reservations =
-            reservations.filter(|row| is_theirs(row) && row.without(fields).is_some());
-        let keys = self.state.keys.numbered().filter(|(_, record)| {
-            let is_theirs = match &record.outcome {
-                Outcome::Reservation(row) => is_theirs(row),
-                Outcome::OrderChanged(row)
-                    if is_customer(row.customer.as_ref().and_then(Option::as_deref)) =>
-                {
-                    true
-                }
-                other => other.changed_order().is_some_and(|order| ids.contains(&order)),
-            };
-            is_theirs && record.outcome.without(fields).is_some()
-        });
+        let reservations = self
+            .state
+            .reservations
+            .values()
+            .filter(|row| subjects.own_reservation(row) && row.without(fields).is_some());
+        let (keys, has_all_keys) = self.plan_keys(&subjects, fields)?;
         let mut erase = Erase {
             fields,
             orders: Vec::new(),
             reservations: reservations.map(|row| row.id).take(ERASED_PER_ENTRY).collect(),
-            keys: keys.map(|(number, _)| number).take(ERASED_PER_ENTRY).collect(),
+            keys,
             found_at: (self.state.level >= STOCK_AND_MONEY).then(|| self.index()),
         };
-        let is_complete = erase.reservations.len().max(erase.keys.len()) < ERASED_PER_ENTRY;
+        let is_complete = has_all_keys && erase.reservations.len() < ERASED_PER_ENTRY;
         if is_complete {
             let erased = |row| erased_order(row, fields, is_former(row));
             erase.orders = orders.iter().filter_map(erased).collect();
         }
-        (erase, is_complete)
+        Ok((erase, is_complete))
+    }
+
+    /// The first idempotency records that have data of these subjects, and whether they are all.
+    fn plan_keys(
+        &self,
+        subjects: &Subjects<'_>,
+        fields: PersonalFields,
+    ) -> Result<(Vec<u64>, bool)> {
+        let (mut numbers, mut chunks) = (Vec::new(), 0);
+        for chunk in self.state.keys.chunks_with(subjects) {
+            let Chunk { first, rows } = match self.state.keys.chunk(chunk, Some(&self.history)) {
+                // Its records were pruned after this view.
+                Err(Error::Gone { .. }) => continue,
+                read => read?,
+            };
+            let theirs = (first..).zip(&rows).filter(|(_, KeyRecord { outcome, .. })| {
+                subjects.own(outcome) && outcome.without(fields).is_some()
+            });
+            let before = numbers.len();
+            numbers.extend(theirs.map(|(number, _)| number).take(ERASED_PER_ENTRY - before));
+            chunks += usize::from(numbers.len() > before);
+            if numbers.len() == ERASED_PER_ENTRY || chunks == KEY_CHUNKS_PER_ENTRY {
+                return Ok((numbers, false));
+            }
+        }
+        Ok((numbers, true))
     }
 }
 

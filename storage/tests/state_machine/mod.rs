@@ -12,6 +12,7 @@ mod erasure;
 mod idempotency;
 mod items;
 mod maintenance;
+mod old_keys;
 mod orders;
 mod past_orders;
 mod policy;

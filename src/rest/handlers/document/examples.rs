@@ -62,7 +62,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         "confirm_reservation" => json!({ "shipping_cents": 490 }),
         "extend_reservation" => json!({ "ttl_seconds": 1800 }),
         "put_policy" => json!({
-            "key_retention_hours": 24, "key_limit": 1_000_000, "restock_quantity": 50,
+            "key_retention_hours": 24, "key_limit": 10_000_000, "restock_quantity": 50,
             "restock_interval_s": null, "change_history": 1_000_000, "price_history": 100,
             "reservation_limit": 100_000, "reservation_history": 100_000,
             "reservation_ttl_max_s": 86_400,
