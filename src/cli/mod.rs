@@ -289,6 +289,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
         Command::EraseCustomer(args) => erase::customer(args).await,
         Command::EraseOrder(args) => erase::order(args).await,
         Command::Reserve(args) => write::reserve(args).await,
+        Command::ReplaceLines(args) => write::replace_lines(args).await,
         Command::Extend(args) => write::extend(args).await,
         Command::Confirm(args) => write::confirm(args).await,
         Command::Release(args) => write::release(args).await,

@@ -91,6 +91,7 @@ pub(super) fn whole_items(items: &[ItemDetails], decimals: u8) -> String {
             units(item.committed),
             units(item.backorder_limit),
             units(item.backordered),
+            units(item.customer_limit),
             switch(item.active),
             switch(item.track_stock),
             entries(&item.metadata),
@@ -109,8 +110,15 @@ pub(super) fn whole_items(items: &[ItemDetails], decimals: u8) -> String {
         "updated at",
         "sku",
     ];
-    let optional =
-        ["#committed", "#backorder limit", "#backordered", "active", "track stock", "metadata"];
+    let optional = [
+        "#committed",
+        "#backorder limit",
+        "#backordered",
+        "#customer limit",
+        "active",
+        "track stock",
+        "metadata",
+    ];
     sparse_table(&headings, &optional, items.iter().map(row))
 }
 
@@ -135,10 +143,12 @@ pub(super) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>) -> Str
             row.metadata.as_ref().map(entries).unwrap_or_default(),
             switch(row.active),
             switch(row.track_stock),
+            number(row.customer_limit),
         ]
     });
     let headings = ["#item", "title", "topic", "#price", "#stock", "sku"];
-    sparse_table(&headings, &["#backorder limit", "metadata", "active", "track stock"], rows)
+    let optional = ["#backorder limit", "metadata", "active", "track stock", "#customer limit"];
+    sparse_table(&headings, &optional, rows)
 }
 
 /// Columns of [`orders`] that are left out if no order has a value.

@@ -4,7 +4,7 @@ use super::{
     CommandError, CommandOutput, Exit, amounts,
     args::{
         Buy, Conditional, Confirm, CreateItem, DeleteItem, Extend, ItemName, OptionalFields,
-        PatchItem, PutItem, Release, Reserve, Stock,
+        PatchItem, PutItem, Release, ReplaceLines, Reserve, Stock,
     },
     charges, named_items,
     pending_write::PendingWrite,
@@ -46,13 +46,12 @@ pub(super) async fn buy(mut args: Buy) -> Result<CommandOutput, CommandError> {
 
 pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&args.writing)?;
-    let is_single = args.lines.len() + args.sku.len() == 1;
-    let by_sku = args.sku.into_iter().map(|sku| api::NewOrderLineBody::of_sku(sku, 1));
-    let lines = args.lines.into_iter().chain(by_sku);
+    let (separate_lines, lines) = (args.cart.separate_lines, args.cart.into_lines());
+    let is_single = lines.len() == 1;
     let mut wanted = api::NewReservationBody::new(lines).ttl_seconds(args.ttl);
     (wanted.customer, wanted.reference) = (args.customer, args.reference);
     wanted.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
-    wanted.separate_lines = args.separate_lines;
+    wanted.separate_lines = separate_lines;
     let held = write.send(request::Reserve::new(&wanted)).await;
     // The store's message names all refused lines.
     let held = if is_single { finish_single(&write, held)? } else { write.finish(held)? };
@@ -60,6 +59,17 @@ pub(super) async fn reserve(args: Reserve) -> Result<CommandOutput, CommandError
     let next = format!("`pygmy confirm {id}` sells the units, `pygmy release {id}` releases them.");
     let note = (!args.writing.reading.json).then_some(next);
     Ok(CommandOutput { note, ..show_reservation(&held, args.writing.reading.json) })
+}
+
+pub(super) async fn replace_lines(args: ReplaceLines) -> Result<CommandOutput, CommandError> {
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    let separate_lines = args.cart.separate_lines;
+    let mut lines = api::ReservationLines::new(args.cart.into_lines());
+    lines.separate_lines = separate_lines;
+    let held =
+        write.execute_if(if_version, request::ReplaceLines::new(args.number, &lines)).await?;
+    Ok(show_reservation(&held, writing.reading.json))
 }
 
 pub(super) async fn extend(args: Extend) -> Result<CommandOutput, CommandError> {
@@ -134,16 +144,20 @@ pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandErro
     let decimals = amounts::decimals(&write.client).await?;
     let mut item = api::PutItemBody::new(args.title, args.topic, args.price.cents(decimals)?);
     (item.stock, item.sku) = (args.stock, args.sku);
-    (item.metadata, item.backorder_limit) = optional_fields(args.optional);
+    (item.metadata, item.backorder_limit, item.customer_limit) = optional_fields(args.optional);
     (item.active, item.track_stock) = (args.switches.active, args.switches.track_stock);
     let item = write
         .finish(write.client.put_item_details(args.number, &item, condition, &write.key).await)?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
 
-fn optional_fields(args: OptionalFields) -> (Option<api::Metadata>, Option<u64>) {
-    let OptionalFields { metadata, backorder_limit } = args;
-    ((!metadata.is_empty()).then(|| metadata.into_iter().collect()), backorder_limit)
+fn optional_fields(args: OptionalFields) -> (Option<api::Metadata>, Option<u64>, Option<u64>) {
+    let OptionalFields { metadata, backorder_limit, customer_limit } = args;
+    (
+        (!metadata.is_empty()).then(|| metadata.into_iter().collect()),
+        backorder_limit,
+        customer_limit,
+    )
 }
 
 pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
@@ -179,7 +193,7 @@ pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, Comma
     let price = args.price.cents(decimals)?;
     let mut item = api::NewItemBody::new(args.title, args.topic, price).stock(args.stock);
     item.sku = args.sku;
-    (item.metadata, item.backorder_limit) = optional_fields(args.optional);
+    (item.metadata, item.backorder_limit, item.customer_limit) = optional_fields(args.optional);
     (item.active, item.track_stock) = (args.switches.active, args.switches.track_stock);
     let item = write.finish(write.client.create_item_details(&item, &write.key).await)?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
@@ -196,6 +210,7 @@ pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, Command
     patch.sku = args.sku.map(|sku| Some(sku).filter(|sku| !sku.is_empty()));
     patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
     patch.backorder_limit = args.backorder_limit.map(Some);
+    patch.customer_limit = args.customer_limit.map(Some);
     (patch.active, patch.track_stock) = (args.switches.active, args.switches.track_stock);
     let number = named_items::number(&write.client, &args.item).await?;
     let item = write

@@ -35,6 +35,7 @@ fn routes_of(narrow: Scope) -> &'static [(&'static str, &'static str)] {
             ("POST", "/v1/reservations"),
             ("POST", "/v1/reservations/{id}/confirm"),
             ("POST", "/v1/reservations/{id}/extend"),
+            ("PUT", "/v1/reservations/{id}/lines"),
             ("DELETE", "/v1/reservations/{id}"),
         ],
         Scope::Monitoring => &[

@@ -215,6 +215,8 @@ pub static ENDPOINTS: &[Endpoint] = {
         write("DELETE", "/v1/reservations/{id}",         Order, Ordered, WithKey, &[Versioned]),
         write("POST",   "/v1/reservations/{id}/confirm", Order, Ordered, WithKey, &[Versioned]),
         write("POST",   "/v1/reservations/{id}/extend",  Order, NO,      WithKey, &[Versioned]),
+        // The reply does not show the items that it has removed.
+        write("PUT",    "/v1/reservations/{id}/lines",   Order, All,     WithKey, &[Versioned]),
         write("POST",   "/v1/customers/erase",           Admin, NO,      WithKey, &[Private]),
         write("PUT",    "/v1/policy",                    Admin, NO,      WithKey, &[Versioned]),
         write("PUT",    "/v1/policy/currency",           Admin, NO,      WithKey, &[]),

@@ -259,7 +259,15 @@ impl AddedCode {
     pub const NOT_FOR_SALE: Self =
         Self { name: "not_for_sale", title: "Item not for sale", like: Code::PriceChanged };
 
-    pub const ALL: [Self; 2] = [Self::KEY_FORGOTTEN, Self::NOT_FOR_SALE];
+    /// The customer would have more units of an item than its limit allows.
+    pub const CUSTOMER_LIMIT_EXCEEDED: Self = Self {
+        name: "customer_limit_exceeded",
+        title: "Limit for each customer exceeded",
+        like: Code::PriceChanged,
+    };
+
+    pub const ALL: [Self; 3] =
+        [Self::KEY_FORGOTTEN, Self::NOT_FOR_SALE, Self::CUSTOMER_LIMIT_EXCEEDED];
 }
 
 /// An error for a client. Boxed, so that a `Result` with it stays small.

@@ -169,6 +169,10 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::TooManyOpenOrders { .. } => {
             " Ship or cancel orders, or raise `open_order_limit` in /v1/policy/stock."
         }
+        Rejection::CustomerMissing { .. } => " Send it with `customer`.",
+        Rejection::TooManyCustomerCounts { .. } => {
+            " Remove `customer_limit` from items that no longer need it."
+        }
         Rejection::Maintenance => " Nothing was changed; try again later.",
         Rejection::TtlTooLong { ttl_ms, max_ms } => {
             return format!(
@@ -231,9 +235,18 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             WrongState::TooManyShipments { .. } | WrongState::DecimalsInUse { .. },
         )
         | Rejection::TooManyOpenOrders { .. }
+        | Rejection::TooManyCustomerCounts { .. }
         | Rejection::TooManyReservations { .. } => ApiError::new(Code::WrongState, detail),
         Rejection::NotForSale { line, item } => {
             problem::added(AddedCode::NOT_FOR_SALE, detail).item(*item).line(*line as usize)
+        }
+        Rejection::CustomerLimit { line, item, requested, available, .. } => {
+            let error = problem::added(AddedCode::CUSTOMER_LIMIT_EXCEEDED, detail);
+            error.shortage(*line as usize, *item, *requested, *available)
+        }
+        Rejection::CustomerMissing { line, item } => {
+            let error = ApiError::new(Code::Invalid, detail).item(*item).line(*line as usize);
+            error.error("/customer", rejection.to_string())
         }
         Rejection::UnknownLine { line } | Rejection::AmbiguousLine { line, .. } => {
             let error = ApiError::new(Code::Invalid, detail).line(*line as usize);
@@ -291,6 +304,11 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
 
 /// One of several refused lines.
 fn line_problem(refused: &RefusedLine) -> LineProblem {
+    let shortage = |code, line: u32, item, requested, available| {
+        let mut problem = LineProblem::new(line as usize, item, code);
+        (problem.requested, problem.available) = (Some(requested), Some(available));
+        problem
+    };
     match *refused {
         RefusedLine::UnknownItem { line, item } => {
             LineProblem::new(line as usize, item, Code::NotFound.as_str())
@@ -299,9 +317,10 @@ fn line_problem(refused: &RefusedLine) -> LineProblem {
             LineProblem::new(line as usize, item, AddedCode::NOT_FOR_SALE.name)
         }
         RefusedLine::OutOfStock { line, item, requested, available } => {
-            let mut problem = LineProblem::new(line as usize, item, Code::OutOfStock.as_str());
-            (problem.requested, problem.available) = (Some(requested), Some(available));
-            problem
+            shortage(Code::OutOfStock.as_str(), line, item, requested, available)
+        }
+        RefusedLine::CustomerLimit { line, item, requested, available, .. } => {
+            shortage(AddedCode::CUSTOMER_LIMIT_EXCEEDED.name, line, item, requested, available)
         }
         RefusedLine::PriceChanged { line, item, current_cents, .. } => {
             let mut problem = LineProblem::new(line as usize, item, Code::PriceChanged.as_str());

@@ -146,6 +146,7 @@ pub(super) fn item(item: &Item, level: Level) -> api::ItemDetails {
     }
     details.active = item.is_inactive.then_some(false);
     details.track_stock = item.is_untracked.then_some(false);
+    details.customer_limit = item.customer_limit;
     details
 }
 

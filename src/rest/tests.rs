@@ -5,6 +5,7 @@ mod backup;
 mod batch;
 mod bodies;
 mod cancel;
+mod carts;
 mod catalog;
 mod charges;
 mod cluster;

@@ -24,6 +24,7 @@ pub struct ItemValues {
     pub backorder_limit: Option<u64>,
     pub active: Option<bool>,
     pub track_stock: Option<bool>,
+    pub customer_limit: Option<u64>,
 }
 
 /// A column of an item, in the order of [`COLUMNS`].
@@ -43,6 +44,7 @@ pub(crate) enum Field {
     BackorderLimit,
     Active,
     TrackStock,
+    CustomerLimit,
 }
 
 /// What the cells of a column contain.
@@ -89,7 +91,7 @@ pub(crate) struct Column {
 }
 
 /// The columns, in the order of an export.
-pub(crate) static COLUMNS: [Column; 11] = [
+pub(crate) static COLUMNS: [Column; 12] = [
     Column {
         field: Field::Id,
         name: "id",
@@ -184,6 +186,14 @@ pub(crate) static COLUMNS: [Column; 11] = [
         read: |value, item| switch(value).map(|is_on| item.track_stock = is_on),
         write: Some(|item| word(item.track_stock)),
     },
+    Column {
+        field: Field::CustomerLimit,
+        name: "customer_limit",
+        pointer: "/customer_limit",
+        form: Form::Count,
+        read: |value, item| count(value).map(|limit| item.customer_limit = limit),
+        write: Some(|item| digits(item.customer_limit)),
+    },
 ];
 
 impl Field {
@@ -233,6 +243,7 @@ impl From<ItemFileRow> for ItemValues {
             backorder_limit: row.backorder_limit,
             active: row.active,
             track_stock: row.track_stock,
+            customer_limit: row.customer_limit,
         }
     }
 }
@@ -250,12 +261,14 @@ impl From<ItemValues> for PreviewRow {
             backorder_limit,
             active,
             track_stock,
+            customer_limit,
         } = values;
         let mut row = Self::default();
         (row.id, row.sku, row.title, row.topic) = (id, sku, title, topic);
         (row.price_cents, row.stock) = (price_cents, stock);
         (row.metadata, row.backorder_limit) = (metadata, backorder_limit);
         (row.active, row.track_stock) = (active, track_stock);
+        row.customer_limit = customer_limit;
         row
     }
 }
@@ -274,11 +287,13 @@ impl ItemValues {
             backorder_limit,
             active,
             track_stock,
+            customer_limit,
         } = self;
         let mut body = PutItemBody::new(title?, topic?, price_cents?);
         (body.stock, body.sku) = (stock, sku);
         (body.metadata, body.backorder_limit) = (metadata, backorder_limit);
         (body.active, body.track_stock) = (active, track_stock);
+        body.customer_limit = customer_limit;
         Some(body)
     }
 }
@@ -362,7 +377,8 @@ mod tests {
     #[test]
     fn each_written_cell_reads_back() {
         let json = r#"{"id":1,"title":"a","topic":"b","price_cents":2,"stock":3,"sku":"c",
-            "metadata":{"d":"e"},"backorder_limit":4,"active":false,"track_stock":true}"#;
+            "metadata":{"d":"e"},"backorder_limit":4,"active":false,"track_stock":true,
+            "customer_limit":5}"#;
         let item: ItemFileRow = serde_json::from_str(json).unwrap();
         let (columns, mut values) = (ItemColumns::without(&[]), ItemValues::default());
         for (name, text) in columns.names().zip(columns.cells(&item)) {

@@ -8,7 +8,9 @@
 mod allocation;
 mod batch;
 mod cancel;
+mod cart;
 mod currency;
+mod customer_limits;
 mod erase;
 mod fetch;
 mod idempotency;
@@ -60,6 +62,8 @@ pub struct Effects {
     pub reservations: Vec<ReservationId>,
     /// The amended orders.
     pub amendments: Vec<OrderId>,
+    /// The owners of changed counts against customers' limits.
+    pub customer_counts: Vec<u64>,
     /// The orders from which personal data was erased.
     pub erased: Vec<OrderId>,
     /// The rows of changed idempotency records.
@@ -210,6 +214,7 @@ fn execute(
             reservations::change_if(state, index, (*id, *version, change), effects)
         }
         Command::Reserve(request) => reservations::reserve(state, index, request, effects),
+        Command::ReplaceLines(request) => cart::replace_lines(state, index, request, effects),
         Command::ConfirmReservation { id } => reservations::confirm(state, index, *id, effects),
         Command::ConfirmCharged(confirm) => {
             reservations::confirm_charged(state, index, (confirm.id, confirm), effects)

@@ -74,6 +74,9 @@ pub struct Item {
     /// Whether new orders and reservations take no units, as for postage and downloads.
     #[serde(with = "Since::<8>")]
     pub is_untracked: bool,
+    /// The most units that one customer may have in orders and reservations; 0 for no limit.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: u64,
 }
 
 impl Item {

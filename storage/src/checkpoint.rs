@@ -22,6 +22,7 @@ use crate::{
     changes::{Change, ChangeLog},
     codec::{self, Record},
     command::Policy,
+    customer_counts::Count,
     engine::{Batch, Engine},
     erasure::{Rewrite, unfinished},
     error::{Error, Result},
@@ -199,6 +200,7 @@ pub struct DirtyPages {
     items: BTreeSet<u64>,
     reservations: BTreeSet<u64>,
     amendments: BTreeSet<u64>,
+    customer_counts: BTreeSet<u64>,
     /// The orders with newly erased data.
     erased: BTreeSet<OrderId>,
     /// The chunks of idempotency records that changed in place.
@@ -211,6 +213,7 @@ impl DirtyPages {
         self.items.extend(effects.items.drain(..).map(|(_, item)| page_of(item)));
         self.reservations.extend(effects.reservations.drain(..).map(page_of));
         self.amendments.extend(effects.amendments.drain(..).map(page_of));
+        self.customer_counts.extend(effects.customer_counts.drain(..).map(page_of));
         self.erased.extend(effects.erased.drain(..));
         self.keys.extend(effects.keys.drain(..).map(|row| row / CHUNK_ROWS));
     }
@@ -226,6 +229,7 @@ impl DirtyPages {
         self.items.extend(other.items);
         self.reservations.extend(other.reservations);
         self.amendments.extend(other.amendments);
+        self.customer_counts.extend(other.customer_counts);
         self.erased.extend(other.erased);
         self.keys.extend(other.keys);
     }
@@ -260,6 +264,9 @@ pub fn write(
     for &page in &dirty.reservations {
         let record = reservation_page::of(state, page, &mut writer.packer)?;
         writer.page(Key::ReservationPage(page), record)?;
+    }
+    for &page in &dirty.customer_counts {
+        writer.page(Key::CustomerCountPage(page), state.customer_counts.page(page))?;
     }
     let archived_below = archive::archived_below(state);
     let closed: Vec<OrderId> = state.amendments.closed_below(archived_below).collect();
@@ -474,6 +481,14 @@ fn read_state(
         let (key, record) = page?;
         let rows = reservation_page::decode(key, &record)?;
         rows.into_iter().for_each(|row| state.put_reservation(Arc::new(row)));
+    }
+    for (count, page) in (1..).zip(blob::scan(engine, Key::CustomerCountPage(0))) {
+        let (key, record) = page?;
+        let rows: Vec<Count> = record.decode(&format!("{key:?}"))?;
+        rows.into_iter().for_each(|row| state.put_customer_count(row));
+        if usize::is_multiple_of(count, PAGES_PER_PAUSE) {
+            throttle();
+        }
     }
     for summary in archive::load_summaries(engine)?.values() {
         state.erased.extend(summary.erased.iter().copied());

@@ -27,7 +27,9 @@ use crate::{
     tokens::TokenChange,
 };
 
-pub use changes::{ChangeOrder, LineName, OrderChange, RefundAmounts, ReservationChange};
+pub use changes::{
+    ChangeOrder, LineName, OrderChange, RefundAmounts, ReplaceLines, ReservationChange,
+};
 pub use claim::{KeyClaim, KeyHash};
 pub use outcome::{
     Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
@@ -189,6 +191,8 @@ pub enum Command {
         /// No new reservation gets this number or a lower one.
         last_reservation: ReservationId,
     },
+    /// Replaces the lines of a held reservation, at the current prices. Its expiry stays.
+    ReplaceLines(#[serde(with = "Added::<11>")] ReplaceLines),
 }
 
 impl Command {
@@ -229,6 +233,7 @@ impl Command {
             | Self::ChangeReservationIf { .. }
             | Self::ChangeStockOfSku { .. }
             | Self::ImportOrders(_)
+            | Self::ReplaceLines(_)
             | Self::Erase(_) => false,
         }
     }
@@ -330,6 +335,9 @@ pub struct PutItem {
     /// differs from the item counts: a client has changed it in an item that it has read.
     #[serde(with = "Since::<8>")]
     pub on_hand: Option<u64>,
+    /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: Option<u64>,
 }
 
 /// Switches of an item. `None` keeps the current one; a new item has both on.
@@ -372,6 +380,9 @@ pub struct CreateItem {
     /// Whether it is for sale, and has a stock.
     #[serde(with = "Since::<8>")]
     pub flags: ItemFlags,
+    /// The most units for one customer; 0 for no limit.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: u64,
 }
 
 /// See [`Command::PatchItem`]. `None` keeps a value. If no value changes, the version stays the
@@ -407,6 +418,9 @@ pub struct PatchItem {
     /// differs from the item counts: a client has changed it in an item that it has read.
     #[serde(with = "Since::<8>")]
     pub on_hand: Option<u64>,
+    /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: Option<u64>,
 }
 
 /// See [`Command::DeleteItem`].
@@ -458,6 +472,9 @@ pub struct PutItemsRow {
     /// Whether it is for sale, and has a stock.
     #[serde(with = "Since::<8>")]
     pub flags: ItemFlags,
+    /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: Option<u64>,
 }
 
 /// The fields that a [`PutItemsRow`] does not have: the item keeps its own. With any of them, the

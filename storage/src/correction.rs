@@ -125,6 +125,7 @@ impl Correction {
             Key::Meta
             | Key::Changes(_)
             | Key::ArchiveSummary(_)
+            | Key::CustomerCountPage(_)
             | Key::ErasedData(_)
             | Key::LogEntries(_)
             | Key::LogVote

@@ -48,6 +48,8 @@ pub enum Key {
     Archive(u64),
     /// The summary of this page of the archive.
     ArchiveSummary(u64),
+    /// The counts against customers' limits of the orders or reservations on this page.
+    CustomerCountPage(u64),
 }
 
 /// Bytes of an encoded key.
@@ -75,6 +77,7 @@ impl Key {
             Self::Refunds(chunk) => (b'j', chunk),
             Self::Archive(page) => (b'z', page),
             Self::ArchiveSummary(page) => (b'Z', page),
+            Self::CustomerCountPage(page) => (b'u', page),
         }
     }
 
@@ -115,6 +118,7 @@ impl Key {
             b'j' => Self::Refunds(number),
             b'z' => Self::Archive(number),
             b'Z' => Self::ArchiveSummary(number),
+            b'u' => Self::CustomerCountPage(number),
             b'v' if number == 0 => Self::LogVote,
             b'c' if number == 0 => Self::LogCommitted,
             b'p' if number == 0 => Self::LogPurged,
@@ -161,6 +165,7 @@ mod tests {
             Key::Orders(2),
             Key::LogPurged,
             Key::ReservationPage(5),
+            Key::CustomerCountPage(5),
             Key::LogVote,
             Key::Cancellations(4),
         ];

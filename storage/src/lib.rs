@@ -46,6 +46,7 @@ pub mod chunk_index;
 pub mod command;
 pub mod correction;
 pub mod currency;
+mod customer_counts;
 mod damage;
 pub mod erasure;
 pub mod filter;

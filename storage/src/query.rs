@@ -130,6 +130,8 @@ pub struct UsedItemFields {
     pub metadata: bool,
     /// [`Item::backorder_limit`], unless it is 0.
     pub backorder_limit: bool,
+    /// [`Item::customer_limit`], unless it is 0.
+    pub customer_limit: bool,
 }
 
 impl View {
@@ -149,7 +151,8 @@ impl View {
         for item in self.state.items.values() {
             used.metadata |= !item.metadata.is_empty();
             used.backorder_limit |= item.backorder_limit.unwrap_or(0) > 0;
-            if used.metadata && used.backorder_limit {
+            used.customer_limit |= item.customer_limit > 0;
+            if used.metadata && used.backorder_limit && used.customer_limit {
                 break;
             }
         }

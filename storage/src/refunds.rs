@@ -8,7 +8,7 @@
 //!
 //! If the lines have taxes of their own, each unit refunds its share of the tax of its line.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
@@ -186,6 +186,24 @@ impl Sale {
             false => line.returned,
         };
         progress.iter().enumerate().map(units).collect()
+    }
+
+    /// The units of each item that the customer has or will get.
+    pub(crate) fn kept_units(
+        &self,
+        amendment: &Amendment,
+        is_cancelled: bool,
+    ) -> BTreeMap<ItemId, u64> {
+        let mut kept: BTreeMap<ItemId, u64> = BTreeMap::new();
+        for (at, (line, progress)) in
+            self.sold.lines.iter().zip(self.progress(amendment)).enumerate()
+        {
+            let cancelled = if is_cancelled { self.cancelled_units(at, &progress) } else { 0 };
+            let units = line.quantity.saturating_sub(progress.returned).saturating_sub(cancelled);
+            let sum = kept.entry(line.item).or_default();
+            *sum = sum.saturating_add(units);
+        }
+        kept
     }
 
     fn paid(&self) -> Money {

@@ -88,6 +88,12 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
         writer.page(Key::AmendmentPage(page), amendment_page(state, page, 0))?;
         next = first_id_after(page);
     }
+    next = Some(0);
+    while let Some(row) = next.and_then(|next| state.customer_counts.from(next).next()) {
+        let page = page_of(row.owner.0);
+        writer.page(Key::CustomerCountPage(page), state.customer_counts.page(page))?;
+        next = first_id_after(page);
+    }
     export_archive(view, &mut writer)?;
     export_history(view, &mut writer, &state.refunds, 0, Key::Refunds)?;
     let order_summaries = export_orders(view, &mut writer)?;

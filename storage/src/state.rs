@@ -18,6 +18,7 @@ use crate::{
     changed_items::ChangedItems,
     changes::{Change, ChangeKind, ChangeLog, Event},
     command::Policy,
+    customer_counts::CustomerCounts,
     erasure::PersonalFields,
     fulfillment::StockPolicy,
     history::History,
@@ -105,6 +106,7 @@ pub struct State {
     pub(crate) expiries: imbl::OrdSet<(LogTimeMs, ReservationId)>,
     /// Derived: the ended reservations, by the log index of their end.
     pub(crate) ended: imbl::OrdSet<(LogIndex, ReservationId)>,
+    pub(crate) customer_counts: CustomerCounts,
     pub(crate) orders: Sequence<Arc<Order>>,
     /// The number of the order in each row.
     pub(crate) order_numbers: OrderNumbers,

@@ -32,6 +32,9 @@ pub struct StateHash {
     /// Sum over the rows of returns in the journal.
     #[serde(with = "Since::<8>")]
     pub refunds: u128,
+    /// Sum over the counts against the limits for each customer.
+    #[serde(with = "Since::<11>")]
+    pub customer_counts: u128,
 }
 
 impl StateHash {
@@ -48,6 +51,7 @@ impl StateHash {
             changes: self.changes.wrapping_add(other.changes),
             amendments: self.amendments.wrapping_add(other.amendments),
             refunds: self.refunds.wrapping_add(other.refunds),
+            customer_counts: self.customer_counts.wrapping_add(other.customer_counts),
         }
     }
 }
@@ -68,6 +72,7 @@ pub(crate) enum RecordKind {
     Event = 11,
     Refund = 12,
     DeletedItem = 13,
+    CustomerCount = 14,
 }
 
 /// The hash of one record.

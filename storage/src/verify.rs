@@ -8,6 +8,7 @@
 //! never counts as passed.
 
 mod amendments;
+mod customer_counts;
 mod history;
 mod keys;
 
@@ -18,6 +19,7 @@ use std::{
 
 use self::{
     amendments::{OrderChecks, check_refunds},
+    customer_counts::CountChecks,
     history::{check_cancellations, check_changes, check_ledger, check_orders},
 };
 use crate::{
@@ -48,6 +50,7 @@ pub struct Check {
 /// The most mismatches that a check reports.
 const MISMATCHES_MAX: usize = 10;
 
+#[derive(Default)]
 struct Findings {
     mismatches: Vec<String>,
 }
@@ -102,6 +105,7 @@ struct Derived {
     sold_as: BTreeMap<ReservationId, Arc<Order>>,
     /// The retained changes.
     changes: ReportedChanges,
+    counts: CountChecks,
 }
 
 /// Changes by the object that they belong to.
@@ -135,6 +139,7 @@ pub fn verify(view: &View) -> Result<Vec<Check>> {
         check_ledger(view, &mut derived, &mut summary_findings)?,
         check_items(view, &mut derived),
         check_reservations(view, &mut derived),
+        std::mem::take(&mut derived.counts).finish(&view.state, &mut derived.hash),
         check_prices(view, &mut derived),
         check_lists(view),
         check_skus(view),

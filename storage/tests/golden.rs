@@ -120,6 +120,18 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
     check(&chunk, "fb000401010102015403040c0001017205060107");
 }
 
+#[test]
+fn customer_limits_have_golden_bytes() {
+    let limited = Item { customer_limit: 2, ..item() };
+    check_sealed(&limited, "0b0101540158020300050101060507fb2c01000000000000000002");
+    let over =
+        RefusedLine::CustomerLimit { line: 1, item: 7, requested: 3, available: 0, limit: 2 };
+    check_sealed(&over, "0b040107030002");
+    check_sealed(&Rejection::from(over), "0b220107030002");
+    check_sealed(&Rejection::CustomerMissing { line: 1, item: 7 }, "0b230107");
+    check_sealed(&Rejection::TooManyCustomerCounts { limit: 9 }, "0b2409");
+}
+
 /// Records with fields that feature level 4 added. Without them they have the bytes above.
 #[test]
 fn order_with_amounts_needs_level_4() {

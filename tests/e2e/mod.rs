@@ -4,6 +4,7 @@ mod archive;
 mod backups;
 mod batches;
 mod bench;
+mod carts;
 mod change_feed;
 mod clocks;
 mod damage;

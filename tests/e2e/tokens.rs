@@ -44,7 +44,8 @@ const ROUTES: [(&str, &str); 5] = [
         "GET /buy/{n}/, POST /v1/orders, POST /v1/orders/batch, PATCH /v1/orders/{id}, \
          POST /v1/orders/{id}/cancel, POST /v1/orders/{id}/return, POST /v1/reservations, \
          DELETE /v1/reservations/{id}, POST /v1/reservations/{id}/confirm, \
-         POST /v1/reservations/{id}/extend, POST /v1/orders/{id}/ship",
+         POST /v1/reservations/{id}/extend, PUT /v1/reservations/{id}/lines, \
+         POST /v1/orders/{id}/ship",
     ),
     (
         "stock",
@@ -77,7 +78,8 @@ const NARROW: [(&str, [&str; 2]); 4] = [
         [
             CATALOG_ROUTES,
             "POST /v1/orders, POST /v1/reservations, DELETE /v1/reservations/{id}, \
-             POST /v1/reservations/{id}/confirm, POST /v1/reservations/{id}/extend",
+             POST /v1/reservations/{id}/confirm, POST /v1/reservations/{id}/extend, \
+             PUT /v1/reservations/{id}/lines",
         ],
     ),
     (

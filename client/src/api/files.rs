@@ -38,6 +38,9 @@ pub struct ItemFileRow {
     /// Whether orders take units of it. Without it, an existing item keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track_stock: Option<bool>,
+    /// The most units for one customer; 0 for no limit. Without it, an existing item keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_limit: Option<u64>,
 }
 
 /// The result of `POST /v1/import`.
@@ -175,6 +178,9 @@ pub struct PreviewRow {
     /// Whether orders take units of it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track_stock: Option<bool>,
+    /// The most units for one customer; 0 for no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_limit: Option<u64>,
 }
 
 /// The problem of a refused row of an import.

@@ -84,6 +84,11 @@ pub struct PutItemBody {
     pub on_hand: Option<u64>,
     #[serde(default, skip_serializing)]
     committed: Computed,
+    /// The most units that one customer may have in orders and reservations; 0 for no limit.
+    /// Without it, or with null, an item that is replaced keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub customer_limit: Option<u64>,
 }
 
 impl PutItemBody {
@@ -108,6 +113,7 @@ impl PutItemBody {
             track_stock: None,
             on_hand: None,
             committed: Computed,
+            customer_limit: None,
         }
     }
 
@@ -133,6 +139,12 @@ impl PutItemBody {
     #[must_use]
     pub fn backorder_limit(self, units: u64) -> Self {
         Self { backorder_limit: Some(units), ..self }
+    }
+
+    /// Sets the most units for one customer; 0 for no limit.
+    #[must_use]
+    pub fn customer_limit(self, units: u64) -> Self {
+        Self { customer_limit: Some(units), ..self }
     }
 }
 
@@ -192,6 +204,10 @@ pub struct NewItemBody {
     /// `false`: orders take no units of it, as for postage and downloads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track_stock: Option<bool>,
+    /// The most units that one customer may have in orders and reservations; 0 for no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub customer_limit: Option<u64>,
 }
 
 impl NewItemBody {
@@ -209,6 +225,7 @@ impl NewItemBody {
             backorder_limit,
             active: None,
             track_stock: None,
+            customer_limit: None,
         }
     }
 
@@ -234,6 +251,12 @@ impl NewItemBody {
     #[must_use]
     pub fn backorder_limit(self, units: u64) -> Self {
         Self { backorder_limit: Some(units), ..self }
+    }
+
+    /// Sets the most units for one customer; 0 for no limit.
+    #[must_use]
+    pub fn customer_limit(self, units: u64) -> Self {
+        Self { customer_limit: Some(units), ..self }
     }
 }
 
@@ -355,6 +378,18 @@ pub struct PatchItemBody {
     pub on_hand: Option<u64>,
     #[serde(default, skip_serializing)]
     committed: Computed,
+    /// The most units that one customer may have in orders and reservations; null or 0 removes the
+    /// limit and its counts.
+    #[serde(
+        default,
+        deserialize_with = "object::present",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(value_type = Option<u64>, maximum = 1_000_000_000_000u64)
+    )]
+    pub customer_limit: Option<Option<u64>>,
 }
 
 impl PatchItemBody {
@@ -374,5 +409,11 @@ impl PatchItemBody {
     #[must_use]
     pub fn backorder_limit(self, units: u64) -> Self {
         Self { backorder_limit: Some(Some(units)), ..self }
+    }
+
+    /// Sets the most units for one customer; 0 for no limit.
+    #[must_use]
+    pub fn customer_limit(self, units: u64) -> Self {
+        Self { customer_limit: Some(Some(units)), ..self }
     }
 }

@@ -54,6 +54,10 @@ pub struct ItemDetails {
     /// `false` if orders take no units of it, as for postage and downloads. Missing otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track_stock: Option<bool>,
+    /// The most units that one customer may have in orders and reservations. Missing if there is no
+    /// limit.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub customer_limit: u64,
 }
 
 /// `GET /v1/topics`.

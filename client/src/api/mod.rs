@@ -67,6 +67,7 @@ pub use purge::{MemberPurge, Purge, PurgeStatus};
 pub(crate) use reservations::reservation_ttl_default;
 pub use reservations::{
     ExtendReservation, NewReservationBody, ReservationDetails, ReservationDetailsPage,
+    ReservationLines,
 };
 pub use stock::{ChangeStock, LedgerPage, LedgerRow, StockPolicy};
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};

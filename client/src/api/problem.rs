@@ -49,10 +49,10 @@ pub struct ProblemDetails {
     /// The order line (from 0) that is refused. Of several ones, the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub line: Option<usize>,
-    /// `out_of_stock`: requested units.
+    /// `out_of_stock`, `customer_limit_exceeded`: requested units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested: Option<u64>,
-    /// `out_of_stock`: available units.
+    /// `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub available: Option<u64>,
     /// `price_changed`: the current price of the item, in cents.
@@ -92,13 +92,14 @@ pub struct LineProblem {
     pub line: usize,
     /// Its item.
     pub item: u64,
-    /// `out_of_stock`, `price_changed`, `not_for_sale` or `not_found`. Later versions may add
-    /// names.
+    /// `out_of_stock`, `price_changed`, `not_for_sale`, `customer_limit_exceeded` or `not_found`.
+    /// Later versions may add names.
     pub code: String,
-    /// `out_of_stock`: requested units, of all lines with this item together.
+    /// `out_of_stock`, `customer_limit_exceeded`: requested units, of all lines with this item
+    /// together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested: Option<u64>,
-    /// `out_of_stock`: available units.
+    /// `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub available: Option<u64>,
     /// `price_changed`: the current price of the item, in cents.

@@ -100,7 +100,7 @@ pub(crate) fn reservation_ttl_default() -> u64 {
 pub struct ReservationDetails {
     /// The reservation number: from 1, in log order. Only a restore skips numbers.
     pub id: u64,
-    /// The reserved items, with their titles and prices at the time of the reservation.
+    /// The reserved items, with their titles and prices at the time when the lines were set.
     pub lines: Vec<OrderLineDetails>,
     /// Sum of the lines, in cents.
     pub total_cents: u64,
@@ -151,6 +151,34 @@ impl ReservationDetailsPage {
     #[doc(hidden)]
     pub fn new(reservations: Vec<ReservationDetails>, next_cursor: Option<String>) -> Self {
         Self { reservations, next_cursor }
+    }
+}
+
+/// `PUT /v1/reservations/{id}/lines`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ReservationLines {
+    /// All lines that the reservation is to have.
+    #[serde(deserialize_with = "object::list")]
+    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 1000))]
+    pub lines: Vec<NewOrderLineBody>,
+    /// `true`: lines of the same item stay apart. Otherwise they are merged.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub separate_lines: bool,
+}
+
+impl ReservationLines {
+    /// These lines.
+    pub fn new(lines: impl IntoIterator<Item = NewOrderLineBody>) -> Self {
+        Self { lines: lines.into_iter().collect(), separate_lines: false }
+    }
+
+    /// Keeps lines of the same item apart.
+    #[must_use]
+    pub fn separate_lines(self) -> Self {
+        Self { separate_lines: true, ..self }
     }
 }
 

@@ -56,6 +56,7 @@ impl ItemDetails {
             updated_at,
             metadata: Metadata::default(),
             backorder_limit: 0,
+            customer_limit: 0,
             backordered: 0,
             ..Default::default()
         }

@@ -33,7 +33,9 @@ pub use self::{
     orders::{CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder},
     past_orders::ImportOrders,
     purge::{GetPurge, StartPurge},
-    reservations::{Confirm, Extend, GetReservation, ListReservations, Release, Reserve},
+    reservations::{
+        Confirm, Extend, GetReservation, ListReservations, Release, ReplaceLines, Reserve,
+    },
     stock::{ChangeStockOfSku, GetItems, GetStockPolicy, PutStockPolicy},
 };
 use crate::{Client, decode, send::Call};

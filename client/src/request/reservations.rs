@@ -7,7 +7,7 @@ use crate::{
     ReservationFilter,
     api::{
         ConfirmBody, ConfirmReservation, ExtendReservation, NewReservationBody, OrderDetails,
-        ReservationDetails, ReservationDetailsPage,
+        ReservationDetails, ReservationDetailsPage, ReservationLines,
     },
 };
 
@@ -30,6 +30,30 @@ impl Request for Reserve<'_> {
 
     fn into_parts(self) -> Parts {
         Parts::new(Method::POST, &["reservations"]).body(self.wanted)
+    }
+}
+
+/// Replaces the lines of a reservation in one step, at the current prices. A refusal keeps the old
+/// ones.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct ReplaceLines<'a> {
+    id: u64,
+    lines: &'a ReservationLines,
+}
+
+impl<'a> ReplaceLines<'a> {
+    /// A request for the reservation with this number.
+    pub fn new(id: u64, lines: &'a ReservationLines) -> Self {
+        Self { id, lines }
+    }
+}
+
+impl Request for ReplaceLines<'_> {
+    type Reply = ReservationDetails;
+
+    fn into_parts(self) -> Parts {
+        Parts::new(Method::PUT, &["reservations", &self.id.to_string(), "lines"]).body(self.lines)
     }
 }
 

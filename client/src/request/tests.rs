@@ -43,6 +43,7 @@ async fn writes_have_their_paths_bodies_and_keys() {
     let patch = api::PatchOrder::default().label("shipped");
     let returned = api::ReturnOrder::new([api::ReturnedLine::new(2, 1)], true);
     let wanted = NewReservationBody::new(one_unit().lines).ttl_seconds(60);
+    let cart = api::ReservationLines::new(one_unit().lines);
     let extension = api::ExtendReservation::new(30);
     let amounts = api::ConfirmReservation::default().shipping_cents(490);
     let cases = [
@@ -56,6 +57,11 @@ async fn writes_have_their_paths_bodies_and_keys() {
             sent(Extend::new(7, &extension)).await,
             "POST /v1/reservations/7/extend",
             json!(extension),
+        ),
+        (
+            sent(ReplaceLines::new(7, &cart)).await,
+            "PUT /v1/reservations/7/lines",
+            json!({"lines": lines}),
         ),
         (sent(Confirm::new(7)).await, "POST /v1/reservations/7/confirm", Value::Null),
         (

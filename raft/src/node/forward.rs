@@ -145,6 +145,7 @@ fn wire_bytes(command: &Command) -> usize {
         Command::PlaceOrderOfBatch(one) => one.order.lines.len(),
         Command::PlaceOrders(batch) => batch.orders.iter().map(|one| one.order.lines.len()).sum(),
         Command::Reserve(reserve) => reserve.lines.len(),
+        Command::ReplaceLines(replace) => replace.lines.len(),
         Command::CancelOrder(cancel) => cancel.lines.len(),
         Command::ConfirmReservation { .. }
         | Command::ExtendReservation { .. }

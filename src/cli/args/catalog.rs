@@ -140,6 +140,9 @@ pub(in crate::cli) struct OptionalFields {
     /// Number of units that may be sold beyond the stock
     #[arg(long, value_name = "UNITS")]
     pub(in crate::cli) backorder_limit: Option<u64>,
+    /// The most units that one customer may have in orders and reservations; 0 for no limit
+    #[arg(long, value_name = "UNITS")]
+    pub(in crate::cli) customer_limit: Option<u64>,
 }
 
 /// The switches of an item.
@@ -240,6 +243,7 @@ pub(in crate::cli) struct CreateItem {
     required = true,
     args = [
         "title", "topic", "price", "sku", "metadata", "backorder_limit", "active", "track_stock",
+        "customer_limit",
     ]
 )]
 pub(in crate::cli) struct PatchItem {
@@ -263,6 +267,9 @@ pub(in crate::cli) struct PatchItem {
     /// Number of units that may be sold beyond the stock; 0 allows none
     #[arg(long, value_name = "UNITS")]
     pub(in crate::cli) backorder_limit: Option<u64>,
+    /// The most units that one customer may have; 0 removes the limit and its counts
+    #[arg(long, value_name = "UNITS")]
+    pub(in crate::cli) customer_limit: Option<u64>,
     #[command(flatten)]
     pub(in crate::cli) switches: Switches,
     /// Only change the item if it has this version

@@ -35,8 +35,8 @@ pub(super) use self::{
     order_history::ImportOrders,
     orders::{
         Amounts, Buy, Cancel, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal,
-        OrderBatch, Orders, PatchOrder, Refund, Release, Reservations, Reserve, Return, Ship,
-        parse_time,
+        OrderBatch, Orders, PatchOrder, Refund, Release, ReplaceLines, Reservations, Reserve,
+        Return, Ship, parse_time,
     },
     prices::RestorePrices,
     target::{Given, Remote, Target},
@@ -250,6 +250,11 @@ confirmation.")]
   pygmy extend 1 --ttl 600
 It never expires earlier than before. Exits with 1 if it has ended.")]
     Extend(Extend),
+    /// Replace the lines of a reservation, at the current prices
+    #[command(after_help = "Example:
+  pygmy replace-lines 1 5:2 6
+Exits with 1 if a line is refused. The reservation then keeps its old lines.")]
+    ReplaceLines(ReplaceLines),
     /// Release the units of a reservation
     #[command(after_help = "Example:
   pygmy release 1")]

@@ -327,7 +327,7 @@ pub(in crate::cli) struct Extend {
 }
 
 #[derive(Debug, Args)]
-pub(in crate::cli) struct Reserve {
+pub(in crate::cli) struct Cart {
     #[arg(
         value_name = "ITEM[:QUANTITY]",
         help = LINES_HELP,
@@ -341,6 +341,30 @@ pub(in crate::cli) struct Reserve {
     /// Keep lines of the same item apart, each with its own amounts
     #[arg(long)]
     pub(in crate::cli) separate_lines: bool,
+}
+
+impl Cart {
+    /// The lines in the order of the request.
+    pub(in crate::cli) fn into_lines(self) -> Vec<NewOrderLineBody> {
+        let by_sku = self.sku.into_iter().map(|sku| NewOrderLineBody::of_sku(sku, 1));
+        self.lines.into_iter().chain(by_sku).collect()
+    }
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct ReplaceLines {
+    /// Number of the reservation
+    pub(in crate::cli) number: u64,
+    #[command(flatten)]
+    pub(in crate::cli) cart: Cart,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Reserve {
+    #[command(flatten)]
+    pub(in crate::cli) cart: Cart,
     /// Duration of the reservation, in seconds
     #[arg(
         long,

@@ -13,7 +13,7 @@ const GROUPS: [(&str, &str); 11] = [
     ("Stock", "stock ledger"),
     ("Orders", "buy order-batch orders order patch-order ship"),
     ("Refunds and books", "cancel return refund journal"),
-    ("Reservations", "reserve confirm extend release reservations reservation"),
+    ("Reservations", "reserve replace-lines confirm extend release reservations reservation"),
     ("Personal data", "erase-customer erase-order purge"),
     ("Files and changes", "import import-orders load restore-prices export changes"),
     ("Run a cluster", "serve facade cluster policy maintenance certs token"),

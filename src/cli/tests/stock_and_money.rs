@@ -125,6 +125,13 @@ async fn new_flags_reach_their_fields() {
                 "tax_cents": 50,
             }),
         ),
+        ("patch-item 8 --customer-limit 0", "/customer_limit", json!(0)),
+        (
+            "put-item 8 --title T --topic A --price 1 --customer-limit 2",
+            "/customer_limit",
+            json!(2),
+        ),
+        ("replace-lines 1 5:2 --sku S", "/lines/1", json!({"sku": "S", "quantity": 1})),
         ("patch-item 8 --active false", "/active", json!(false)),
         ("put-item 8 --title T --topic A --price 1 --active no", "/active", json!(false)),
         ("create-item --title T --topic A --price 1 --track-stock 0", "/track_stock", json!(false)),
@@ -156,6 +163,7 @@ async fn if_version_becomes_if_match() {
         "refund 1 1",
         "confirm 1",
         "extend 1",
+        "replace-lines 1 5",
         "release 1",
         "stock --sku RR-1 --set 3",
     ] {

@@ -53,6 +53,8 @@ fn change_everything(network: &Network) {
     for id in 1..=2 {
         let held = format!("/v1/reservations/{id}");
         send(network, "POST", &format!("{held}/extend"), &json!({ "ttl_seconds": 6000 }));
+        let cart = json!({ "lines": [{ "item": 1, "quantity": 3 }] });
+        send(network, "PUT", &format!("{held}/lines"), &cart);
         send(network, "POST", &format!("{held}/confirm"), &Value::Null);
         let order = format!("/v1/orders/{id}");
         send(network, "PATCH", &order, &patch);

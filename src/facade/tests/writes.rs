@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 38] = [
+pub(super) const ALL: [Write; 39] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -112,6 +112,10 @@ pub(super) const ALL: [Write; 38] = [
         request("DELETE", "/v1/cluster/join-tokens/00000000", &Value::Null)
     },
     |_, _| request("POST", "/v1/cluster/secret", &Value::Null),
+    |net, _| {
+        let cart = json!({ "lines": [{ "item": 1, "quantity": 2 }] });
+        request("PUT", &format!("{}/lines", held(net)), &cart)
+    },
 ];
 
 /// A request with a JSON body, or without one for null.

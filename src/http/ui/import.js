@@ -29,6 +29,7 @@ const FIELDS = {
   price_cents: "Price in cents",
   stock: "Stock",
   backorder_limit: "Back-order limit",
+  customer_limit: "Limit per customer",
   active: "For sale",
   track_stock: "Has stock",
   metadata: "Metadata",

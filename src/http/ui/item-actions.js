@@ -23,14 +23,15 @@ const fieldsOf = (item, currency, topics = []) => [
     item.id === undefined && units("Units in stock", "stock", { min: 0, value: 0 }),
     units("Back-order limit", "limit", { min: 0, value: item.backorder_limit ?? 0 }),
   ),
+  units("Limit per customer (0 for none)", "each", { min: 0, value: item.customer_limit ?? 0 }),
   checkbox("Orders take units from the stock", "tracks", item.track_stock !== false),
 ];
 
 /** An item that is read leaves out the fields that have these values. */
-const DEFAULTS = { sku: null, backorder_limit: 0, track_stock: true };
+const DEFAULTS = { sku: null, backorder_limit: 0, customer_limit: 0, track_stock: true };
 
 /** The fields that differ from `item`. Sending others would undo a concurrent change of them. */
-function changes(item, { title, topic, sku, price, limit, tracks }, currency) {
+function changes(item, { title, topic, sku, price, limit, each, tracks }, currency) {
   const before = { ...DEFAULTS, ...item };
   const after = {
     title,
@@ -38,6 +39,7 @@ function changes(item, { title, topic, sku, price, limit, tracks }, currency) {
     sku: sku ?? null,
     price_cents: toCents(price, currency),
     backorder_limit: Number(limit),
+    customer_limit: Number(each),
     track_stock: Boolean(tracks),
   };
   const isChanged = ([name, value]) => value !== before[name];

@@ -121,6 +121,9 @@ function createDraft(currency, status) {
       const { item, element } = lines[line] ?? {};
       if (code === "out_of_stock") return `“${item.title}” has ${available} available.`;
       if (code === "not_for_sale") return `“${item.title}” is not for sale.`;
+      if (code === "customer_limit_exceeded") {
+        return `This customer may have ${available} more of “${item.title}”.`;
+      }
       if (code !== "price_changed") return null;
       const { price } = element.elements;
       const isOwn = toCents(price.value, currency) !== item.price_cents;

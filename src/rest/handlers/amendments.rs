@@ -50,7 +50,7 @@ use crate::{
         (status = 200, description = "The order after the change", body = api::OrderDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
-        openapi::WrongStateErrors,
+        openapi::CustomerConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,

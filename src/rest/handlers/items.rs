@@ -228,7 +228,7 @@ pub(super) async fn create(
             sku.as_deref(),
         );
         validator.check_metadata(&metadata, "/metadata");
-        check_backorder_limit(backorder_limit, &mut validator);
+        check_limits(backorder_limit, body.customer_limit, &mut validator);
         validator.finish()?;
         Ok(Command::CreateItem(CreateItem {
             title,
@@ -238,6 +238,7 @@ pub(super) async fn create(
             sku,
             metadata: metadata.into_iter().collect(),
             backorder_limit: backorder_limit.unwrap_or(0),
+            customer_limit: body.customer_limit.unwrap_or(0),
             flags: ItemFlags::new(body.active, body.track_stock),
         }))
     })?;
@@ -297,7 +298,7 @@ pub(crate) async fn put(
         if let Some(metadata) = &metadata {
             validator.check_metadata(metadata, "/metadata");
         }
-        check_backorder_limit(body.backorder_limit, &mut validator);
+        check_limits(body.backorder_limit, body.customer_limit, &mut validator);
         check_id(body.id, id, &mut validator);
         charges::check_amount(on_hand, format_args!("/on_hand"), &mut validator);
         validator.finish()?;
@@ -311,6 +312,7 @@ pub(crate) async fn put(
             sku,
             metadata: metadata.map(|metadata| metadata.into_iter().collect()),
             backorder_limit: body.backorder_limit,
+            customer_limit: body.customer_limit,
             flags: ItemFlags::new(body.active, body.track_stock),
             on_hand,
         }))
@@ -398,7 +400,8 @@ pub(super) async fn patch(
             validator.check_metadata_patch(patch, "/metadata");
         }
         let backorder_limit = body.backorder_limit.map(Option::unwrap_or_default);
-        check_backorder_limit(backorder_limit, &mut validator);
+        let customer_limit = body.customer_limit.map(Option::unwrap_or_default);
+        check_limits(backorder_limit, customer_limit, &mut validator);
         check_id(body.id, id, &mut validator);
         charges::check_amount(on_hand, format_args!("/on_hand"), &mut validator);
         let precondition = precondition.map(|condition| or_version(condition, body.version));
@@ -417,6 +420,7 @@ pub(super) async fn patch(
             sku,
             metadata: metadata.map(|patch| patch.map(Into::into)),
             backorder_limit,
+            customer_limit,
             stock,
             flags: ItemFlags::new(body.active, body.track_stock),
             on_hand,
@@ -470,10 +474,16 @@ pub(super) async fn delete(
     })
 }
 
-/// Checks the number of units that may be sold beyond the stock.
-pub(super) fn check_backorder_limit(units: Option<u64>, validator: &mut Validator) {
-    let detail = format_args!("must be at most {AMOUNT_MAX}");
-    validator.check(units.unwrap_or(0) <= AMOUNT_MAX, "/backorder_limit", detail);
+/// Checks the units that may be sold beyond the stock, and those for one customer.
+pub(super) fn check_limits(
+    backorder: Option<u64>,
+    customer: Option<u64>,
+    validator: &mut Validator,
+) {
+    for (units, pointer) in [(backorder, "/backorder_limit"), (customer, "/customer_limit")] {
+        let detail = format_args!("must be at most {AMOUNT_MAX}");
+        validator.check(units.unwrap_or(0) <= AMOUNT_MAX, pointer, detail);
+    }
 }
 
 /// The two names of the stock, as a command has them: `on_hand` only if it differs.

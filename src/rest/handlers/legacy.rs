@@ -185,9 +185,11 @@ async fn sell(
     let reply = api.write(headers, command).await?;
     Ok(match &reply.applied.outcome {
         Outcome::Ordered(order) => sold(api, &reply, *order, item).await,
-        Outcome::Rejected(Rejection::OutOfStock { .. } | Rejection::NotForSale { .. }) => {
-            with_write_headers(&reply, json_reply(StatusCode::OK, &json!({ "Result": "0" })))
-        }
+        Outcome::Rejected(
+            Rejection::OutOfStock { .. }
+            | Rejection::NotForSale { .. }
+            | Rejection::CustomerMissing { .. },
+        ) => with_write_headers(&reply, json_reply(StatusCode::OK, &json!({ "Result": "0" }))),
         Outcome::Rejected(Rejection::UnknownItem { .. }) => {
             with_write_headers(&reply, json_reply(StatusCode::OK, &json!({})))
         }

@@ -100,6 +100,7 @@ handlers! {
     DELETE "/v1/reservations/{id}" => reservations::release,
     POST "/v1/reservations/{id}/confirm" => reservations::confirm,
     POST "/v1/reservations/{id}/extend" => reservations::extend,
+    PUT "/v1/reservations/{id}/lines" => reservations::replace_lines,
     GET "/v1/changes" => changes::changes,
     POST "/v1/import" => import::import,
     GET "/v1/export" => export::export,

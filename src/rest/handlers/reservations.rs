@@ -8,7 +8,9 @@ use pygmy_client::api::{self, Consistency};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    command::{Command, ConfirmCharged, Outcome, Rejection, ReservationChange, Reserve},
+    command::{
+        Command, ConfirmCharged, Outcome, Rejection, ReplaceLines, ReservationChange, Reserve,
+    },
     full_order::FullOrder,
     ids::ReservationId,
     query::View,
@@ -90,7 +92,7 @@ fn check(new: &api::NewReservationBody) -> Result<(), ApiError> {
     validator.finish()
 }
 
-/// The reply to a write that creates, prolongs or releases a reservation.
+/// The reply to a write that creates, changes or releases a reservation.
 fn reservation_reply(reply: &Reply, status: StatusCode, customer: Customer) -> Response {
     match &reply.applied.outcome {
         Outcome::Reservation(reservation) => {
@@ -105,6 +107,16 @@ fn reservation_reply(reply: &Reply, status: StatusCode, customer: Customer) -> R
     }
 }
 
+/// The version that the request expects of a reservation.
+async fn required_version(
+    api: &Api,
+    headers: &HeaderMap,
+    id: ReservationId,
+) -> Result<Option<u64>, ApiError> {
+    let current = |view: &View| view.reservation(id).map(|row| row.version());
+    api.required_version(headers, current).await.map_err(not_applied)
+}
+
 /// Writes a change of a reservation, under the condition of the request.
 async fn write(
     api: &Api,
@@ -112,8 +124,7 @@ async fn write(
     id: ReservationId,
     change: ReservationChange,
 ) -> Result<Reply, ApiError> {
-    let current = |view: &View| view.reservation(id).map(|row| row.version());
-    let version = api.required_version(headers, current).await.map_err(not_applied)?;
+    let version = required_version(api, headers, id).await?;
     // Each request has the oldest command that holds it, so that a retry after an upgrade is
     // recognized by its key.
     let command = match (version, change) {
@@ -154,7 +165,7 @@ async fn write(
                 ("Location" = String, description = "The path of the order"),
             )),
         openapi::NotFoundErrors,
-        openapi::WrongStateErrors,
+        openapi::CustomerConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -255,6 +266,55 @@ pub(super) async fn extend(
         Ok(ReservationChange::Extend { ttl_ms: ttl_seconds.saturating_mul(1000) })
     })?;
     let reply = write(&api, &headers, id, change).await?;
+    Ok(reservation_reply(&reply, StatusCode::OK, Customer::for_client(&api, &headers)))
+}
+
+/// `PUT /v1/reservations/{id}/lines`
+#[utoipa::path(
+    put,
+    path = "/v1/reservations/{id}/lines",
+    operation_id = "replace_reservation_lines",
+    tag = "reservations",
+    summary = "Replaces the lines of a reservation in one step",
+    description = "The lines are checked like those of a new reservation, and all get the current \
+        prices. Units that the reservation holds already are available to it. A refusal keeps the \
+        old lines. The time of expiry stays.",
+    params(
+        ("id" = u64, Path, description = "The reservation number"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
+    request_body = api::ReservationLines,
+    responses(
+        (status = 200, description = "The reservation", body = api::ReservationDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::OrderConflictErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn replace_lines(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::ReservationLines>, ApiError>,
+) -> Result<Response, ApiError> {
+    let mut replace = parse_write(|| {
+        params.finish()?;
+        let Json(body) = body?;
+        let mut validator = Validator::default();
+        orders::check_lines(&body.lines, "", &mut validator);
+        charges::refuse_for_reservation(&body.lines, &mut validator);
+        validator.finish()?;
+        let mut replace = ReplaceLines::new(id, orders::to_command_lines(body.lines));
+        replace.separate_lines = body.separate_lines;
+        Ok(replace)
+    })?;
+    replace.version = required_version(&api, &headers, id).await?;
+    let reply = api.write(&headers, Command::ReplaceLines(replace)).await?;
     Ok(reservation_reply(&reply, StatusCode::OK, Customer::for_client(&api, &headers)))
 }
 

@@ -10,9 +10,9 @@ pub(super) use self::{
         Orders, Page, Period, Probe, Read, ReadStale, Reservations, WAIT_MS_MAX, Write,
     },
     problems::{
-        BodyErrors, BuyErrors, ConflictErrors, CrossOriginErrors, GoneErrors, ItemConflictErrors,
-        NotFoundErrors, OrderConflictErrors, PreconditionErrors, ReadErrors, StatelessErrors,
-        WriteErrors, WrongStateErrors,
+        BodyErrors, BuyErrors, ConflictErrors, CrossOriginErrors, CustomerConflictErrors,
+        GoneErrors, ItemConflictErrors, NotFoundErrors, OrderConflictErrors, PreconditionErrors,
+        ReadErrors, StatelessErrors, WriteErrors, WrongStateErrors,
     },
     shapes::{Bought, Flags, Found, Health, Invalidated, Lookup, Restocked},
 };

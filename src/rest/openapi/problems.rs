@@ -72,6 +72,20 @@ fn responses(codes: &[Code]) -> BTreeMap<String, RefOr<Response>> {
         .collect()
 }
 
+/// The conflicts of writes that can give an order its customer.
+pub(crate) enum CustomerConflictErrors {}
+
+impl IntoResponses for CustomerConflictErrors {
+    fn responses() -> BTreeMap<String, RefOr<Response>> {
+        let mut responses = WrongStateErrors::responses();
+        if let Some(RefOr::T(conflict)) = responses.get_mut("409") {
+            let AddedCode { name, title, .. } = AddedCode::CUSTOMER_LIMIT_EXCEEDED;
+            conflict.description = format!("{}. `{name}`: {title}", conflict.description);
+        }
+        responses
+    }
+}
+
 /// The errors of the legacy endpoint `GET /buy/{n}/`: those of a write, but with status 503 the
 /// body can have the legacy form.
 pub(crate) enum BuyErrors {}

@@ -5,7 +5,7 @@ use pygmy_http::problem::Code;
 use pygmy_storage::level::Level;
 use serde_json::{Value, json};
 
-use crate::fixtures::store::{Store, get, post, request};
+use crate::fixtures::store::{Store, get, post, put, request};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
@@ -53,6 +53,9 @@ async fn checkout_learns_no_customer_from_reservations() {
     for _ in 0..2 {
         assert!(store.send(post("/v1/reservations", &order())).await.text().contains("ada"));
     }
+    let cart = put("/v1/reservations/1/lines", &json!({ "lines": order()["lines"] }));
+    let reply = store.send(cart.header("authorization", &checkout)).await;
+    assert!(reply.status == 200 && !reply.text().contains("ada"), "{reply:?}");
     for (method, path, status) in [
         ("POST", "/v1/reservations/1/extend", 200),
         ("POST", "/v1/reservations/1/confirm", 201),

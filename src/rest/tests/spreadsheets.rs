@@ -195,7 +195,15 @@ async fn report_and_question_name_columns() {
     let reply = report(&store.send(import("?map=List%20price%3Dprice", file)).await);
     columns[4]["field"] = json!("price");
     assert_eq!((&reply["source"], &reply["columns"]), (&json!("table"), &columns));
-    let without = json!(["id", "stock", "metadata", "backorder_limit", "active", "track_stock"]);
+    let without = json!([
+        "id",
+        "stock",
+        "metadata",
+        "backorder_limit",
+        "active",
+        "track_stock",
+        "customer_limit"
+    ]);
     assert_eq!(reply["fields_without_column"], without);
     assert!(reply["notes"][1].as_str().unwrap().starts_with("No column has the stock"), "{reply}");
     assert_eq!(store.item(4).await["price_cents"], 4900);

@@ -27,7 +27,7 @@ const fn certain(field: Field, certain: &'static str) -> Names {
 }
 
 /// The switches are missing: other programs use their names with other meanings.
-pub(super) const NAMES: [Names; 9] = [
+pub(super) const NAMES: [Names; 10] = [
     certain(Field::Id, "id itemnumber"),
     Names {
         usual: "productcode itemcode articlenumber",
@@ -68,6 +68,7 @@ pub(super) const NAMES: [Names; 9] = [
     },
     certain(Field::Metadata, "metadata"),
     certain(Field::BackorderLimit, "backorderlimit"),
+    certain(Field::CustomerLimit, "customerlimit"),
 ];
 
 /// A name in lower case, with letters and digits only, and without accents.

@@ -16,11 +16,13 @@ use std::{
 
 use super::{
     Effects,
+    customer_limits::BatchCounts,
     idempotency::{find_record, store_record},
     orders::{Plan, Shortfall, add_order, plan_order, sale_terms},
 };
 use crate::{
     apply_state::ApplyState,
+    catalog::Item,
     command::{
         BatchOrder, BatchOutcome, BatchRefusal, KeyClaim, KeyHash, Outcome, PlaceOrders, Rejection,
     },
@@ -55,6 +57,7 @@ pub(super) fn place_orders(
     let (mut replayed, mut refused) = (Vec::new(), Vec::new());
     let mut plans = Vec::with_capacity(batch.orders.len());
     let mut taken: BTreeMap<ItemId, u64> = BTreeMap::new();
+    let mut counts = BatchCounts::default();
     let mut seen: BTreeSet<KeyHash> = BTreeSet::new();
     for (position, one) in (0u32..).zip(&batch.orders) {
         count = position + 1;
@@ -63,7 +66,8 @@ pub(super) fn place_orders(
             None if refused.len() == BATCH_REFUSALS_MAX => continue,
             None => {
                 let taken = |item| taken.get(&item).copied().unwrap_or(0);
-                plan_order(&target.state, &one.order, taken)
+                let sellable = |item: &Item| item.sellable().saturating_sub(taken(item.id));
+                plan_order(&target.state, &one.order, Some(&counts), sellable)
                     .map_or_else(Decision::Refused, Decision::New)
             }
         };
@@ -73,6 +77,7 @@ pub(super) fn place_orders(
                     // Never more than is available, so it cannot overflow.
                     *taken.entry(line.item).or_default() += line.quantity;
                 }
+                counts.add(&plan.counts);
                 plans.push((one, plan));
             }
             Decision::Replayed(id) => replayed.push((position, id)),

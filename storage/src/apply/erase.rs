@@ -2,10 +2,11 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Effects, fetch::Fetched, order_change::put_amendment, reservations};
+use super::{Effects, customer_limits, fetch::Fetched, order_change::put_amendment, reservations};
 use crate::{
     changes::{ChangeKind, Event},
     command::{Erase, ErasedOrder, Outcome},
+    customer_counts::Owner,
     erasure::PersonalFields,
     error::Result,
     idempotency::{ChunkChange, KeyRecord},
@@ -37,6 +38,9 @@ pub(super) fn erase(
     for id in &erase.reservations {
         let found = state.reservations.get(id);
         if let Some(erased) = found.and_then(|found| found.without(erase.fields)) {
+            if erased.customer.is_none() {
+                customer_limits::remove(state, Owner::reservation(*id), effects);
+            }
             let erased = Reservation { changed: Some(index), ..erased };
             reservations::put(state, index, erased, Event::Erased, effects);
             reservations += 1;
@@ -87,6 +91,10 @@ fn erase_order(
     }
     state.hash.orders = state.hash.orders.wrapping_add(hash_change);
     state.clear_order(order, amendment.erased);
+    // An order that was corrected to another customer keeps that one's counts.
+    if amendment.erased.customer && !matches!(amendment.customer, Some(Some(_))) {
+        customer_limits::remove(state, Owner::order(order), effects);
+    }
     state.push_change(index, ChangeKind::Order, order, Event::Erased);
     put_amendment(state, index, amendment, effects);
     effects.erased.push(order);

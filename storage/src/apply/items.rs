@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::{
     Effects,
     allocation::serve_waiting,
+    customer_limits,
     stock::{Shortage, StockMove},
 };
 use crate::{
@@ -39,6 +40,7 @@ pub(super) fn put(
         metadata: put.metadata.clone(),
         backorder_limit: put.backorder_limit,
         flags: put.flags,
+        customer_limit: put.customer_limit,
     };
     let item = attributes.item(state, index, put.id, before.as_deref());
     let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
@@ -60,6 +62,7 @@ struct NewAttributes<'a> {
     metadata: Option<Metadata>,
     backorder_limit: Option<u64>,
     flags: ItemFlags,
+    customer_limit: Option<u64>,
 }
 
 impl NewAttributes<'_> {
@@ -83,6 +86,7 @@ impl NewAttributes<'_> {
         if let Some(limit) = self.backorder_limit {
             item.limit_backorders(limit);
         }
+        item.customer_limit = self.customer_limit.unwrap_or(item.customer_limit);
         item.is_inactive = self.flags.is_active.map_or(item.is_inactive, |is_on| !is_on);
         item.is_untracked = self.flags.is_tracked.map_or(item.is_untracked, |is_on| !is_on);
         item
@@ -119,6 +123,9 @@ fn replace(
     if let Some(before) = before.filter(|before| before.price_cents != item.price_cents) {
         state.push_price(before, index, item.price_cents);
     }
+    if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
+        customer_limits::remove_of_item(state, item.id, effects);
+    }
     let item = update_item(state, index, (item, event), effects);
     if before.is_none() {
         skip_used_ids(state);
@@ -141,6 +148,7 @@ pub(super) fn create(
         metadata: Some(create.metadata.clone()),
         backorder_limit: Some(create.backorder_limit),
         flags: create.flags,
+        customer_limit: Some(create.customer_limit),
     };
     let item = attributes.item(state, index, id, None);
     let item = replace(state, index, item, None, (Some(create.stock), Shortage::Refused), effects)?;
@@ -187,6 +195,7 @@ pub(super) fn patch(
         metadata: patched_metadata(&before.metadata, patch.metadata.as_ref())?,
         backorder_limit: patch.backorder_limit,
         flags: patch.flags,
+        customer_limit: patch.customer_limit,
     };
     let item = attributes.item(state, index, patch.id, Some(&before));
     let stock = changed_stock(patch.stock, patch.on_hand, &item);
@@ -242,6 +251,7 @@ pub(super) fn delete(
     if state.level >= STOCK_AND_MONEY && before.id >= state.next_item_id {
         state.put_deleted(before.id);
     }
+    customer_limits::remove_of_item(state, before.id, effects);
     state.remove_item(before.id);
     state.push_change(index, ChangeKind::Item, before.id, Event::Deleted);
     effects.items.push((index, before.id));
@@ -300,6 +310,7 @@ fn put_row(
         metadata: row.metadata.clone(),
         backorder_limit: row.backorder_limit,
         flags: row.flags,
+        customer_limit: row.customer_limit,
     };
     let item = attributes.item(state, index, id, before.as_deref());
     let stock = match (stock, &before) {

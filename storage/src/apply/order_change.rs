@@ -3,11 +3,14 @@
 
 use std::sync::Arc;
 
-use super::{Effects, cancel, fetch::Fetched, items::patched_metadata, returns, ship};
+use super::{
+    Effects, cancel, customer_limits, fetch::Fetched, items::patched_metadata, returns, ship,
+};
 use crate::{
     amendments::Amendment,
     changes::{ChangeKind, Event},
     command::{ChangeOrder, LineName, OrderChange, Outcome, Rejection},
+    customer_counts::Owner,
     full_order::Revision,
     ids::{ItemId, LogIndex},
     metadata::{Metadata, MetadataPatch},
@@ -49,7 +52,17 @@ pub(super) fn change_order(
     let mut changing = Changing { state, effects, index, sale, amendment, is_cancelled };
     let event = match &request.change {
         OrderChange::Patch { label, metadata, customer, reference } => {
-            changing.patch([label, customer, reference], metadata.as_ref())?
+            let moved = customer.as_ref().map(|customer| {
+                let sale = (order, &changing.sale);
+                customer_limits::plan_correction(changing.state, sale, customer.as_deref())
+            });
+            let moved = moved.transpose()?;
+            let event = changing.patch([label, customer, reference], metadata.as_ref())?;
+            if let Some(counts) = moved {
+                customer_limits::remove(changing.state, Owner::order(order), changing.effects);
+                counts.store(changing.state, Owner::order(order), changing.effects);
+            }
+            event
         }
         OrderChange::Cancel { refund, reason } => {
             Some(cancel::cancel(&mut changing, *refund, reason.as_deref())?)
@@ -61,6 +74,9 @@ pub(super) fn change_order(
             Some(ship::ship(&mut changing, lines, reference.as_deref())?)
         }
     };
+    if matches!(event, Some(Event::Cancelled | Event::Returned)) {
+        customer_limits::give_back(changing.state, order, &changing.sale, changing.effects);
+    }
     if let Some(event) = event {
         state.push_change(index, ChangeKind::Order, order, event);
     }

@@ -3,7 +3,11 @@
 use std::sync::Arc;
 
 use super::{
-    Effects, items::update_counts, order_change::put_amendment, refused_lines::RefusedLines,
+    Effects,
+    customer_limits::{BatchCounts, Buyer, NewCounts},
+    items::update_counts,
+    order_change::put_amendment,
+    refused_lines::RefusedLines,
 };
 use crate::{
     amendments::Amendment,
@@ -11,6 +15,7 @@ use crate::{
     changes::{ChangeKind, Event},
     charges::{Charged, ChargedLine, Charges, OrderCharge, check_total},
     command::{Outcome, PlaceOrder, PlaceOrderLine, RefusedLine, Rejection},
+    customer_counts::Owner,
     ids::{ItemId, LogIndex, OrderId},
     level::STOCK_AND_MONEY,
     orders::{LineSku, Order, OrderLine},
@@ -32,6 +37,8 @@ struct MergedLine {
     line: u32,
     /// Units that can be sold now, with those that may be back-ordered.
     available: u64,
+    /// See [`Item::customer_limit`].
+    customer_limit: u64,
 }
 
 /// The lines and the total of an order that can be placed.
@@ -41,6 +48,7 @@ pub(super) struct Plan {
     pub(super) total_cents: u64,
     /// The amounts that the shop gives, if it does.
     charged: Option<Box<Charged>>,
+    pub(super) counts: NewCounts,
 }
 
 /// The units of each item that sales have not found in stock.
@@ -104,7 +112,7 @@ pub(super) fn place_order(
     order: &PlaceOrder,
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
-    let plan = plan_order(state, order, |_| 0)?;
+    let plan = plan_order(state, order, None, Item::sellable)?;
     // Nothing is refused from here on.
     let (mut shortfall, sale) = (Shortfall::default(), (index, sale_terms(state)));
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
@@ -114,36 +122,41 @@ pub(super) fn place_order(
     Ok(Outcome::Ordered(add_order(state, index, order, (plan, backordered), effects)))
 }
 
-/// Checks an order: its lines against the stock, and its amounts. `taken` gives the units of an
-/// item that earlier orders of the same batch take.
+/// Checks an order: its lines against the stock, and its amounts. `batch` has the counts of the
+/// earlier orders of the same batch.
 pub(super) fn plan_order(
     state: &State,
     order: &PlaceOrder,
-    taken: impl Fn(ItemId) -> u64,
+    batch: Option<&BatchCounts>,
+    sellable: impl Fn(&Item) -> u64,
 ) -> Result<Plan, Rejection> {
-    let plan = plan(state, (&order.lines, order.separate_lines), order.charges.as_ref(), taken)?;
+    let buyer = Buyer { customer: order.customer.as_deref(), batch, ..Buyer::default() };
+    let lines = (&order.lines[..], order.separate_lines);
+    let plan = plan(state, lines, order.charges.as_ref(), buyer, sellable)?;
     let total_cents = plan.charged.as_ref().map_or(plan.total_cents, |charged| charged.total_cents);
     check_total(order.expected_total_cents, total_cents)?;
     Ok(plan)
 }
 
-/// Checks the lines of an order or a reservation against the stock.
+/// Checks the lines of an order or a reservation against the stock and the limits for each
+/// customer. `sellable` gives the units of an item that it may take.
 pub(super) fn plan(
     state: &State,
     lines: (&[PlaceOrderLine], bool),
     charges: Option<&Charges>,
-    taken: impl Fn(ItemId) -> u64,
+    buyer: Buyer<'_>,
+    sellable: impl Fn(&Item) -> u64,
 ) -> Result<Plan, Rejection> {
     if state.stock_policy.commits && is_full(state) {
         return Err(Rejection::TooManyOpenOrders { limit: state.stock_policy.open_order_limit });
     }
     let mut refused = RefusedLines::default();
-    let merged = merge_lines(state, lines, charges, &mut refused)?;
-    let mut total_cents = 0u64;
-    for MergedLine { sum, line, available, .. } in &merged {
-        let available = available.saturating_sub(taken(sum.item));
+    let merged = merge_lines(state, lines, charges, sellable, &mut refused)?;
+    let (mut total_cents, mut counts) = (0u64, NewCounts::default());
+    for &MergedLine { ref sum, line, available, customer_limit, .. } in &merged {
+        counts.add(line, sum, customer_limit);
         if sum.quantity > available {
-            let (line, item, requested) = (*line, sum.item, sum.quantity);
+            let (item, requested) = (sum.item, sum.quantity);
             refused.add(state, RefusedLine::OutOfStock { line, item, requested, available })?;
             continue;
         }
@@ -153,7 +166,7 @@ pub(super) fn plan(
             .and_then(|cents| cents.checked_add(total_cents))
             .ok_or(Rejection::Overflow)?;
     }
-    refused.finish()?;
+    let counts = counts.check(state, buyer, refused)?;
     let charged = charges.map(|_| merged.iter().map(|merged| merged.charged).collect());
     let lines: Vec<OrderLine> = merged.into_iter().map(|merged| merged.sum).collect();
     let charged = match (charges, charged) {
@@ -163,7 +176,7 @@ pub(super) fn plan(
     if state.level >= STOCK_AND_MONEY {
         check_text_bytes(&lines)?;
     }
-    Ok(Plan { lines, total_cents, charged })
+    Ok(Plan { lines, total_cents, charged, counts })
 }
 
 /// Refuses many lines with long texts.
@@ -199,6 +212,7 @@ pub(super) fn add_order(
     effects: &mut Effects,
 ) -> OrderId {
     let id = state.next_order_number();
+    plan.counts.store(state, Owner::order(id), effects);
     push_order(
         state,
         Order {
@@ -236,6 +250,7 @@ fn merge_lines(
     state: &State,
     (lines, stay_apart): (&[PlaceOrderLine], bool),
     charges: Option<&Charges>,
+    sellable: impl Fn(&Item) -> u64,
     refused: &mut RefusedLines,
 ) -> Result<Vec<MergedLine>, Rejection> {
     let mut charges = charges.into_iter().flat_map(|charges| &charges.lines);
@@ -271,7 +286,7 @@ fn merge_lines(
                 let available = match earlier {
                     _ if item.is_untracked => u64::MAX,
                     Some(earlier) => earlier.available.saturating_sub(earlier.sum.quantity),
-                    None => item.sellable(),
+                    None => sellable(item),
                 };
                 let sku = item.sku.as_ref().filter(|_| state.level >= STOCK_AND_MONEY);
                 let sum = OrderLine {
@@ -282,7 +297,8 @@ fn merge_lines(
                     sku: sku.cloned().map(LineSku::from),
                     is_untracked: item.is_untracked,
                 };
-                merged.push(MergedLine { sum, charged, line, available });
+                let customer_limit = item.customer_limit;
+                merged.push(MergedLine { sum, charged, line, available, customer_limit });
             }
         }
     }

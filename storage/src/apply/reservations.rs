@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{
     Effects,
+    customer_limits::{self, Buyer},
     items::{update_counts, update_item},
     order_change::find_line,
     orders::{self, Shortfall, plan, push_order, sale_terms},
@@ -15,7 +16,8 @@ use crate::{
     command::{
         ConfirmCharged, LineName, Outcome, Rejection, ReservationChange, Reserve, WrongState,
     },
-    ids::{LogIndex, LogTimeMs, OrderId, ReservationId},
+    customer_counts::Owner,
+    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
     orders::{Order, OrderLine},
     reservations::{Reservation, ReservationStatus},
     state::State,
@@ -33,14 +35,15 @@ pub(super) fn reserve(
         return Err(Rejection::TooManyReservations { limit });
     }
     let expires_ms = expiry(state, request.ttl_ms)?;
-    let plan = plan(state, (&request.lines, request.separate_lines), None, |_| 0)?;
+    let buyer =
+        Buyer { customer: request.customer.as_deref(), is_holding: true, ..Buyer::default() };
+    let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, Item::sellable)?;
     // Nothing is refused from here on.
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
-        update_counts(state, index, (line.item, Event::Reserved), effects, |item| {
-            item.reserve(line.quantity).expect("availability was checked in the plan");
-        });
+        hold_units(state, index, (line.item, line.quantity), effects);
     }
     state.reservation_count += 1;
+    plan.counts.store(state, Owner::reservation(state.reservation_count), effects);
     let reservation = Reservation {
         id: state.reservation_count,
         total_cents: plan.total_cents,
@@ -58,6 +61,18 @@ pub(super) fn reserve(
     };
     let reservation = put(state, index, reservation, Event::Reserved, effects);
     Ok(Outcome::Reservation(reservation))
+}
+
+/// Reserves units that a plan has found.
+pub(super) fn hold_units(
+    state: &mut State,
+    index: LogIndex,
+    (id, units): (ItemId, u64),
+    effects: &mut Effects,
+) {
+    update_counts(state, index, (id, Event::Reserved), effects, |item| {
+        item.reserve(units).expect("availability was checked in the plan");
+    });
 }
 
 /// Refuses a longer duration than the policy allows.
@@ -82,16 +97,26 @@ pub(super) fn change_if(
     (id, version, change): (ReservationId, LogIndex, &ReservationChange),
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
-    let current = state.reservations.get(&id).map(|row| row.version());
-    if current.is_some_and(|current| current != version) {
-        return Err(Rejection::VersionMismatch { current });
-    }
+    check_version(state, id, version)?;
     match change {
         ReservationChange::Confirm(request) => {
             confirm_charged(state, index, (id, request), effects)
         }
         ReservationChange::Extend { ttl_ms } => extend(state, index, (id, *ttl_ms), effects),
         ReservationChange::Release => release(state, index, id, effects),
+    }
+}
+
+/// Refuses a reservation that has another version.
+pub(super) fn check_version(
+    state: &State,
+    id: ReservationId,
+    version: LogIndex,
+) -> Result<(), Rejection> {
+    let current = state.reservations.get(&id).map(|row| row.version());
+    match current.is_some_and(|current| current != version) {
+        true => Err(Rejection::VersionMismatch { current }),
+        false => Ok(()),
     }
 }
 
@@ -122,7 +147,7 @@ pub(super) fn confirm(
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let held = find_held(state, id)?;
-    Ok(Outcome::Ordered(sell(state, index, &held, Confirmation::default(), effects)))
+    sell(state, index, &held, Confirmation::default(), effects).map(Outcome::Ordered)
 }
 
 /// Sells the reserved units for amounts that the shop gives.
@@ -138,7 +163,7 @@ pub(super) fn confirm_charged(
         customer: request.customer.as_deref().map(Arc::from),
         reference: request.reference.as_deref().map(Arc::from),
     };
-    Ok(Outcome::Ordered(sell(state, index, &held, confirmation, effects)))
+    sell(state, index, &held, confirmation, effects).map(Outcome::Ordered)
 }
 
 /// The parts of an order that are not those of its reservation.
@@ -186,22 +211,26 @@ fn sell(
     held: &Reservation,
     Confirmation { charged, customer, reference }: Confirmation,
     effects: &mut Effects,
-) -> OrderId {
+) -> Result<OrderId, Rejection> {
+    let customer = customer.or_else(|| held.customer.clone());
+    let counts = customer_limits::plan_confirmation(state, held, customer.as_deref())?;
+    // Nothing is refused from here on.
     let mut shortfall = Shortfall::default();
     let terms = SaleTerms { spares_reserved: false, ..sale_terms(state) };
     // A back-order that was reserved is sold, even if the limit is lower now.
     for line in held.lines.iter().filter(|line| !line.is_untracked) {
         let units = (line.item, line.quantity);
-        shortfall.sell(state, (index, terms), units, effects, |item| release_line(item, line));
+        shortfall.sell(state, (index, terms), units, effects, |item| release_units(item, units.1));
     }
     let order = state.next_order_number();
+    counts.store(state, Owner::order(order), effects);
     push_order(
         state,
         Order {
             id: order,
             lines: held.lines.clone(),
             total_cents: held.total_cents,
-            customer: customer.or_else(|| held.customer.clone()),
+            customer,
             reference: reference.or_else(|| held.reference.clone()),
             index,
             placed_ms: state.log_time_ms,
@@ -216,7 +245,7 @@ fn sell(
         effects,
     );
     finish(state, index, held, ReservationStatus::Confirmed(order), effects);
-    order
+    Ok(order)
 }
 
 /// Releases the reserved units.
@@ -227,7 +256,7 @@ pub(super) fn release(
     effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let held = find_held(state, id)?;
-    free_units(state, index, &held.lines, Event::Released, effects);
+    free_lines(state, index, &held.lines, Event::Released, effects);
     Ok(Outcome::Reservation(finish(state, index, &held, ReservationStatus::Released, effects)))
 }
 
@@ -239,7 +268,7 @@ pub(super) fn expire(state: &mut State, index: LogIndex, effects: &mut Effects) 
         }
         let held = state.reservations.get(&id).cloned();
         let held = held.expect("expiries are derived from the reservations");
-        free_units(state, index, &held.lines, Event::Expired, effects);
+        free_lines(state, index, &held.lines, Event::Expired, effects);
         finish(state, index, &held, ReservationStatus::Expired, effects);
     }
 }
@@ -257,7 +286,7 @@ pub(super) fn prune(state: &mut State, at_most: u64, effects: &mut Effects) {
 }
 
 /// The reservation with this number, if it is held.
-fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservation>, Rejection> {
+pub(super) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservation>, Rejection> {
     let found = state.reservations.get(&id).cloned();
     let found = found.ok_or(Rejection::UnknownReservation { reservation: id })?;
     match found.status {
@@ -270,30 +299,40 @@ fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservation>, Rejec
     }
 }
 
-/// Frees the reserved units: for waiting orders first.
-fn free_units(
+fn free_lines(
     state: &mut State,
     index: LogIndex,
     lines: &[OrderLine],
     event: Event,
     effects: &mut Effects,
 ) {
-    // The items exist, because an item with reserved units cannot be deleted.
     for line in lines.iter().filter(|line| !line.is_untracked) {
-        let Some(owing) = state.items.get(&line.item).filter(|item| item.owed > 0) else {
-            let release = |item: &mut Item| release_line(item, line);
-            update_counts(state, index, (line.item, event), effects, release);
-            continue;
-        };
-        let mut item = Item::clone(owing);
-        release_line(&mut item, line);
-        item.deliver_available();
-        update_item(state, index, (item, event), effects);
+        free_units(state, index, (line.item, line.quantity), event, effects);
     }
 }
 
-fn release_line(item: &mut Item, line: &OrderLine) {
-    item.release(line.quantity).expect("the units are reserved while it is held");
+/// Frees reserved units: for waiting orders first.
+pub(super) fn free_units(
+    state: &mut State,
+    index: LogIndex,
+    (id, units): (ItemId, u64),
+    event: Event,
+    effects: &mut Effects,
+) {
+    // The item exists, because an item with reserved units cannot be deleted.
+    let Some(owing) = state.items.get(&id).filter(|item| item.owed > 0) else {
+        return update_counts(state, index, (id, event), effects, |item| {
+            release_units(item, units)
+        });
+    };
+    let mut item = Item::clone(owing);
+    release_units(&mut item, units);
+    item.deliver_available();
+    update_item(state, index, (item, event), effects);
+}
+
+fn release_units(item: &mut Item, units: u64) {
+    item.release(units).expect("the units are reserved while it is held");
 }
 
 fn finish(
@@ -309,6 +348,7 @@ fn finish(
         ReservationStatus::Released => Event::Released,
         ReservationStatus::Expired => Event::Expired,
     };
+    customer_limits::remove(state, Owner::reservation(held.id), effects);
     let ended = Some((index, state.log_time_ms));
     put(state, index, Reservation { status, ended, ..held.clone() }, event, effects)
 }

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{AmendOrder, CancelOrder, Command, ConfirmCharged, ReturnUnits};
+use super::{AmendOrder, CancelOrder, Command, ConfirmCharged, PlaceOrderLine, ReturnUnits};
 use crate::{
-    ids::{ItemId, LogIndex, OrderId},
+    ids::{ItemId, LogIndex, OrderId, ReservationId},
     metadata::{Metadata, MetadataPatch},
     orders::Order,
     refunds::Sold,
@@ -178,4 +178,25 @@ pub enum ReservationChange {
     },
     /// See [`Command::ReleaseReservation`].
     Release,
+}
+
+/// See [`Command::ReplaceLines`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReplaceLines {
+    /// The reservation's number.
+    pub id: ReservationId,
+    /// The version that it must have.
+    pub version: Option<LogIndex>,
+    /// The new lines. Those of the same item are merged, unless they are to stay apart.
+    pub lines: Vec<PlaceOrderLine>,
+    /// Whether lines of the same item stay apart.
+    pub separate_lines: bool,
+}
+
+impl ReplaceLines {
+    /// New lines for a reservation of any version.
+    pub fn new(id: ReservationId, lines: Vec<PlaceOrderLine>) -> Self {
+        Self { id, lines, ..Self::default() }
+    }
 }

@@ -477,6 +477,40 @@ pub enum Rejection {
         #[serde(with = "Added::<10>")]
         limit: u64,
     },
+    /// The customer would have more units of the item than its limit allows.
+    #[error(
+        "item {item} is limited to {limit} for each customer: {requested} requested, {available} \
+         left for this customer"
+    )]
+    CustomerLimit {
+        /// Position of the first line of the item, from 0.
+        #[serde(with = "Added::<11>")]
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+        /// Requested units, for all lines of the item together.
+        requested: u64,
+        /// Units that the customer may still have.
+        available: u64,
+        /// The item's limit.
+        limit: u64,
+    },
+    /// The item has a limit for each customer, and the order has no customer.
+    #[error("item {item} has a limit for each customer, and the order names no customer")]
+    CustomerMissing {
+        /// Position of the first line of the item, from 0.
+        #[serde(with = "Added::<11>")]
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+    },
+    /// The counts against the limits for each customer have reached their own limit.
+    #[error("the store counts at most {limit} lines of items with a limit for each customer")]
+    TooManyCustomerCounts {
+        /// The limit.
+        #[serde(with = "Added::<11>")]
+        limit: u64,
+    },
 }
 
 impl Rejection {
@@ -527,6 +561,20 @@ pub enum RefusedLine {
         /// The item's number.
         item: ItemId,
     },
+    /// The customer would have more units of the item than its limit allows.
+    CustomerLimit {
+        /// Position of the first line of the item, from 0.
+        #[serde(with = "Added::<11>")]
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+        /// Requested units, for all lines of the item together.
+        requested: u64,
+        /// Units that the customer may still have.
+        available: u64,
+        /// The item's limit.
+        limit: u64,
+    },
 }
 
 impl From<RefusedLine> for Rejection {
@@ -534,6 +582,9 @@ impl From<RefusedLine> for Rejection {
         match refused {
             RefusedLine::UnknownItem { line, item } => Self::UnknownItem { line, item },
             RefusedLine::NotForSale { line, item } => Self::NotForSale { line, item },
+            RefusedLine::CustomerLimit { line, item, requested, available, limit } => {
+                Self::CustomerLimit { line, item, requested, available, limit }
+            }
             RefusedLine::OutOfStock { line, item, requested, available } => {
                 Self::OutOfStock { line, item, requested, available }
             }

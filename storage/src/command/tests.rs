@@ -450,6 +450,36 @@ fn skip_of_numbers_has_golden_bytes() {
 }
 
 #[test]
+fn commands_of_carts_have_golden_bytes() {
+    let line = PlaceOrderLine { item: 7, quantity: 2, ..PlaceOrderLine::default() };
+    let replace = ReplaceLines { version: Some(5), ..ReplaceLines::new(3, vec![line]) };
+    let customer_limit = Some(2);
+    let rows = vec![PutItemsRow { customer_limit, ..PutItemsRow::default() }];
+    let commands = [
+        Command::ReplaceLines(replace),
+        Command::PutItem(PutItem { customer_limit, ..PutItem::default() }),
+        Command::CreateItem(CreateItem { customer_limit: 2, ..CreateItem::default() }),
+        Command::PatchItem(PatchItem { customer_limit, ..PatchItem::default() }),
+        Command::PutItems(PutItems { rows, stock: ImportStock::Set }),
+    ];
+    let encoded = commands.map(|command| {
+        let proposal = Proposal { stamp_ms: 0, key: None, command };
+        assert_eq!(Proposal::decode(&proposal.encode()).unwrap(), proposal);
+        hex(&proposal.encode())
+    });
+    assert_eq!(
+        encoded,
+        [
+            "0b000023030105010702000000",
+            "0b0000010000000000000000000000000102",
+            "0b00000800000000000000000002",
+            "0b0000090000000000000000000000000102",
+            "0b00000b010000000000000000000000000000010201",
+        ]
+    );
+}
+
+#[test]
 fn dated_claim_has_golden_bytes() {
     let claim = KeyClaim::of(KeyHash([1; 16]), [2; 16]);
     let key = Some(KeyClaim { since: Some(9), is_generated: true, ..claim });

@@ -43,6 +43,7 @@ impl<'a> OrderChecks<'a> {
         let row = FullOrder { order: Arc::clone(order), amendment, cancellation };
         self.fields.add(order);
         self.check_money(&row, derived);
+        derived.counts.check_order(&self.view.state, &row);
         if let Some(amendment) = &row.amendment {
             self.check_amendment(&row, amendment, derived);
         }

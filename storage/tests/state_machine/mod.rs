@@ -4,9 +4,11 @@
 mod archive;
 mod backorders;
 mod batches;
+mod carts;
 mod changes;
 mod charges;
 mod correction;
+mod customer_limits;
 mod damage;
 mod erasure;
 mod idempotency;

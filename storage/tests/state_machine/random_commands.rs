@@ -12,7 +12,8 @@ use pygmy_storage::{
         AbsentFields, AmendOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged, CreateItem,
         DeleteItem, ImportStock, ItemFlags, KeyClaim, LineName, OrderChange, Outcome, PatchItem,
         PlaceOrder, PlaceOrders, Policy, Precondition, Proposal, PutItem, PutItems, PutItemsRow,
-        RefundAmounts, Rejection, ReservationChange, Reserve, ReturnUnits, StockChange,
+        RefundAmounts, Rejection, ReplaceLines, ReservationChange, Reserve, ReturnUnits,
+        StockChange,
     },
     currency::Currency,
     erasure::PersonalFields,
@@ -57,7 +58,7 @@ enum Event {
 }
 
 /// Number of values for the kind of a command.
-pub(super) const KINDS: u8 = 40;
+pub(super) const KINDS: u8 = 46;
 
 /// The kind that sets a policy.
 pub(super) const SETS_POLICY: u8 = 19;
@@ -83,6 +84,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
     let is_latest = m.state().level() >= STOCK_AND_MONEY;
     let flag = |every: u64| (is_latest && other % every == 0).then_some(units > 2);
     let flags = ItemFlags::new(flag(7), flag(9));
+    let customer_limit = (is_latest && other % 3 == 1).then_some(other % 4 * 2);
     let row = |id, price_cents, stock| PutItemsRow {
         id,
         title: format!("Title {other}"),
@@ -95,6 +97,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
         backorder_limit: (other % 7 == 0).then_some(units),
         absent: AbsentFields { title: other % 5 == 0, topic: other % 6 == 0, price: other == 9 },
         flags,
+        customer_limit,
     };
     let state = m.state();
     match step.kind {
@@ -103,7 +106,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             let Command::PutItem(put) = put(item, other, units * 3) else { unreachable!() };
             let metadata = (units % 2 == 0).then_some(metadata);
             let backorder_limit = (other % 2 == 0).then_some(other % 5);
-            Command::PutItem(PutItem { sku, metadata, backorder_limit, ..put })
+            Command::PutItem(PutItem { sku, metadata, backorder_limit, customer_limit, ..put })
         }
         2 => Command::CreateItem(CreateItem {
             title: "Created".to_owned(),
@@ -114,6 +117,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             metadata,
             backorder_limit: other % 4,
             flags,
+            customer_limit: customer_limit.unwrap_or(0),
         }),
         3 => Command::PatchItem(PatchItem {
             id: item,
@@ -130,6 +134,7 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             stock: (other % 6 == 0).then_some(units),
             flags,
             on_hand: None,
+            customer_limit,
         }),
         4 => Command::DeleteItem(DeleteItem { id: item, precondition }),
         5 => Command::PutItems(PutItems {
@@ -298,6 +303,23 @@ fn latest_command(m: &Machine, Step { kind, item, units, other, .. }: Step) -> C
             let fields =
                 PersonalFields { customer: true, reference: true, metadata: true, reasons: true };
             return Command::Erase(m.view().plan_order_erasure(&row, fields));
+        }
+        40 | 41 => {
+            let lines = plain_order(&[(item, units), (other % 5 + 1, 1)]).lines;
+            let mut replace = ReplaceLines::new(some_reservation(m, other), lines);
+            replace.separate_lines = units > 3;
+            return Command::ReplaceLines(replace);
+        }
+        42 | 43 => {
+            let Command::PutItem(put) = put(item, other, 20) else { unreachable!() };
+            return Command::PutItem(PutItem { customer_limit: Some(other % 7), ..put });
+        }
+        44 | 45 => {
+            let customer = Some(some_customer(other));
+            return Command::PlaceOrder(PlaceOrder {
+                customer,
+                ..plain_order(&[(item, units % 2 + 1)])
+            });
         }
         34 if units > 3 => {
             let placed_ms = m.state().log_time_ms().saturating_sub(other);

@@ -11,8 +11,8 @@ use pygmy_storage::{
     charges::{Charges, LineCharge, OrderCharge},
     command::{
         Applied, ChangeOrder, ChangeStock, Command, ImportStock, LineName, OrderChange, Outcome,
-        PlaceOrder, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RefundAmounts,
-        StockChange,
+        PatchItem, PlaceOrder, Precondition, Proposal, PutItem, PutItems, PutItemsRow,
+        RefundAmounts, ReplaceLines, Reserve, StockChange,
     },
     fulfillment::Fulfillment,
     full_order::FullOrder,
@@ -26,6 +26,7 @@ use super::{Machine, at, journal, keyed, plain_order, put, reserve, stock_policy
 
 const ITEMS: u64 = 3;
 const BACKORDER_LIMIT: u64 = 6;
+const CUSTOMERS: [&str; 3] = ["ada", "bob", "eve"];
 const SHIPPING_CENTS: u64 = 490;
 
 /// The price of a unit.
@@ -49,6 +50,16 @@ struct Line {
     waiting: u64,
     /// Units that the customer has.
     kept: u64,
+    /// Whether the item has had a limit for each customer ever since the sale.
+    is_counted: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Hold {
+    item: u64,
+    units: u64,
+    customer: &'static str,
+    is_counted: bool,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -59,6 +70,7 @@ struct Sale {
     /// The payment less the refunds.
     left_cents: u64,
     label: Option<String>,
+    customer: &'static str,
 }
 
 #[derive(Default)]
@@ -69,7 +81,8 @@ struct Shop {
     bank_cents: i128,
     commits: bool,
     sales: BTreeMap<u64, Sale>,
-    holds: BTreeMap<u64, (u64, u64)>,
+    holds: BTreeMap<u64, Hold>,
+    limits: BTreeMap<u64, u64>,
 }
 
 impl Shop {
@@ -79,7 +92,22 @@ impl Shop {
     }
 
     fn reserved(&self, item: u64) -> u64 {
-        self.holds.values().filter(|(held, _)| *held == item).map(|(_, units)| units).sum()
+        self.holds.values().filter(|hold| hold.item == item).map(|hold| hold.units).sum()
+    }
+
+    /// The units that count against a customer's limit.
+    fn counted(&self, item: u64, customer: &str) -> u64 {
+        let sales = self.sales.values().filter(|sale| sale.customer == customer);
+        let lines = sales.flat_map(|sale| &sale.lines).filter(|l| l.is_counted && l.item == item);
+        let holds = self.holds.values().filter(|hold| hold.is_counted);
+        let holds = holds.filter(|hold| (hold.item, hold.customer) == (item, customer));
+        lines.map(|line| line.due + line.kept).chain(holds.map(|hold| hold.units)).sum()
+    }
+
+    /// Whether a customer may have further units.
+    fn allows(&self, item: u64, customer: &str, units: u64) -> bool {
+        let limit = self.limits.get(&item);
+        units == 0 || limit.is_none_or(|limit| self.counted(item, customer) + units <= *limit)
     }
 
     fn can_promise(&self, item: u64, units: u64) -> bool {
@@ -115,11 +143,14 @@ impl Shop {
         *aside = reserved.min(*aside + free);
     }
 
-    fn sell(&mut self, id: u64, lines: Vec<Line>, shipping_cents: u64) {
+    fn sell(&mut self, id: u64, customer: &'static str, lines: Vec<Line>, shipping_cents: u64) {
         let goods: u64 = lines.iter().map(|line| line.quantity * line.unit_cents).sum();
         let left_cents = goods + shipping_cents;
         self.bank_cents += i128::from(left_cents);
-        self.sales.insert(id, Sale { lines, commits: self.commits, left_cents, ..Sale::default() });
+        self.sales.insert(
+            id,
+            Sale { lines, commits: self.commits, left_cents, customer, ..Sale::default() },
+        );
     }
 
     fn pay_back(&mut self, id: u64, cents: u64) {
@@ -181,7 +212,7 @@ impl Run {
 
     fn step(&mut self) {
         let (item, units) = (self.random.random_range(1..=ITEMS), self.random.random_range(1..=4));
-        match self.random.random_range(0..20) {
+        match self.random.random_range(0..23) {
             0..=3 => self.order(item, units),
             4 | 5 => self.reserve_or_end(item, units),
             6 | 7 => self.move_stock(item, units),
@@ -199,43 +230,103 @@ impl Run {
                 );
                 assert_eq!(self.shown(&first.outcome), shown);
             }
+            20 | 21 => self.replace_lines(item, units),
+            22 => self.limit(item, units),
             _ => self.change_order(units),
         }
         (1..=ITEMS).for_each(|item| self.shop.share_shelf(item));
     }
 
+    fn customer(&mut self) -> &'static str {
+        CUSTOMERS[self.random.random_range(0..CUSTOMERS.len())]
+    }
+
+    /// Sets, changes or removes the limit for each customer.
+    fn limit(&mut self, item: u64, units: u64) {
+        let limit = (units - 1) * 3;
+        let patch = PatchItem { id: item, customer_limit: Some(limit), ..PatchItem::default() };
+        self.send("limit", Command::PatchItem(patch), true);
+        self.shop.limits.insert(item, limit);
+        if limit == 0 {
+            self.shop.limits.remove(&item);
+            let lines = self.shop.sales.values_mut().flat_map(|sale| &mut sale.lines);
+            lines.for_each(|line| line.is_counted &= line.item != item);
+            self.shop.holds.values_mut().for_each(|hold| hold.is_counted &= hold.item != item);
+        }
+    }
+
+    fn replace_lines(&mut self, item: u64, units: u64) {
+        let Some((&id, &hold)) = self.shop.holds.last_key_value() else { return };
+        let held = if hold.item == item { hold.units } else { 0 };
+        let counted = if hold.is_counted { held } else { 0 };
+        let is_valid = (units <= held || self.shop.can_promise(item, units - held))
+            && self.shop.allows(item, hold.customer, units.saturating_sub(counted));
+        let replace = ReplaceLines::new(id, plain_order(&[(item, units)]).lines);
+        if self.send("replace", Command::ReplaceLines(replace), is_valid).is_some() {
+            let is_counted = self.shop.limits.contains_key(&item);
+            self.shop.holds.insert(id, Hold { item, units, is_counted, ..hold });
+        }
+    }
+
     fn order(&mut self, item: u64, units: u64) {
+        let customer = self.customer();
         let wanted = [(item, units), (self.random.random_range(1..=ITEMS), 1)];
         let lines = wanted.map(|(item, quantity)| {
             let unit_cents = price(item) + tax(item);
-            Line { item, quantity, unit_cents, due: quantity, waiting: quantity, kept: 0 }
+            let is_counted = self.shop.limits.contains_key(&item);
+            Line {
+                item,
+                quantity,
+                unit_cents,
+                due: quantity,
+                waiting: quantity,
+                kept: 0,
+                is_counted,
+            }
         });
         let taxes = wanted.map(|(item, quantity)| tax(item) * quantity);
         let charge = |cents| LineCharge { tax_cents: Some(cents), ..LineCharge::default() };
         let (shipping_cents, tax_cents) = (SHIPPING_CENTS, taxes.iter().sum());
         let order = OrderCharge { shipping_cents, tax_cents, ..OrderCharge::default() };
         let charges = Some(Charges { lines: taxes.map(charge).into(), order });
-        let command = PlaceOrder { charges, separate_lines: true, ..plain_order(&wanted) };
+        let command = PlaceOrder {
+            charges,
+            separate_lines: true,
+            customer: Some(customer.to_owned()),
+            ..plain_order(&wanted)
+        };
         let of_item = |item| wanted.iter().filter(|one| one.0 == item).map(|one| one.1).sum();
-        let is_valid = wanted.iter().all(|(item, _)| self.shop.can_promise(*item, of_item(*item)));
+        let is_valid = wanted.iter().all(|&(item, _)| {
+            self.shop.can_promise(item, of_item(item))
+                && self.shop.allows(item, customer, of_item(item))
+        });
         if let Some(Outcome::Ordered(id)) =
             self.send("order", Command::PlaceOrder(command), is_valid)
         {
-            self.shop.sell(id, lines.into(), SHIPPING_CENTS);
+            self.shop.sell(id, customer, lines.into(), SHIPPING_CENTS);
         }
     }
 
     fn reserve_or_end(&mut self, item: u64, units: u64) {
         let ended = self.random.random_bool(0.5).then(|| self.shop.holds.pop_first()).flatten();
-        let Some((id, (item, quantity))) = ended else {
-            let is_valid = self.shop.can_promise(item, units);
-            let held = self.send("reserve", reserve(&[(item, units)], 3_600_000), is_valid);
-            if let Some(Outcome::Reservation(held)) = held {
-                self.shop.holds.insert(held.id, (item, units));
+        let Some((id, Hold { item, units: quantity, customer, is_counted })) = ended else {
+            let (customer, is_counted) = (self.customer(), self.shop.limits.contains_key(&item));
+            let is_valid =
+                self.shop.can_promise(item, units) && self.shop.allows(item, customer, units);
+            let Command::Reserve(hold) = reserve(&[(item, units)], 3_600_000) else {
+                unreachable!()
+            };
+            let hold = Command::Reserve(Reserve { customer: Some(customer.to_owned()), ..hold });
+            if let Some(Outcome::Reservation(held)) = self.send("reserve", hold, is_valid) {
+                self.shop.holds.insert(held.id, Hold { item, units, customer, is_counted });
             }
             return;
         };
-        if units == 1 {
+        let is_allowed = is_counted || self.shop.allows(item, customer, quantity);
+        if !is_allowed {
+            self.send("confirm", Command::ConfirmReservation { id }, false);
+        }
+        if units == 1 || !is_allowed {
             self.send("release", Command::ReleaseReservation { id }, true);
         } else if let Some(Outcome::Ordered(order)) =
             self.send("confirm", Command::ConfirmReservation { id }, true)
@@ -243,9 +334,10 @@ impl Run {
             let aside = self.shop.aside.entry(item).or_default();
             let waiting = quantity.saturating_sub(*aside);
             *aside -= quantity - waiting;
+            let (unit_cents, is_counted) = (price(item), self.shop.limits.contains_key(&item));
             let line =
-                Line { item, quantity, unit_cents: price(item), due: quantity, waiting, kept: 0 };
-            self.shop.sell(order, vec![line], 0);
+                Line { item, quantity, unit_cents, due: quantity, waiting, kept: 0, is_counted };
+            self.shop.sell(order, customer, vec![line], 0);
         }
     }
 
@@ -342,6 +434,19 @@ impl Run {
                 sale.is_cancelled = true;
                 ("cancel", OrderChange::Cancel { refund, reason }, is_valid)
             }
+            10 => {
+                let (before, after) = (sale.customer, self.customer());
+                let counted = |item| {
+                    let lines = sale.lines.iter().filter(|l| l.is_counted && l.item == item);
+                    lines.map(|line| line.due + line.kept).sum()
+                };
+                let fits = (1..=ITEMS).all(|item| self.shop.allows(item, after, counted(item)));
+                sale.customer = after;
+                let customer = Some(Some(after.to_owned()));
+                let change =
+                    OrderChange::Patch { label: None, metadata: None, customer, reference: None };
+                ("correct", change, fits || before == after)
+            }
             _ => {
                 sale.label = (units > 1).then(|| format!("label {}", item % 2));
                 let (label, metadata) = (Some(sale.label.clone()), None);
@@ -375,6 +480,9 @@ impl Run {
                 (item.on_hand(), item.committed(), item.reserved, item.available()),
                 (*on_hand, due, reserved, on_hand.saturating_sub(due + reserved)),
             );
+            for customer in CUSTOMERS {
+                assert_eq!(view.state.counted_units(*id, customer), shop.counted(*id, customer));
+            }
         }
         let mut open: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
         for (id, sale) in &shop.sales {
@@ -453,5 +561,5 @@ fn store_agrees_with_shelf_and_bank() {
         }
         accepted.extend(run.accepted);
     }
-    assert_eq!(accepted.len(), 14, "only these commands were accepted: {accepted:?}");
+    assert_eq!(accepted.len(), 17, "only these commands were accepted: {accepted:?}");
 }

@@ -96,7 +96,7 @@ fn file_row(row: &PutItemsRow) -> ItemFileRow {
     file_row.id = file_row.id.filter(|_| !row.by_sku);
     file_row.sku = row.sku.clone();
     file_row.metadata = row.metadata.as_ref().map(|metadata| metadata.entries().collect());
-    file_row.backorder_limit = row.backorder_limit;
+    (file_row.backorder_limit, file_row.customer_limit) = (row.backorder_limit, row.customer_limit);
     (file_row.active, file_row.track_stock) = (row.flags.is_active, row.flags.is_tracked);
     file_row
 }

@@ -60,6 +60,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         "erase_customer" => json!({ "customer": "ada" }),
         "reserve" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "ttl_seconds": 900 }),
         "confirm_reservation" => json!({ "shipping_cents": 490 }),
+        "replace_reservation_lines" => json!({ "lines": [{ "item": 1, "quantity": 2 }] }),
         "extend_reservation" => json!({ "ttl_seconds": 1800 }),
         "put_policy" => json!({
             "key_retention_hours": 24, "key_limit": 10_000_000, "restock_quantity": 50,

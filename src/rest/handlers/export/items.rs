@@ -34,13 +34,14 @@ impl Source for Items {
             }
         }
         // The columns of the first release always exist.
-        let UsedItemFields { sku, metadata, backorder_limit } = view.item_fields();
+        let UsedItemFields { sku, metadata, backorder_limit, customer_limit } = view.item_fields();
         let optional = [
             ("sku", sku),
             ("metadata", metadata),
             ("backorder_limit", backorder_limit),
             ("active", self.has_inactive),
             ("track_stock", self.has_untracked),
+            ("customer_limit", customer_limit),
         ];
         let unused = optional.into_iter().filter(|(_, is_used)| !is_used).map(|(name, _)| name);
         self.columns = ItemColumns::without(&unused.collect::<Vec<_>>());
@@ -63,6 +64,7 @@ impl Source for Items {
             row.backorder_limit = item.backorder_limit.filter(|limit| *limit > 0);
             row.active = self.has_inactive.then_some(!item.is_inactive);
             row.track_stock = self.has_untracked.then_some(!item.is_untracked);
+            row.customer_limit = Some(item.customer_limit).filter(|limit| *limit > 0);
             match out.is_csv() {
                 true => out.cells(self.columns.cells(&row)),
                 false => out.row(&row),

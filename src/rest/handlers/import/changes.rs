@@ -27,6 +27,7 @@ pub(super) fn differences(row: &PutItemsRow, item: &Item, stock: Option<u64>) ->
         of("backorder_limit", item.backorder_limit.unwrap_or(0), row.backorder_limit),
         of("active", !item.is_inactive, row.flags.is_active),
         of("track_stock", !item.is_untracked, row.flags.is_tracked),
+        of("customer_limit", item.customer_limit, row.customer_limit),
     ];
     all.into_iter().flatten().collect()
 }

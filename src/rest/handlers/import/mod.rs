@@ -119,9 +119,9 @@ impl Problems {
     tag = "files",
     summary = "Creates or replaces items from a file",
     description = "CSV with a header line (`id,title,topic,price_cents,stock,sku,metadata,\
-        backorder_limit,active,track_stock` in any order; those from `stock` on are optional) or \
-        NDJSON with these fields on each line. `stock` has the units on hand, and can be named \
-        `on_hand`. A column `price` has amounts such as 19.99, in place of \
+        backorder_limit,active,track_stock,customer_limit` in any order; those from `stock` on are \
+        optional) or NDJSON with these fields on each line. `stock` has the units on hand, and can \
+        be named `on_hand`. A column `price` has amounts such as 19.99, in place of \
         `price_cents`. Tables of spreadsheets are accepted with any separator, encoding and mark \
         before decimals, also as xlsx or packed with gzip, and so are the exports of Shopify, \
         WooCommerce and Magento. If a column may be a field and its name is not certain, the \

@@ -51,7 +51,8 @@ impl Repeats {
         let metadata = row.metadata.as_ref().map(|all| all.entries().collect::<Vec<_>>());
         let switches = (row.flags.is_active, row.flags.is_tracked);
         let texts = (&row.title, &row.topic, &row.sku, metadata);
-        let fields = self.hasher.hash_one((texts, row.price_cents, row.backorder_limit, switches));
+        let limits = (row.backorder_limit, row.customer_limit);
+        let fields = self.hasher.hash_one((texts, row.price_cents, limits, switches));
         #[allow(clippy::cast_possible_truncation, reason = "any bits of a hash serve")]
         let (stock, fields) = (self.hasher.hash_one(row.stock) as u32, fields as u32);
         let Some(earlier) = self.seen.get_mut(&key) else {

@@ -6,7 +6,7 @@ use pygmy_table::{Content, Fault, ItemValues, Reader, Row};
 
 use crate::{
     extract::parse_json_in_file,
-    handlers::items::{check_backorder_limit, validate_item},
+    handlers::items::{check_limits, validate_item},
 };
 
 /// The checked values of a row, or its problem.
@@ -38,7 +38,7 @@ fn check(values: &ItemValues, file: &Reader) -> Result<(), Fault> {
     if let Some(metadata) = metadata {
         validator.check_metadata(metadata, "/metadata");
     }
-    check_backorder_limit(*backorder_limit, &mut validator);
+    check_limits(*backorder_limit, values.customer_limit, &mut validator);
     let has_key = id.is_some() || sku.is_some();
     validator.check(has_key, "/id", "is missing, and the row has no SKU");
     if let Some(first) = validator.first_error() {
@@ -61,6 +61,7 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
         backorder_limit,
         active,
         track_stock,
+        customer_limit,
     } = values;
     let absent = AbsentFields {
         title: title.is_none(),
@@ -79,5 +80,6 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
         backorder_limit,
         absent,
         flags: ItemFlags::new(active, track_stock),
+        customer_limit,
     }
 }

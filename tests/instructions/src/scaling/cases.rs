@@ -6,7 +6,7 @@ use pygmy_storage::{
         AbsentFields, BatchOrder, CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged,
         CreateItem, DeleteItem, ImportStock, KeyClaim, OrderChange, PastLine, PastOrder, PatchItem,
         PlaceOrderOfBatch, PlaceOrders, Policy, Precondition, PutItem, PutItems, PutItemsRow,
-        ReservationChange, ReturnUnits, StockChange,
+        ReplaceLines, ReservationChange, ReturnUnits, StockChange,
     },
     currency::Currency,
     erasure::PersonalFields,
@@ -62,6 +62,10 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
     let taken = || Some(sku(1));
     let take_sku = PatchItem { sku: Some(taken()), ..reprice(OPEN, 5) };
     let extend = |id| C::ExtendReservation { id, ttl_ms: 2 * TTL_MS };
+    let replace = |quantity| C::ReplaceLines(ReplaceLines::new(OPEN, order(ENDED, quantity).lines));
+    let limit = |id, units| {
+        C::PatchItem(PatchItem { id, customer_limit: Some(units), ..Default::default() })
+    };
     let delete = |id| C::DeleteItem(DeleteItem { id, precondition: Precondition::None });
     let fields = PersonalFields { customer: true, reference: true, metadata: true, reasons: false };
     let (erase, _) = view.plan_erasure(&format!("customer {OPEN}"), fields, None).unwrap();
@@ -79,6 +83,8 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("key-reused", buy(1)).with_key_of(buy(2)),
             refused("out-of-stock", buy(UNKNOWN)),
             refused("unknown-item", C::PlaceOrder(order(UNKNOWN, 1))),
+            accepted("counted", buy(1)).after(limit(OPEN, 1)),
+            refused("customer-limit", buy(2)).after(limit(OPEN, 1)),
             refused("maintenance", buy(1)).after(C::SetMaintenance(true)),
         ],
         PlaceOrders => [accepted("placed", batch(1)), refused("out-of-stock", batch(UNKNOWN))],
@@ -155,6 +161,10 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("ended", C::ReleaseReservation { id: ENDED }),
         ],
         ExtendReservation => [accepted("extended", extend(OPEN)), refused("ended", extend(ENDED))],
+        ReplaceLines => [
+            accepted("replaced", replace(1)),
+            refused("out-of-stock", replace(UNKNOWN)),
+        ],
         Tick => [accepted("idle", C::Tick), accepted("expiry", C::Tick).at(NOW_MS + TTL_MS / 2)],
         SetPolicy => [
             accepted("set", C::SetPolicy(Policy::default())),

@@ -1,0 +1,67 @@
+//! Replaces the lines of a held reservation. Only the difference moves, so no other request can
+//! take the units that it keeps.
+
+use std::collections::BTreeMap;
+
+use super::{
+    Effects,
+    customer_limits::{self, Buyer},
+    orders::plan,
+    reservations::{check_version, find_held, free_units, hold_units, put},
+};
+use crate::{
+    catalog::Item,
+    changes::Event,
+    command::{Outcome, Rejection, ReplaceLines},
+    customer_counts::Owner,
+    ids::{ItemId, LogIndex},
+    orders::OrderLine,
+    reservations::Reservation,
+    state::State,
+};
+
+pub(super) fn replace_lines(
+    state: &mut State,
+    index: LogIndex,
+    request: &ReplaceLines,
+    effects: &mut Effects,
+) -> Result<Outcome, Rejection> {
+    if let Some(version) = request.version {
+        check_version(state, request.id, version)?;
+    }
+    let held = find_held(state, request.id)?;
+    let (owner, before) = (Owner::reservation(held.id), reserved_units(&held.lines));
+    let units = |of: &BTreeMap<ItemId, u64>, item| of.get(&item).copied().unwrap_or(0);
+    let sellable = |item: &Item| item.sellable().saturating_add(units(&before, item.id));
+    let customer = held.customer.as_deref();
+    let buyer = Buyer { customer, is_holding: true, replaces: Some(owner), batch: None };
+    let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, sellable)?;
+    // Nothing is refused from here on.
+    let after = reserved_units(&plan.lines);
+    for (&item, &had) in before.iter().filter(|(item, had)| **had > units(&after, **item)) {
+        free_units(state, index, (item, had - units(&after, item)), Event::Released, effects);
+    }
+    for (&item, &has) in after.iter().filter(|(item, has)| **has > units(&before, **item)) {
+        hold_units(state, index, (item, has - units(&before, item)), effects);
+    }
+    customer_limits::remove(state, owner, effects);
+    plan.counts.store(state, owner, effects);
+    let (lines, total_cents, currency) = (plan.lines, plan.total_cents, state.policy.currency);
+    if (&lines, currency) == (&held.lines, held.currency) {
+        return Ok(Outcome::Reservation(held));
+    }
+    let changed = Some(index);
+    let replaced =
+        Reservation { lines, total_cents, currency, changed, ..Reservation::clone(&held) };
+    Ok(Outcome::Reservation(put(state, index, replaced, Event::Edited, effects)))
+}
+
+/// The units of each item that these lines reserve.
+fn reserved_units(lines: &[OrderLine]) -> BTreeMap<ItemId, u64> {
+    let mut units = BTreeMap::new();
+    for line in lines.iter().filter(|line| !line.is_untracked) {
+        // Never more than the item can reserve, so it cannot overflow.
+        *units.entry(line.item).or_default() += line.quantity;
+    }
+    units
+}

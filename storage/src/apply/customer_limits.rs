@@ -1,0 +1,216 @@
+//! The limits of items for each customer: checks new [counts](crate::customer_counts), and keeps
+//! the stored ones equal to their orders and reservations.
+//!
+//! One rule covers all commands: a customer's sum may not rise above the limit.
+
+use std::collections::BTreeMap;
+
+use super::{Effects, refused_lines::RefusedLines};
+use crate::{
+    command::{RefusedLine, Rejection},
+    customer_counts::{COUNTS_MAX, Count, CustomerHash, Owner},
+    ids::{ItemId, OrderId},
+    orders::OrderLine,
+    refunds::Sale,
+    reservations::Reservation,
+    state::State,
+};
+
+/// The customer of an order or a reservation that is being planned.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Buyer<'a> {
+    pub(super) customer: Option<&'a str>,
+    /// Whether it is a reservation, which may get its customer at the confirmation.
+    pub(super) is_holding: bool,
+    /// The order or reservation whose counts the new ones replace.
+    pub(super) replaces: Option<Owner>,
+    pub(super) batch: Option<&'a BatchCounts>,
+}
+
+/// The counts of the earlier orders of an atomic batch, which are not stored yet.
+#[derive(Default)]
+pub(super) struct BatchCounts {
+    sums: BTreeMap<(ItemId, CustomerHash), u64>,
+    len: u64,
+}
+
+impl BatchCounts {
+    pub(super) fn add(&mut self, counts: &NewCounts) {
+        let Some(customer) = counts.customer else { return };
+        for one in &counts.items {
+            *self.sums.entry((one.item, customer)).or_default() += one.units;
+            self.len += 1;
+        }
+    }
+}
+
+/// All lines of an item with a limit.
+struct Limited {
+    /// Position of the first one.
+    line: u32,
+    item: ItemId,
+    units: u64,
+    limit: u64,
+}
+
+/// The counts that an order or a reservation is to get.
+#[derive(Default)]
+pub(super) struct NewCounts {
+    /// Set by the check. Without a customer nothing is stored.
+    customer: Option<CustomerHash>,
+    items: Vec<Limited>,
+}
+
+impl NewCounts {
+    /// Adds a line, if its item has a limit.
+    #[inline]
+    pub(super) fn add(&mut self, line: u32, sold: &OrderLine, limit: u64) {
+        if limit == 0 {
+            return;
+        }
+        let (item, units) = (sold.item, sold.quantity);
+        match self.items.iter_mut().find(|one| one.item == item) {
+            Some(earlier) => earlier.units = earlier.units.saturating_add(units),
+            None => self.items.push(Limited { line, item, units, limit }),
+        }
+    }
+
+    /// Refuses the lines over their limits, together with those that were refused before.
+    #[inline]
+    pub(super) fn check(
+        self,
+        state: &State,
+        buyer: Buyer<'_>,
+        refused: RefusedLines,
+    ) -> Result<Self, Rejection> {
+        match self.items.is_empty() {
+            true => refused.finish().map(|()| self),
+            false => self.check_limited(state, buyer, refused),
+        }
+    }
+
+    fn check_limited(
+        self,
+        state: &State,
+        buyer: Buyer<'_>,
+        mut refused: RefusedLines,
+    ) -> Result<Self, Rejection> {
+        let customer = buyer.customer.map(CustomerHash::of);
+        for &Limited { line, item, units: requested, limit } in &self.items {
+            let available = match customer {
+                Some(customer) => buyer.available(state, (item, customer), limit),
+                None if buyer.is_holding => limit,
+                None => return Err(Rejection::CustomerMissing { line, item }),
+            };
+            if requested > available {
+                let over = RefusedLine::CustomerLimit { line, item, requested, available, limit };
+                refused.add(state, over)?;
+            }
+        }
+        refused.finish()?;
+        let stored = &state.customer_counts;
+        let replaced = buyer.replaces.map_or(0, |owner| stored.of(owner).count() as u64);
+        let others = stored.len() - replaced + buyer.batch.map_or(0, |batch| batch.len);
+        if customer.is_some() && others + self.items.len() as u64 > COUNTS_MAX {
+            return Err(Rejection::TooManyCustomerCounts { limit: COUNTS_MAX });
+        }
+        Ok(Self { customer, ..self })
+    }
+
+    /// Stores the counts for an order or a reservation that has none.
+    #[inline]
+    pub(super) fn store(&self, state: &mut State, owner: Owner, effects: &mut Effects) {
+        let Some(customer) = self.customer else { return };
+        for &Limited { item, units, .. } in &self.items {
+            state.put_customer_count(Count { owner, item, customer, units });
+        }
+        effects.customer_counts.push(owner.0);
+    }
+}
+
+impl Buyer<'_> {
+    /// The units of an item that the new count may have. Units that are counted for this customer
+    /// already stay, even if the limit is lower now.
+    fn available(
+        &self,
+        state: &State,
+        (item, customer): (ItemId, CustomerHash),
+        limit: u64,
+    ) -> u64 {
+        let counts = &state.customer_counts;
+        let replaced = self.replaces.and_then(|owner| counts.get(owner, item));
+        let own = replaced.filter(|count| count.customer == customer).map_or(0, |one| one.units);
+        let planned = self.batch.and_then(|batch| batch.sums.get(&(item, customer)));
+        let others = counts.sum(item, customer) - own + planned.unwrap_or(&0);
+        limit.saturating_sub(others).max(own)
+    }
+}
+
+fn limit_of(state: &State, item: ItemId) -> u64 {
+    state.items.get(&item).map_or(0, |item| item.customer_limit)
+}
+
+/// The counts of the order that confirms a reservation, for this customer.
+pub(super) fn plan_confirmation(
+    state: &State,
+    held: &Reservation,
+    customer: Option<&str>,
+) -> Result<NewCounts, Rejection> {
+    let mut counts = NewCounts::default();
+    for (line, sold) in (0..).zip(&held.lines) {
+        counts.add(line, sold, limit_of(state, sold.item));
+    }
+    let replaces = Some(Owner::reservation(held.id));
+    counts.check(state, Buyer { customer, replaces, ..Buyer::default() }, RefusedLines::default())
+}
+
+/// The counts of an order after its customer is corrected. Without a customer it has none.
+pub(super) fn plan_correction(
+    state: &State,
+    (order, sale): (OrderId, &Sale),
+    customer: Option<&str>,
+) -> Result<NewCounts, Rejection> {
+    let owner = Owner::order(order);
+    let limited = |Count { item, units, .. }| {
+        let first = (0..).zip(&sale.sold.lines).find(|(_, line)| line.item == item);
+        let line = first.map_or(0, |(position, _)| position);
+        Limited { line, item, units, limit: limit_of(state, item) }
+    };
+    let items = state.customer_counts.of(owner).filter(|_| customer.is_some()).map(limited);
+    let buyer = Buyer { customer, replaces: Some(owner), ..Buyer::default() };
+    let counts = NewCounts { customer: None, items: items.collect() };
+    counts.check(state, buyer, RefusedLines::default())
+}
+
+/// Gives back the units of an order that were cancelled or returned.
+pub(super) fn give_back(state: &mut State, order: OrderId, sale: &Sale, effects: &mut Effects) {
+    let counts: Vec<Count> = state.customer_counts.of(Owner::order(order)).collect();
+    if counts.is_empty() {
+        return;
+    }
+    let kept = sale.kept_units(&state.amendment_of(order), state.cancelled.contains_key(&order));
+    for count in counts {
+        let units = kept.get(&count.item).copied().unwrap_or(0);
+        state.put_customer_count(Count { units, ..count });
+    }
+    effects.customer_counts.push(Owner::order(order).0);
+}
+
+/// Removes the counts of an order or a reservation.
+pub(super) fn remove(state: &mut State, owner: Owner, effects: &mut Effects) {
+    if state.customer_counts.is_empty() {
+        return;
+    }
+    let items: Vec<ItemId> = state.customer_counts.of(owner).map(|count| count.item).collect();
+    effects.customer_counts.extend((!items.is_empty()).then_some(owner.0));
+    items.into_iter().for_each(|item| state.remove_customer_count(owner, item));
+}
+
+/// Removes the counts of an item that loses its limit, or is deleted.
+pub(super) fn remove_of_item(state: &mut State, item: ItemId, effects: &mut Effects) {
+    let owners: Vec<Owner> = state.customer_counts.owners(item).collect();
+    for owner in owners {
+        state.remove_customer_count(owner, item);
+        effects.customer_counts.push(owner.0);
+    }
+}
