@@ -22,7 +22,8 @@ IMAGE ?= localhost/pygmy
 .PHONY: help build package test verify fix chaos sim fuzz power-cut bench endurance followers \
 	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
-	image image-check guide-check msrv-check api-check lint-check doc-check
+	image image-check guide-check msrv-check api-check lint-check doc-check \
+	client-packages client-types client-libraries-check
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -47,6 +48,9 @@ help:
 	@echo "make openapi-check                      test the REST interface against its OpenAPI document"
 	@echo "make examples-check                     run the requests of the documents, compare the replies"
 	@echo "make clients-check [ARGS='go python']   generate clients from the OpenAPI document, place orders"
+	@echo "make client-packages                    build the clients for Python and TypeScript"
+	@echo "make client-types                       generate their types from the OpenAPI document"
+	@echo "make client-libraries-check             lint them, and test them and the Rust client with faults"
 	@echo "make shop-examples-check [ARGS=python]  run the programs of examples/ while the leader is killed"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
 	@echo "make guide-check                        execute the commands of docs/operating/"
@@ -131,6 +135,15 @@ examples-check:
 
 clients-check:
 	scripts/clients-check.sh $(ARGS)
+
+client-packages:
+	scripts/client-libraries.sh packages
+
+client-types:
+	scripts/client-libraries.sh types
+
+client-libraries-check:
+	scripts/client-libraries.sh check $(ARGS)
 
 shop-examples-check:
 	scripts/shop-examples-check.sh $(ARGS)

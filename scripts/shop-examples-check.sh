@@ -6,9 +6,9 @@
 #   scripts/shop-examples-check.sh                    Rust, Python and TypeScript; half a minute
 #   scripts/shop-examples-check.sh python typescript  only these
 #
-# Needs curl and python3, and for TypeScript node and npm. The compiler is installed below target/.
-# The servers listen on free ports of loopback, store their data in a temporary directory, and stop
-# with this script. PYGMY_BIN names another binary and skips its build.
+# Needs curl and python3, and for TypeScript node and npm. The clients are built below target/.
+# They and the data of the servers are in a temporary directory. The servers listen on free ports of
+# loopback, and stop with this script. PYGMY_BIN names another binary and skips its build.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -25,26 +25,22 @@ for command in curl python3; do
 done
 # shellcheck source=scripts/throwaway-cluster.sh
 source scripts/throwaway-cluster.sh
-# shellcheck source=scripts/typescript.sh
-source scripts/typescript.sh
-readonly OUT="$TARGET/shop-examples"
+# shellcheck source=scripts/client-packages.sh
+source scripts/client-packages.sh
 
 # The command of an example in each language; % is its name.
 declare -rA COMMANDS=(
     [rust]="$TARGET/debug/examples/%"
-    [python]="python3 -u examples/%/%.py"
-    [typescript]="node $OUT/%.js"
+    [python]="$DIR/python/bin/python -u examples/%/%.py"
+    [typescript]="node $DIR/typescript/%.js"
 )
 
 build() {
     case $1 in
         # With the features of `cargo test --workspace`, which has built them before in .ci/run.
         rust) cargo build --workspace --example checkout --example feed ;;
-        python) ;;
-        typescript)
-            install_typescript "$OUT" && cp examples/*/*.ts "$OUT/" &&
-                (cd "$OUT" && compile_typescript ./*.ts)
-            ;;
+        python) install_wheel "$DIR/python" ;;
+        typescript) install_npm_package "$DIR/typescript" ;;
     esac
 }
 

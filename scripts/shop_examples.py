@@ -62,7 +62,7 @@ class LossyProxy(BaseHTTPRequestHandler):
     def do_POST(self):
         """Forwards a write. A lost reply is a closed connection."""
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
-        names = {"Content-Type", "Idempotency-Key"}
+        names = {"Content-Type", "Idempotency-Key", "Pygmy-Since", "Pygmy-Retry-Since"}
         headers = {name: self.headers[name] for name in names if name in self.headers}
         url = self.server.store + self.path
         request = urllib.request.Request(url, body, headers, method="POST")
@@ -80,6 +80,14 @@ class LossyProxy(BaseHTTPRequestHandler):
                 self.send_header("Pygmy-Recorded", "true")
             self.end_headers()
             self.wfile.write(body)
+
+    def do_HEAD(self):
+        """Forwards the request for a log index, which dates the writes of a client."""
+        request = urllib.request.Request(self.server.store + self.path, method="HEAD")
+        with urllib.request.urlopen(request, timeout=TIMEOUT_S) as reply:
+            self.send_response(reply.status)
+            self.send_header("Pygmy-Index", reply.headers.get("Pygmy-Index", "0"))
+        self.end_headers()
 
     def log_message(self, format, *args):
         """Logs nothing."""
@@ -113,14 +121,17 @@ class Consumer:
     def await_orders(self, orders):
         """Waits until the program has handled these orders. It must have no others."""
         deadline = time.monotonic() + TIMEOUT_S
-        while not os.path.exists(self.file) or self.state()["to_ship"] != orders:
+        while self.state().get("to_ship") != orders:
             expect(time.monotonic() < deadline, f"{self.file} has each order once")
             time.sleep(0.05)
 
     def state(self):
         """Returns the state that the program has stored."""
-        with open(self.file, encoding="utf-8") as file:
-            return json.load(file)
+        try:
+            with open(self.file, encoding="utf-8") as file:
+                return json.load(file)
+        except FileNotFoundError:
+            return {}
 
     def begins(self):
         """Returns how often the program has read all orders."""

@@ -3,8 +3,7 @@
 //! `cargo run --example checkout http://127.0.0.1:8080 ada 5:2:999 7:9:1200`
 //!
 //! The arguments are the store, the customer, and the lines of the cart as `ITEM:QUANTITY:PRICE`.
-//! The price, in cents, is the one that the customer has seen. The programs beside this one show
-//! the same retries over plain HTTP.
+//! The price, in cents, is the one that the customer has seen.
 
 use std::{
     collections::BTreeMap,

@@ -3,40 +3,24 @@
     python3 examples/feed/feed.py to-ship.json http://127.0.0.1:8080 http://127.0.0.1:8101
 
 The arguments are the file of the list, and addresses of one store: facades or nodes. When one
-fails, the program continues at the next. Needs Python 3.9 and no packages.
+fails, the client continues at the next. Needs the package of client/python.
 
 The file has the list and the position in the feed, and both are replaced in one step. So each
 change is handled once, even if the program is killed. With a database, write both in one
 transaction.
 """
 
-import http.client
-import itertools
 import json
 import os
 import sys
-import time
-import urllib.error
-import urllib.request
+from pathlib import Path
+
+from pygmy_client import Client, HistoryGone, Position, Unavailable
 
 
-def get(url):
-    """Returns the body and the headers of a reply."""
-    with urllib.request.urlopen(url, timeout=20) as reply:
-        return reply.read(), reply.headers
-
-
-def load(file):
-    """Returns the state of the last run, if there was one."""
-    try:
-        with open(file, encoding="utf-8") as text:
-            return json.load(text)
-    except FileNotFoundError:
-        return {"cluster": None, "position": 0, "to_ship": []}
-
-
-def save(file, state):
+def save(file: Path, position: Position, to_ship: list[int]) -> None:
     """Replaces the file in one step."""
+    state = {"cluster": position["cluster"], "position": position["after"], "to_ship": to_ship}
     with open(f"{file}.new", "w", encoding="utf-8") as text:
         json.dump(state, text)
         text.flush()
@@ -44,56 +28,36 @@ def save(file, state):
     os.replace(f"{file}.new", file)
 
 
-def read_all(store, cluster):
-    """Makes the list from all orders. The feed continues after the log index of this reply."""
+def read_all(store: Client, file: Path) -> None:
+    """Makes the list from the orders up to a position. The feed has the later ones."""
     print("Reading all orders.")
-    body, headers = get(f"{store}/v1/export?what=orders&format=ndjson")
-    orders = map(json.loads, body.splitlines())
-    to_ship = [order["id"] for order in orders if order["status"] == "placed"]
-    return {"cluster": cluster, "position": int(headers["Pygmy-Index"]), "to_ship": to_ship}
+    position = store.position()
+    orders = store.list_orders(status="placed", limit=1000)
+    save(file, position, [one["id"] for one in orders if one["index"] <= position["after"]])
 
 
-def handle(change, to_ship):
-    """Updates the list."""
-    if change["what"] == "created":
-        to_ship.append(change["id"])
-    elif change["what"] == "cancelled" and change["id"] in to_ship:
-        to_ship.remove(change["id"])
+def follow(store: Client, file: Path) -> None:
+    """Updates the list until a request fails."""
+    state = json.loads(file.read_text(encoding="utf-8"))
+    to_ship = state["to_ship"]
+    position = Position(cluster=state["cluster"], after=state["position"])
+    for page in store.follow(position, kinds=["order"]):
+        for change in page["changes"]:
+            if change["what"] == "created":
+                to_ship.append(change["id"])
+            elif change["what"] == "cancelled" and change["id"] in to_ship:
+                to_ship.remove(change["id"])
+        save(file, page["position"], to_ship)
 
 
-def follow(store, file):
-    """Follows the feed until a request fails."""
-    state = load(file)
-    cluster = json.loads(get(f"{store}/v1/cluster")[0])["cluster_id"]
-    # A restored store has a new id, and may have other changes at the same position.
-    if state["cluster"] != cluster:
-        state = read_all(store, cluster)
-        save(file, state)
-    while True:
-        # Without a change, the reply comes after 10 s.
-        url = f"{store}/v1/changes?kinds=order&wait_ms=10000&after={state['position']}"
-        try:
-            page = json.loads(get(url)[0])
-        except urllib.error.HTTPError as error:
-            # The position is older than the history, or past the end of a restored store.
-            if json.load(error)["code"] not in ("history_gone", "index_ahead"):
-                raise
-            state = read_all(store, cluster)
-        else:
-            for change in page["changes"]:
-                handle(change, state["to_ship"])
-            state["position"] = page["next_after"]
-        save(file, state)
-
-
-def main():
-    file, *stores = sys.argv[1:]
-    for store in itertools.cycle(stores):
-        try:
-            follow(store, file)
-        except (OSError, http.client.HTTPException, ValueError) as error:
-            print(f"{store}: {error}", file=sys.stderr)
-            time.sleep(1)
-
-
-main()
+file, store = Path(sys.argv[1]), Client(sys.argv[2:])
+while True:
+    try:
+        if not file.exists():
+            read_all(store, file)
+        follow(store, file)
+    except HistoryGone:
+        # The position is older than the history, or the store was restored.
+        file.unlink()
+    except Unavailable as error:
+        print(error, file=sys.stderr)

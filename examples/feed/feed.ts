@@ -1,102 +1,62 @@
 // Keeps a list of the orders to ship: a consumer of the change feed.
 //
-//     node examples/feed/feed.ts to-ship.json http://127.0.0.1:8080 http://127.0.0.1:8101
+//     node feed.ts to-ship.json http://127.0.0.1:8080 http://127.0.0.1:8101
 //
 // The arguments are the file of the list, and addresses of one store: facades or nodes. When one
-// fails, the program continues at the next. Needs Node.js 22.18; with an older one, use `npx tsx`
-// in place of `node`.
+// fails, the client continues at the next. Copy it into a project with the package of
+// client/typescript. Before Node.js 22.18, use `npx tsx` in place of `node`.
 //
 // The file has the list and the position in the feed, and both are replaced in one step. So each
 // change is handled once, even if the program is killed. With a database, write both in one
 // transaction.
 
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 
-type State = { cluster?: string; position: number; to_ship: number[] };
-type Change = { id: number; what: string };
-type Page = { changes: Change[]; next_after: number };
-type Order = { id: number; status: string };
+import { Client, isRefused, type Position, Unavailable } from "pygmy-client";
 
-async function get(url: string): Promise<Response> {
-  const reply = await fetch(url, { signal: AbortSignal.timeout(60_000) });
-  if (!reply.ok) {
-    throw new Error(await reply.text());
-  }
-  return reply;
-}
-
-/** Returns the state of the last run, if there was one. */
-function load(file: string): State {
-  return existsSync(file)
-    ? JSON.parse(readFileSync(file, "utf8"))
-    : { position: 0, to_ship: [] };
-}
+type State = { cluster: string; position: number; to_ship: number[] };
 
 /** Replaces the file in one step. */
-function save(file: string, state: State) {
+function save(file: string, { cluster, after }: Position, to_ship: number[]) {
+  const state: State = { cluster, position: after, to_ship };
   writeFileSync(`${file}.new`, JSON.stringify(state), { flush: true });
   renameSync(`${file}.new`, file);
 }
 
-/** Makes the list from all orders. The feed continues after the log index of this reply. */
-async function readAll(store: string, cluster: string): Promise<State> {
+/** Makes the list from the orders up to a position. The feed has the later ones. */
+async function readAll(store: Client, file: string) {
   console.log("Reading all orders.");
-  const reply = await get(`${store}/v1/export?what=orders&format=ndjson`);
-  const lines = (await reply.text()).split("\n").filter((line) => line !== "");
-  const orders: Order[] = lines.map((line) => JSON.parse(line));
-  return {
-    cluster,
-    position: Number(reply.headers.get("Pygmy-Index")),
-    to_ship: orders.filter(({ status }) => status === "placed").map(({ id }) => id),
-  };
+  const position = await store.position();
+  const toShip = [];
+  for await (const order of store.listOrders({ status: "placed", limit: 1000 })) {
+    if (order.index <= position.after) toShip.push(order.id);
+  }
+  save(file, position, toShip);
 }
 
-/** Updates the list. */
-function handle({ id, what }: Change, state: State) {
-  if (what === "created") {
-    state.to_ship.push(id);
-  } else if (what === "cancelled") {
-    state.to_ship = state.to_ship.filter((other) => other !== id);
-  }
-}
-
-/** Follows the feed until a request fails. */
-async function follow(store: string, file: string) {
-  let state = load(file);
-  const { cluster_id } = await (await get(`${store}/v1/cluster`)).json();
-  // A restored store has a new id, and may have other changes at the same position.
-  if (state.cluster !== cluster_id) {
-    state = await readAll(store, cluster_id);
-    save(file, state);
-  }
-  for (;;) {
-    // Without a change, the reply comes after 10 s.
-    const url = `${store}/v1/changes?kinds=order&wait_ms=10000&after=${state.position}`;
-    const reply = await fetch(url, { signal: AbortSignal.timeout(20_000) });
-    const body = await reply.json();
-    if (reply.ok) {
-      const { changes, next_after }: Page = body;
-      changes.forEach((change) => handle(change, state));
-      state.position = next_after;
-    } else if (["history_gone", "index_ahead"].includes(body.code)) {
-      // The position is older than the history, or past the end of a restored store.
-      state = await readAll(store, cluster_id);
-    } else {
-      throw new Error(body.detail);
+/** Updates the list until a request fails. */
+async function follow(store: Client, file: string) {
+  const { cluster, position, to_ship }: State = JSON.parse(readFileSync(file, "utf8"));
+  let toShip = to_ship;
+  for await (const page of store.follow({ cluster, after: position }, { kinds: ["order"] })) {
+    for (const { id, what } of page.changes) {
+      if (what === "created") toShip.push(id);
+      if (what === "cancelled") toShip = toShip.filter((other) => other !== id);
     }
-    save(file, state);
+    save(file, page.position, toShip);
   }
 }
 
-const [file = "", ...stores] = process.argv.slice(2);
-while (stores.length > 0) {
-  for (const store of stores) {
-    try {
-      await follow(store, file);
-    } catch (error) {
-      console.error(`${store}: ${error}`);
-      await sleep(1000);
-    }
+const [file = "", ...urls] = process.argv.slice(2);
+const store = new Client(urls);
+for (;;) {
+  try {
+    if (!existsSync(file)) await readAll(store, file);
+    await follow(store, file);
+  } catch (error) {
+    // The position is older than the history, or the store was restored.
+    if (isRefused(error, "history_gone")) rmSync(file);
+    else if (error instanceof Unavailable) console.error(error.message);
+    else throw error;
   }
 }

@@ -1,0 +1,155 @@
+"""The two clients: each performs the steps of a call with httpx."""
+
+import asyncio
+import os
+import ssl
+import time
+from collections.abc import Sequence
+from contextlib import closing
+from typing import Any, Generic, Self, TypeVar
+
+import httpx
+
+from ._attempts import Reply
+from ._core import CONNECT_S, Core, NoReply, Pause, Send, Steps
+from ._operations import Operations
+from .types import Consistency
+
+T = TypeVar("T")
+Http = TypeVar("Http", httpx.Client, httpx.AsyncClient)
+
+# An idle connection is closed earlier than a server closes it.
+LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=64, keepalive_expiry=20)
+TIMED_OUT = NoReply("no reply in time", was_sent=True)
+
+
+class _Base(Operations, Generic[Http]):
+    _http_type: type[Http]
+
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        *,
+        token: str | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
+        timeout_s: float = 15,
+        consistency: Consistency | None = None,
+    ) -> None:
+        """Creates a client, and sends nothing yet.
+
+        Args:
+            urls: Facades or nodes of one store, as a list or separated by commas.
+            token: The secret of an access token.
+            ca_file: A PEM file with the authorities to trust, in place of those of the system.
+            timeout_s: The time for all attempts of a call together.
+            consistency: The level of reads; by default `linearizable`.
+        """
+        self._core = Core(urls, token, timeout_s, consistency)
+        # Loading the authorities of the system is slow, so plain HTTP gets none.
+        if self._core.urls[0].startswith("https:"):
+            trust = ssl.create_default_context(cafile=ca_file)
+        else:
+            trust = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        # Neither a redirect nor a proxy of the environment may get the token.
+        self._http: Http = self._http_type(
+            verify=trust, limits=LIMITS, follow_redirects=False, trust_env=False
+        )
+
+
+class Client(_Base[httpx.Client]):
+    """A blocking client of a store. Threads may share it."""
+
+    _http_type = httpx.Client
+
+    def close(self) -> None:
+        """Closes the connections."""
+        self._http.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _run(self, steps: Steps[T]) -> T:
+        with closing(steps):
+            result = None
+            while True:
+                try:
+                    step = steps.send(result)
+                except StopIteration as end:
+                    value: T = end.value
+                    return value
+                result = self._perform(step)
+
+    def _perform(self, step: Send | Pause) -> Reply | NoReply | None:
+        if isinstance(step, Pause):
+            time.sleep(step.seconds)
+            return None
+        # The timeouts of httpx limit each wait, but not a reply that arrives slowly.
+        deadline, body = time.monotonic() + step.timeout_s, bytearray()
+        try:
+            with self._http.stream(**_arguments(step)) as response:
+                for chunk in response.iter_bytes():
+                    if body and time.monotonic() > deadline:
+                        return TIMED_OUT
+                    body += chunk
+        except httpx.RequestError as error:
+            return _no_reply(error)
+        return Reply(response.status_code, response.headers, bytes(body))
+
+
+class AsyncClient(_Base[httpx.AsyncClient]):
+    """A client of a store for asyncio. The tasks of one event loop may share it."""
+
+    _http_type = httpx.AsyncClient
+
+    async def aclose(self) -> None:
+        """Closes the connections."""
+        await self._http.aclose()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+    async def _run_async(self, steps: Steps[T]) -> T:
+        with closing(steps):
+            result = None
+            while True:
+                try:
+                    step = steps.send(result)
+                except StopIteration as end:
+                    value: T = end.value
+                    return value
+                result = await self._perform(step)
+
+    async def _perform(self, step: Send | Pause) -> Reply | NoReply | None:
+        if isinstance(step, Pause):
+            await asyncio.sleep(step.seconds)
+            return None
+        try:
+            async with asyncio.timeout(step.timeout_s):
+                response = await self._http.request(**_arguments(step))
+        except TimeoutError:
+            return TIMED_OUT
+        except httpx.RequestError as error:
+            return _no_reply(error)
+        return Reply(response.status_code, response.headers, response.content)
+
+
+def _arguments(step: Send) -> dict[str, Any]:
+    return {
+        "method": step.method,
+        "url": step.url,
+        "headers": step.headers,
+        "content": step.body,
+        "timeout": httpx.Timeout(step.timeout_s, connect=min(step.timeout_s, CONNECT_S)),
+    }
+
+
+def _no_reply(error: httpx.RequestError) -> NoReply:
+    """Keeps only the message, because the error has the request with its token."""
+    was_sent = not isinstance(error, httpx.ConnectError | httpx.ConnectTimeout)
+    return NoReply(str(error) or type(error).__name__, was_sent)

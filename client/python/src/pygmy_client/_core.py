@@ -1,0 +1,341 @@
+"""A call with its retries, without I/O.
+
+A call is a generator of steps. The blocking and the asynchronous client perform each step, and
+send its result back, so both have the same rules.
+"""
+
+import json
+import math
+import random
+import re
+import secrets
+import threading
+import time
+from collections.abc import Generator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, TypeAlias, TypeVar
+from urllib.parse import urlsplit
+
+from ._attempts import Attempts, Reply
+from ._errors import (
+    KEY_FORGOTTEN,
+    OutcomeUnknown,
+    PendingWrite,
+    PygmyError,
+    ResultLost,
+    Unavailable,
+    UnexpectedReply,
+    own_problem,
+    refusal,
+)
+from .types import Consistency, Problem
+
+CONNECT_S = 2.0
+# Longer than the deadline of a facade, which can then wait for the end of an election.
+ATTEMPT_S = 12.0
+# A retry with less time would probably end with an unknown outcome.
+ATTEMPT_MIN_S = 0.1
+# All attempts together while no address accepts a connection.
+UNREACHABLE_S = 2.0
+PAUSE_MIN_S = 0.05
+PAUSE_MAX_S = 1.0
+STATUS_S = 0.5
+CHECK_INTERVAL_S = 5.0
+# With an older index, the store may refuse a retry although it has all keys that matter.
+RECENT_S = 60.0
+KEYS_MAX = 4096
+# A key does not make these writes safe to repeat.
+WITHOUT_KEY = re.compile(r"/v1/cluster/(members|join-tokens|secret)")
+
+
+@dataclass(frozen=True)
+class Send:
+    """The step that sends one request. Its result is a `Reply` or a `NoReply`."""
+
+    method: str
+    url: str
+    timeout_s: float
+    headers: Mapping[str, str] = field(default_factory=dict, repr=False)
+    body: bytes | None = None
+
+
+@dataclass(frozen=True)
+class Pause:
+    """The step that waits."""
+
+    seconds: float
+
+
+@dataclass(frozen=True)
+class NoReply:
+    """No connection, a lost one, or a timeout."""
+
+    reason: str
+    was_sent: bool
+
+
+T = TypeVar("T")
+Steps: TypeAlias = Generator[Send | Pause, Any, T]
+
+
+@dataclass(frozen=True)
+class Call:
+    """A request without the address of a store. Every method but GET is a write."""
+
+    method: str
+    path: str
+    body: Any = None
+    key: str | None = None
+    if_version: int | None = None
+    headers: Mapping[str, str] = field(default_factory=dict)
+    wait_s: float = 0
+    """The time for which the store delays its reply on purpose."""
+
+
+class Core:
+    """The state that the calls of a client share. Threads may share it."""
+
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        token: str | None,
+        timeout_s: float,
+        consistency: Consistency | None,
+    ) -> None:
+        self.urls = [_parse(url) for url in (urls.split(",") if isinstance(urls, str) else urls)]
+        if len({url.split(":")[0] for url in self.urls}) != 1:
+            raise ValueError("name at least one address; all or none must begin with https://")
+        if not 0 < timeout_s < math.inf:
+            raise ValueError(f"timeout_s is {timeout_s}; it must be a positive number")
+        self._headers = {"Accept": "application/json"}
+        if token is not None:
+            if not re.fullmatch("[!-~]+", token.strip()):
+                raise ValueError("the token must consist of visible ASCII characters")
+            self._headers["Authorization"] = f"Bearer {token.strip()}"
+        self._timeout_s = timeout_s
+        self.consistency = consistency
+        self.session_index = 0
+        self._lock = threading.Lock()
+        self._current = 0
+        self._has_moved, self._checked_at = True, -math.inf
+        self._index, self._index_at = 0, -math.inf
+        # For each key with an unknown outcome, a log index from before its first attempt.
+        self._unsettled: dict[str, int] = {}
+
+    def call(self, call: Call, since: int | None = None) -> Steps[Reply]:
+        """Sends a call until it has a final reply or its time is over. `since` makes it a retry."""
+        if not re.fullmatch("/v1/[!-~]*", call.path):
+            raise ValueError(f"the path {call.path!r} must begin with /v1/ and be URL-encoded")
+        deadline = time.monotonic() + self._timeout_s + call.wait_s
+        if call.method == "GET":
+            if conflict := (yield from self._compare_clusters(deadline)):
+                raise refusal(conflict)
+            return (yield from self._retry(call, None, deadline))
+        if WITHOUT_KEY.match(call.path):
+            raise ValueError(f"a retry could repeat {call.path}; use `pygmy cluster` for it")
+        key = secrets.token_hex(16) if call.key is None else call.key
+        if not re.fullmatch("[!-~]{1,255}", key):
+            raise ValueError("the idempotency key must be 1 to 255 visible ASCII characters")
+        # The copy keeps later changes by the caller out of the retries.
+        call = replace(call, key=key, body=json.loads(json.dumps(call.body, allow_nan=False)))
+        if since is not None:
+            self._remember(key, since)
+        return (yield from self._write(call, key, deadline))
+
+    def note_session(self, index: int) -> None:
+        """Moves the session forward to a log index."""
+        with self._lock:
+            self.session_index = max(self.session_index, index)
+
+    def leave(self, address: int | None = None) -> None:
+        """Moves from an address to the next one, unless another call has done so."""
+        with self._lock:
+            self._has_moved = True
+            if address in (None, self._current):
+                self._current = (self._current + 1) % len(self.urls)
+
+    def _write(self, call: Call, key: str, deadline: float) -> Steps[Reply]:
+        conflict = yield from self._compare_clusters(deadline)
+        since = self._unsettled.get(key)
+        if conflict:
+            attempts = Attempts(since or 0, open=int(since is not None))
+            raise _unsettled(call, attempts, conflict["detail"], conflict) or refusal(conflict)
+        if since is None:
+            attempts = Attempts((yield from self._recent_index(deadline)))
+        else:
+            attempts = Attempts(since, open=1)
+        try:
+            return (yield from self._retry(call, attempts, deadline))
+        finally:
+            # This also runs if the call is cancelled.
+            if attempts.outcome == "unknown":
+                self._remember(key, attempts.since)
+            elif since is not None:
+                with self._lock:
+                    self._unsettled.pop(key, None)
+
+    def _retry(self, call: Call, attempts: Attempts | None, deadline: float) -> Steps[Reply]:
+        headers = {**self._headers, **_headers_of(call)}
+        body = None if call.body is None else json.dumps(call.body, separators=(",", ":")).encode()
+        pause, limit = PAUSE_MIN_S, min(deadline, time.monotonic() + UNREACHABLE_S)
+        untried = len(self.urls)
+        while True:
+            address, untried = self._current, untried - 1
+            url = self.urls[address]
+            timeout_s = _within(deadline, ATTEMPT_S + call.wait_s)
+            dated = {**headers, **attempts.begin()} if attempts else headers
+            reply = yield Send(call.method, url + call.path, timeout_s, dated, body)
+            if isinstance(reply, Reply):
+                self._note(reply.number("pygmy-index"))
+                if attempts and attempts.answered(reply):
+                    # The known index may be that of a store before its restore.
+                    with self._lock:
+                        self._index = attempts.since
+                    continue
+                if reply.is_success:
+                    return reply
+            elif attempts and not reply.was_sent:
+                attempts.not_sent()
+            if not _may_pass(reply):
+                raise self._error(call, attempts, url, reply)
+            is_reply = isinstance(reply, Reply)
+            if is_reply or reply.was_sent:
+                limit = deadline
+            if not (is_reply and reply.status == 429 and reply.problem):
+                self.leave(address)
+            after = min(reply.number("retry-after") or 0, PAUSE_MAX_S) if is_reply else 0
+            left = (deadline if untried > 0 else limit) - time.monotonic()
+            if left <= max(after, pause) + ATTEMPT_MIN_S:
+                raise self._error(call, attempts, url, reply)
+            yield Pause(max(after, pause * random.uniform(0.5, 1)))
+            pause = min(2 * pause, PAUSE_MAX_S)
+
+    def _error(
+        self, call: Call, attempts: Attempts | None, url: str, last: Reply | NoReply
+    ) -> PygmyError:
+        problem = last.problem if isinstance(last, Reply) else None
+        if isinstance(last, NoReply):
+            reason = last.reason
+        else:
+            reason = problem["detail"] if problem else f"status {last.status}"
+        if attempts and (error := _unsettled(call, attempts, reason, problem)):
+            return error
+        if _may_pass(last):
+            return Unavailable(f"the store at {url} did not answer: {reason}", problem)
+        if problem is None:
+            return UnexpectedReply(f"{url} does not answer like a store: {reason}")
+        if problem["code"] == "index_ahead" and "Pygmy-Min-Index" in call.headers:
+            # A restore has shortened the log. The next read begins a new session.
+            with self._lock:
+                self.session_index = 0
+        return refusal(problem)
+
+    def _note(self, index: int | None) -> None:
+        if index is not None:
+            self.note_session(index)
+            with self._lock:
+                self._index, self._index_at = max(self._index, index), time.monotonic()
+
+    def _remember(self, key: str, since: int) -> None:
+        with self._lock:
+            keys = self._unsettled
+            if len(keys) >= KEYS_MAX and key not in keys:
+                del keys[min(keys, key=keys.__getitem__)]
+            # Calls with one key may be concurrent.
+            keys[key] = min(since, keys.get(key, since))
+
+    def _recent_index(self, deadline: float) -> Steps[int]:
+        """Returns a log index. Requests one first, unless a recent reply had one."""
+        for untried in reversed(range(len(self.urls))):
+            address, now = self._current, time.monotonic()
+            if now - self._index_at < RECENT_S or now >= deadline:
+                break
+            # Without an index, a retry may be refused. So the last address gets more time.
+            timeout_s = _within(deadline, CONNECT_S if untried else (deadline - now) / 2)
+            reply = yield Send("HEAD", f"{self.urls[address]}/livez", timeout_s)
+            if isinstance(reply, Reply):
+                self._note(reply.number("pygmy-index") or 0)
+            else:
+                self.leave(address)
+        return self._index
+
+    def _compare_clusters(self, deadline: float) -> Steps[Problem | None]:
+        """Refuses addresses of different clusters, which may run side by side after a restore."""
+        is_due = self._has_moved and time.monotonic() - self._checked_at >= CHECK_INTERVAL_S
+        if len(self.urls) == 1 or not is_due:
+            return None
+        clusters = {}
+        for url in self.urls:
+            timeout_s = _within(deadline, STATUS_S)
+            reply = yield Send("GET", f"{url}/v1/cluster", timeout_s, self._headers)
+            if isinstance(reply, Reply) and (cluster := (reply.document or {}).get("cluster_id")):
+                clusters[url] = str(cluster)
+        if len(set(clusters.values())) <= 1:
+            self._has_moved, self._checked_at = False, time.monotonic()
+            return None
+        named = "; ".join(f"{cluster} at {url}" for url, cluster in clusters.items())
+        detail = f"the addresses belong to several clusters: {named}. Use only those of one"
+        return own_problem(409, "wrong_state", "Wrong state", detail)
+
+
+def _parse(text: str) -> str:
+    url = urlsplit(text.strip() if "://" in text else f"http://{text.strip()}")
+    is_plain = not (url.query or url.fragment or "@" in url.netloc or url.port == 0)
+    if url.scheme not in ("http", "https") or not url.hostname or not is_plain:
+        # The text may have a password.
+        raise ValueError("an address is invalid; use one like http://127.0.0.1:8080")
+    return url.geturl().rstrip("/")
+
+
+def _within(deadline: float, seconds: float) -> float:
+    return max(min(seconds, deadline - time.monotonic()), ATTEMPT_MIN_S)
+
+
+def _headers_of(call: Call) -> dict[str, str]:
+    headers = dict(call.headers)
+    if call.key is not None:
+        headers["Idempotency-Key"] = call.key
+    if call.if_version is not None:
+        headers["If-Match"] = f'"{call.if_version:d}"'
+    if call.body is not None:
+        headers["Content-Type"] = "application/json"
+    orders = (call.body or {}).get("orders", []) if call.path == "/v1/orders/batch" else []
+    if any(order.get("idempotency_key") for order in orders):
+        # The keys of the orders have precedence over that of the request.
+        headers["Pygmy-Key-Made"] = "true"
+    return headers
+
+
+def _may_pass(last: Reply | NoReply) -> bool:
+    """Returns whether another attempt may succeed."""
+    if isinstance(last, NoReply):
+        return True
+    is_transient = last.status >= 500 or last.status == 429
+    return is_transient and (last.problem is None or last.problem["retryable"])
+
+
+def _unsettled(
+    call: Call, attempts: Attempts, reason: str, problem: Problem | None
+) -> PygmyError | None:
+    """Returns the error of a write that may have taken effect."""
+    if attempts.outcome == "applied":
+        return ResultLost(reason, problem)
+    if attempts.outcome == "not_applied" or call.key is None:
+        return None
+    # These sentences hold for one attempt only, or name headers that the client sets.
+    sentences = re.split(r"(?<=\.) ", reason)
+    reason = " ".join(one for one in sentences if not re.search("^Nothing was |Retry-Since", one))
+    if problem:
+        problem = {**problem, "detail": reason, "outcome": "unknown"}
+    message = f"the write with the key {call.key} may have been applied: {reason}"
+    if not problem or problem["code"] != KEY_FORGOTTEN:
+        message = f"{message.rstrip('.')}. Pass `pending` of this error to `resume`"
+    pending = PendingWrite(
+        method=call.method,
+        path=call.path,
+        body=call.body,
+        if_version=call.if_version,
+        key=call.key,
+        since=attempts.since,
+    )
+    return OutcomeUnknown(message, problem, pending)

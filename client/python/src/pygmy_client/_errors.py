@@ -1,0 +1,166 @@
+"""The errors of a call, one for each thing that the caller can do next."""
+
+from typing import Any, ClassVar, TypedDict, cast
+
+from .types import LineProblem, Problem, WriteOutcome
+
+KEY_FORGOTTEN = "idempotency_key_forgotten"
+
+
+class PendingWrite(TypedDict):
+    """A write whose outcome is unknown, as JSON. It has no address and no token."""
+
+    method: str
+    path: str
+    body: Any
+    if_version: int | None
+    key: str
+    since: int
+    """A log index from before the first attempt."""
+
+
+class PygmyError(Exception):
+    """The error of a call. `outcome` holds for all attempts of a write."""
+
+    outcome: ClassVar[WriteOutcome] = "not_applied"
+    problem: Problem | None
+    """The problem document of the last attempt, if it had one."""
+
+    # `args` has all arguments, so that pickle can carry an error to another process.
+    def __init__(self, message: str, problem: Problem | None = None) -> None:
+        super().__init__(message, problem)
+        self.problem = problem
+
+    def __str__(self) -> str:
+        return str(self.args[0])
+
+    @property
+    def code(self) -> str | None:
+        """The code of the problem."""
+        return self.problem["code"] if self.problem else None
+
+
+class Unavailable(PygmyError):
+    """The store was unreachable or could not reply until the deadline. Nothing was changed."""
+
+
+class UnexpectedReply(PygmyError):
+    """The reply is not one of a store. Nothing was changed."""
+
+
+class ResultLost(PygmyError):
+    """The write was applied, but the store cannot show its result. Read the object."""
+
+    outcome = "applied"
+
+
+class OutcomeUnknown(PygmyError):
+    """The write may have been applied, or may yet be. Store `pending`, and pass it to `resume`."""
+
+    outcome = "unknown"
+
+    def __init__(self, message: str, problem: Problem | None, pending: PendingWrite) -> None:
+        super().__init__(message, problem)
+        self.args = (message, problem, pending)
+        self.pending = pending
+
+    @property
+    def is_key_forgotten(self) -> bool:
+        """Whether no retry can settle the write. Then look for the order by its reference."""
+        return self.code == KEY_FORGOTTEN
+
+
+class Refused(PygmyError):
+    """The store refused the request. No attempt took effect, and none will."""
+
+    problem: Problem
+
+    @property
+    def lines(self) -> list[LineProblem]:
+        """Each refused line of an order or a reservation. The class is that of the first one."""
+        is_about_line = "line" in self.problem and "item" in self.problem
+        first = [cast(LineProblem, self.problem)] if is_about_line else []
+        return self.problem.get("lines") or first
+
+
+class OutOfStock(Refused):
+    """Fewer units are available than a line requests."""
+
+
+class PriceChanged(Refused):
+    """The price is not the `expected_price_cents` of a line."""
+
+
+class NotForSale(Refused):
+    """The item of a line is not active."""
+
+
+class CustomerLimitExceeded(Refused):
+    """The customer would have more units of an item than its `customer_limit`."""
+
+
+class NotFound(Refused):
+    """The item, order, reservation or route does not exist."""
+
+
+class WrongState(Refused):
+    """The state forbids the request: for example, the reservation has expired."""
+
+
+class VersionMismatch(Refused):
+    """The object has another version than `if_version`."""
+
+
+class Invalid(Refused):
+    """The request is malformed, or a value is out of range."""
+
+
+class KeyReused(Refused):
+    """The idempotency key belongs to another request."""
+
+
+class Unauthenticated(Refused):
+    """The token is missing, unknown or expired."""
+
+
+class Forbidden(Refused):
+    """The token lacks the scope."""
+
+
+class HistoryGone(Refused):
+    """The position in the feed is pruned, or is from before a restore. Read the state again."""
+
+
+_REFUSALS: dict[str, type[Refused]] = {
+    "customer_limit_exceeded": CustomerLimitExceeded,
+    "forbidden": Forbidden,
+    "history_gone": HistoryGone,
+    "idempotency_key_reused": KeyReused,
+    "invalid": Invalid,
+    "malformed": Invalid,
+    "not_for_sale": NotForSale,
+    "not_found": NotFound,
+    "out_of_stock": OutOfStock,
+    "price_changed": PriceChanged,
+    "unauthenticated": Unauthenticated,
+    "version_mismatch": VersionMismatch,
+    "wrong_state": WrongState,
+}
+
+
+def refusal(problem: Problem) -> Refused:
+    """Returns the error of the class that belongs to the code."""
+    return _REFUSALS.get(problem["code"], Refused)(problem["detail"], problem)
+
+
+def own_problem(status: int, code: str, title: str, detail: str) -> Problem:
+    """Returns a refusal by this client, in the form of one by the store."""
+    return {
+        "type": f"about:blank#{code}",
+        "title": title,
+        "status": status,
+        "detail": detail,
+        "code": code,
+        "outcome": "not_applied",
+        "retryable": False,
+    }

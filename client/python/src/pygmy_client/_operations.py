@@ -1,0 +1,350 @@
+"""The methods of both clients. The fields of a body or a query are keyword arguments."""
+
+from collections.abc import Iterable, Mapping
+from typing import Any, Literal, TypedDict, Unpack
+from urllib.parse import quote, urlencode
+
+from . import types as t
+from ._binding import Listing, Operation, Pages
+from ._core import Call, Core, Steps
+from ._errors import PendingWrite, Refused, own_problem, refusal
+
+# The store replies to a request for changes after this time if there is none.
+FEED_WAIT_MS = 5000
+FEED_LIMIT = 1000
+
+
+class Position(TypedDict):
+    """A position in the change feed, as JSON. It is valid only in its cluster."""
+
+    cluster: str
+    after: int
+
+
+class FeedPage(TypedDict):
+    """Changes, and the position after them. Store their effect and the position in one step."""
+
+    changes: list[t.Change]
+    position: Position
+
+
+class Operations:
+    """A write takes its idempotency `key`, or generates one. `if_version` sets `If-Match`."""
+
+    _core: Core
+
+    @property
+    def session_index(self) -> int:
+        """The newest log index of all replies. Reads with `session` consistency reflect it."""
+        return self._core.session_index
+
+    def advance_session(self, index: int) -> None:
+        """Makes session reads include the writes of the client with this `session_index`."""
+        self._core.note_session(index)
+
+    @Operation
+    def request(
+        self,
+        method: Literal["GET", "POST", "PUT", "PATCH", "DELETE"],
+        path: str,
+        *,
+        query: Mapping[str, object] | None = None,
+        body: Mapping[str, object] | None = None,
+        key: str | None = None,
+        if_version: int | None = None,
+    ) -> Steps[Any]:
+        """Sends JSON to any route below `/v1/`, with the same retries as the other methods."""
+        if method == "GET":
+            return self._read(path, query or {})
+        return self._write(method, _with_query(path, query or {}), body, key, if_version)
+
+    @Operation
+    def resume(self, pending: PendingWrite) -> Steps[Any]:
+        """Retries the write of an `OutcomeUnknown`, also in another process, and returns its reply.
+
+        The write is not applied twice, even if the store has forgotten its key.
+        """
+        key, since = pending["key"], pending["since"]
+        if not isinstance(key, str) or not isinstance(since, int) or pending["method"] == "GET":
+            raise ValueError("cannot resume the write: pass `pending` of an OutcomeUnknown")
+        call = Call(pending["method"], pending["path"], pending["body"], key, pending["if_version"])
+        return (yield from self._core.call(call, since)).document
+
+    @Operation
+    def get_item(self, item: int, /) -> Steps[t.Item]:
+        """Reads an item."""
+        return self._read(_path("items", item), {})
+
+    @Operation
+    def get_items(self, ids: Iterable[int], /) -> Steps[list[t.Item]]:
+        """Reads the items of a cart at one log index, in this order, without the unknown ones."""
+        return self._read_items("ids", ids)
+
+    @Operation
+    def get_items_by_sku(self, skus: Iterable[str], /) -> Steps[list[t.Item]]:
+        """Does the same as `get_items` for SKUs."""
+        return self._read_items("skus", (s.replace("%", "%25").replace(",", "%2C") for s in skus))
+
+    @Listing
+    def list_items(self, **query: Unpack[t.ListItemsParametersQuery]) -> Pages[t.Item]:
+        """Iterates over the matching items. `limit` is the size of a page."""
+        return self._pages("/v1/items", "items", query)
+
+    @Operation
+    def create_item(self, *, key: str | None = None, **body: Unpack[t.NewItem]) -> Steps[t.Item]:
+        """Creates an item with a new number."""
+        return self._write("POST", "/v1/items", body, key)
+
+    @Operation
+    def patch_item(
+        self,
+        item: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.PatchItem],
+    ) -> Steps[t.Item]:
+        """Changes the given fields of an item."""
+        return self._write("PATCH", _path("items", item), body, key, if_version)
+
+    @Operation
+    def change_stock(
+        self,
+        item: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.ChangeStock],
+    ) -> Steps[t.Item]:
+        """Adds units, or sets their number."""
+        return self._write("POST", _path("items", item, "stock"), body, key, if_version)
+
+    @Operation
+    def reserve(
+        self, *, key: str | None = None, **body: Unpack[t.NewReservation]
+    ) -> Steps[t.Reservation]:
+        """Holds units for a limited time."""
+        return self._write("POST", "/v1/reservations", body, key)
+
+    @Operation
+    def replace_lines(
+        self,
+        reservation: int,
+        /,
+        *,
+        lines: list[t.NewOrderLine],
+        key: str | None = None,
+        if_version: int | None = None,
+    ) -> Steps[t.Reservation]:
+        """Replaces the lines of a reservation in one step. A refusal keeps the old ones."""
+        path = _path("reservations", reservation, "lines")
+        return self._write("PUT", path, {"lines": lines}, key, if_version)
+
+    @Operation
+    def extend(
+        self,
+        reservation: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.ExtendReservation],
+    ) -> Steps[t.Reservation]:
+        """Lets a reservation expire `ttl_seconds` from now."""
+        path = _path("reservations", reservation, "extend")
+        return self._write("POST", path, body, key, if_version)
+
+    @Operation
+    def confirm(
+        self,
+        reservation: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.ConfirmReservation],
+    ) -> Steps[t.Order]:
+        """Sells the units of a reservation."""
+        path = _path("reservations", reservation, "confirm")
+        return self._write("POST", path, body, key, if_version)
+
+    @Operation
+    def release(
+        self, reservation: int, /, *, key: str | None = None, if_version: int | None = None
+    ) -> Steps[t.Reservation]:
+        """Ends a reservation, so that its units can be sold again."""
+        return self._write("DELETE", _path("reservations", reservation), None, key, if_version)
+
+    @Operation
+    def get_reservation(self, reservation: int, /) -> Steps[t.Reservation]:
+        """Reads a reservation."""
+        return self._read(_path("reservations", reservation), {})
+
+    @Listing
+    def list_reservations(
+        self, **query: Unpack[t.ListReservationsParametersQuery]
+    ) -> Pages[t.Reservation]:
+        """Iterates over the matching reservations."""
+        return self._pages("/v1/reservations", "reservations", query)
+
+    @Operation
+    def place_order(self, *, key: str | None = None, **body: Unpack[t.NewOrder]) -> Steps[t.Order]:
+        """Sells all lines, or none."""
+        return self._write("POST", "/v1/orders", body, key)
+
+    @Operation
+    def ship(
+        self,
+        order: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.ShipOrder],
+    ) -> Steps[t.Order]:
+        """Ships the given lines of an order, or all that are left."""
+        return self._write("POST", _path("orders", order, "ship"), body, key, if_version)
+
+    @Operation
+    def cancel_order(
+        self,
+        order: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.CancelOrder],
+    ) -> Steps[t.Order]:
+        """Cancels an order, and frees its unshipped units."""
+        return self._write("POST", _path("orders", order, "cancel"), body, key, if_version)
+
+    @Operation
+    def return_order(
+        self,
+        order: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.ReturnOrder],
+    ) -> Steps[t.Order]:
+        """Takes back units of an order, or refunds an amount."""
+        return self._write("POST", _path("orders", order, "return"), body, key, if_version)
+
+    @Operation
+    def get_order(self, order: int, /) -> Steps[t.Order]:
+        """Reads an order."""
+        return self._read(_path("orders", order), {})
+
+    @Listing
+    def list_orders(
+        self, *, from_: str | None = None, **query: Unpack[t.ListOrdersParametersQuery]
+    ) -> Pages[t.Order]:
+        """Iterates over the matching orders. `from_` is the parameter `from`."""
+        return self._pages("/v1/orders", "orders", {"from": from_, **query})
+
+    @Listing
+    def list_journal(
+        self, *, from_: str | None = None, **query: Unpack[t.ListJournalParametersQuery]
+    ) -> Pages[t.JournalRow]:
+        """Iterates over sales and refunds. `from_` is the parameter `from`."""
+        return self._pages("/v1/journal", "rows", {"from": from_, **query})
+
+    @Operation
+    def position(self) -> Steps[Position]:
+        """Returns the present end of the change feed."""
+        return (yield from self._read_changes(None, (), 0))["position"]
+
+    @Listing
+    def follow(
+        self, position: Position | None = None, *, kinds: Iterable[str] = ()
+    ) -> Pages[FeedPage]:
+        """Iterates without end over the changes after a position, or over those from now on.
+
+        Each change comes once, also after a fail-over. A page without changes moves the position.
+        Raises `HistoryGone` if the position is pruned, or the store was restored.
+        """
+        wanted, wait_ms = list(kinds), 0
+
+        def next_page() -> Steps[list[FeedPage] | None]:
+            nonlocal position, wait_ms
+            page = yield from self._read_changes(position, wanted, wait_ms)
+            has_moved = page["position"] != position
+            if wait_ms and not has_moved:
+                # A replica that is cut off has no changes either.
+                self._core.leave()
+            position, wait_ms = page["position"].copy(), FEED_WAIT_MS
+            return [page] if has_moved else []
+
+        return next_page
+
+    def _read_changes(
+        self, position: Position | None, kinds: Iterable[str], wait_ms: int
+    ) -> Steps[FeedPage]:
+        after = position["after"] if position else None
+        query = {"after": after, "kinds": ",".join(kinds) or None, "limit": FEED_LIMIT}
+        path = _with_query("/v1/changes", {**query, "wait_ms": wait_ms})
+        detail = "The store was restored or replaced, so the position of this feed is not valid."
+        restored = own_problem(410, "history_gone", "History gone", detail)
+        try:
+            reply = yield from self._core.call(Call("GET", path, wait_s=wait_ms / 1000))
+        except Refused as error:
+            if error.code == "index_ahead":
+                raise refusal(restored) from error
+            raise
+        cluster, page = reply.headers.get("pygmy-cluster-id", ""), reply.document or {}
+        if position and position["cluster"] != cluster:
+            raise refusal(restored)
+        after = page["next_after"]
+        return FeedPage(changes=page["changes"], position=Position(cluster=cluster, after=after))
+
+    def _read(self, path: str, query: Mapping[str, object]) -> Steps[Any]:
+        headers = {}
+        consistency = query.get("consistency") or self._core.consistency
+        if consistency:
+            headers["Pygmy-Consistency"] = str(consistency)
+        if consistency == "session" and query.get("min_index") is None:
+            headers["Pygmy-Min-Index"] = str(self.session_index)
+        call = Call("GET", _with_query(path, {**query, "consistency": None}), headers=headers)
+        return (yield from self._core.call(call)).document
+
+    def _read_items(self, parameter: str, names: Iterable[object]) -> Steps[list[t.Item]]:
+        # The store ignores an empty parameter, and would list all items.
+        if not (listed := ",".join(map(str, names))):
+            return []
+        page: t.ItemPage = yield from self._read("/v1/items", {parameter: listed})
+        return page["items"]
+
+    def _write(
+        self, method: str, path: str, body: object, key: str | None, if_version: int | None = None
+    ) -> Steps[Any]:
+        return (yield from self._core.call(Call(method, path, body, key, if_version))).document
+
+    def _pages(self, path: str, rows: str, query: Mapping[str, object]) -> Pages[Any]:
+        following: Mapping[str, object] | None = query
+
+        def next_page() -> Steps[list[Any] | None]:
+            nonlocal following
+            if following is None:
+                return None
+            page = yield from self._read(path, following)
+            cursor = page["next_cursor"]
+            following = None if cursor is None else {**query, "cursor": cursor}
+            return list(page[rows])
+
+        return next_page
+
+
+def _path(*segments: object) -> str:
+    return "/v1/" + "/".join(quote(str(segment), safe="") for segment in segments)
+
+
+def _with_query(path: str, query: Mapping[str, object]) -> str:
+    given = {
+        name: str(value).lower() if isinstance(value, bool) else value
+        for name, value in query.items()
+        if value is not None
+    }
+    return f"{path}{'&' if '?' in path else '?'}{urlencode(given)}" if given else path

@@ -1,0 +1,1796 @@
+# Generated from the OpenAPI document by `make client-types`. Do not edit.
+
+from __future__ import annotations
+
+from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
+
+
+class ArchiveStatus(TypedDict):
+    """How far the archive of the log reaches, as the leader has reported it."""
+
+    lag_ms: int
+    """The writes of at most this many milliseconds are missing in the archive."""
+    restorable_index: NotRequired[int | None]
+    """The log index of that write."""
+    restorable_time: NotRequired[str | None]
+    """The time of the newest write that a restore can reach; null before the first base backup."""
+
+
+class Bought(TypedDict):
+    """`GET /buy/{n}/`: the item after the sale. Empty if the item does not exist."""
+
+    Cost: NotRequired[str | None]
+    """The price in whole units: `12` or `12.50`."""
+    ItemNumber: NotRequired[str | None]
+    Result: NotRequired[str | None]
+    """`1`: sold. `0`: not sold, because the item is sold out or the store is unavailable."""
+    Stock: NotRequired[str | None]
+    Time: NotRequired[str | None]
+    """An HTTP date."""
+    Title: NotRequired[str | None]
+    Topic: NotRequired[str | None]
+
+
+class CancelOrder(TypedDict):
+    """`POST /v1/orders/{id}/cancel`."""
+
+    reason: NotRequired[str | None]
+    """The reason; stored with the order. At most 200 bytes in UTF-8."""
+    refund_cents: NotRequired[int | None]
+    """The refunded amount, in cents. Without it, all that is left of the payment, or the share of the unshipped units if the customer keeps shipped ones."""
+    tax_cents: NotRequired[int | None]
+    """The tax in the refund, in cents. Without it, the share of the tax of the order."""
+
+
+class Change(TypedDict):
+    """A change of an item, an order, a reservation or the policy."""
+
+    event: NotRequired[str | None]
+    """What has happened, such as `sold`, `shipped` or `returned`. Later versions may add names. Missing for changes from before feature level 8."""
+    id: int
+    """The item, order or reservation number; 0 for the policy."""
+    index: int
+    """Log index of the change."""
+    kind: str
+    """`item`, `order`, `reservation` or `policy`."""
+    what: str
+    """`created`, `changed`, `deleted`, `cancelled`, `confirmed`, `released` or `expired`."""
+
+
+class ChangePage(TypedDict):
+    """`GET /v1/changes`."""
+
+    changes: list[Change]
+    """The changes, in log order."""
+    next_after: int
+    """The `after` of the next request."""
+
+
+class ChangeStock(TypedDict):
+    """`POST /v1/items/{id}/stock`: either `delta` or `set`."""
+
+    delta: NotRequired[int | None]
+    """Units to add, or to remove if negative."""
+    reason: str
+    """`received`, `count`, `damaged`, `returned` or `correction`."""
+    reference: NotRequired[str | None]
+    """The caller's own reference, kept in the ledger. At most 200 bytes in UTF-8."""
+    set: NotRequired[int | None]
+    """The units on hand, including those that are sold and not shipped. Also named `on_hand`."""
+
+
+class Check(TypedDict):
+    """One check of a `Verification`."""
+
+    detail: str
+    """The checked number of records, or the differences."""
+    name: str
+    """The name of the check."""
+    ok: bool
+    """Whether it passed."""
+
+
+class ClusterSettings(TypedDict):
+    """`GET /v1/cluster/settings`. Each member follows them, also one that joins later."""
+
+    archive_to: NotRequired[str | None]
+    """The target of the log archive: an absolute directory or `s3://BUCKET/FOLDER`."""
+    backup_interval_s: NotRequired[int]
+    """Seconds between scheduled backups."""
+    backup_to: NotRequired[str | None]
+    """The target of scheduled backups: an absolute directory or `s3://BUCKET/FOLDER`."""
+    encrypt_to: NotRequired[list[str]]
+    """The age recipients that can decrypt backups and archive; empty for no encryption."""
+    keep_days: NotRequired[int]
+    """Days for which backups and archive are kept."""
+    require_token: NotRequired[bool]
+    """Whether each member requires tokens, whatever its file says."""
+
+
+class ClusterSettingsPatch(TypedDict):
+    """`PATCH /v1/cluster/settings`, and its reply. A missing field keeps its value."""
+
+    archive_to: NotRequired[str | None]
+    """The target of the log archive; null ends it. At most 1024 bytes in UTF-8."""
+    backup_interval_s: NotRequired[int]
+    """Seconds between scheduled backups."""
+    backup_to: NotRequired[str | None]
+    """The target of scheduled backups; null ends them. At most 1024 bytes in UTF-8."""
+    encrypt_to: NotRequired[list[str]]
+    """The age recipients, each like `age1...`."""
+    keep_days: NotRequired[int]
+    """Days for which backups and archive are kept."""
+    require_token: NotRequired[bool]
+    """Whether each member requires tokens. Switching it on needs a token with the scope `admin`."""
+
+
+class ConfirmedLine(TypedDict):
+    """The amounts for a line of a `Confirm`."""
+
+    discount_cents: NotRequired[int | None]
+    """Discount on all units of the line together, in cents."""
+    item: NotRequired[int | None]
+    """The item number. One of `item`, `sku` and `line` names the line."""
+    line: NotRequired[int | None]
+    """The position of the line, from 0. Needed if its item is in several lines."""
+    sku: NotRequired[str | None]
+    """The SKU that the line shows. At most 200 bytes in UTF-8."""
+    tax_cents: NotRequired[int | None]
+    """Tax on all units of the line together, in cents. It is a part of `tax_cents` of the order."""
+    unit_price_cents: NotRequired[int | None]
+    """The price of a unit that the customer pays, in cents. Without it, that of the reservation."""
+
+
+Consistency: TypeAlias = Literal['linearizable', 'session', 'stale']
+"""The consistency level of a read."""
+
+
+class CreatedToken(TypedDict):
+    """The reply to a `CreateToken`."""
+
+    name: str
+    """Its name."""
+    secret: str
+    """The value for `Authorization: Bearer`. The store cannot show it again."""
+
+
+class EraseCustomer(TypedDict):
+    """`POST /v1/customers/erase`: the personal data to remove from orders and reservations."""
+
+    cursor: NotRequired[str | None]
+    """The `next_cursor` of the previous reply."""
+    customer: str
+    """The customer, exactly as in the orders. This field is always erased. At most 200 bytes in UTF-8."""
+    metadata: NotRequired[bool]
+    """`true`: erase the metadata, too."""
+    reasons: NotRequired[bool]
+    """`true`: erase the reasons of cancellations and returns, too."""
+    reference: NotRequired[bool]
+    """`true`: erase the reference, too."""
+
+
+class EraseOrder(TypedDict):
+    """`POST /v1/orders/{id}/erase`: the personal data to remove from an order and its reservation. The customer is always erased."""
+
+    metadata: NotRequired[bool]
+    """`true`: erase the metadata, too."""
+    reasons: NotRequired[bool]
+    """`true`: erase the reasons of its cancellation and its returns, too."""
+    reference: NotRequired[bool]
+    """`true`: erase the reference, too, and those of the shipments."""
+
+
+class ErasedCustomer(TypedDict):
+    """The reply to an `EraseCustomer` or an `EraseOrder`."""
+
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next request; null if nothing is left."""
+    orders: int
+    """Number of changed orders."""
+    reservations: int
+    """Number of changed reservations."""
+
+
+class ExtendReservation(TypedDict):
+    """`POST /v1/reservations/{id}/extend`."""
+
+    ttl_seconds: NotRequired[int]
+    """Seconds from now on until it expires. The policy sets the maximum."""
+
+
+class FeatureLevel(TypedDict):
+    """`POST /v1/cluster/level`, and its reply."""
+
+    level: NotRequired[int | None]
+    """The level to raise the cluster to; if left out, the highest that the replying member supports. In the reply, the level in force."""
+
+
+class FieldError(TypedDict):
+    """A wrong field, parameter or header of a request."""
+
+    detail: str
+    """What is wrong with it."""
+    pointer: str
+    """RFC 6901 JSON pointer into the body, or the name of a parameter or header."""
+
+
+Flags: TypeAlias = dict[str, int]
+"""`GET /heartbeat/`: by name of a member, 1 if it is up and 0 if not."""
+
+
+class Found(TypedDict):
+    """`GET /search/{topic}/`: item numbers by title."""
+
+    items: dict[str, str]
+
+
+class HashAt(TypedDict):
+    """The state hash at an index."""
+
+    hash: str
+    """The state hash there, as hex."""
+    index: int
+    """The log index."""
+
+
+class Health(TypedDict):
+    """The reply to a health check."""
+
+    checks: NotRequired[dict[str, Any]]
+    """The result of each check. Present with `verbose`, and always on a facade."""
+    status: str
+
+
+class ImportChange(TypedDict):
+    """A field of an existing item that an import would change."""
+
+    field: str
+    """The field, such as `price_cents`, `title` or `active`."""
+    id: NotRequired[int | None]
+    """The number of the item."""
+    line: int
+    """The line of the file on which the row begins, from 1."""
+    new: Any
+    """Its value after the import."""
+    old: Any
+    """Its present value; null if the item has none."""
+    sku: NotRequired[str | None]
+    """The present SKU of the item."""
+    title: str
+    """The present title of the item."""
+
+
+class ImportColumn(TypedDict):
+    """A column of an imported table."""
+
+    field: NotRequired[str | None]
+    """The field that it feeds, named as `map` takes it. Missing if it feeds none. In the file of another shop, several columns can feed one field."""
+    name: str
+    """Its text in the header, up to 200 characters."""
+
+
+class Invalidated(TypedDict):
+    """`DELETE /invalidate/{n}/`."""
+
+    invalidated: bool
+
+
+class JournalDay(TypedDict):
+    """The sums of one day in one currency."""
+
+    amount_cents: int
+    """The sum of all rows, in cents."""
+    currency: NotRequired[str | None]
+    """The currency, an ISO 4217 code. Missing if the store had none."""
+    currency_decimals: NotRequired[int | None]
+    """The decimals of its amounts. Missing if they are 2."""
+    date: str
+    """The date in the requested time zone, like `2026-12-18`."""
+    refunds: int
+    """The number of returns, refunds and cancellations."""
+    refunds_cents: int
+    """Their sum, in cents: 0 or negative."""
+    sales: int
+    """The number of sales."""
+    sales_cents: int
+    """Their sum, in cents."""
+    tax_cents: int
+    """The tax in it, in cents."""
+
+
+class JournalDays(TypedDict):
+    """`GET /v1/journal/days`."""
+
+    days: list[JournalDay]
+    """The days with rows, oldest first. All sums of a day are on one page."""
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next page; null on the last page."""
+
+
+class JournalRow(TypedDict):
+    """A payment or a refund. It never changes."""
+
+    amount_cents: int
+    """The amount that the shop gets, in cents; negative if it pays it back."""
+    at: str
+    """Log time, RFC 3339 UTC."""
+    currency: NotRequired[str | None]
+    """The currency, an ISO 4217 code. Missing if the store had none."""
+    currency_decimals: NotRequired[int | None]
+    """The decimals of its amounts. Missing if they are 2."""
+    id: str
+    """Its identity, such as `sale-17` or `return-17-2`."""
+    index: int
+    """Log index: the `Pygmy-Index` of the write."""
+    kind: str
+    """`sale`, `return`, `refund` (without goods) or `cancellation`."""
+    order: int
+    """The order number."""
+    tax_cents: int
+    """The tax in it, in cents, with the same sign."""
+
+
+class LedgerRow(TypedDict):
+    """A change of an item's stock."""
+
+    at: str
+    """Log time of the change, RFC 3339 UTC."""
+    delta: int
+    """Added units; removed ones if negative."""
+    index: int
+    """Log index of the change."""
+    order: NotRequired[int | None]
+    """`sold` and `cancelled`: the order."""
+    reason: str
+    """`sold`, `cancelled`, `received`, `count`, `damaged`, `returned`, `correction`, `restock` or `deleted`."""
+    reference: NotRequired[str | None]
+    """The reference in the request that changed the stock, or that of the order."""
+    reservation: NotRequired[int | None]
+    """`sold`: the reservation that was confirmed."""
+
+
+class LineProblem(TypedDict):
+    """A refused line of an order or a reservation."""
+
+    available: NotRequired[int | None]
+    """`out_of_stock`: available units."""
+    code: str
+    """`out_of_stock`, `price_changed`, `not_for_sale` or `not_found`. Later versions may add names."""
+    item: int
+    """Its item."""
+    line: int
+    """The line, from 0."""
+    price_cents: NotRequired[int | None]
+    """`price_changed`: the current price of the item, in cents."""
+    requested: NotRequired[int | None]
+    """`out_of_stock`: requested units, of all lines with this item together."""
+
+
+class Lookup(TypedDict):
+    """`GET /lookup/{n}/`. Empty if the item does not exist."""
+
+    Cost: NotRequired[str | None]
+    """The price in whole units: `12` or `12.50`."""
+    ItemNumber: NotRequired[str | None]
+    Stock: NotRequired[str | None]
+    Time: NotRequired[str | None]
+    """An HTTP date."""
+    Title: NotRequired[str | None]
+    Topic: NotRequired[str | None]
+
+
+MachineRole: TypeAlias = Literal['member', 'facade']
+"""What a machine is in its cluster."""
+
+
+class Maintenance(TypedDict):
+    """`POST /v1/cluster/maintenance`, and its reply."""
+
+    on: bool
+    """Whether writes are refused."""
+
+
+class Member(TypedDict):
+    """A member of a `Cluster`."""
+
+    api: str
+    """Address of the REST API, `host:port`."""
+    applied_index: NotRequired[int | None]
+    """The newest log index that it has, as far as the leader knows."""
+    id: int
+    """The Raft node id. A member that has lost its disk rejoins with a new id."""
+    kind: str
+    """`voter` or `learner`."""
+    lag: NotRequired[int | None]
+    """Entries that it lags behind the leader's log."""
+    last_heard_ms: NotRequired[int | None]
+    """Milliseconds since the leader last heard from it; null if it never did or there is no leader."""
+    name: str
+    """The member's name."""
+    peer: str
+    """Address for other members, `host:port`."""
+    roles: list[str]
+    """`catalog`, `order`: the requests that the facade sends to it."""
+    up: bool
+    """Whether the leader has heard from it within the failure window."""
+    version: NotRequired[str | None]
+    """The version of its program, if known."""
+
+
+MemberAction: TypeAlias = Literal[
+    'remove', 'promote', 'demote', 'transfer', 'drain', 'resume', 'restart'
+]
+"""A change of a member."""
+
+
+class MemberChange(TypedDict):
+    """`POST /v1/cluster/members`."""
+
+    action: MemberAction
+    """The change."""
+    force: NotRequired[bool]
+    """Accept an even number of voters, a member that lags behind, or a role without a member. A membership without a quorum is always refused."""
+    member: str
+    """The name of the member, or its id. At most 64 bytes in UTF-8."""
+
+
+class MemberHealth(TypedDict):
+    """A member, as the answering member measures it every second. All values are null if it is down or did not reply to the last call."""
+
+    backup_age_s: NotRequired[int | None]
+    """The age of its newest scheduled backup in seconds; null if it has none."""
+    clock_offset_ms: NotRequired[int | None]
+    """How far its clock is ahead of the members' median, in milliseconds."""
+    disk: NotRequired[str | None]
+    """The space on its disk: `ok`, `low` or `full`."""
+    drained: NotRequired[bool | None]
+    """Whether an operator has drained or is restarting it."""
+    id: int
+    """The Raft node id."""
+    round_trip_us: NotRequired[int | None]
+    """The duration of a call to it, in microseconds; null for the answering member itself."""
+
+
+class MemberPurge(TypedDict):
+    """The progress of one member in a `PurgeStatus`."""
+
+    finished_index: NotRequired[int | None]
+    """The log index of the newest purge that it has finished; null if it has finished none, or does not answer."""
+    id: int
+    """Its node id."""
+    name: str
+    """Its name."""
+    step: NotRequired[str | None]
+    """The step of its running purge, or why that is postponed. The text is for people."""
+    up: bool
+    """Whether it is running and takes part in the cluster."""
+
+
+Metadata: TypeAlias = dict[str, str]
+"""The shop's own strings by key: 4096 bytes at most, all keys and values together."""
+
+
+MetadataPatch: TypeAlias = dict[str, str | None]
+"""Changes of the metadata: null removes a key, others keep their values."""
+
+
+class MoneyPolicy(TypedDict):
+    """
+    `GET` and `PUT /v1/policy/money`: the currency with its decimals.
+
+    They are no field of `StoreCurrency`, because released programs refuse unknown fields in it.
+    """
+
+    currency: str | None
+    """An ISO 4217 code such as `EUR`; null for none."""
+    decimals: NotRequired[int | None]
+    """The decimals of all amounts: 0, 2 or 3. With 3, `price_cents` 1250 means 1.250. Missing means 2."""
+
+
+NarrowScope: TypeAlias = Literal['catalog', 'checkout', 'monitoring', 'backup']
+"""A permission for single routes, without `read`."""
+
+
+class NewItem(TypedDict):
+    """`POST /v1/items`."""
+
+    active: NotRequired[bool | None]
+    """`false`: new orders and reservations are refused."""
+    backorder_limit: NotRequired[int | None]
+    """Units that may be sold beyond the stock; none if left out."""
+    metadata: NotRequired[Metadata | None]
+    price_cents: int
+    """Price in cents."""
+    sku: NotRequired[str | None]
+    """The shop's own stock keeping unit, unique among items. At most 200 bytes in UTF-8."""
+    stock: NotRequired[int]
+    """Units on hand; 0 if left out."""
+    title: str
+    """The title. At most 1000 bytes in UTF-8."""
+    topic: str
+    """The topic it is listed under. At most 200 bytes in UTF-8."""
+    track_stock: NotRequired[bool | None]
+    """`false`: orders take no units of it, as for postage and downloads."""
+
+
+class NewJoinToken(TypedDict):
+    """`POST /v1/cluster/join-tokens`."""
+
+    role: MachineRole
+    """What a machine becomes with it."""
+    secret_hash: str
+    """The BLAKE3 hash of a random secret, in hexadecimal. The caller keeps the secret."""
+    ttl_seconds: int
+    """The time until it expires."""
+    uses: int
+    """The number of machines that can join with it."""
+
+
+class NewOrderLine(TypedDict):
+    """One line of a `NewOrder`. Either `item` or `sku` names the item."""
+
+    discount_cents: NotRequired[int | None]
+    """Discount on all units of the line together, in cents. Only for orders."""
+    expected_price_cents: NotRequired[int | None]
+    """Refuse the order if the item's price is not this one."""
+    item: NotRequired[int | None]
+    """The item number. Required without `sku`."""
+    quantity: int
+    """Units, at least 1."""
+    sku: NotRequired[str | None]
+    """In place of `item`: the SKU that the item has when the order is placed. At most 200 bytes in UTF-8."""
+    tax_cents: NotRequired[int | None]
+    """Tax on all units of the line together, in cents. It is a part of `tax_cents` of the order."""
+    unit_price_cents: NotRequired[int | None]
+    """The price of a unit that the customer pays, in cents. Without it, that of the catalog. Only for orders: a reservation gets its amounts when it is confirmed."""
+
+
+class NewReservation(TypedDict):
+    """`POST /v1/reservations`."""
+
+    customer: NotRequired[str | None]
+    """The customer. At most 200 bytes in UTF-8."""
+    lines: list[NewOrderLine]
+    """The reserved items; all lines are reserved, or none."""
+    metadata: NotRequired[Metadata | None]
+    reference: NotRequired[str | None]
+    """The caller's own reference. At most 200 bytes in UTF-8."""
+    separate_lines: NotRequired[bool]
+    """`true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged."""
+    ttl_seconds: NotRequired[int]
+    """Seconds until it expires. The policy sets the maximum."""
+
+
+class OrderLine(TypedDict):
+    """
+    One line of an order or a reservation.
+
+    If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`.
+    """
+
+    backordered: NotRequired[int | None]
+    """Units that wait for stock. Missing if there are none."""
+    catalog_price_cents: NotRequired[int | None]
+    """The price of one unit in the catalog at the time of the sale, in cents. Like `discount_cents` and `total_cents`, missing if the shop gave no amounts for the order."""
+    discount_cents: NotRequired[int | None]
+    """Discount on all units of the line together, in cents."""
+    item: int
+    """The item number."""
+    quantity: int
+    """Units."""
+    returned: NotRequired[int | None]
+    """Units that the customer has returned. Missing if there are none."""
+    shipped: NotRequired[int | None]
+    """Units in shipments. Missing if there are none."""
+    sku: NotRequired[str | None]
+    """The SKU at the time of the sale. Missing if the item had none."""
+    tax_cents: NotRequired[int | None]
+    """The tax on the line, in cents. Missing if the shop gave none."""
+    title: str
+    """The title at the time of the sale."""
+    total_cents: NotRequired[int | None]
+    """The total of the line, in cents."""
+    unit_price_cents: int
+    """The price of one unit that the customer pays, in cents."""
+
+
+OrderResultStatus: TypeAlias = Literal['placed', 'refused', 'not_applied']
+"""The status of an `OrderResult`."""
+
+
+class OrderReturnLine(TypedDict):
+    """Returned units of an item in an `OrderReturn`."""
+
+    item: int
+    """The item number."""
+    line: NotRequired[int | None]
+    """The position of the line in the order, from 0. Missing if the item has one line."""
+    quantity: int
+    """Units."""
+    restocked: NotRequired[bool | None]
+    """`false` if the units were to go back to the stock, but the item was deleted or has none."""
+
+
+class OrderSample(TypedDict):
+    """The orders of one interval."""
+
+    at: str
+    """The end of the interval, RFC 3339 UTC."""
+    per_second: float
+    """Placed orders a second."""
+
+
+class OrderShipmentLine(TypedDict):
+    """Shipped units of a line in an `OrderShipment`."""
+
+    item: int
+    """The item number."""
+    line: int
+    """The position of the line in the order, from 0."""
+    quantity: int
+    """Units."""
+
+
+class PastOrderLine(TypedDict):
+    """A line of a `PastOrder`. It needs one of `item`, `sku` and `title`. Its item need not exist."""
+
+    catalog_price_cents: NotRequired[int | None]
+    """The price of one unit in the catalog of that time, in cents."""
+    discount_cents: NotRequired[int]
+    """Discount on all units of the line together, in cents."""
+    item: NotRequired[int | None]
+    """The item number. The item with the `sku` has precedence. Without both it is 0."""
+    quantity: int
+    """Units."""
+    sku: NotRequired[str | None]
+    """The SKU at the time of the sale."""
+    tax_cents: NotRequired[int | None]
+    """Tax on all units of the line together, in cents."""
+    title: NotRequired[str | None]
+    """The title at the time of the sale; by default the present one, or else the SKU."""
+    unit_price_cents: int
+    """The price of one unit that the customer paid, in cents."""
+
+
+class PastOrderProblem(TypedDict):
+    """The reason why an order was not imported."""
+
+    detail: str
+    """What is wrong with it."""
+    pointer: str
+    """The RFC 6901 JSON pointer into the order; empty for all of it."""
+    position: int
+    """The position of the order in the request, from 0."""
+
+
+class PastOrdersReport(TypedDict):
+    """The result of `POST /v1/orders/import`."""
+
+    created: int
+    """New orders."""
+    dry_run: bool
+    """Whether this was a dry run, which changes nothing."""
+    existing: int
+    """Orders that the store had already."""
+    first_order: NotRequired[int | None]
+    """The number of the first new order; the others follow without gaps. Missing without any."""
+    problems: list[PastOrderProblem]
+    """The reasons of the first 100 of them, by position."""
+    refused: int
+    """Refused orders."""
+
+
+class PastReturnLine(TypedDict):
+    """Returned units in a `PastRefund`."""
+
+    line: int
+    """The position of the line in the order, from 0."""
+    quantity: int
+    """Units."""
+
+
+class PatchItem(TypedDict):
+    """`PATCH /v1/items/{id}`. Fields that are left out keep their values; null removes an optional one."""
+
+    active: NotRequired[bool | None]
+    """`false`: new orders and reservations are refused."""
+    backorder_limit: NotRequired[int | None]
+    """The new number of units that may be sold beyond the stock; null or 0 allows none."""
+    id: NotRequired[int | None]
+    """The item number, as in the path. Can be left out."""
+    metadata: NotRequired[MetadataPatch | None]
+    on_hand: NotRequired[int | None]
+    """Another name for `stock`. If an item is sent back with both, the changed one counts."""
+    price_cents: NotRequired[int]
+    """The new price in cents."""
+    sku: NotRequired[str | None]
+    """The new SKU; null removes it. At most 200 bytes in UTF-8."""
+    stock: NotRequired[int]
+    """The units on hand. Needs `version` or `If-Match`: otherwise it would undo the sales since the item was read. `POST /v1/items/{id}/stock` adds and removes units."""
+    title: NotRequired[str]
+    """The new title. At most 1000 bytes in UTF-8."""
+    topic: NotRequired[str]
+    """The new topic. At most 200 bytes in UTF-8."""
+    track_stock: NotRequired[bool | None]
+    """`false`: orders take no units of it, as for postage and downloads."""
+    version: NotRequired[int | None]
+    """The version that was read: the item is changed only if it still has it. A version in `If-Match` has precedence."""
+
+
+class PatchOrder(TypedDict):
+    """`PATCH /v1/orders/{id}`: a merge patch (RFC 7396). Fields that are missing keep their values."""
+
+    customer: NotRequired[str | None]
+    """The corrected customer; null removes it. At most 200 bytes in UTF-8."""
+    label: NotRequired[str | None]
+    """The shop's own label, for example its state of the order; null removes it. At most 40 bytes in UTF-8."""
+    metadata: NotRequired[MetadataPatch | None]
+    reference: NotRequired[str | None]
+    """The corrected reference; null removes it. At most 200 bytes in UTF-8."""
+
+
+class Policy(TypedDict):
+    """`GET` and `PUT /v1/policy`: the replicated settings. All members use them, whatever their configurations say. A `PUT` replaces all of them. Their version is the ETag."""
+
+    change_history: int
+    """Changes that are retained for the change feed."""
+    key_limit: int
+    """The most idempotency keys that are stored."""
+    key_retention_hours: int
+    """Hours until an idempotency key expires, in log time."""
+    price_history: int
+    """Prices that are retained for an item."""
+    reservation_history: int
+    """Ended reservations that are retained."""
+    reservation_limit: int
+    """The most reservations that are held at the same time."""
+    reservation_ttl_max_s: int
+    """The longest time until a reservation expires, in seconds of log time."""
+    restock_interval_s: NotRequired[int | None]
+    """Seconds between restocks; without it, or with null, there are none."""
+    restock_quantity: int
+    """Stock of a sold-out item after a restock."""
+
+
+class PreviewRow(TypedDict):
+    """A row of an import as it would be stored."""
+
+    active: NotRequired[bool | None]
+    """Whether it is for sale."""
+    backorder_limit: NotRequired[int | None]
+    """Units that may be sold beyond the stock."""
+    id: NotRequired[int | None]
+    """The item number. Without it, the row is for the item with its SKU, or for a new item."""
+    metadata: NotRequired[Metadata | None]
+    price_cents: NotRequired[int | None]
+    """Price in cents. Missing if the file has no prices."""
+    sku: NotRequired[str | None]
+    """The shop's own stock keeping unit."""
+    stock: NotRequired[int | None]
+    """Units in stock."""
+    title: NotRequired[str | None]
+    """The title. Missing if the file has no titles: then the item keeps its own."""
+    topic: NotRequired[str | None]
+    """The topic it is listed under. Missing if the file has no topics."""
+    track_stock: NotRequired[bool | None]
+    """Whether orders take units of it."""
+
+
+Price = TypedDict(
+    'Price',
+    {
+        'from': str,
+        'price_cents': int,
+        'to': NotRequired[str | None],
+    },
+)
+
+
+class Prices(TypedDict):
+    """`GET /v1/items/{id}/prices`."""
+
+    lowest_30_days_cents: NotRequired[int | None]
+    """The lowest price of the last 30 days, with the one in force. Null if the retained prices reach back neither 30 days nor to the item's creation."""
+    lowest_before_reduction_cents: NotRequired[int | None]
+    """If the price in force is a reduction: the lowest price of the 30 days before it, which shops in the EU must show. Missing if it is no reduction, or if the retained prices do not reach back far enough."""
+    prices: list[Price]
+    """The retained prices, oldest first; the last one is in force."""
+
+
+class Purge(TypedDict):
+    """The reply to `POST /v1/cluster/purge`."""
+
+    index: int
+    """Its log index. It removes the data that was erased before this index."""
+
+
+class PurgeStatus(TypedDict):
+    """The reply to `GET /v1/cluster/purge`."""
+
+    done: bool
+    """Whether every member has finished that purge. False if none was started."""
+    index: NotRequired[int | None]
+    """The log index of the newest purge; null if none was started."""
+    members: list[MemberPurge]
+    """All members, by id."""
+
+
+class PutItem(TypedDict):
+    """`PUT /v1/items/{id}`."""
+
+    active: NotRequired[bool | None]
+    """`false`: new orders and reservations are refused. Without it, an item that is replaced keeps its own."""
+    backorder_limit: NotRequired[int | None]
+    """Units that may be sold beyond the stock; 0 allows none. Without it, or with null, an item that is replaced keeps its own."""
+    id: NotRequired[int | None]
+    """The item number, as in the path. Can be left out."""
+    metadata: NotRequired[Metadata | None]
+    on_hand: NotRequired[int | None]
+    """Another name for `stock`. If an item is sent back with both, the changed one counts."""
+    price_cents: int
+    """Price in cents."""
+    sku: NotRequired[str | None]
+    """The shop's own stock keeping unit, unique among items. Without it, or with null, an item that is replaced keeps its own; `PATCH` removes it. At most 200 bytes in UTF-8."""
+    stock: NotRequired[int | None]
+    """Units on hand. Without it, a new item has 0, and an item that is replaced keeps its own. Send it for an existing item only with `version`: otherwise it undoes the sales since the item was read."""
+    title: str
+    """The title. At most 1000 bytes in UTF-8."""
+    topic: str
+    """The topic it is listed under. At most 200 bytes in UTF-8."""
+    track_stock: NotRequired[bool | None]
+    """`false`: orders take no units of it, as for postage and downloads. Without it, an item that is replaced keeps its own."""
+    version: NotRequired[int | None]
+    """The version that was read: the item is changed only if it still has it. A version in `If-Match` has precedence."""
+
+
+class RequestSample(TypedDict):
+    """The requests of one interval. Percentiles are estimated from a histogram, and null without requests."""
+
+    at: str
+    """The end of the interval, RFC 3339 UTC."""
+    p50_ms: NotRequired[float | None]
+    """The median latency in milliseconds."""
+    p90_ms: NotRequired[float | None]
+    """The 90th percentile."""
+    p99_ms: NotRequired[float | None]
+    """The 99th percentile."""
+    per_second: float
+    """Answered requests a second."""
+
+
+class Reservation(TypedDict):
+    """A reservation."""
+
+    created_at: str
+    """Log time of the creation, RFC 3339 UTC."""
+    currency_decimals: NotRequired[int | None]
+    """The decimals of the amounts of this reservation. Missing if they are 2."""
+    customer: NotRequired[str | None]
+    """The customer."""
+    ended_at: NotRequired[str | None]
+    """Log time of its end, RFC 3339 UTC; missing while it is `held`."""
+    expires_at: str
+    """Log time at which it expires, RFC 3339 UTC."""
+    id: int
+    """The reservation number: from 1, in log order. Only a restore skips numbers."""
+    index: int
+    """Log index of the creation."""
+    lines: list[OrderLine]
+    """The reserved items, with their titles and prices at the time of the reservation."""
+    metadata: NotRequired[Metadata]
+    """The shop's own strings by key. Missing if the reservation has none."""
+    order: NotRequired[int | None]
+    """`confirmed`: the order."""
+    reference: NotRequired[str | None]
+    """The caller's own reference."""
+    status: str
+    """`held`, `confirmed`, `released` or `expired`."""
+    total_cents: int
+    """Sum of the lines, in cents."""
+    version: NotRequired[int]
+    """Log index of the last change; the reservation's ETag. Missing from an earlier version."""
+
+
+class ReservationPage(TypedDict):
+    """`GET /v1/reservations` with all fields of the reservations."""
+
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next page; null on the last page."""
+    reservations: list[Reservation]
+    """The rows."""
+
+
+class Restocked(TypedDict):
+    """`POST /restock/`."""
+
+    Restocked: bool
+    """Whether any item was restocked."""
+
+
+class ReturnedLine(TypedDict):
+    """Units of an order line, in a shipment or a return."""
+
+    item: NotRequired[int | None]
+    """The item number. One of `item`, `sku` and `line` names the line."""
+    line: NotRequired[int | None]
+    """The position of the line, from 0. Needed if its item is in several lines."""
+    quantity: int
+    """Units, at least 1."""
+    sku: NotRequired[str | None]
+    """The SKU that the line shows. At most 200 bytes in UTF-8."""
+
+
+class RowProblem(TypedDict):
+    """The problem of a refused row of an import."""
+
+    detail: str
+    """What is wrong with it."""
+    line: int
+    """The line of the file on which the row begins, from 1."""
+    pointer: str
+    """The column, or the RFC 6901 JSON pointer into the line; empty for the whole row."""
+
+
+Scope: TypeAlias = Literal['read', 'order', 'stock', 'admin']
+"""A permission. Each one includes `read`, and `admin` includes all."""
+
+
+class ShipOrder(TypedDict):
+    """`POST /v1/orders/{id}/ship`."""
+
+    lines: NotRequired[list[ReturnedLine]]
+    """The shipped units. Without lines, all that are not shipped yet."""
+    reference: NotRequired[str | None]
+    """The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8."""
+
+
+class StockPolicy(TypedDict):
+    """`/v1/policy/stock`: when sold units leave the shelf."""
+
+    commit_until_shipped: bool
+    """`true`: the units of new orders stay on hand, as `committed`, until they are shipped. `false`: they leave the shelf with the sale."""
+    open_order_limit: NotRequired[int | None]
+    """The most orders with unshipped units; 1,000,000 if left out."""
+
+
+class StoreCurrency(TypedDict):
+    """
+    `GET` and `PUT /v1/policy/currency`: the currency of all amounts in the store.
+
+    It is no field of `Policy`, because released programs refuse a policy with unknown fields.
+    """
+
+    currency: str | None
+    """An ISO 4217 code such as `EUR`; null for none."""
+
+
+class Token(TypedDict):
+    """A token without its secret."""
+
+    created_at: str
+    """The time of its creation, RFC 3339 UTC."""
+    expires_at: NotRequired[str | None]
+    """The time at which it expires, RFC 3339 UTC; missing for never."""
+    name: str
+    """Its name."""
+    narrow_scopes: NotRequired[list[NarrowScope]]
+    """Its narrow scopes; missing without any."""
+    scopes: list[Scope]
+    """Its permissions, without the narrow ones."""
+
+
+class Tokens(TypedDict):
+    """`GET /v1/tokens`."""
+
+    tokens: list[Token]
+    """All tokens, by name."""
+
+
+class Topic(TypedDict):
+    """A topic."""
+
+    items: int
+    """The number of its items."""
+    topic: str
+    """The name."""
+
+
+class Topics(TypedDict):
+    """`GET /v1/topics`."""
+
+    topics: list[Topic]
+    """The topics that have items, by name."""
+
+
+class Verification(TypedDict):
+    """`GET /v1/verify`."""
+
+    checks: list[Check]
+    """The checks."""
+    cluster_id: NotRequired[str]
+    """The id of its cluster. Empty in the reply of an earlier version."""
+    hash_ring: list[HashAt]
+    """State hashes at fixed earlier indexes, newest last. They compare replicas at different indexes."""
+    index: int
+    """The log index of the checked state."""
+    node: str
+    """The member that checked itself."""
+    ok: bool
+    """Whether every check passed."""
+    state_hash: str
+    """The state hash at `index`, as hex. Equal on every replica at the same index."""
+
+
+WriteOutcome: TypeAlias = Literal['applied', 'not_applied', 'unknown']
+"""Whether a write took effect."""
+
+
+class BackupParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class ListChangesParametersQuery(TypedDict):
+    after: NotRequired[int]
+    kinds: NotRequired[str]
+    limit: NotRequired[int]
+    wait_ms: NotRequired[int]
+
+
+class GetMachinesParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetPurgeParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetClusterSettingsParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+ExportParametersQuery = TypedDict(
+    'ExportParametersQuery',
+    {
+        'format': NotRequired[Literal['csv', 'ndjson']],
+        'what': NotRequired[Literal['items', 'orders', 'journal']],
+        'from': NotRequired[str],
+        'to': NotRequired[str],
+        'time_zone': NotRequired[str],
+        'for': NotRequired[Literal['exchange', 'spreadsheet']],
+        'decimal': NotRequired[Literal['point', 'comma']],
+        'consistency': NotRequired[Consistency],
+        'min_index': NotRequired[int],
+        'max_staleness_ms': NotRequired[int],
+    },
+)
+
+
+class ImportItemsParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+    stock: NotRequired[Literal['new', 'set']]
+    map: NotRequired[str]
+    """At most 4096 bytes in UTF-8."""
+    encoding: NotRequired[str]
+    decimal: NotRequired[Literal['point', 'comma']]
+
+
+class ListItemsParametersQuery(TypedDict):
+    topic: NotRequired[str]
+    sku: NotRequired[str]
+    ids: NotRequired[str]
+    skus: NotRequired[str]
+    active: NotRequired[bool]
+    q: NotRequired[str]
+    """At most 200 bytes in UTF-8."""
+    in_stock: NotRequired[bool]
+    available_below: NotRequired[int]
+    sort: NotRequired[
+        Literal[
+            'id', '-id', 'title', '-title', 'price', '-price', 'updated', '-updated'
+        ]
+    ]
+    limit: NotRequired[int]
+    cursor: NotRequired[str]
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetItemParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetItemLedgerParametersQuery(TypedDict):
+    limit: NotRequired[int]
+    cursor: NotRequired[str]
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetItemPricesParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+ListJournalParametersQuery = TypedDict(
+    'ListJournalParametersQuery',
+    {
+        'from': NotRequired[str],
+        'to': NotRequired[str],
+        'time_zone': NotRequired[str],
+        'limit': NotRequired[int],
+        'cursor': NotRequired[str],
+        'consistency': NotRequired[Consistency],
+        'min_index': NotRequired[int],
+        'max_staleness_ms': NotRequired[int],
+    },
+)
+
+
+ListJournalDaysParametersQuery = TypedDict(
+    'ListJournalDaysParametersQuery',
+    {
+        'from': NotRequired[str],
+        'to': NotRequired[str],
+        'time_zone': NotRequired[str],
+        'limit': NotRequired[int],
+        'cursor': NotRequired[str],
+        'consistency': NotRequired[Consistency],
+        'min_index': NotRequired[int],
+        'max_staleness_ms': NotRequired[int],
+    },
+)
+
+
+ListOrdersParametersQuery = TypedDict(
+    'ListOrdersParametersQuery',
+    {
+        'item': NotRequired[int],
+        'sku': NotRequired[str],
+        'fulfillment': NotRequired[Literal['ready', 'waiting']],
+        'customer': NotRequired[str],
+        'reference': NotRequired[str],
+        'status': NotRequired[Literal['placed', 'cancelled']],
+        'label': NotRequired[str],
+        'from': NotRequired[str],
+        'to': NotRequired[str],
+        'sort': NotRequired[Literal['id', '-id']],
+        'limit': NotRequired[int],
+        'cursor': NotRequired[str],
+        'consistency': NotRequired[Consistency],
+        'min_index': NotRequired[int],
+        'max_staleness_ms': NotRequired[int],
+    },
+)
+
+
+class ImportOrdersParametersQuery(TypedDict):
+    dry_run: NotRequired[bool]
+
+
+class GetOrderParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetPolicyParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetCurrencyParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetMoneyParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetStockPolicyParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class ListReservationsParametersQuery(TypedDict):
+    customer: NotRequired[str]
+    status: NotRequired[Literal['held', 'confirmed', 'released', 'expired']]
+    limit: NotRequired[int]
+    cursor: NotRequired[str]
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class GetReservationParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class ListTokensParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class ListTopicsParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class VerifyParametersQuery(TypedDict):
+    consistency: NotRequired[Consistency]
+    min_index: NotRequired[int]
+    max_staleness_ms: NotRequired[int]
+
+
+class Cluster(TypedDict):
+    """`GET /v1/cluster`."""
+
+    archive: NotRequired[ArchiveStatus]
+    """The archive of the log. Missing without one."""
+    available_level: NotRequired[int]
+    """The highest level that every member supports, as far as the leader knows. Above `level` until the leader raises it."""
+    cluster_id: str
+    """The cluster's id, generated at bootstrap."""
+    health: NotRequired[list[MemberHealth]]
+    """The measurements of each member. Empty in the reply of an earlier version."""
+    leader: NotRequired[str | None]
+    """Name of the leader, if one is known."""
+    level: NotRequired[int]
+    """The feature level in force: the features that members may use. 1 in a cluster of the first release."""
+    maintenance: NotRequired[bool]
+    """Whether maintenance is on, as far as the answering member has applied the log."""
+    members: list[Member]
+    """All members."""
+    term: int
+    """The Raft term."""
+    warnings: NotRequired[list[str]]
+    """Conditions that need an operator: another cluster of the same name, a member that has lost log entries, addresses that the cluster does not know."""
+
+
+class ConfirmReservation(TypedDict):
+    """`POST /v1/reservations/{id}/confirm`: the amounts that the shop charges. Without them, the customer pays the prices of the reservation."""
+
+    customer: NotRequired[str | None]
+    """The customer of the order. Without it, that of the reservation. At most 200 bytes in UTF-8."""
+    discount_cents: NotRequired[int | None]
+    """Discount on the whole order, in cents."""
+    expected_total_cents: NotRequired[int | None]
+    """Refuse the confirmation if the total is not this one."""
+    lines: NotRequired[list[ConfirmedLine]]
+    """The lines with amounts of their own. The others keep the prices of the reservation."""
+    reference: NotRequired[str | None]
+    """The reference of the order, such as that of the payment. Without it, that of the reservation. At most 200 bytes in UTF-8."""
+    shipping_cents: NotRequired[int | None]
+    """Shipping, in cents."""
+    tax_cents: NotRequired[int | None]
+    """Tax, in cents. If lines have one, their sum and the tax on shipping; by default their sum."""
+    tax_included: NotRequired[bool | None]
+    """`true`: the prices include the tax, so it is not added to the total."""
+
+
+class CreateToken(TypedDict):
+    """`POST /v1/tokens`."""
+
+    name: str
+    """A unique name, which the audit log shows: letters, digits, `-` and `_`."""
+    narrow_scopes: NotRequired[list[NarrowScope]]
+    """Its narrow scopes."""
+    scopes: NotRequired[list[Scope]]
+    """Its permissions. It needs one here or in `narrow_scopes`."""
+    ttl_seconds: NotRequired[int | None]
+    """Seconds until it expires; without it, never."""
+
+
+class Identity(TypedDict):
+    """`GET /v1/identity`: the client, as the store sees it."""
+
+    expires_at: NotRequired[str | None]
+    """The time at which it expires, RFC 3339 UTC; missing for never."""
+    name: NotRequired[str | None]
+    """The name of its token; null if it has no valid one, and the store requires none."""
+    narrow_scopes: NotRequired[list[NarrowScope]]
+    """The narrow scopes that its other scopes do not include; missing without any."""
+    scopes: list[Scope]
+    """All scopes that it has, also the included ones, without the narrow ones."""
+
+
+class Import(TypedDict):
+    """The result of `POST /v1/import`."""
+
+    changes: NotRequired[list[ImportChange]]
+    """In a dry run: up to 100 changes of existing items. The largest changes of prices are first, and the other fields follow by line."""
+    changes_left_out: NotRequired[int]
+    """Changes that `changes` leaves out."""
+    columns: NotRequired[list[ImportColumn]]
+    """The columns of a table, in its order."""
+    created: int
+    """Created items."""
+    currency_decimals: NotRequired[int | None]
+    """The decimals with which amounts were read. Missing if they are 2."""
+    dry_run: bool
+    """Whether this was a dry run, which changes nothing."""
+    fields_without_column: NotRequired[list[str]]
+    """The fields that no column of a table feeds, named as `map` takes them."""
+    notes: NotRequired[list[str]]
+    """How the file was read, as far as that was no matter of course: its encoding, and the columns, lines and sheets that were left out."""
+    preview: NotRequired[list[PreviewRow]]
+    """In a dry run: the first valid rows, as they would be stored."""
+    problems: list[RowProblem]
+    """The problems of refused rows, by line."""
+    problems_left_out: int
+    """Refused rows that `problems` leaves out."""
+    refused: int
+    """Refused rows; the others were imported."""
+    repeated: NotRequired[int]
+    """Rows for an item that an earlier row of the file is for, too. Those that contradict the earlier row are also in `refused`."""
+    repeated_items: NotRequired[list[str]]
+    """The numbers or SKUs of the first `repeated` rows."""
+    replaced: int
+    """Replaced items that differ from before."""
+    rows: int
+    """Rows of the file, without the header line and empty lines."""
+    source: NotRequired[str | None]
+    """The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, or `table` for any other. Later versions may add names."""
+    stock_kept: NotRequired[int]
+    """Rows whose stock differs from that of the item, which was left as it is. `stock=set` takes it from the file."""
+    unchanged: int
+    """Rows that equal the present item."""
+
+
+class Item(TypedDict):
+    """An item."""
+
+    active: NotRequired[bool | None]
+    """`false` if the item is not for sale. Missing otherwise."""
+    available: int
+    """`stock - reserved - committed`, but at least 0: units on hand that can be sold now."""
+    backorder_limit: NotRequired[int]
+    """Units that may be sold beyond the stock. Missing if there are none."""
+    backordered: NotRequired[int]
+    """Units sold or reserved beyond the stock: the next ones to be received are theirs. Missing if there are none."""
+    committed: NotRequired[int | None]
+    """Sold units that have not left the shelf, or have not arrived on it."""
+    created_at: str
+    """When the item was created: log time, RFC 3339 UTC."""
+    id: int
+    """The item number."""
+    metadata: NotRequired[Metadata]
+    """The shop's own strings by key. Missing if the item has none."""
+    on_hand: NotRequired[int | None]
+    """The same as `stock`. Like `committed`, missing below feature level 8."""
+    price_cents: int
+    """Price in cents."""
+    reserved: int
+    """Units held by reservations."""
+    sku: NotRequired[str | None]
+    """The shop's own stock keeping unit, unique among items. Missing if the item has none."""
+    stock: int
+    """Units on hand, including reserved and committed ones."""
+    title: str
+    """The title."""
+    topic: str
+    """The topic it is listed under."""
+    track_stock: NotRequired[bool | None]
+    """`false` if orders take no units of it, as for postage and downloads. Missing otherwise."""
+    updated_at: str
+    """When the item last changed: log time, RFC 3339 UTC."""
+    version: int
+    """Log index of the last change; the item's ETag."""
+
+
+class ItemPage(TypedDict):
+    """`GET /v1/items` with all fields of the items."""
+
+    items: list[Item]
+    """The rows."""
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next page; null on the last page."""
+
+
+class JoinToken(TypedDict):
+    """A join token without its secret."""
+
+    expires_at: str
+    """The time of its expiry, RFC 3339 UTC."""
+    id: str
+    """The first eight digits of the hash of its secret."""
+    role: MachineRole
+    """What a machine becomes with it."""
+    uses_left: int
+    """The number of machines that can still join with it."""
+
+
+class JournalPage(TypedDict):
+    """`GET /v1/journal`."""
+
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next page; null on the last page."""
+    rows: list[JournalRow]
+    """The rows, oldest first."""
+
+
+class LedgerPage(TypedDict):
+    """`GET /v1/items/{id}/ledger`."""
+
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next page; null on the last page."""
+    rows: list[LedgerRow]
+    """The rows, newest first."""
+
+
+class Machine(TypedDict):
+    """One of `Machines`."""
+
+    has_secret: NotRequired[bool | None]
+    """Whether it has the newest state of the cluster secret; null for a facade."""
+    joined: bool
+    """Whether it has completed its join."""
+    name: str
+    """Its name."""
+    role: MachineRole
+    """What it is."""
+    token: str
+    """The name of its access token."""
+
+
+class Machines(TypedDict):
+    """`GET /v1/cluster/machines`, and the reply to each change of them."""
+
+    authority: str
+    """The fingerprint of the authority: the BLAKE3 hash of its certificate, in hexadecimal."""
+    join_tokens: list[JoinToken]
+    """The join tokens that can be used, oldest first."""
+    machines: list[Machine]
+    """All machines, by name."""
+    rotating: bool
+    """Whether a rotation is requested or running."""
+    rotations: int
+    """The number of completed rotations of the cluster secret."""
+
+
+class NewBatchOrder(TypedDict):
+    """One order of a `NewOrderBatch`."""
+
+    customer: NotRequired[str | None]
+    """The customer. At most 200 bytes in UTF-8."""
+    discount_cents: NotRequired[int | None]
+    """Discount on the whole order, in cents."""
+    expected_total_cents: NotRequired[int | None]
+    """Refuse the order if its total is not this one."""
+    idempotency_key: NotRequired[str | None]
+    """The idempotency key: under it this order is placed at most once, alone or in any batch. Either all orders of a batch have one, or none; then the request may have one in its header. At most 255 bytes in UTF-8."""
+    lines: list[NewOrderLine]
+    """The ordered items; all lines are sold, or none."""
+    metadata: NotRequired[Metadata | None]
+    reference: NotRequired[str | None]
+    """The caller's own reference. At most 200 bytes in UTF-8."""
+    separate_lines: NotRequired[bool]
+    """`true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged."""
+    shipping_cents: NotRequired[int | None]
+    """Shipping, in cents."""
+    tax_cents: NotRequired[int | None]
+    """Tax, in cents."""
+    tax_included: NotRequired[bool | None]
+    """`true`: the prices include the tax, so it is not added to the total."""
+
+
+class NewOrder(TypedDict):
+    """
+    `POST /v1/orders`.
+
+    The amounts are those that the shop charges. The total of a line is `quantity` × `unit_price_cents` − `discount_cents`. The total of the order is the sum of its lines − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
+    """
+
+    customer: NotRequired[str | None]
+    """The customer. At most 200 bytes in UTF-8."""
+    discount_cents: NotRequired[int | None]
+    """Discount on the whole order, in cents."""
+    expected_total_cents: NotRequired[int | None]
+    """Refuse the order if its total is not this one."""
+    lines: list[NewOrderLine]
+    """The ordered items; all lines are sold, or none."""
+    metadata: NotRequired[Metadata | None]
+    reference: NotRequired[str | None]
+    """The caller's own reference. At most 200 bytes in UTF-8."""
+    separate_lines: NotRequired[bool]
+    """`true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged."""
+    shipping_cents: NotRequired[int | None]
+    """Shipping, in cents."""
+    tax_cents: NotRequired[int | None]
+    """Tax, in cents. If lines have one, their sum and the tax on shipping; by default their sum."""
+    tax_included: NotRequired[bool | None]
+    """`true`: the prices include the tax, so it is not added to the total."""
+
+
+class NewOrderBatch(TypedDict):
+    """`POST /v1/orders/batch` with all fields of the orders."""
+
+    atomic: NotRequired[bool]
+    """Whether all orders are placed or none. Otherwise each is placed or refused by itself."""
+    orders: list[NewBatchOrder]
+    """The orders."""
+
+
+class OrderHistory(TypedDict):
+    """The orders of the whole store in the last hour."""
+
+    samples: list[OrderSample]
+    """One sample for each 5 seconds in which the replica was up to date, oldest first."""
+
+
+class OrderReturn(TypedDict):
+    """A return of units of an order, or a refund without any."""
+
+    id: NotRequired[str]
+    """Its `id` in the journal."""
+    index: NotRequired[int]
+    """Log index of the return: the `Pygmy-Index` of its reply."""
+    lines: list[OrderReturnLine]
+    """The returned items."""
+    reason: NotRequired[str | None]
+    """The reason, if the request had one."""
+    refund_cents: int
+    """The refunded amount, in cents."""
+    restock: bool
+    """Whether the units went back to the stock."""
+    returned_at: str
+    """Log time of the return, RFC 3339 UTC."""
+    tax_cents: NotRequired[int | None]
+    """The tax in the refund, in cents. Missing if the order has no tax."""
+
+
+class OrderShipment(TypedDict):
+    """Units of an order that left the shelf together."""
+
+    index: int
+    """Log index of the shipment: the `Pygmy-Index` of its reply."""
+    lines: list[OrderShipmentLine]
+    """The shipped units."""
+    reference: NotRequired[str | None]
+    """The reference, if the request had one."""
+    shipped_at: str
+    """Log time of the shipment, RFC 3339 UTC."""
+
+
+class PastRefund(TypedDict):
+    """A return, a refund without goods, or the cancellation of a `PastOrder`."""
+
+    at: str
+    """Its time, RFC 3339."""
+    cancels: NotRequired[bool]
+    """`true`: it is the cancellation, which has no lines."""
+    lines: NotRequired[list[PastReturnLine]]
+    """The returned units."""
+    reason: NotRequired[str | None]
+    """The reason."""
+    refund_cents: NotRequired[int | None]
+    """The refunded amount, in cents; by default the share of the returned units, and for the cancellation all that is left."""
+    tax_cents: NotRequired[int | None]
+    """The tax in that amount, in cents."""
+
+
+class RequestHistory(TypedDict):
+    """The requests to one node or facade in the last hour."""
+
+    samples: list[RequestSample]
+    """One sample for each 5 seconds, oldest first."""
+
+
+class ReturnOrder(TypedDict):
+    """`POST /v1/orders/{id}/return`."""
+
+    lines: NotRequired[list[ReturnedLine]]
+    """The returned units. Without lines it is a refund alone, which needs `refund_cents`."""
+    reason: NotRequired[str | None]
+    """The reason; stored with the order. At most 200 bytes in UTF-8."""
+    refund_cents: NotRequired[int | None]
+    """The refunded amount, in cents. Without it, the returned share of what the customer paid for the goods."""
+    restock: NotRequired[bool | None]
+    """Required with `lines`. `true`: the units go back to the stock. `false`: they are written off as damaged."""
+    tax_cents: NotRequired[int | None]
+    """The tax in the refund, in cents. Without it, the share of the tax of the order."""
+
+
+class Order(TypedDict):
+    """
+    An order.
+
+    If the shop gave amounts, `total_cents` is what the customer pays: the sum of the lines' totals − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
+    """
+
+    cancel_reason: NotRequired[str | None]
+    """`cancelled`: the reason, if the request had one."""
+    cancel_refund_cents: NotRequired[int | None]
+    """`cancelled`: the amount that the cancellation has refunded, in cents."""
+    cancel_tax_cents: NotRequired[int | None]
+    """`cancelled`: the tax in that amount, in cents. Missing if the order has no tax."""
+    cancelled_at: NotRequired[str | None]
+    """`cancelled`: log time of the cancellation, RFC 3339 UTC."""
+    catalog_total_cents: NotRequired[int | None]
+    """The total at the prices of the catalog, in cents. Like `discount_cents`, `shipping_cents`, `tax_cents` and `tax_included`, missing if the shop gave no amounts: then it equals `total_cents`."""
+    currency: NotRequired[str | None]
+    """The currency of the store at the time of the sale, an ISO 4217 code. Missing if it had none."""
+    currency_decimals: NotRequired[int | None]
+    """The decimals of the amounts of this order. Missing if they are 2."""
+    customer: NotRequired[str | None]
+    """The customer."""
+    discount_cents: NotRequired[int | None]
+    """Discount on the whole order, in cents."""
+    fulfillment: NotRequired[str | None]
+    """`waiting`: some units wait for stock. `ready`: all unshipped units are on the shelf. `shipped`: its shipments have all units. Missing if it is cancelled, or its units left the shelf without shipments."""
+    id: int
+    """The order number: from 1, in log order. Only a restore skips numbers."""
+    imported: NotRequired[bool]
+    """`true`: it is from the time before the store, and has moved no stock. Missing otherwise."""
+    index: int
+    """Log index of the sale."""
+    label: NotRequired[str | None]
+    """The shop's own label. Missing if the order has none."""
+    lines: list[OrderLine]
+    """The sold items."""
+    metadata: NotRequired[Metadata]
+    """The shop's own strings by key. Missing if the order has none."""
+    placed_at: str
+    """Log time of the sale, or its own time if it was imported; RFC 3339 UTC."""
+    reference: NotRequired[str | None]
+    """The caller's own reference."""
+    refunded_cents: NotRequired[int | None]
+    """The sum of the refunds in `returns`, in cents. Missing without any."""
+    reservation: NotRequired[int | None]
+    """The reservation that was confirmed with this order."""
+    returns: NotRequired[list[OrderReturn]]
+    """The returns and the refunds without goods, oldest first. Missing without any."""
+    shipments: NotRequired[list[OrderShipment]]
+    """The shipments, oldest first. Missing without any."""
+    shipping_cents: NotRequired[int | None]
+    """Shipping, in cents."""
+    status: str
+    """`placed` or `cancelled`."""
+    tax_cents: NotRequired[int | None]
+    """Tax, in cents."""
+    tax_included: NotRequired[bool | None]
+    """Whether the prices include the tax."""
+    total_cents: int
+    """The total that the customer pays, in cents."""
+    version: NotRequired[int]
+    """Log index of the last change; the order's ETag. Missing from an earlier version."""
+
+
+class OrderPage(TypedDict):
+    """`GET /v1/orders` with all fields of the orders."""
+
+    next_cursor: NotRequired[str | None]
+    """The `cursor` of the next page; null on the last page."""
+    orders: list[Order]
+    """The rows."""
+
+
+class PastOrder(TypedDict):
+    """An order from the time before the store. Its values have the limits and rules of a new order."""
+
+    credit_note: NotRequired[bool]
+    """`true`: it refunds a sale that the store does not have. Its total must be 0, and its refunds may have any amount."""
+    currency: NotRequired[str | None]
+    """An ISO 4217 code; by default the currency of the store, with its decimals."""
+    currency_decimals: NotRequired[int | None]
+    """The decimals of the amounts in `currency`: 0, 2 or 3; by default 2."""
+    customer: NotRequired[str | None]
+    """The customer."""
+    discount_cents: NotRequired[int | None]
+    """Discount on the whole order, in cents."""
+    expected_total_cents: NotRequired[int | None]
+    """Refuse the order if its total is not this one."""
+    exported_index: NotRequired[int | None]
+    """Its `index`, if it is from an export. Then only the same second is the same order, and the store that has exported it recognizes it."""
+    label: NotRequired[str | None]
+    """The shop's own label."""
+    lines: list[PastOrderLine]
+    """The lines. They stay apart."""
+    metadata: NotRequired[dict[str, str]]
+    """The shop's own strings by key."""
+    misread_at: NotRequired[str | None]
+    """Another reading of that time, with day and month exchanged. The order is refused if it was imported with this one."""
+    number: str
+    """Its number in the source. The store has it already if it has imported one with this number and a `placed_at` within 26 hours. Only a hash is stored; use `reference` to find it."""
+    placed_at: str
+    """The time of the sale, RFC 3339."""
+    reference: NotRequired[str | None]
+    """The caller's own reference."""
+    refunds: NotRequired[list[PastRefund]]
+    """Its returns and refunds, and its cancellation."""
+    shipping_cents: NotRequired[int | None]
+    """Shipping, in cents."""
+    tax_cents: NotRequired[int | None]
+    """Tax, in cents; by default the sum of the taxes of the lines."""
+    tax_included: NotRequired[bool | None]
+    """`true`: the prices include the tax, so it is not added to the total."""
+
+
+class PastOrders(TypedDict):
+    """`POST /v1/orders/import`."""
+
+    orders: list[PastOrder]
+    """The orders. Each is imported or refused by itself."""
+
+
+class Problem(TypedDict):
+    """An error."""
+
+    available: NotRequired[int | None]
+    """`out_of_stock`: available units."""
+    code: str
+    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`."""
+    columns: NotRequired[list[ImportColumn]]
+    """`malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain."""
+    current_version: NotRequired[int | None]
+    """`version_mismatch`: the present version of the object."""
+    detail: str
+    """What went wrong with this request, and what to do next."""
+    errors: NotRequired[list[FieldError]]
+    """`malformed`, `invalid`: every wrong field, parameter or header."""
+    instance: NotRequired[str | None]
+    """The request's id."""
+    item: NotRequired[int | None]
+    """The item that is short, unknown or has another price. `sku_taken`: the item that has the SKU."""
+    line: NotRequired[int | None]
+    """The order line (from 0) that is refused. Of several ones, the first."""
+    lines: NotRequired[list[LineProblem]]
+    """Every refused line of an order or a reservation, if there are several. The problem itself has the fields of the first one."""
+    oldest_after: NotRequired[int | None]
+    """`history_gone`: the smallest accepted value of `after`."""
+    order: NotRequired[Order | None]
+    outcome: NotRequired[WriteOutcome | None]
+    price_cents: NotRequired[int | None]
+    """`price_changed`: the current price of the item, in cents."""
+    requested: NotRequired[int | None]
+    """`out_of_stock`: requested units."""
+    retryable: bool
+    """Whether the same request may succeed later."""
+    state: NotRequired[str | None]
+    """`wrong_state`: the status of the order or of the reservation."""
+    status: int
+    """The HTTP status."""
+    title: str
+    """The kind of problem, for people."""
+    type: str
+    """`about:blank#<code>`: a stable name of the kind of problem."""
+
+
+class OrderResult(TypedDict):
+    """The result of one order of a batch, with all fields of the order."""
+
+    order: NotRequired[Order | None]
+    problem: NotRequired[Problem | None]
+    replayed: bool
+    """Whether this repeats the result of an earlier request with the same key."""
+    status: OrderResultStatus
+    """Whether the order was placed."""
+
+
+class OrderBatch(TypedDict):
+    """The results of a `NewOrderBatch`, with all fields of the orders."""
+
+    results: list[OrderResult]
+    """One result for each order, in the same order."""

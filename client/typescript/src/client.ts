@@ -1,0 +1,289 @@
+// The methods of the client.
+
+import { type ClientOptions, Core } from "./core.js";
+import { isRefused, ownProblem, type PendingWrite, Refused } from "./errors.js";
+import type * as t from "./openapi.js";
+import type { Input, Method, Output, PathOf, Query } from "./routes.js";
+
+/** The store replies to a request for changes after this time if there is none. */
+const FEED_WAIT_MS = 5000;
+const FEED_LIMIT = 1000;
+
+export interface ReadOptions {
+  /** Ends the call. A write that may have been applied then throws `OutcomeUnknown`. */
+  signal?: AbortSignal | undefined;
+}
+
+export interface WriteOptions extends ReadOptions {
+  /** The idempotency key. Without it, each call generates one. */
+  key?: string | undefined;
+  /** Changes the object only if it has this version. */
+  ifVersion?: number | undefined;
+}
+
+/** A position in the change feed, as JSON. It is valid only in its cluster. */
+export interface Position {
+  cluster: string;
+  after: number;
+}
+
+/** Changes, and the position after them. Store their effect and the position in one step. */
+export interface FeedPage {
+  changes: t.Change[];
+  position: Position;
+}
+
+type Values = Record<string, string | number | boolean | null | undefined>;
+type Parts = WriteOptions & { path?: Values; query?: Values; body?: unknown };
+type Rows<Row> = AsyncGenerator<Row, void>;
+
+/** A client of a store. Concurrent calls may share it. */
+export class Client {
+  readonly #core: Core;
+  readonly #consistency: t.Consistency | undefined;
+
+  /** `urls` are facades or nodes of one store, as a list or separated by commas. */
+  constructor(urls: string | readonly string[], options: ClientOptions = {}) {
+    this.#core = new Core(urls, options);
+    this.#consistency = options.consistency;
+  }
+
+  /** The newest log index of all replies. Reads with `session` consistency reflect it. */
+  get sessionIndex(): number {
+    return this.#core.sessionIndex;
+  }
+
+  /** Makes session reads include the writes of the client with this `sessionIndex`. */
+  advanceSession(index: number): void {
+    if (index > this.#core.sessionIndex) {
+      this.#core.sessionIndex = index;
+    }
+  }
+
+  /** Sends JSON to any route below `/v1/`, with the same retries as the other methods. */
+  request<M extends Method, P extends PathOf<M>>(
+    method: M,
+    path: P,
+    input: Input<M, P> & WriteOptions,
+  ): Promise<Output<M, P>> {
+    return this.#send(method, path, input);
+  }
+
+  /**
+   * Retries the write of an `OutcomeUnknown`, also in another process, and returns its reply. The
+   * write is not applied twice, even if the store has forgotten its key.
+   */
+  async resume<Reply = unknown>(pending: PendingWrite, options: ReadOptions = {}): Promise<Reply> {
+    const { method, path, key, since } = pending;
+    if (typeof key !== "string" || !Number.isInteger(since) || method === "GET") {
+      throw new TypeError("cannot resume the write: pass `pending` of an OutcomeUnknown");
+    }
+    const body = JSON.stringify(pending.body ?? undefined);
+    const ifVersion = pending.if_version ?? undefined;
+    const call = { method, path, body, key, ifVersion, signal: options.signal };
+    return (await this.#core.call(call, since)).document as Reply;
+  }
+
+  getItem(id: number, options?: ReadOptions): Promise<t.Item> {
+    return this.request("GET", "/v1/items/{id}", { ...options, path: { id } });
+  }
+
+  /** Reads the items of a cart at one log index, in this order, without the unknown ones. */
+  getItems(ids: Iterable<number>, options?: ReadOptions): Promise<t.Item[]> {
+    return this.#readItems("ids", [...ids], options);
+  }
+
+  /** Does the same as `getItems` for SKUs. */
+  getItemsBySku(skus: Iterable<string>, options?: ReadOptions): Promise<t.Item[]> {
+    const escaped = [...skus].map((sku) => sku.replace(/[%,]/g, encodeURIComponent));
+    return this.#readItems("skus", escaped, options);
+  }
+
+  /** Iterates over the matching items. `limit` is the size of a page. */
+  listItems(query?: Query<"/v1/items">, options?: ReadOptions): Rows<t.Item> {
+    return this.#rows("/v1/items", "items", query, options);
+  }
+
+  /** Creates an item with a new number. */
+  createItem(body: t.NewItem, options?: WriteOptions): Promise<t.Item> {
+    return this.request("POST", "/v1/items", { ...options, body });
+  }
+
+  /** Changes the given fields of an item. */
+  patchItem(id: number, body: t.PatchItem, options?: WriteOptions): Promise<t.Item> {
+    return this.request("PATCH", "/v1/items/{id}", { ...options, path: { id }, body });
+  }
+
+  /** Adds units, or sets their number. */
+  changeStock(id: number, body: t.ChangeStock, options?: WriteOptions): Promise<t.Item> {
+    return this.request("POST", "/v1/items/{id}/stock", { ...options, path: { id }, body });
+  }
+
+  /** Holds units for a limited time. */
+  reserve(body: t.NewReservation, options?: WriteOptions): Promise<t.Reservation> {
+    return this.request("POST", "/v1/reservations", { ...options, body });
+  }
+
+  /** Replaces the lines of a reservation in one step. A refusal keeps the old ones. */
+  replaceLines(
+    id: number,
+    body: Pick<t.NewReservation, "lines">,
+    options?: WriteOptions,
+  ): Promise<t.Reservation> {
+    return this.#send("PUT", "/v1/reservations/{id}/lines", { ...options, path: { id }, body });
+  }
+
+  /** Lets a reservation expire `ttl_seconds` from now. */
+  extend(id: number, body: t.ExtendReservation, options?: WriteOptions): Promise<t.Reservation> {
+    return this.request("POST", "/v1/reservations/{id}/extend", { ...options, path: { id }, body });
+  }
+
+  /** Sells the units of a reservation. */
+  confirm(id: number, body: t.ConfirmReservation = {}, options?: WriteOptions): Promise<t.Order> {
+    const input = { ...options, path: { id }, body };
+    return this.request("POST", "/v1/reservations/{id}/confirm", input);
+  }
+
+  /** Ends a reservation, so that its units can be sold again. */
+  release(id: number, options?: WriteOptions): Promise<t.Reservation> {
+    return this.request("DELETE", "/v1/reservations/{id}", { ...options, path: { id } });
+  }
+
+  getReservation(id: number, options?: ReadOptions): Promise<t.Reservation> {
+    return this.request("GET", "/v1/reservations/{id}", { ...options, path: { id } });
+  }
+
+  /** Iterates over the matching reservations. */
+  listReservations(query?: Query<"/v1/reservations">, options?: ReadOptions): Rows<t.Reservation> {
+    return this.#rows("/v1/reservations", "reservations", query, options);
+  }
+
+  /** Sells all lines, or none. */
+  placeOrder(body: t.NewOrder, options?: WriteOptions): Promise<t.Order> {
+    return this.request("POST", "/v1/orders", { ...options, body });
+  }
+
+  /** Ships the given lines of an order, or all that are left. */
+  ship(id: number, body: t.ShipOrder = {}, options?: WriteOptions): Promise<t.Order> {
+    return this.request("POST", "/v1/orders/{id}/ship", { ...options, path: { id }, body });
+  }
+
+  /** Cancels an order, and frees its unshipped units. */
+  cancelOrder(id: number, body: t.CancelOrder = {}, options?: WriteOptions): Promise<t.Order> {
+    return this.request("POST", "/v1/orders/{id}/cancel", { ...options, path: { id }, body });
+  }
+
+  /** Takes back units of an order, or refunds an amount. */
+  returnOrder(id: number, body: t.ReturnOrder, options?: WriteOptions): Promise<t.Order> {
+    return this.request("POST", "/v1/orders/{id}/return", { ...options, path: { id }, body });
+  }
+
+  getOrder(id: number, options?: ReadOptions): Promise<t.Order> {
+    return this.request("GET", "/v1/orders/{id}", { ...options, path: { id } });
+  }
+
+  /** Iterates over the matching orders. */
+  listOrders(query?: Query<"/v1/orders">, options?: ReadOptions): Rows<t.Order> {
+    return this.#rows("/v1/orders", "orders", query, options);
+  }
+
+  /** Iterates over sales and refunds. */
+  listJournal(query?: Query<"/v1/journal">, options?: ReadOptions): Rows<t.JournalRow> {
+    return this.#rows("/v1/journal", "rows", query, options);
+  }
+
+  /** The present end of the change feed. */
+  async position(options: ReadOptions = {}): Promise<Position> {
+    return (await this.#readChanges(undefined, {}, options.signal)).position;
+  }
+
+  /**
+   * Iterates without end over the changes after a position, or over those from now on. Each change
+   * comes once, also after a fail-over. A page without changes moves the position. Throws the
+   * refusal `history_gone` if the position is pruned, or the store was restored.
+   */
+  async *follow(
+    position?: Position,
+    { kinds = [], signal }: ReadOptions & { kinds?: readonly string[] } = {},
+  ): Rows<FeedPage> {
+    const query = { kinds: kinds.join(",") || undefined, wait_ms: 0 };
+    for (; ; query.wait_ms = FEED_WAIT_MS) {
+      const page = await this.#readChanges(position, query, signal);
+      if (page.position.after !== position?.after) {
+        position = { ...page.position };
+        yield page;
+      } else if (query.wait_ms > 0) {
+        // A replica that is cut off has no changes either.
+        this.#core.leave();
+      }
+    }
+  }
+
+  async #readChanges(
+    position: Position | undefined,
+    query: Values & { wait_ms?: number },
+    signal: AbortSignal | undefined,
+  ): Promise<FeedPage> {
+    const path = withQuery("/v1/changes", { ...query, after: position?.after, limit: FEED_LIMIT });
+    const detail = "The store was restored or replaced, so the position of this feed is not valid.";
+    const restored = ownProblem(410, "history_gone", "History gone", detail);
+    const call = { method: "GET", path, signal, waitMs: query.wait_ms ?? 0 };
+    const reply = await this.#core.call(call).catch((error: unknown) => {
+      throw isRefused(error, "index_ahead") ? new Refused(restored) : error;
+    });
+    const cluster = reply.headers.get("Pygmy-Cluster-Id") ?? "";
+    if (position && position.cluster !== cluster) {
+      throw new Refused(restored);
+    }
+    const { changes, next_after } = reply.document as t.ChangePage;
+    return { changes, position: { cluster, after: next_after } };
+  }
+
+  async #readItems(name: string, values: unknown[], options?: ReadOptions): Promise<t.Item[]> {
+    const listed = values.join(",");
+    // The store ignores an empty parameter, and would list all items.
+    if (!listed) {
+      return [];
+    }
+    const input = { ...options, query: { [name]: listed } };
+    return (await this.#send<t.ItemPage>("GET", "/v1/items", input)).items;
+  }
+
+  async *#rows<Row>(path: string, name: string, query: Values = {}, options = {}): Rows<Row> {
+    let { cursor } = query;
+    do {
+      const input = { ...options, query: { ...query, cursor } };
+      const page = await this.#send<Record<string, unknown>>("GET", path, input);
+      cursor = page.next_cursor as string | null;
+      yield* page[name] as Row[];
+    } while (cursor);
+  }
+
+  async #send<Reply>(method: Method, route: string, parts: Parts = {}): Promise<Reply> {
+    const { key, ifVersion, signal } = parts;
+    const { consistency = this.#consistency, ...query } = parts.query ?? {};
+    const filled = route.replace(/{(\w+)}/g, (_, name: string) =>
+      encodeURIComponent(String(parts.path?.[name])),
+    );
+    const headers: Record<string, string> = {};
+    if (method === "GET" && consistency) {
+      headers["Pygmy-Consistency"] = String(consistency);
+      if (consistency === "session" && query.min_index == null) {
+        headers["Pygmy-Min-Index"] = String(this.sessionIndex);
+      }
+    }
+    const call = { method, path: withQuery(filled, query), headers, signal };
+    const write = method !== "GET" && { body: JSON.stringify(parts.body), key, ifVersion };
+    return (await this.#core.call({ ...call, ...write })).document as Reply;
+  }
+}
+
+function withQuery(path: string, query: Values): string {
+  const given = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) {
+    if (value != null) {
+      given.set(name, String(value));
+    }
+  }
+  return given.size > 0 ? `${path}?${given.toString()}` : path;
+}

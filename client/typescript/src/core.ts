@@ -1,0 +1,399 @@
+// A call with its retries, and the state that the calls of a client share.
+
+import { Attempts, Reply } from "./attempts.js";
+import {
+  KEY_FORGOTTEN,
+  OutcomeUnknown,
+  ownProblem,
+  Refused,
+  ResultLost,
+  Unavailable,
+  UnexpectedReply,
+} from "./errors.js";
+import type { Consistency, NewOrderBatch, Problem } from "./openapi.js";
+
+/** Longer than the deadline of a facade, which can then wait for the end of an election. */
+const ATTEMPT_MS = 12_000;
+/** A retry with less time would probably end with an unknown outcome. */
+const ATTEMPT_MIN_MS = 100;
+/** All attempts together while no address accepts a connection. */
+const UNREACHABLE_MS = 2000;
+const PAUSE_MIN_MS = 50;
+const PAUSE_MAX_MS = 1000;
+const LIVENESS_MS = 2000;
+const STATUS_MS = 500;
+const CHECK_INTERVAL_MS = 5000;
+/** With an older index, the store may refuse a retry although it has all keys that matter. */
+const RECENT_MS = 60_000;
+const KEYS_MAX = 4096;
+/** A key does not make these writes safe to repeat. */
+const WITHOUT_KEY = /^\/v1\/cluster\/(members|join-tokens|secret)/;
+/** The codes of Node.js for a failed TLS handshake and a connection that took too long. */
+const NOT_CONNECTED = /CERT|^UNABLE_TO_|^ERR_SSL_WRONG_VERSION_NUMBER$|^UND_ERR_CONNECT_TIMEOUT$/;
+
+/** The part of `fetch` that a client uses. It must not retry a request or follow a redirect. */
+export type Fetch = (
+  url: string,
+  init: {
+    method: string;
+    headers: Record<string, string>;
+    body: string | undefined;
+    redirect: "manual";
+    signal: AbortSignal;
+  },
+) => Promise<Response>;
+
+export interface ClientOptions {
+  /** The secret of an access token. */
+  token?: string | undefined;
+  /** The time for all attempts of a call together; by default 15,000. */
+  timeoutMs?: number | undefined;
+  /** The level of reads; by default `linearizable`. */
+  consistency?: Consistency | undefined;
+  /** In place of the global `fetch`: for example `trusting` of `pygmy-client/node`. */
+  fetch?: Fetch | undefined;
+}
+
+/** A request without the address of a store. Every method but GET is a write. */
+export interface Call {
+  method: string;
+  path: string;
+  body?: string | undefined;
+  key?: string | undefined;
+  ifVersion?: number | undefined;
+  headers?: Record<string, string>;
+  signal?: AbortSignal | undefined;
+  /** The time for which the store delays its reply on purpose. */
+  waitMs?: number;
+}
+
+/** No connection, a lost one, or a timeout. */
+interface NoReply {
+  reason: string;
+  wasSent: boolean;
+}
+
+/** The result of one attempt. */
+type Result = Reply | NoReply;
+
+export class Core {
+  sessionIndex = 0;
+  readonly #urls: string[];
+  readonly #headers: Record<string, string> = { Accept: "application/json" };
+  readonly #timeoutMs: number;
+  readonly #fetch: Fetch;
+  #current = 0;
+  #hasMoved = true;
+  #checkedAt = -Infinity;
+  #index = 0;
+  #indexAt = -Infinity;
+  /** For each key with an unknown outcome, a log index from before its first attempt. */
+  readonly #unsettled = new Map<string, number>();
+
+  constructor(urls: string | readonly string[], options: ClientOptions) {
+    const { token, timeoutMs = 15_000 } = options;
+    this.#urls = (typeof urls === "string" ? urls.split(",") : urls).map(parseAddress);
+    if (new Set(this.#urls.map((url) => url.split(":")[0])).size !== 1) {
+      throw new TypeError("name at least one address; all or none must begin with https://");
+    }
+    if (!(timeoutMs > 0 && timeoutMs < Infinity)) {
+      throw new TypeError(`timeoutMs is ${timeoutMs}; it must be a positive number`);
+    }
+    if (token !== undefined) {
+      if (!/^[!-~]+$/.test(token.trim())) {
+        throw new TypeError("the token must consist of visible ASCII characters");
+      }
+      this.#headers.Authorization = `Bearer ${token.trim()}`;
+    }
+    this.#timeoutMs = timeoutMs;
+    this.#fetch = options.fetch ?? ((url, init) => fetch(url, init));
+  }
+
+  /** Sends a call until it has a final reply or its time is over. `since` makes it a retry. */
+  async call(call: Call, since?: number): Promise<Reply> {
+    if (!/^\/v1\/[!-~]*$/.test(call.path)) {
+      throw new TypeError(`the path "${call.path}" must begin with /v1/ and be URL-encoded`);
+    }
+    const deadline = performance.now() + this.#timeoutMs + (call.waitMs ?? 0);
+    if (call.method === "GET") {
+      const conflict = await this.#compareClusters(deadline, call.signal);
+      if (conflict) {
+        throw new Refused(conflict);
+      }
+      return this.#retry(call, undefined, deadline);
+    }
+    if (WITHOUT_KEY.test(call.path)) {
+      throw new TypeError(`a retry could repeat ${call.path}; use \`pygmy cluster\` for it`);
+    }
+    const key = call.key ?? crypto.randomUUID();
+    if (!/^[!-~]{1,255}$/.test(key)) {
+      throw new TypeError("the idempotency key must be 1 to 255 visible ASCII characters");
+    }
+    if (since !== undefined) {
+      this.#remember(key, since);
+    }
+    return this.#write({ ...call, key }, deadline);
+  }
+
+  /** Moves from an address to the next one, unless another call has done so. */
+  leave(address = this.#current): void {
+    this.#hasMoved = true;
+    if (address === this.#current) {
+      this.#current = (address + 1) % this.#urls.length;
+    }
+  }
+
+  async #write(call: Call & { key: string }, deadline: number): Promise<Reply> {
+    const conflict = await this.#compareClusters(deadline, call.signal);
+    const since = this.#unsettled.get(call.key);
+    if (conflict) {
+      const earlier = new Attempts(since ?? 0, since !== undefined);
+      throw unsettled(call, earlier, conflict.detail, conflict) ?? new Refused(conflict);
+    }
+    const index = since ?? (await this.#recentIndex(deadline, call.signal));
+    const attempts = new Attempts(index, since !== undefined);
+    try {
+      return await this.#retry(call, attempts, deadline);
+    } finally {
+      if (attempts.outcome === "unknown") {
+        this.#remember(call.key, attempts.since);
+      } else if (since !== undefined) {
+        this.#unsettled.delete(call.key);
+      }
+    }
+  }
+
+  async #retry(call: Call, attempts: Attempts | undefined, deadline: number): Promise<Reply> {
+    const headers = { ...this.#headers, ...headersOf(call) };
+    let limit = Math.min(deadline, performance.now() + UNREACHABLE_MS);
+    let pause = PAUSE_MIN_MS;
+    for (let untried = this.#urls.length - 1; !call.signal?.aborted; untried -= 1) {
+      const address = this.#current;
+      const dated = { ...call, headers: { ...headers, ...attempts?.begin() } };
+      const timeoutMs = within(deadline, ATTEMPT_MS + (call.waitMs ?? 0));
+      const last = await this.#send(address, dated, timeoutMs);
+      const reply = last instanceof Reply ? last : undefined;
+      if (last instanceof Reply) {
+        this.#note(last.number("Pygmy-Index"));
+        if (attempts?.answered(last)) {
+          // The known index may be that of a store before its restore.
+          this.#index = attempts.since;
+          continue;
+        }
+        if (last.isSuccess) {
+          return last;
+        }
+      } else if (!last.wasSent) {
+        attempts?.notSent();
+      }
+      if (!mayPass(last)) {
+        throw this.#error(call, attempts, address, last);
+      }
+      if (call.signal?.aborted) {
+        break;
+      }
+      if (last instanceof Reply || last.wasSent) {
+        limit = deadline;
+      }
+      if (!(reply?.status === 429 && reply.problem)) {
+        this.leave(address);
+      }
+      const after = Math.min(1000 * (reply?.number("Retry-After") ?? 0), PAUSE_MAX_MS);
+      const left = (untried > 0 ? deadline : limit) - performance.now();
+      if (left <= Math.max(after, pause) + ATTEMPT_MIN_MS) {
+        throw this.#error(call, attempts, address, last);
+      }
+      await sleep(Math.max(after, pause * (0.5 + Math.random() / 2)), call.signal);
+      pause = Math.min(2 * pause, PAUSE_MAX_MS);
+    }
+    throw (attempts && unsettled(call, attempts, "the call was aborted")) ?? call.signal.reason;
+  }
+
+  async #send(address: number, call: Call, timeoutMs: number): Promise<Result> {
+    const { method, path, headers = {}, body } = call;
+    const controller = new AbortController();
+    const { signal } = controller;
+    const abort = (): void => controller.abort();
+    const timer = setTimeout(abort, timeoutMs);
+    call.signal?.addEventListener("abort", abort);
+    try {
+      // A redirect could lead the token to another host.
+      const init = { method, headers, body, redirect: "manual", signal } as const;
+      const response = await this.#fetch(`${this.#urls[address]}${path}`, init);
+      return new Reply(response, await response.text());
+    } catch (error) {
+      return signal.aborted ? { reason: "no reply in time", wasSent: true } : lost(error);
+    } finally {
+      clearTimeout(timer);
+      call.signal?.removeEventListener("abort", abort);
+    }
+  }
+
+  #error(call: Call, attempts: Attempts | undefined, address: number, last: Result): Error {
+    const url = this.#urls[address];
+    const problem = last instanceof Reply ? last.problem : undefined;
+    const reason =
+      last instanceof Reply ? (problem?.detail ?? `status ${last.status}`) : last.reason;
+    const error = attempts && unsettled(call, attempts, reason, problem);
+    if (error) {
+      return error;
+    }
+    if (mayPass(last)) {
+      return new Unavailable(`the store at ${url} did not answer: ${reason}`, problem);
+    }
+    if (!problem) {
+      return new UnexpectedReply(`${url} does not answer like a store: ${reason}`);
+    }
+    if (problem.code === "index_ahead" && call.headers?.["Pygmy-Min-Index"]) {
+      // A restore has shortened the log. The next read begins a new session.
+      this.sessionIndex = 0;
+    }
+    return new Refused(problem);
+  }
+
+  #note(index: number | undefined): void {
+    if (index !== undefined) {
+      this.sessionIndex = Math.max(this.sessionIndex, index);
+      this.#index = Math.max(this.#index, index);
+      this.#indexAt = performance.now();
+    }
+  }
+
+  #remember(key: string, since: number): void {
+    const keys = this.#unsettled;
+    if (keys.size >= KEYS_MAX && !keys.has(key)) {
+      keys.delete([...keys].reduce((oldest, other) => (other[1] < oldest[1] ? other : oldest))[0]);
+    }
+    // Calls with one key may be concurrent.
+    keys.set(key, Math.min(since, keys.get(key) ?? since));
+  }
+
+  /** A log index. Requests one first, unless a recent reply had one. */
+  async #recentIndex(deadline: number, signal: AbortSignal | undefined): Promise<number> {
+    for (let untried = this.#urls.length - 1; untried >= 0 && !signal?.aborted; untried -= 1) {
+      const [address, now] = [this.#current, performance.now()];
+      if (now - this.#indexAt < RECENT_MS || now >= deadline) {
+        break;
+      }
+      // Without an index, a retry may be refused. So the last address gets more time.
+      const ms = within(deadline, untried > 0 ? LIVENESS_MS : (deadline - now) / 2);
+      const reply = await this.#send(address, { method: "HEAD", path: "/livez", signal }, ms);
+      if (reply instanceof Reply) {
+        this.#note(reply.number("Pygmy-Index") ?? 0);
+      } else {
+        this.leave(address);
+      }
+    }
+    return this.#index;
+  }
+
+  /** Refuses addresses of different clusters, which may run side by side after a restore. */
+  async #compareClusters(deadline: number, signal?: AbortSignal): Promise<Problem | undefined> {
+    const isDue = this.#hasMoved && performance.now() - this.#checkedAt >= CHECK_INTERVAL_MS;
+    if (this.#urls.length === 1 || !isDue) {
+      return undefined;
+    }
+    const call = { method: "GET", path: "/v1/cluster", headers: this.#headers, signal };
+    const reports = this.#urls.map(async (url, address) => {
+      const reply = await this.#send(address, call, within(deadline, STATUS_MS));
+      const cluster = reply instanceof Reply ? reply.document?.cluster_id : undefined;
+      return typeof cluster === "string" && cluster ? [{ url, cluster }] : [];
+    });
+    const clusters = (await Promise.all(reports)).flat();
+    if (new Set(clusters.map(({ cluster }) => cluster)).size > 1) {
+      const named = clusters.map(({ url, cluster }) => `${cluster} at ${url}`).join("; ");
+      const detail = `the addresses belong to several clusters: ${named}. Use only those of one`;
+      return ownProblem(409, "wrong_state", "Wrong state", detail);
+    }
+    if (!signal?.aborted) {
+      this.#hasMoved = false;
+      this.#checkedAt = performance.now();
+    }
+    return undefined;
+  }
+}
+
+function parseAddress(text: string): string {
+  const full = text.includes("://") ? text.trim() : `http://${text.trim()}`;
+  if (!/^https?:\/\/[^@?#]+$/i.test(full) || !URL.canParse(full)) {
+    // The text may have a password.
+    throw new TypeError("an address is invalid; use one like http://127.0.0.1:8080");
+  }
+  return new URL(full).href.replace(/\/+$/, "");
+}
+
+function within(deadline: number, ms: number): number {
+  return Math.max(Math.min(ms, deadline - performance.now()), ATTEMPT_MIN_MS);
+}
+
+/** Ends early if the signal is aborted. */
+function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = setTimeout(end, ms);
+    signal?.addEventListener("abort", end);
+  });
+}
+
+function headersOf({ path, body, key, ifVersion, headers }: Call): Record<string, string> {
+  const batch = path === "/v1/orders/batch" && body ? (JSON.parse(body) as NewOrderBatch) : null;
+  return {
+    ...headers,
+    ...(key !== undefined && { "Idempotency-Key": key }),
+    ...(ifVersion !== undefined && { "If-Match": `"${ifVersion}"` }),
+    ...(body !== undefined && { "Content-Type": "application/json" }),
+    // The keys of the orders have precedence over that of the request.
+    ...(batch?.orders?.some((order) => order.idempotency_key) && { "Pygmy-Key-Made": "true" }),
+  };
+}
+
+/** Reads an error of `fetch`. A request counts as sent unless its cause proves the opposite. */
+function lost(error: unknown): NoReply {
+  if (error instanceof Error && error.cause) {
+    return lost(error.cause);
+  }
+  if (error instanceof AggregateError && error.errors.length > 0) {
+    // A host name has several addresses.
+    return error.errors.map(lost).reduce((one, other) => (one.wasSent ? one : other));
+  }
+  const { message, code = "", syscall } = (error ?? {}) as Record<string, string | undefined>;
+  const isUnsent = syscall === "connect" || syscall === "getaddrinfo" || NOT_CONNECTED.test(code);
+  return { reason: message ?? String(error), wasSent: !isUnsent };
+}
+
+/** Whether another attempt may succeed. */
+function mayPass(last: Result): boolean {
+  if (!(last instanceof Reply)) {
+    return true;
+  }
+  return (last.status >= 500 || last.status === 429) && (last.problem?.retryable ?? true);
+}
+
+/** The error of a write that may have taken effect. */
+function unsettled(
+  { method, path, body, ifVersion, key }: Call,
+  { outcome, since }: Attempts,
+  reason: string,
+  problem?: Problem,
+): Error | undefined {
+  if (outcome === "applied") {
+    return new ResultLost(reason, problem);
+  }
+  if (outcome === "not_applied" || key === undefined) {
+    return undefined;
+  }
+  // These sentences hold for one attempt only, or name headers that the client sets.
+  const sentences = reason.split(/(?<=\.) /);
+  const detail = sentences.filter((one) => !/^Nothing was |Retry-Since/.test(one)).join(" ");
+  let message = `the write with the key ${key} may have been applied: ${detail}`;
+  if (problem?.code !== KEY_FORGOTTEN) {
+    message = `${message.replace(/\.$/, "")}. Pass \`pending\` of this error to \`resume\``;
+  }
+  const sent: unknown = JSON.parse(body ?? "null");
+  const pending = { method, path, body: sent, if_version: ifVersion ?? null, key, since };
+  return new OutcomeUnknown(message, problem && { ...problem, detail, outcome }, pending);
+}

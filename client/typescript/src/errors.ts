@@ -1,0 +1,105 @@
+// The errors of a call, one for each thing that the caller can do next.
+
+import type { LineProblem, Problem, WriteOutcome } from "./openapi.js";
+
+export const KEY_FORGOTTEN = "idempotency_key_forgotten";
+
+/** A write whose outcome is unknown, as JSON. It has no address and no token. */
+export interface PendingWrite {
+  method: string;
+  path: string;
+  body: unknown;
+  if_version: number | null;
+  key: string;
+  /** A log index from before the first attempt. */
+  since: number;
+}
+
+/** The codes that a shop handles. `Refused.code` may be another one. */
+export type RefusalCode =
+  | "customer_limit_exceeded"
+  | "forbidden"
+  | "history_gone"
+  | "idempotency_key_reused"
+  | "index_ahead"
+  | "invalid"
+  | "malformed"
+  | "not_for_sale"
+  | "not_found"
+  | "out_of_stock"
+  | "price_changed"
+  | "sku_taken"
+  | "unauthenticated"
+  | "version_mismatch"
+  | "wrong_state";
+
+/** The error of a call. */
+export class PygmyError extends Error {
+  /** Whether a write took effect, over all its attempts. */
+  readonly outcome: WriteOutcome = "not_applied";
+  /** The problem document of the last attempt, if it had one. */
+  readonly problem: Problem | undefined;
+
+  constructor(message: string, problem?: Problem) {
+    super(message);
+    this.problem = problem;
+  }
+}
+
+/** The store was unreachable or could not reply until the deadline. Nothing was changed. */
+export class Unavailable extends PygmyError {
+  override readonly name = "Unavailable";
+}
+
+/** The reply is not one of a store. Nothing was changed. */
+export class UnexpectedReply extends PygmyError {
+  override readonly name = "UnexpectedReply";
+}
+
+/** The write was applied, but the store cannot show its result. Read the object. */
+export class ResultLost extends PygmyError {
+  override readonly name = "ResultLost";
+  override readonly outcome = "applied";
+}
+
+/** The write may have been applied, or may yet be. Store `pending`, and pass it to `resume`. */
+export class OutcomeUnknown extends PygmyError {
+  override readonly name = "OutcomeUnknown";
+  override readonly outcome = "unknown";
+  readonly pending: PendingWrite;
+  /** Whether no retry can settle the write. Then look for the order by its reference. */
+  readonly isKeyForgotten: boolean;
+
+  constructor(message: string, problem: Problem | undefined, pending: PendingWrite) {
+    super(message, problem);
+    this.pending = pending;
+    this.isKeyForgotten = problem?.code === KEY_FORGOTTEN;
+  }
+}
+
+/** The store refused the request. No attempt took effect, and none will. */
+export class Refused extends PygmyError {
+  override readonly name = "Refused";
+  declare readonly problem: Problem;
+  readonly code: RefusalCode | (string & {});
+  /** Each refused line of an order or a reservation. `code` is that of the first one. */
+  readonly lines: LineProblem[];
+
+  constructor(problem: Problem) {
+    super(problem.detail, problem);
+    this.code = problem.code;
+    const isAboutLine = problem.line != null && problem.item != null;
+    this.lines = problem.lines ?? (isAboutLine ? [problem as LineProblem] : []);
+  }
+}
+
+/** Whether an error is a refusal, with one of these codes if any are given. */
+export function isRefused(error: unknown, ...codes: RefusalCode[]): error is Refused {
+  return error instanceof Refused && (!codes.length || codes.some((code) => code === error.code));
+}
+
+/** A refusal by this client, in the form of one by the store. */
+export function ownProblem(status: number, code: string, title: string, detail: string): Problem {
+  const type = `about:blank#${code}`;
+  return { type, title, status, detail, code, outcome: "not_applied", retryable: false };
+}

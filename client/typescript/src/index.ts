@@ -1,0 +1,16 @@
+// A client of Pygmy's REST API, on `fetch`.
+
+export { Client } from "./client.js";
+export type { FeedPage, Position, ReadOptions, WriteOptions } from "./client.js";
+export type { ClientOptions, Fetch } from "./core.js";
+export {
+  isRefused,
+  OutcomeUnknown,
+  PygmyError,
+  Refused,
+  ResultLost,
+  Unavailable,
+  UnexpectedReply,
+} from "./errors.js";
+export type { PendingWrite, RefusalCode } from "./errors.js";
+export type * from "./openapi.js";

@@ -1,0 +1,92 @@
+#!/usr/bin/env bash
+# Builds and checks the clients for Python and TypeScript.
+#
+#   scripts/client-libraries.sh packages          builds both into target/client-packages
+#   scripts/client-libraries.sh types             generates their types from the OpenAPI document
+#   scripts/client-libraries.sh check             checks types and lints, and runs tests/clients
+#   scripts/client-libraries.sh check -k 'rust'   with these arguments of pytest
+#
+# Needs python3 3.11, node and npm. The tools are installed below target/, and the packages in a
+# temporary directory. The servers listen on free ports of loopback, and stop with this script.
+# PYGMY_BIN names another binary and skips its build.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+readonly PYTHON_TYPES=client/python/src/pygmy_client/types.py
+readonly TYPESCRIPT_TYPES=client/typescript/src/openapi.ts
+readonly PYTHON_SOURCES=(client/python/src examples/*/*.py scripts/client_document.py)
+
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
+
+for command in python3 node npm; do
+    command -v "$command" >/dev/null || die "$command is missing; see the first lines of $0"
+done
+case ${1:-} in
+    packages) readonly TARGET="${CARGO_TARGET_DIR:-target}" ;;
+    # shellcheck source=scripts/throwaway-cluster.sh
+    types | check) source scripts/throwaway-cluster.sh ;;
+    *) die "usage: $0 packages | types | check [ARGUMENT]..." ;;
+esac
+# shellcheck source=scripts/client-packages.sh
+source scripts/client-packages.sh
+export PYTHONDONTWRITEBYTECODE=1
+
+# Writes types.py and openapi.ts into DIR.
+generate() {
+    local document note='Generated from the OpenAPI document by `make client-types`. Do not edit.'
+    venv clients
+    copy_typescript
+    cluster
+    document=$(python3 scripts/client_document.py "$URL")
+    end_cluster
+    printf '%s\n' "$document" >"$DIR/openapi.json"
+    "$VENV/bin/datamodel-codegen" --input "$DIR/openapi.json" --input-file-type openapi \
+        --openapi-scopes schemas paths parameters --use-operation-id-as-name \
+        --output-model-type typing.TypedDict --no-use-closed-typed-dict \
+        --target-python-version 3.11 --use-schema-description --use-field-description \
+        --use-single-line-docstring --formatters builtin --custom-file-header "# $note" \
+        --output "$DIR/types.py"
+    "$NODE_TOOLS/openapi-typescript" "$DIR/openapi.json" --output "$DIR/openapi.ts" --root-types \
+        --root-types-no-schema-prefix --default-non-nullable=false >/dev/null
+    sed -i "1i // $note" "$DIR/openapi.ts"
+}
+
+lint() {
+    local ruff=("$VENV/bin/ruff" --config client/python/ruff.toml)
+    "${ruff[@]}" check --no-cache "${PYTHON_SOURCES[@]}" tests/clients
+    "${ruff[@]}" format --no-cache --diff "${PYTHON_SOURCES[@]}" tests/clients
+    "$VENV/bin/mypy" --strict --cache-dir "$PACKAGES/mypy" "${PYTHON_SOURCES[@]}"
+    # ESLint reads only files below its configuration.
+    cp examples/*/*.ts tests/clients/*.mjs "$NODE_COPY"
+    (cd "$NODE_COPY" && "$NODE_TOOLS/eslint" --max-warnings 0)
+}
+
+case $1 in
+    packages)
+        build_wheel
+        build_npm_package
+        say "both are in $PACKAGES"
+        ;;
+    types)
+        generate
+        cp "$DIR/types.py" "$PYTHON_TYPES"
+        cp "$DIR/openapi.ts" "$TYPESCRIPT_TYPES"
+        ;;
+    check)
+        generate
+        diff -u "$PYTHON_TYPES" "$DIR/types.py" && diff -u "$TYPESCRIPT_TYPES" "$DIR/openapi.ts" ||
+            die "the types differ from the OpenAPI document; run \`make client-types\`"
+        lint
+        install_wheel "$DIR/python"
+        install_npm_package "$DIR/typescript"
+        cp tests/clients/program.mjs "$DIR/typescript"
+        # With the features of `cargo test --workspace`, which has built it before in .ci/run.
+        cargo build --workspace --example client-program
+        PYGMY_BIN=$BIN CLIENTS_DIR=$DIR RUST_PROGRAM=$TARGET/debug/examples/client-program \
+            "$VENV/bin/pytest" -p no:cacheprovider --basetemp "$DIR/tests" --quiet tests/clients \
+            "${@:2}"
+        say "passed in $SECONDS s"
+        ;;
+esac

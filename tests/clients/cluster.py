@@ -1,0 +1,164 @@
+"""Real stores for the suite, and requests to them that use none of the clients under test."""
+
+import http.client
+import json
+import os
+import random
+import re
+import socket
+import subprocess
+import time
+import uuid
+from pathlib import Path
+from urllib.parse import urlsplit
+
+# Bounds each wait. Only a failing test reaches it.
+TIMEOUT_S = 60
+POLL_S = 0.02
+NODES = ("node1", "node2", "node3")
+ROOT = Path(__file__).parents[2]
+BIN = os.path.abspath(os.environ["PYGMY_BIN"])
+ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("PYGMY_")}
+_used_ports = set()
+
+
+def until(condition, what):
+    """Returns the first true result of a condition."""
+    deadline = time.monotonic() + TIMEOUT_S
+    while not (result := condition()):
+        assert time.monotonic() < deadline, f"not within {TIMEOUT_S} s: {what}"
+        time.sleep(POLL_S)
+    return result
+
+
+def free_address():
+    """The port is below the ephemeral ones, so no connection takes it while its server restarts."""
+    while True:
+        port = random.randrange(10_000, 32_000)
+        with socket.socket() as candidate:
+            try:
+                candidate.bind(("127.0.0.1", port))
+            except OSError:
+                continue
+        if port not in _used_ports:
+            _used_ports.add(port)
+            return f"127.0.0.1:{port}"
+
+
+def send(url, method, path, body=None, headers=()):
+    """Sends one request, and returns the reply before its body."""
+    connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=TIMEOUT_S)
+    connection.request(method, path, body, {**dict(headers), "Connection": "close"})
+    return connection.getresponse()
+
+
+def pygmy(*arguments, check=True):
+    """Runs a command. Its errors go to the output of the test."""
+    command = [BIN, *map(str, arguments)]
+    return subprocess.run(command, env=ENVIRONMENT, stdout=subprocess.PIPE, text=True, check=check)
+
+
+class Store:
+    """The processes of one store, with their files in a directory."""
+
+    def __init__(self, directory):
+        self.directory, self.processes, self.urls, self.url = directory, {}, {}, None
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for name in list(self.processes):
+            self.kill(name)
+
+    def start(self, name, *arguments):
+        with open(self.directory / f"{name}.log", "ab") as log:
+            self.processes[name] = subprocess.Popen(
+                [BIN, *arguments], env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
+
+    def kill(self, name):
+        process = self.processes.pop(name)
+        process.kill()
+        process.wait()
+
+    def start_cluster(self):
+        """Three nodes and a facade: the profile "cluster", with other ports."""
+        addresses = {}
+
+        def replace(match):
+            return addresses.setdefault(match[0], free_address())
+
+        for name, port in zip((*NODES, "facade"), (8101, 8102, 8103, 8080), strict=True):
+            text = (ROOT / f"config/cluster/{name}.toml").read_text()
+            text = re.sub(r"127\.0\.0\.1:\d+", replace, text).replace("run/", f"{self.directory}/")
+            (self.directory / f"{name}.toml").write_text(text)
+            self.urls[name] = "http://" + addresses[f"127.0.0.1:{port}"]
+        self.url = self.urls["facade"]
+        self.start("facade", "facade", "--config", self.directory / "facade.toml")
+        self.start_nodes()
+
+    def start_nodes(self):
+        """Starts the nodes that do not run, and waits until each one has caught up."""
+        for name in set(NODES) - set(self.processes):
+            self.start(name, "serve", "--config", self.directory / f"{name}.toml")
+        for url in self.urls.values():
+            self.call("GET", "/v1/policy", url=url)
+
+    def start_restored(self, backup):
+        data, address = self.directory / "data", free_address()
+        pygmy("restore", "--single", "--data", data, backup)
+        self.start("single", "serve", "--single", "--data", data, "--listen", address)
+        self.url = f"http://{address}"
+        self.call("GET", "/v1/policy")
+
+    def start_secured(self):
+        """One member with TLS and tokens. Returns the options of a client."""
+        files, address = self.directory / "node", free_address()
+        addresses = ("--address", "127.0.0.1", "--api", address, "--peer", free_address())
+        self.start("secured", "cluster", "init", "--dir", files, *addresses)
+        self.url = f"https://{address}"
+        ca, token = files / "node-credentials/ca.pem", files / "node-credentials/token"
+        access = ("--url", self.url, "--ca-file", ca, "--token-file", token, "--timeout", TIMEOUT_S)
+        # The member writes the file of its token before the store accepts it.
+        until(lambda: pygmy("token", "list", *access, check=False).returncode == 0, "a valid token")
+        pygmy("load", ROOT / "config/catalog.csv", *access)
+        secret = pygmy("token", "create", "web", "--scope", "order", *access).stdout
+        return {"token": secret, "ca_file": str(ca)}
+
+    def kill_leader(self):
+        leader = until(lambda: self.call("GET", "/v1/cluster")["leader"], "a leader exists")
+        self.kill(leader)
+
+    def call(self, method, path, body=None, url=None, headers=()):
+        """Returns the body of the first final reply."""
+        own = {"Content-Type": "application/json", "Idempotency-Key": str(uuid.uuid4())}
+        headers = {**(own if method != "GET" else {}), **dict(headers)}
+
+        def attempt():
+            try:
+                text = None if body is None else json.dumps(body)
+                with send(url or self.url, method, path, text, headers) as reply:
+                    return reply.status < 500 and [json.load(reply)]
+            except (OSError, http.client.HTTPException):
+                return None
+
+        return until(attempt, f"a reply to {method} {path}")[0]
+
+    def orders(self, customer):
+        page = self.call("GET", f"/v1/orders?limit=1000&customer={customer}")
+        assert page["next_cursor"] is None
+        return [order["id"] for order in page["orders"]]
+
+    def forget(self, key, body, since):
+        """Lets the store forget a key, and all older ones."""
+        policy = self.call("GET", "/v1/policy")
+        retry = {"Idempotency-Key": key, "Pygmy-Retry-Since": str(since)}
+
+        def is_forgotten():
+            assert self.call("PUT", "/v1/policy", {**policy, "key_limit": 1})["key_limit"] == 1
+            reply = self.call("POST", "/v1/orders", body, headers=retry)
+            return reply.get("code") == "idempotency_key_forgotten"
+
+        until(is_forgotten, "the key is forgotten")
+        assert self.call("PUT", "/v1/policy", policy)["key_limit"] == policy["key_limit"]

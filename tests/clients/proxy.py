@@ -1,0 +1,104 @@
+"""A proxy between a client and a store, which injects a fault into each write of its script."""
+
+import contextlib
+import http.client
+import json
+import socket
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from cluster import POLL_S, send, until
+
+
+def lose_reply(then=lambda: None):
+    """The store decides the write. The client gets a closed connection."""
+
+    def fault(request):
+        def is_decided():
+            with request.forward() as reply:
+                return reply.status < 500
+
+        until(is_decided, "the store has decided the write")
+        then()
+
+    return fault
+
+
+def lose_request(_request):
+    """The store does not get the write. The client gets a closed connection."""
+
+
+def answer(status, body="", **headers):
+    """The proxy replies, and the store does not get the write."""
+
+    def fault(request):
+        request.send_response(status)
+        for name, value in {**headers, "Content-Length": len(body)}.items():
+            request.send_header(name, value)
+        request.end_headers()
+        request.wfile.write(body.encode())
+
+    return fault
+
+
+def refuse(status, code, outcome="not_applied"):
+    """A problem that the store has not recorded, as for a revoked token or a rate limit."""
+    problem = {"type": f"about:blank#{code}", "title": code, "status": status, "code": code}
+    problem |= {"detail": "It is refused. Nothing was changed.", "outcome": outcome}
+    return answer(status, json.dumps({**problem, "retryable": status in (429, 503)}))
+
+
+class Request(BaseHTTPRequestHandler):
+    def serve(self):
+        proxy = self.server
+        self.body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
+        proxy.requests.append(self)
+        fault = next(proxy.script, None) if self.command == "POST" else None
+        # A store that is down, and a client that has left, close the connection.
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            (fault or Request.relay)(self)
+
+    do_GET = do_HEAD = do_POST = serve
+
+    def forward(self):
+        headers = [(name, value) for name, value in self.headers.items() if name.lower() != "host"]
+        return send(self.server.target, self.command, self.path, self.body, headers)
+
+    def relay(self):
+        with self.forward() as reply:
+            self.send_response_only(reply.status)
+            for name, value in reply.getheaders():
+                if name.lower() != "transfer-encoding":
+                    self.send_header(name, value)
+            self.end_headers()
+            while chunk := reply.read1():
+                self.wfile.write(chunk)
+
+    def log_message(self, *_):
+        pass
+
+
+class Proxy(ThreadingHTTPServer):
+    """`script` is an iterator of faults. After its end, each request is forwarded."""
+
+    def __init__(self, target, script):
+        super().__init__(("127.0.0.1", 0), Request)
+        self.target, self.script, self.requests = target, iter(script), []
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        threading.Thread(target=self.serve_forever, args=[POLL_S], daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.switch(None)
+        self.server_close()
+
+    def switch(self, target):
+        """Closes all connections, and forwards later requests to another store."""
+        self.target = target
+        for request in self.requests:
+            with contextlib.suppress(OSError):
+                request.connection.shutdown(socket.SHUT_RDWR)
+
+    def writes(self, header):
+        """Returns the value of a header in each write so far."""
+        return [one.headers[header] for one in self.requests if one.command == "POST"]

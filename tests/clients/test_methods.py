@@ -1,0 +1,117 @@
+"""What the clients for Python and TypeScript have beyond the scenarios of all clients."""
+
+import threading
+
+import pytest
+
+from cluster import TIMEOUT_S
+from proxy import lose_reply, refuse
+
+
+@pytest.fixture(params=["python", "asyncio", "typescript"])
+def language(request):
+    return request.param
+
+
+def method(name, *arguments, if_version=None, **fields):
+    """Returns the command that calls a method of the client."""
+    call = {"name": name, "arguments": arguments, "fields": fields or None}
+    return {"do": "method", **call, "if_version": if_version}
+
+
+def test_methods_reach_their_routes(store, client, body):
+    shop, customer = client(store.url), body["customer"]
+    sku = f"{customer},50%"
+
+    def call(*arguments, **fields):
+        return shop.ok(**method(*arguments, **fields))
+
+    item = call("create_item", title="New", topic=customer, price_cents=5, stock=1, sku=sku)["id"]
+    assert call("patch_item", item, price_cents=7)["price_cents"] == 7
+    assert call("change_stock", item, delta=9, reason="received")["stock"] == 10
+    found = [call("get_item", item)]
+    assert call("get_items_by_sku", [sku]) == found
+    assert call("list_items", topic=customer, in_stock=True) == found
+    assert call("get_items", []) == []
+
+    lines = [{"item": item, "quantity": 2}]
+    held = call("reserve", lines=lines, customer=customer)
+    extended = call("extend", held["id"], ttl_seconds=3000, if_version=held["version"])
+    assert call("get_reservation", held["id"]) == extended
+    shop.fails("refused", "version_mismatch", **method("release", held["id"], if_version=1))
+    assert [call("release", held["id"])] == call("list_reservations", customer=customer)
+
+    first, second = (call("place_order", lines=lines, customer=customer) for _ in range(2))
+    assert call("cancel_order", first["id"], reason="late")["status"] == "cancelled"
+    call("ship", second["id"], reference="DE-1")
+    assert len(call("return_order", second["id"], lines=lines, restock=True)["returns"]) == 1
+    rows = call("list_journal", limit=2, **{"from": first["placed_at"]})
+    assert [row["kind"] for row in rows[-4:]] == ["sale", "sale", "cancellation", "return"]
+
+
+def test_refusal_lists_its_lines(store, client, language):
+    shop = client(store.url)
+    short = {"item": 1, "quantity": 1_000_000}
+    dearer = {"item": 2, "quantity": 1, "expected_price_cents": 1}
+    one = shop.fails("refused", "out_of_stock", "order", body={"lines": [short]})
+    both = shop.fails("refused", "price_changed", "order", body={"lines": [dearer, short]})
+    assert (one["lines"], both["lines"]) == ([1], [2, 1])
+    if language != "typescript":
+        assert (one["class"], both["class"]) == ("OutOfStock", "PriceChanged")
+
+
+def test_request_reaches_other_routes(store, client, body):
+    shop, customer = client(store.url), body["customer"]
+    assert shop.ok("request", method="GET", path="/v1/policy/stock")["commit_until_shipped"]
+    batch = {"orders": [{**body, "idempotency_key": customer}]}
+    for _ in range(2):
+        shop.ok("request", method="POST", path="/v1/orders/batch", body=batch)
+    page = shop.ok("request", method="GET", path="/v1/orders", query={"customer": customer})
+    assert len(page["orders"]) == 1
+    item = store.call("POST", "/v1/items", {"title": "Old", "topic": "Books", "price_cents": 1})
+    assert shop.ok("request", method="DELETE", path=f"/v1/items/{item['id']}") is None
+
+
+def test_unsafe_requests_are_not_sent(proxy, client, body):
+    watched = proxy()
+    shop = client(watched.url)
+    for path in ("/buy/1/", "@localhost/v1/orders", "/v1/cluster/members"):
+        shop.fails("usage", None, "request", method="POST", path=path)
+    shop.fails("usage", None, "order", body=body, key="")
+    pending = {"method": "POST", "path": "/v1/orders", "body": body, "if_version": None}
+    shop.fails("usage", None, "resume", **pending, key=None, since=1)
+    shop.fails("usage", None, "resume", **pending, key="k", since=None)
+    assert watched.requests == []
+
+
+def test_resume_keeps_version(store, proxy, client):
+    held = store.call("POST", "/v1/reservations", {"lines": [{"item": 1, "quantity": 1}]})
+    shop = client(proxy([lose_reply(), refuse(403, "forbidden")]).url)
+    confirm = method("confirm", held["id"], if_version=held["version"], reference="r")
+    pending = shop.fails("unknown", "forbidden", **confirm)["pending"]
+    assert pending["if_version"] == held["version"]
+    for other in ("python", "typescript"):
+        order = client(store.url, language=other).ok("resume", **pending)
+        assert order["reservation"] == held["id"]
+
+
+def test_foreign_position_is_refused(store, client):
+    shop = client(store.url)
+    position = shop.ok(**method("position"))
+    assert position["cluster"] == store.call("GET", "/v1/cluster")["cluster_id"]
+    for wrong in ({**position, "cluster": "other"}, {**position, "after": 10**9}):
+        client(store.url).fails("refused", "history_gone", "changes", position=wrong, until=0)
+
+
+@pytest.mark.parametrize("language", ["asyncio", "typescript"])
+def test_cancelled_write_is_remembered(store, proxy, client, body):
+    is_decided, is_cancelled, key = threading.Event(), threading.Event(), body["customer"]
+    slow = proxy([lose_reply(then=lambda: (is_decided.set(), is_cancelled.wait(TIMEOUT_S)))])
+    shop = client(slow.url)
+    shop.tell("abort", body=body, key=key)
+    assert is_decided.wait(TIMEOUT_S)
+    # asyncio reports the cancellation, and TypeScript the outcome.
+    assert shop.ask("now").get("error") in (None, "unknown")
+    is_cancelled.set()
+    assert [shop.ok("order", body=body, key=key)["id"]] == store.orders(body["customer"])
+    assert slow.writes("Pygmy-Retry-Since")[-1] == slow.writes("Pygmy-Since")[0]
