@@ -54,6 +54,7 @@ class Request(BaseHTTPRequestHandler):
         self.body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
         proxy.requests.append(self)
         fault = next(proxy.script, None) if self.command == "POST" else None
+        fault = proxy.routes.get(self.path.partition("?")[0], fault)
         # A store that is down, and a client that has left, close the connection.
         with contextlib.suppress(OSError, http.client.HTTPException):
             (fault or Request.relay)(self)
@@ -79,11 +80,11 @@ class Request(BaseHTTPRequestHandler):
 
 
 class Proxy(ThreadingHTTPServer):
-    """`script` is an iterator of faults. After its end, each request is forwarded."""
+    """`script` has the faults of the next writes, and `routes` those of all requests to a path."""
 
     def __init__(self, target, script):
         super().__init__(("127.0.0.1", 0), Request)
-        self.target, self.script, self.requests = target, iter(script), []
+        self.target, self.script, self.routes, self.requests = target, iter(script), {}, []
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, args=[POLL_S], daemon=True).start()
 

@@ -1,11 +1,13 @@
 """What the clients for Python and TypeScript have beyond the scenarios of all clients."""
 
+import json
 import threading
+import tomllib
 
 import pytest
 
-from cluster import TIMEOUT_S
-from proxy import lose_reply, refuse
+from cluster import ROOT, TIMEOUT_S
+from proxy import answer, lose_reply, refuse
 
 
 @pytest.fixture(params=["python", "asyncio", "typescript"])
@@ -103,6 +105,17 @@ def test_foreign_position_is_refused(store, client):
         client(store.url).fails("refused", "history_gone", "changes", position=wrong, until=0)
 
 
+def test_feed_leaves_replica_without_leader(store, proxy, client, body):
+    cut_off = proxy()
+    consumer = client(cut_off.url, store.url)
+    position = consumer.ok(**method("position"))
+    page = json.dumps({"changes": [], "next_after": position["after"]})
+    cut_off.routes["/v1/changes"] = answer(200, page, **{"Pygmy-Cluster-Id": position["cluster"]})
+    cut_off.routes["/clusterz"] = answer(503)
+    order = store.call("POST", "/v1/orders", body)
+    consumer.ok("changes", position=position, until=order["id"])
+
+
 @pytest.mark.parametrize("language", ["asyncio", "typescript"])
 def test_cancelled_write_is_remembered(store, proxy, client, body):
     is_decided, is_cancelled, key = threading.Event(), threading.Event(), body["customer"]
@@ -115,3 +128,10 @@ def test_cancelled_write_is_remembered(store, proxy, client, body):
     is_cancelled.set()
     assert [shop.ok("order", body=body, key=key)["id"]] == store.orders(body["customer"])
     assert slow.writes("Pygmy-Retry-Since")[-1] == slow.writes("Pygmy-Since")[0]
+
+
+def test_packages_have_version_of_workspace():
+    cargo = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]
+    python = tomllib.loads((ROOT / "client/python/pyproject.toml").read_text())["project"]
+    npm = json.loads((ROOT / "client/typescript/package.json").read_text())
+    assert cargo["version"] == python["version"] == npm["version"]

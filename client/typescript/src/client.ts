@@ -214,7 +214,7 @@ export class Client {
         yield page;
       } else if (query.wait_ms > 0) {
         // A replica that is cut off has no changes either.
-        this.#core.leave();
+        await this.#core.leaveIfCutOff(signal);
       }
     }
   }

@@ -135,8 +135,19 @@ export class Core {
     return this.#write({ ...call, key }, deadline);
   }
 
+  /** Moves to the next address unless the current one reaches a leader. */
+  async leaveIfCutOff(signal: AbortSignal | undefined): Promise<void> {
+    if (this.#urls.length > 1) {
+      const [address, call] = [this.#current, { method: "HEAD", path: "/clusterz", signal }];
+      const reply = await this.#send(address, call, LIVENESS_MS);
+      if (!(reply instanceof Reply && reply.status === 200)) {
+        this.#leave(address);
+      }
+    }
+  }
+
   /** Moves from an address to the next one, unless another call has done so. */
-  leave(address = this.#current): void {
+  #leave(address: number): void {
     this.#hasMoved = true;
     if (address === this.#current) {
       this.#current = (address + 1) % this.#urls.length;
@@ -196,7 +207,7 @@ export class Core {
         limit = deadline;
       }
       if (!(reply?.status === 429 && reply.problem)) {
-        this.leave(address);
+        this.#leave(address);
       }
       const after = Math.min(1000 * (reply?.number("Retry-After") ?? 0), PAUSE_MAX_MS);
       const left = (untried > 0 ? deadline : limit) - performance.now();
@@ -281,7 +292,7 @@ export class Core {
       if (reply instanceof Reply) {
         this.#note(reply.number("Pygmy-Index") ?? 0);
       } else {
-        this.leave(address);
+        this.#leave(address);
       }
     }
     return this.#index;

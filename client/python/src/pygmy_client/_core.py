@@ -147,11 +147,19 @@ class Core:
         with self._lock:
             self.session_index = max(self.session_index, index)
 
-    def leave(self, address: int | None = None) -> None:
+    def leave_if_cut_off(self) -> Steps[None]:
+        """Moves to the next address unless the current one reaches a leader."""
+        if len(self.urls) > 1:
+            address = self._current
+            reply = yield Send("HEAD", f"{self.urls[address]}/clusterz", CONNECT_S)
+            if not (isinstance(reply, Reply) and reply.status == 200):
+                self._leave(address)
+
+    def _leave(self, address: int) -> None:
         """Moves from an address to the next one, unless another call has done so."""
         with self._lock:
             self._has_moved = True
-            if address in (None, self._current):
+            if address == self._current:
                 self._current = (self._current + 1) % len(self.urls)
 
     def _write(self, call: Call, key: str, deadline: float) -> Steps[Reply]:
@@ -202,7 +210,7 @@ class Core:
             if is_reply or reply.was_sent:
                 limit = deadline
             if not (is_reply and reply.status == 429 and reply.problem):
-                self.leave(address)
+                self._leave(address)
             after = min(reply.number("retry-after") or 0, PAUSE_MAX_S) if is_reply else 0
             left = (deadline if untried > 0 else limit) - time.monotonic()
             if left <= max(after, pause) + ATTEMPT_MIN_S:
@@ -256,7 +264,7 @@ class Core:
             if isinstance(reply, Reply):
                 self._note(reply.number("pygmy-index") or 0)
             else:
-                self.leave(address)
+                self._leave(address)
         return self._index
 
     def _compare_clusters(self, deadline: float) -> Steps[Problem | None]:

@@ -274,7 +274,7 @@ class Operations:
             has_moved = page["position"] != position
             if wait_ms and not has_moved:
                 # A replica that is cut off has no changes either.
-                self._core.leave()
+                yield from self._core.leave_if_cut_off()
             position, wait_ms = page["position"].copy(), FEED_WAIT_MS
             return [page] if has_moved else []
 
