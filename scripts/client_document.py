@@ -13,7 +13,9 @@ from typing import Any
 
 
 def reduce_operation(operation: dict[str, Any], shared: dict[str, Any]) -> dict[str, Any]:
-    """Returns an operation without headers and errors. `shared` has the referenced parameters."""
+    """Returns an operation without headers, errors and examples. `shared` has parameters."""
+    for media in operation.get("requestBody", {}).get("content", {}).values():
+        media.pop("example", None)
     parameters = [
         shared[one["$ref"].rpartition("/")[2]] if "$ref" in one else one
         for one in operation.get("parameters", [])

@@ -3144,14 +3144,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "role": "facade",
-                 *       "secret_hash": "0000000000000000000000000000000000000000000000000000000000000000",
-                 *       "ttl_seconds": 60,
-                 *       "uses": 1
-                 *     }
-                 */
                 "application/json": components["schemas"]["NewJoinToken"];
             };
         };
@@ -3202,7 +3194,6 @@ export interface operations {
         };
         requestBody?: {
             content: {
-                /** @example {} */
                 "application/json": components["schemas"]["FeatureLevel"];
             };
         };
@@ -3254,11 +3245,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "on": false
-                 *     }
-                 */
                 "application/json": components["schemas"]["Maintenance"];
             };
         };
@@ -3283,12 +3269,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "action": "promote",
-                 *       "member": "1"
-                 *     }
-                 */
                 "application/json": components["schemas"]["MemberChange"];
             };
         };
@@ -3407,11 +3387,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "keep_days": 7
-                 *     }
-                 */
                 "application/json": components["schemas"]["ClusterSettingsPatch"];
             };
         };
@@ -3436,11 +3411,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "customer": "ada"
-                 *     }
-                 */
                 "application/json": components["schemas"]["EraseCustomer"];
             };
         };
@@ -3538,12 +3508,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /** @example {"id":1000,"price_cents":1250,"stock":40,"title":"Raft in Rhymes","topic":"Misc"} */
                 "application/x-ndjson": string;
-                /**
-                 * @example id,title,topic,price_cents,stock
-                 *     1000,Raft in Rhymes,Misc,1250,40
-                 */
                 "text/csv": string;
             };
         };
@@ -3617,14 +3582,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "price_cents": 1250,
-                 *       "stock": 40,
-                 *       "title": "Raft in Rhymes",
-                 *       "topic": "Misc"
-                 *     }
-                 */
                 "application/json": components["schemas"]["NewItem"];
             };
         };
@@ -3688,13 +3645,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "price_cents": 1250,
-                 *       "title": "Raft in Rhymes",
-                 *       "topic": "Misc"
-                 *     }
-                 */
                 "application/json": components["schemas"]["PutItem"];
             };
         };
@@ -3758,17 +3708,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "price_cents": 1495
-                 *     }
-                 */
                 "application/json": components["schemas"]["PatchItem"];
-                /**
-                 * @example {
-                 *       "price_cents": 1495
-                 *     }
-                 */
                 "application/merge-patch+json": components["schemas"]["PatchItem"];
             };
         };
@@ -3869,12 +3809,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "delta": 20,
-                 *       "reason": "received"
-                 *     }
-                 */
                 "application/json": components["schemas"]["ChangeStock"];
             };
         };
@@ -4064,18 +3998,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "customer": "ada",
-                 *       "lines": [
-                 *         {
-                 *           "item": 1,
-                 *           "quantity": 1
-                 *         }
-                 *       ],
-                 *       "reference": "web-17"
-                 *     }
-                 */
                 "application/json": components["schemas"]["NewOrder"];
             };
         };
@@ -4100,30 +4022,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "atomic": true,
-                 *       "orders": [
-                 *         {
-                 *           "lines": [
-                 *             {
-                 *               "item": 1,
-                 *               "quantity": 1
-                 *             }
-                 *           ]
-                 *         },
-                 *         {
-                 *           "customer": "ada",
-                 *           "lines": [
-                 *             {
-                 *               "item": 2,
-                 *               "quantity": 1
-                 *             }
-                 *           ]
-                 *         }
-                 *       ]
-                 *     }
-                 */
                 "application/json": components["schemas"]["NewOrderBatch"];
             };
         };
@@ -4151,24 +4049,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "orders": [
-                 *         {
-                 *           "lines": [
-                 *             {
-                 *               "item": 5,
-                 *               "quantity": 1,
-                 *               "unit_price_cents": 899
-                 *             }
-                 *           ],
-                 *           "number": "2019-0042",
-                 *           "placed_at": "2019-05-02T09:30:00Z",
-                 *           "reference": "2019-0042"
-                 *         }
-                 *       ]
-                 *     }
-                 */
                 "application/json": components["schemas"]["PastOrders"];
             };
         };
@@ -4232,17 +4112,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "label": "shipped"
-                 *     }
-                 */
                 "application/json": components["schemas"]["PatchOrder"];
-                /**
-                 * @example {
-                 *       "label": "shipped"
-                 *     }
-                 */
                 "application/merge-patch+json": components["schemas"]["PatchOrder"];
             };
         };
@@ -4273,11 +4143,6 @@ export interface operations {
         };
         requestBody?: {
             content: {
-                /**
-                 * @example {
-                 *       "reason": "sent back"
-                 *     }
-                 */
                 "application/json": components["schemas"]["CancelOrder"];
             };
         };
@@ -4308,11 +4173,6 @@ export interface operations {
         };
         requestBody?: {
             content: {
-                /**
-                 * @example {
-                 *       "reference": true
-                 *     }
-                 */
                 "application/json": components["schemas"]["EraseOrder"];
             };
         };
@@ -4343,17 +4203,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "lines": [
-                 *         {
-                 *           "item": 1,
-                 *           "quantity": 1
-                 *         }
-                 *       ],
-                 *       "restock": true
-                 *     }
-                 */
                 "application/json": components["schemas"]["ReturnOrder"];
             };
         };
@@ -4384,11 +4233,6 @@ export interface operations {
         };
         requestBody?: {
             content: {
-                /**
-                 * @example {
-                 *       "reference": "parcel-4711"
-                 *     }
-                 */
                 "application/json": components["schemas"]["ShipOrder"];
             };
         };
@@ -4440,19 +4284,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "change_history": 1000000,
-                 *       "key_limit": 1000000,
-                 *       "key_retention_hours": 24,
-                 *       "price_history": 100,
-                 *       "reservation_history": 100000,
-                 *       "reservation_limit": 100000,
-                 *       "reservation_ttl_max_s": 86400,
-                 *       "restock_interval_s": null,
-                 *       "restock_quantity": 50
-                 *     }
-                 */
                 "application/json": components["schemas"]["Policy"];
             };
         };
@@ -4504,11 +4335,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "currency": "EUR"
-                 *     }
-                 */
                 "application/json": components["schemas"]["StoreCurrency"];
             };
         };
@@ -4560,11 +4386,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "currency": "EUR"
-                 *     }
-                 */
                 "application/json": components["schemas"]["MoneyPolicy"];
             };
         };
@@ -4616,11 +4437,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "commit_until_shipped": false
-                 *     }
-                 */
                 "application/json": components["schemas"]["StockPolicy"];
             };
         };
@@ -4680,17 +4496,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "lines": [
-                 *         {
-                 *           "item": 1,
-                 *           "quantity": 1
-                 *         }
-                 *       ],
-                 *       "ttl_seconds": 900
-                 *     }
-                 */
                 "application/json": components["schemas"]["NewReservation"];
             };
         };
@@ -4780,11 +4585,6 @@ export interface operations {
         };
         requestBody?: {
             content: {
-                /**
-                 * @example {
-                 *       "shipping_cents": 490
-                 *     }
-                 */
                 "application/json": components["schemas"]["ConfirmReservation"];
             };
         };
@@ -4815,11 +4615,6 @@ export interface operations {
         };
         requestBody?: {
             content: {
-                /**
-                 * @example {
-                 *       "ttl_seconds": 1800
-                 *     }
-                 */
                 "application/json": components["schemas"]["ExtendReservation"];
             };
         };
@@ -4850,12 +4645,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "delta": 20,
-                 *       "reason": "received"
-                 *     }
-                 */
                 "application/json": components["schemas"]["ChangeStock"];
             };
         };
@@ -4907,14 +4696,6 @@ export interface operations {
         };
         requestBody: {
             content: {
-                /**
-                 * @example {
-                 *       "name": "example",
-                 *       "scopes": [
-                 *         "read"
-                 *       ]
-                 *     }
-                 */
                 "application/json": components["schemas"]["CreateToken"];
             };
         };
