@@ -51,6 +51,23 @@ def test_methods_reach_their_routes(store, client, body):
     assert [row["kind"] for row in rows[-4:]] == ["sale", "sale", "cancellation", "return"]
 
 
+def test_refused_lines_keep_old_hold(store, client, body, language):
+    shop = client(store.url)
+    limited = {"title": "Rare", "topic": "Books", "price_cents": 1, "stock": 9, "customer_limit": 2}
+    item = shop.ok(**method("create_item", **limited))["id"]
+    held = shop.ok(**method("reserve", **body))["id"]
+
+    def replace(quantity):
+        return method("replace_lines", held, lines=[{"item": item, "quantity": quantity}])
+
+    replaced = shop.ok(**replace(2))
+    assert [line["item"] for line in replaced["lines"]] == [item]
+    reply = shop.fails("refused", "customer_limit_exceeded", **replace(3))
+    assert reply["lines"] == [item]
+    assert language == "typescript" or reply["class"] == "CustomerLimitExceeded"
+    assert shop.ok(**method("get_reservation", held)) == replaced
+
+
 def test_refusal_lists_its_lines(store, client, language):
     shop = client(store.url)
     short = {"item": 1, "quantity": 1_000_000}

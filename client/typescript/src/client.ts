@@ -127,10 +127,10 @@ export class Client {
   /** Replaces the lines of a reservation in one step. A refusal keeps the old ones. */
   replaceLines(
     id: number,
-    body: Pick<t.NewReservation, "lines">,
+    body: t.ReservationLines,
     options?: WriteOptions,
   ): Promise<t.Reservation> {
-    return this.#send("PUT", "/v1/reservations/{id}/lines", { ...options, path: { id }, body });
+    return this.request("PUT", "/v1/reservations/{id}/lines", { ...options, path: { id }, body });
   }
 
   /** Lets a reservation expire `ttl_seconds` from now. */

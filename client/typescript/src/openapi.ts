@@ -716,6 +716,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/reservations/{id}/lines": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Replaces the lines of a reservation in one step */
+        put: operations["replace_reservation_lines"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/skus/{sku}/stock": {
         parameters: {
             query?: never;
@@ -1335,6 +1352,11 @@ export interface components {
             created_at: string;
             /**
              * Format: int64
+             * @description The most units that one customer may have in orders and reservations. Missing if there is no limit.
+             */
+            customer_limit?: number;
+            /**
+             * Format: int64
              * @description The item number.
              */
             id: number;
@@ -1541,10 +1563,10 @@ export interface components {
         LineProblem: {
             /**
              * Format: int64
-             * @description `out_of_stock`: available units.
+             * @description `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
              */
             available?: number | null;
-            /** @description `out_of_stock`, `price_changed`, `not_for_sale` or `not_found`. Later versions may add names. */
+            /** @description `out_of_stock`, `price_changed`, `not_for_sale`, `customer_limit_exceeded` or `not_found`. Later versions may add names. */
             code: string;
             /**
              * Format: int64
@@ -1560,7 +1582,7 @@ export interface components {
             price_cents?: number | null;
             /**
              * Format: int64
-             * @description `out_of_stock`: requested units, of all lines with this item together.
+             * @description `out_of_stock`, `customer_limit_exceeded`: requested units, of all lines with this item together.
              */
             requested?: number | null;
         };
@@ -1783,6 +1805,11 @@ export interface components {
              * @description Units that may be sold beyond the stock; none if left out.
              */
             backorder_limit?: number | null;
+            /**
+             * Format: int64
+             * @description The most units that one customer may have in orders and reservations; 0 for no limit.
+             */
+            customer_limit?: number | null;
             metadata?: components["schemas"]["Metadata"] | null;
             /**
              * Format: int64
@@ -2411,6 +2438,11 @@ export interface components {
             backorder_limit?: number | null;
             /**
              * Format: int64
+             * @description The most units that one customer may have in orders and reservations; null or 0 removes the limit and its counts.
+             */
+            customer_limit?: number | null;
+            /**
+             * Format: int64
              * @description The item number, as in the path. Can be left out.
              */
             id?: number | null;
@@ -2513,6 +2545,11 @@ export interface components {
             backorder_limit?: number | null;
             /**
              * Format: int64
+             * @description The most units for one customer; 0 for no limit.
+             */
+            customer_limit?: number | null;
+            /**
+             * Format: int64
              * @description The item number. Without it, the row is for the item with its SKU, or for a new item.
              */
             id?: number | null;
@@ -2573,10 +2610,10 @@ export interface components {
         Problem: {
             /**
              * Format: int64
-             * @description `out_of_stock`: available units.
+             * @description `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
              */
             available?: number | null;
-            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`. */
+            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`. */
             code: string;
             /** @description `malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain. */
             columns?: components["schemas"]["ImportColumn"][];
@@ -2614,7 +2651,7 @@ export interface components {
             price_cents?: number | null;
             /**
              * Format: int64
-             * @description `out_of_stock`: requested units.
+             * @description `out_of_stock`, `customer_limit_exceeded`: requested units.
              */
             requested?: number | null;
             /** @description Whether the same request may succeed later. */
@@ -2660,6 +2697,11 @@ export interface components {
              * @description Units that may be sold beyond the stock; 0 allows none. Without it, or with null, an item that is replaced keeps its own.
              */
             backorder_limit?: number | null;
+            /**
+             * Format: int64
+             * @description The most units that one customer may have in orders and reservations; 0 for no limit. Without it, or with null, an item that is replaced keeps its own.
+             */
+            customer_limit?: number | null;
             /**
              * Format: int64
              * @description The item number, as in the path. Can be left out.
@@ -2762,7 +2804,7 @@ export interface components {
              * @description Log index of the creation.
              */
             index: number;
-            /** @description The reserved items, with their titles and prices at the time of the reservation. */
+            /** @description The reserved items, with their titles and prices at the time when the lines were set. */
             lines: components["schemas"]["OrderLine"][];
             /** @description The shop's own strings by key. Missing if the reservation has none. */
             metadata?: components["schemas"]["Metadata"];
@@ -2785,6 +2827,13 @@ export interface components {
              * @description Log index of the last change; the reservation's ETag. Missing from an earlier version.
              */
             version?: number;
+        };
+        /** @description `PUT /v1/reservations/{id}/lines`. */
+        ReservationLines: {
+            /** @description All lines that the reservation is to have. */
+            lines: components["schemas"]["NewOrderLine"][];
+            /** @description `true`: lines of the same item stay apart. Otherwise they are merged. */
+            separate_lines?: boolean;
         };
         /** @description `GET /v1/reservations` with all fields of the reservations. */
         ReservationPage: {
@@ -3041,6 +3090,7 @@ export type PutItem = components['schemas']['PutItem'];
 export type RequestHistory = components['schemas']['RequestHistory'];
 export type RequestSample = components['schemas']['RequestSample'];
 export type Reservation = components['schemas']['Reservation'];
+export type ReservationLines = components['schemas']['ReservationLines'];
 export type ReservationPage = components['schemas']['ReservationPage'];
 export type Restocked = components['schemas']['Restocked'];
 export type ReturnOrder = components['schemas']['ReturnOrder'];
@@ -4616,6 +4666,36 @@ export interface operations {
         requestBody?: {
             content: {
                 "application/json": components["schemas"]["ExtendReservation"];
+            };
+        };
+        responses: {
+            /** @description The reservation */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Reservation"];
+                };
+            };
+        };
+    };
+    replace_reservation_lines: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The reservation number
+                 * @example 1
+                 */
+                id: number;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ReservationLines"];
             };
         };
         responses: {

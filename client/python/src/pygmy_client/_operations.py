@@ -134,13 +134,13 @@ class Operations:
         reservation: int,
         /,
         *,
-        lines: list[t.NewOrderLine],
         key: str | None = None,
         if_version: int | None = None,
+        **body: Unpack[t.ReservationLines],
     ) -> Steps[t.Reservation]:
         """Replaces the lines of a reservation in one step. A refusal keeps the old ones."""
         path = _path("reservations", reservation, "lines")
-        return self._write("PUT", path, {"lines": lines}, key, if_version)
+        return self._write("PUT", path, body, key, if_version)
 
     @Operation
     def extend(

@@ -353,9 +353,9 @@ class LineProblem(TypedDict):
     """A refused line of an order or a reservation."""
 
     available: NotRequired[int | None]
-    """`out_of_stock`: available units."""
+    """`out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer."""
     code: str
-    """`out_of_stock`, `price_changed`, `not_for_sale` or `not_found`. Later versions may add names."""
+    """`out_of_stock`, `price_changed`, `not_for_sale`, `customer_limit_exceeded` or `not_found`. Later versions may add names."""
     item: int
     """Its item."""
     line: int
@@ -363,7 +363,7 @@ class LineProblem(TypedDict):
     price_cents: NotRequired[int | None]
     """`price_changed`: the current price of the item, in cents."""
     requested: NotRequired[int | None]
-    """`out_of_stock`: requested units, of all lines with this item together."""
+    """`out_of_stock`, `customer_limit_exceeded`: requested units, of all lines with this item together."""
 
 
 class Lookup(TypedDict):
@@ -498,6 +498,8 @@ class NewItem(TypedDict):
     """`false`: new orders and reservations are refused."""
     backorder_limit: NotRequired[int | None]
     """Units that may be sold beyond the stock; none if left out."""
+    customer_limit: NotRequired[int | None]
+    """The most units that one customer may have in orders and reservations; 0 for no limit."""
     metadata: NotRequired[Metadata | None]
     price_cents: int
     """Price in cents."""
@@ -696,6 +698,8 @@ class PatchItem(TypedDict):
     """`false`: new orders and reservations are refused."""
     backorder_limit: NotRequired[int | None]
     """The new number of units that may be sold beyond the stock; null or 0 allows none."""
+    customer_limit: NotRequired[int | None]
+    """The most units that one customer may have in orders and reservations; null or 0 removes the limit and its counts."""
     id: NotRequired[int | None]
     """The item number, as in the path. Can be left out."""
     metadata: NotRequired[MetadataPatch | None]
@@ -759,6 +763,8 @@ class PreviewRow(TypedDict):
     """Whether it is for sale."""
     backorder_limit: NotRequired[int | None]
     """Units that may be sold beyond the stock."""
+    customer_limit: NotRequired[int | None]
+    """The most units for one customer; 0 for no limit."""
     id: NotRequired[int | None]
     """The item number. Without it, the row is for the item with its SKU, or for a new item."""
     metadata: NotRequired[Metadata | None]
@@ -822,6 +828,8 @@ class PutItem(TypedDict):
     """`false`: new orders and reservations are refused. Without it, an item that is replaced keeps its own."""
     backorder_limit: NotRequired[int | None]
     """Units that may be sold beyond the stock; 0 allows none. Without it, or with null, an item that is replaced keeps its own."""
+    customer_limit: NotRequired[int | None]
+    """The most units that one customer may have in orders and reservations; 0 for no limit. Without it, or with null, an item that is replaced keeps its own."""
     id: NotRequired[int | None]
     """The item number, as in the path. Can be left out."""
     metadata: NotRequired[Metadata | None]
@@ -876,7 +884,7 @@ class Reservation(TypedDict):
     index: int
     """Log index of the creation."""
     lines: list[OrderLine]
-    """The reserved items, with their titles and prices at the time of the reservation."""
+    """The reserved items, with their titles and prices at the time when the lines were set."""
     metadata: NotRequired[Metadata]
     """The shop's own strings by key. Missing if the reservation has none."""
     order: NotRequired[int | None]
@@ -889,6 +897,15 @@ class Reservation(TypedDict):
     """Sum of the lines, in cents."""
     version: NotRequired[int]
     """Log index of the last change; the reservation's ETag. Missing from an earlier version."""
+
+
+class ReservationLines(TypedDict):
+    """`PUT /v1/reservations/{id}/lines`."""
+
+    lines: list[NewOrderLine]
+    """All lines that the reservation is to have."""
+    separate_lines: NotRequired[bool]
+    """`true`: lines of the same item stay apart. Otherwise they are merged."""
 
 
 class ReservationPage(TypedDict):
@@ -1374,6 +1391,8 @@ class Item(TypedDict):
     """Sold units that have not left the shelf, or have not arrived on it."""
     created_at: str
     """When the item was created: log time, RFC 3339 UTC."""
+    customer_limit: NotRequired[int]
+    """The most units that one customer may have in orders and reservations. Missing if there is no limit."""
     id: int
     """The item number."""
     metadata: NotRequired[Metadata]
@@ -1739,9 +1758,9 @@ class Problem(TypedDict):
     """An error."""
 
     available: NotRequired[int | None]
-    """`out_of_stock`: available units."""
+    """`out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer."""
     code: str
-    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`."""
+    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`."""
     columns: NotRequired[list[ImportColumn]]
     """`malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain."""
     current_version: NotRequired[int | None]
@@ -1765,7 +1784,7 @@ class Problem(TypedDict):
     price_cents: NotRequired[int | None]
     """`price_changed`: the current price of the item, in cents."""
     requested: NotRequired[int | None]
-    """`out_of_stock`: requested units."""
+    """`out_of_stock`, `customer_limit_exceeded`: requested units."""
     retryable: bool
     """Whether the same request may succeed later."""
     state: NotRequired[str | None]
