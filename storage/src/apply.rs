@@ -12,6 +12,7 @@ mod cart;
 mod currency;
 mod customer_limits;
 mod erase;
+mod expiry;
 mod fetch;
 mod idempotency;
 mod items;
@@ -117,7 +118,7 @@ pub fn try_apply(
     );
     state.log_time_ms = state.log_time_ms.max(proposal.stamp_ms);
     let before = RecordCounts::of(state);
-    reservations::expire(state, index, effects);
+    expiry::before(state, index, &proposal.command, effects);
     let applied = match idempotency::replay(target, index, proposal) {
         Some(applied) => applied,
         // Without an idempotency record, so that the same request can succeed after the
@@ -127,7 +128,15 @@ pub fn try_apply(
             Applied { index, replayed: false, outcome }
         }
         None => {
-            let outcome = execute(target, index, (&proposal.command, fetched.as_ref()), effects);
+            let mut attempt = 0;
+            let outcome = loop {
+                let outcome =
+                    execute(target, index, (&proposal.command, fetched.as_ref()), effects);
+                if !expiry::after(&mut target.state, index, (&outcome, attempt), effects) {
+                    break outcome;
+                }
+                attempt += 1;
+            };
             if let Some(claim) = proposal.key {
                 idempotency::store_record(target, index, claim, outcome.clone());
             }

@@ -123,7 +123,7 @@ pub enum Command {
     },
     /// Switches maintenance on or off. During maintenance, clients' commands are refused.
     SetMaintenance(bool),
-    /// Advances log time, so that reservations expire without other writes.
+    /// Advances log time and expires reservations, also without other writes.
     Tick,
     /// Replaces the policy if it was not changed in the meantime.
     SetPolicyIf {

@@ -8,10 +8,13 @@ use serde::{Deserialize, Serialize};
 use crate::{
     currency::Currency,
     ids::{LogIndex, LogTimeMs, OrderId, ReservationId},
-    level::Since,
+    level::{Level, Since},
     metadata::Metadata,
     orders::OrderLine,
 };
+
+/// The feature level from which a reservation can stay held after its time, while many are due.
+pub(crate) const PACED_EXPIRY: Level = Level::new(11);
 
 /// Units of items, held at the titles and prices of the time of the reservation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -32,7 +32,7 @@ use crate::{
     journal::RefundRow,
     orders::{Cancellation, Order, OrderLine},
     query::View,
-    reservations::ReservationStatus,
+    reservations::{PACED_EXPIRY, ReservationStatus},
     state_hash::{RecordKind, StateHash, record_hash},
 };
 
@@ -293,7 +293,9 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
         "the list of ended reservations does not match the reservations".to_owned()
     });
     let early = expiries.iter().take_while(|(at_ms, _)| *at_ms <= state.log_time_ms).count();
-    findings.expect(early == 0, || format!("{early} reservations are held past their expiry"));
+    findings.expect(early == 0 || state.level >= PACED_EXPIRY, || {
+        format!("{early} reservations are held past their expiry")
+    });
     for change in derived.changes.reservations.values() {
         findings.expect(change.action != ChangeAction::Created, || {
             format!("{change:?} belongs to a reservation that does not exist")

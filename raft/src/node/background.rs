@@ -27,6 +27,8 @@ pub(super) const PURGE_ENTRIES_MAX: u64 = 20_000;
 /// The time after which an unfinished snapshot is requested again: there may have been no disk
 /// space for it.
 const SNAPSHOT_RETRY: Duration = Duration::from_secs(60);
+/// The longest series of ticks. The other background work waits for its end.
+const TICKING_MAX: Duration = Duration::from_secs(1);
 /// The timeout of the leader's own writes.
 const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -158,17 +160,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
-    /// Advances log time when a reservation is due to expire and no other entry advances it.
+    /// Proposes ticks while a reservation is due to expire. Each one ends some, and the writes of
+    /// clients are applied between them.
     async fn tick(&self) {
-        let view = self.view();
-        let Some(expires_ms) = view.state.next_expiry_ms() else { return };
-        if self.log_time_ms().is_none_or(|now| now < expires_ms) {
-            return;
-        }
-        let proposed = Proposed { key: None, command: Command::Tick };
-        // After a failure the reservation is still held, so the next check retries this.
-        if let Err(error) = self.propose(&proposed, OWN_WRITE_TIMEOUT).await {
-            tracing::debug!(%error, "advancing log time failed; retrying");
+        let until = TypeConfig::<E>::now() + TICKING_MAX;
+        let is_due = |expires_ms| self.log_time_ms().is_some_and(|now| now >= expires_ms);
+        while self.view().state.next_expiry_ms().is_some_and(is_due)
+            && TypeConfig::<E>::now() < until
+        {
+            let proposed = Proposed { key: None, command: Command::Tick };
+            // After a failure the reservation is still held, so the next check retries this.
+            if let Err(error) = self.propose(&proposed, OWN_WRITE_TIMEOUT).await {
+                return tracing::debug!(%error, "advancing log time failed; retrying");
+            }
         }
     }
 

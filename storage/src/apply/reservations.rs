@@ -1,4 +1,4 @@
-//! Commands on reservations, and their expiry.
+//! Commands on reservations.
 
 use std::sync::Arc;
 
@@ -260,17 +260,17 @@ pub(super) fn release(
     Ok(Outcome::Reservation(finish(state, index, &held, ReservationStatus::Released, effects)))
 }
 
-/// Expires all overdue reservations, however many: the command that follows may need their units.
-pub(super) fn expire(state: &mut State, index: LogIndex, effects: &mut Effects) {
-    while let Some(&(expires_ms, id)) = state.expiries.get_min() {
-        if expires_ms > state.log_time_ms {
-            return;
-        }
-        let held = state.reservations.get(&id).cloned();
-        let held = held.expect("expiries are derived from the reservations");
-        free_lines(state, index, &held.lines, Event::Expired, effects);
-        finish(state, index, &held, ReservationStatus::Expired, effects);
-    }
+/// Ends a held reservation as expired. Returns the number of its lines.
+pub(super) fn expire(
+    state: &mut State,
+    index: LogIndex,
+    id: ReservationId,
+    effects: &mut Effects,
+) -> usize {
+    let held = find_held(state, id).expect("expiries are derived from the reservations");
+    free_lines(state, index, &held.lines, Event::Expired, effects);
+    finish(state, index, &held, ReservationStatus::Expired, effects);
+    held.lines.len()
 }
 
 /// Prunes ended reservations over the limit, the earliest ended first.

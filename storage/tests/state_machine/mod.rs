@@ -11,6 +11,7 @@ mod correction;
 mod customer_limits;
 mod damage;
 mod erasure;
+mod expiry;
 mod idempotency;
 mod items;
 mod maintenance;
