@@ -179,8 +179,8 @@ impl History {
         is_allowed
     }
 
-    /// Writes the batch of a checkpoint, which may rewrite these chunks of orders and of idempotency
-    /// records, and these pages of the archive. Does not sync.
+    /// Writes the batch of a checkpoint, which may rewrite these chunks of orders and of
+    /// idempotency records, and these pages of the archive. Does not sync.
     pub(crate) fn write(
         &self,
         batch: Batch,

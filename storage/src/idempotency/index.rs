@@ -70,7 +70,9 @@ impl KeyIndex {
             let current = part.iter().filter(|slot| slot.number(records).is_some());
             // A quarter more, so that most inserts need no copy.
             let mut next = HashTable::with_capacity(current.clone().count() * 5 / 4 + 1);
-            current.for_each(|slot| drop(next.insert_unique(slot.hash(), *slot, Slot::hash)));
+            for slot in current {
+                next.insert_unique(slot.hash(), *slot, Slot::hash);
+            }
             *part = next;
         }
         let low = u32::try_from(number & u64::from(NUMBER_MASK)).expect("it is masked");

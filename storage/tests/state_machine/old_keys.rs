@@ -90,7 +90,7 @@ fn request(number: u64, stamp_ms: u64) -> Proposal {
         _ => hold(&format!("customer {}", number % 997)),
     };
     let claim = KeyClaim::new(&number.to_string(), &command);
-    let claim = KeyClaim { is_generated: number % 3 == 0, ..claim };
+    let claim = KeyClaim { is_generated: number.is_multiple_of(3), ..claim };
     Proposal { stamp_ms, key: Some(claim), command }
 }
 
