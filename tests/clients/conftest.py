@@ -129,8 +129,8 @@ def client(language, stack):
 def proxy(store, stack):
     """Starts a proxy with these faults; by default, of the facade."""
 
-    def start(script=(), target=store.url):
-        return stack.enter_context(Proxy(target, script))
+    def start(script=(), target=store.url, tls=None):
+        return stack.enter_context(Proxy(target, script, tls))
 
     return start
 

@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import os
 import socket
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -26,6 +27,12 @@ def lose_reply(then=lambda: None):
 
 def lose_request(_request):
     """The store does not get the write. The client gets a closed connection."""
+
+
+def break_tls(request):
+    """The store decides the write. The client gets a reply without encryption."""
+    lose_reply()(request)
+    os.write(request.connection.fileno(), b"HTTP/1.1 502 Bad Gateway\r\n\r\n")
 
 
 def answer(status, body="", **headers):
@@ -82,10 +89,12 @@ class Request(BaseHTTPRequestHandler):
 class Proxy(ThreadingHTTPServer):
     """`script` has the faults of the next writes, and `routes` those of all requests to a path."""
 
-    def __init__(self, target, script):
+    def __init__(self, target, script, tls=None):
         super().__init__(("127.0.0.1", 0), Request)
         self.target, self.script, self.routes, self.requests = target, iter(script), {}, []
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, args=[POLL_S], daemon=True).start()
 
     def __exit__(self, *_):

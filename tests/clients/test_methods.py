@@ -1,13 +1,14 @@
 """What the clients for Python and TypeScript have beyond the scenarios of all clients."""
 
 import json
+import ssl
 import threading
 import tomllib
 
 import pytest
 
-from cluster import ROOT, TIMEOUT_S
-from proxy import answer, lose_reply, refuse
+from cluster import ROOT, TIMEOUT_S, pygmy
+from proxy import answer, break_tls, lose_reply, refuse
 
 
 @pytest.fixture(params=["python", "asyncio", "typescript"])
@@ -152,3 +153,20 @@ def test_packages_have_version_of_workspace():
     python = tomllib.loads((ROOT / "client/python/pyproject.toml").read_text())["project"]
     npm = json.loads((ROOT / "client/typescript/package.json").read_text())
     assert cargo["version"] == python["version"] == npm["version"]
+
+
+def test_broken_tls_leaves_outcome_unknown(store, proxy, client, body, tmp_path):
+    pygmy("certs", "init", "--dir", tmp_path)
+    pygmy("certs", "issue", "proxy", "--dir", tmp_path, "--host", "127.0.0.1")
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(tmp_path / "proxy.pem", tmp_path / "proxy.key")
+    broken = proxy([break_tls, refuse(403, "forbidden")], tls=tls)
+    shop = client(broken.url, ca_file=str(tmp_path / "ca.pem"))
+    pending = shop.fails("unknown", "forbidden", "order", body=body)["pending"]
+    assert [shop.ok("resume", **pending)["id"]] == store.orders(body["customer"])
+
+
+def test_success_of_another_server_is_no_order(proxy, client, body):
+    shop = client(proxy([answer(200, '{"status": "ok"}'), answer(204)]).url)
+    for _ in range(2):
+        shop.fails("unknown", None, "order", body=body)

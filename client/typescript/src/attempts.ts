@@ -14,7 +14,7 @@ export class Reply {
   readonly document: Record<string, unknown> | undefined;
   /** The body, if it is a problem document. */
   readonly problem: Problem | undefined;
-  /** Whether a store has accepted the request. Any server can send the status alone. */
+  /** Whether a store has accepted the request. Any server can send a status and JSON. */
   readonly isSuccess: boolean;
 
   constructor({ status, headers, ok }: Response, body: string) {
@@ -24,7 +24,8 @@ export class Reply {
     this.headers = headers;
     this.document = fields;
     this.problem = isProblem && "retryable" in fields ? (fields as Problem) : undefined;
-    this.isSuccess = status === 204 || (ok && fields !== undefined);
+    const isOfStore = [...headers.keys()].some((name) => name.startsWith("pygmy-"));
+    this.isSuccess = isOfStore && (status === 204 || (ok && fields !== undefined));
   }
 
   /** The value of a header, if it is a number. */

@@ -28,8 +28,11 @@ const RECENT_MS = 60_000;
 const KEYS_MAX = 4096;
 /** A key does not make these writes safe to repeat. */
 const WITHOUT_KEY = /^\/v1\/cluster\/(members|join-tokens|secret)/;
-/** The codes of Node.js for a failed TLS handshake and a connection that took too long. */
-const NOT_CONNECTED = /CERT|^UNABLE_TO_|^ERR_SSL_WRONG_VERSION_NUMBER$|^UND_ERR_CONNECT_TIMEOUT$/;
+/**
+ * The codes of Node.js for a refused certificate and a connection that took too long. Other errors
+ * of TLS, such as `ERR_SSL_WRONG_VERSION_NUMBER`, can also follow the request.
+ */
+const NOT_CONNECTED = /CERT|^UNABLE_TO_|^UND_ERR_CONNECT_TIMEOUT$/;
 
 /** The part of `fetch` that a client uses. It must not retry a request or follow a redirect. */
 export type Fetch = (

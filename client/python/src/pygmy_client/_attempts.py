@@ -40,8 +40,9 @@ class Reply:
 
     @property
     def is_success(self) -> bool:
-        """Whether a store has accepted the request. Any server can send the status alone."""
-        return self.status == 204 or (200 <= self.status < 300 and self.document is not None)
+        """Whether a store has accepted the request. Any server can send a status and JSON."""
+        is_ok = self.status == 204 or (200 <= self.status < 300 and self.document is not None)
+        return is_ok and any(name.startswith("pygmy-") for name in self.headers)
 
     def number(self, header: str) -> int | None:
         """Returns the value of a header, if it is a number."""

@@ -134,7 +134,8 @@ class AsyncClient(_Base[httpx.AsyncClient]):
                 response = await self._http.request(**_arguments(step))
         except TimeoutError:
             return TIMED_OUT
-        except httpx.RequestError as error:
+        # With asyncio, httpx passes on the errors of TLS that follow the handshake.
+        except (httpx.RequestError, OSError) as error:
             return _no_reply(error)
         return Reply(response.status_code, response.headers, response.content)
 
@@ -149,7 +150,7 @@ def _arguments(step: Send) -> dict[str, Any]:
     }
 
 
-def _no_reply(error: httpx.RequestError) -> NoReply:
+def _no_reply(error: httpx.RequestError | OSError) -> NoReply:
     """Keeps only the message, because the error has the request with its token."""
     was_sent = not isinstance(error, httpx.ConnectError | httpx.ConnectTimeout)
     return NoReply(str(error) or type(error).__name__, was_sent)
