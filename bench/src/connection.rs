@@ -9,7 +9,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use http::{Request, StatusCode};
+use http::{HeaderValue, Request, StatusCode};
 use http_body_util::{BodyExt, Full};
 use hyper::{body::Incoming, client::conn::http1};
 use hyper_rustls::MaybeHttpsStream;
@@ -30,6 +30,8 @@ pub(super) struct Reply {
     pub(super) status: StatusCode,
     /// The log index in `Pygmy-Index`, or 0.
     pub(super) index: u64,
+    /// The number at the end of `Location`, or 0.
+    pub(super) created: u64,
     /// The body of a failure, or of a reply that is needed; else empty.
     pub(super) body: Vec<u8>,
 }
@@ -145,13 +147,13 @@ async fn send(
 ) -> Result<Reply, hyper::Error> {
     sender.ready().await?;
     let (head, body) = sender.send_request(request).await?.into_parts();
-    let index = head
-        .headers
-        .get(header::INDEX)
-        .and_then(|value| value.to_str().ok()?.parse().ok())
-        .unwrap_or(0);
+    let number = |value: Option<&HeaderValue>| {
+        value.and_then(|value| value.to_str().ok()?.rsplit('/').next()?.parse().ok()).unwrap_or(0)
+    };
+    let index = number(head.headers.get(header::INDEX));
+    let created = number(head.headers.get(http::header::LOCATION));
     let needs_body = needs_body || !head.status.is_success();
-    Ok(Reply { status: head.status, index, body: read(body, needs_body).await? })
+    Ok(Reply { status: head.status, index, created, body: read(body, needs_body).await? })
 }
 
 /// Reads a body to its end, and returns it if it is needed.

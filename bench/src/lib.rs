@@ -11,6 +11,7 @@
 //!
 //! Failed operations are counted and reported. The generator does not judge the results.
 
+mod cart;
 mod connection;
 mod mix;
 mod outcome;
@@ -22,6 +23,7 @@ mod tally;
 mod target;
 mod timer;
 
+pub use cart::{CART_ITEMS, Carts};
 pub use mix::{Items, Kind, Mix, Operation, Picker};
 pub use outcome::{End, OpenLoop, Outcome, Second};
 pub use prepare::{STOCK, prepare};

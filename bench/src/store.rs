@@ -3,6 +3,8 @@
 //! The generator shares the machine with the store, so it uses hyper's connections without a pool.
 //! Each client has its own connections and drives them in its own task. No request is retried.
 
+mod checkout;
+
 use std::{
     cell::{Cell, RefCell},
     fmt::Write as _,
@@ -20,8 +22,9 @@ use serde::Deserialize;
 use tokio::task::JoinSet;
 
 use crate::{
+    cart::Carts,
     connection::{Connection, Endpoint, Reply},
-    mix::{Kind, Operation},
+    mix::{Items, Kind, Operation},
     prepare::STOCK,
     target::{Fault, Session, Target},
 };
@@ -36,6 +39,8 @@ pub struct Store {
     timeout: Duration,
     /// Whether writes go to all nodes, as reads do.
     spread_writes: bool,
+    /// The items of the carts, if a purchase is a whole checkout.
+    cart_items: Option<Items>,
     /// A random number in all idempotency keys, which makes those of different runs distinct.
     run: u64,
     /// The number of created sessions.
@@ -122,6 +127,14 @@ impl Store {
         self
     }
 
+    /// Makes each [`Kind::Buy`] a whole checkout of its item and further ones of these; see
+    /// [`Carts`]. The stock policy of the store must commit units until they are shipped.
+    #[must_use]
+    pub fn checkouts(mut self, items: Items) -> Self {
+        self.cart_items = Some(items);
+        self
+    }
+
     async fn new(
         members: &[(String, String)],
         leader: Option<&str>,
@@ -159,7 +172,15 @@ impl Store {
 
     fn of(members: Rc<Members>, timeout: Duration) -> Self {
         let (run, sessions, leader_task) = (rand::random(), Cell::new(0), RefCell::default());
-        Self { members, timeout, spread_writes: false, run, sessions, leader_task }
+        Self {
+            members,
+            timeout,
+            spread_writes: false,
+            cart_items: None,
+            run,
+            sessions,
+            leader_task,
+        }
     }
 
     /// The number of its addresses.
@@ -196,6 +217,7 @@ impl Target for Store {
             connections: self.members.addresses.iter().map(|_| Connection::default()).collect(),
             timeout: self.timeout,
             spread_writes: self.spread_writes,
+            carts: self.cart_items.map(|items| Carts::new(items, self.sessions.get())),
             run: self.run,
             session: self.sessions.get(),
             client,
@@ -213,6 +235,7 @@ pub struct StoreSession {
     connections: Vec<Connection>,
     timeout: Duration,
     spread_writes: bool,
+    carts: Option<Carts>,
     run: u64,
     /// Its number among the sessions of the run, which makes its idempotency keys unique.
     session: u64,
@@ -250,7 +273,7 @@ impl StoreSession {
                 request(Method::POST, Uri::from_static("/v1/orders/batch"), None, body)
             }
             Kind::Put => {
-                let uri = self.uri(item, "");
+                let uri = self.uri(format_args!("/v1/items/{item}"));
                 let cents = operation.number % 10_000;
                 let body = self.text(|text, _| {
                     write(
@@ -263,19 +286,21 @@ impl StoreSession {
                 });
                 request(Method::PUT, uri, None, body)
             }
-            Kind::Get => request(Method::GET, self.uri(item, ""), None, Bytes::new()),
-            Kind::GetStale => {
-                request(Method::GET, self.uri(item, "?consistency=stale"), None, Bytes::new())
-            }
+            Kind::Get => self.get(format_args!("/v1/items/{item}")),
+            Kind::GetStale => self.get(format_args!("/v1/items/{item}?consistency=stale")),
             Kind::GetSession => {
-                let query = format!("?consistency=session&min_index={}", self.index);
-                request(Method::GET, self.uri(item, &query), None, Bytes::new())
+                let index = self.index;
+                self.get(format_args!("/v1/items/{item}?consistency=session&min_index={index}"))
             }
         }
     }
 
-    fn uri(&mut self, item: u64, query: &str) -> Uri {
-        let text = self.text(|text, _| write(text, format_args!("/v1/items/{item}{query}")));
+    fn get(&mut self, target: std::fmt::Arguments<'_>) -> Request<Full<Bytes>> {
+        request(Method::GET, self.uri(target), None, Bytes::new())
+    }
+
+    fn uri(&mut self, target: std::fmt::Arguments<'_>) -> Uri {
+        let text = self.text(|text, _| write(text, target));
         Uri::from(PathAndQuery::from_maybe_shared(text).expect("the path is valid"))
     }
 
@@ -298,17 +323,18 @@ impl StoreSession {
         self.buffer = text;
         bytes
     }
-}
 
-impl Session for StoreSession {
-    async fn perform(&mut self, operation: &Operation<'_>) -> Result<(), Fault> {
-        let request = self.request(operation);
+    /// Sends a request to its node. A reply with an error is a fault.
+    async fn exchange(
+        &mut self,
+        request: Request<Full<Bytes>>,
+        needs_body: bool,
+    ) -> Result<Reply, Fault> {
         let leader = self.members.leader.get();
         let node = match leader {
-            Some(leader) if operation.kind.is_write() && !self.spread_writes => leader,
+            Some(leader) if request.method() != Method::GET && !self.spread_writes => leader,
             _ => (leader.unwrap_or(0) + self.client as usize) % self.connections.len(),
         };
-        let needs_body = operation.kind == Kind::Batch;
         let address = &self.members.addresses[node];
         let reply = self.connections[node].exchange(address, request, needs_body);
         let Ok(reply) = tokio::time::timeout(self.timeout, reply).await else {
@@ -319,13 +345,19 @@ impl Session for StoreSession {
         };
         let reply = reply?;
         self.index = self.index.max(reply.index);
-        if reply.status.is_success() {
-            if operation.kind == Kind::Batch {
-                return reply.all_placed(operation.items.len());
-            }
-            return Ok(());
+        if reply.status.is_success() { Ok(reply) } else { Err(reply.fault()) }
+    }
+}
+
+impl Session for StoreSession {
+    async fn perform(&mut self, operation: &Operation<'_>) -> Result<(), Fault> {
+        if let (Kind::Buy, Some(carts)) = (operation.kind, &mut self.carts) {
+            let cart = carts.fill(operation.item());
+            return self.checkout(cart, operation.number).await;
         }
-        Err(reply.fault())
+        let (request, is_batch) = (self.request(operation), operation.kind == Kind::Batch);
+        let reply = self.exchange(request, is_batch).await?;
+        if is_batch { reply.all_placed(operation.items.len()) } else { Ok(()) }
     }
 }
 
@@ -422,7 +454,7 @@ mod tests {
 
     fn batch(body: &str, orders: usize) -> Result<(), Fault> {
         let (status, index) = (StatusCode::OK, 0);
-        Reply { status, index, body: body.into() }.all_placed(orders)
+        Reply { status, index, created: 0, body: body.into() }.all_placed(orders)
     }
 
     #[test]
@@ -443,7 +475,7 @@ mod tests {
     fn failures_have_status_and_code() {
         let fault = |status, body: &str| {
             let status = StatusCode::from_u16(status).expect("a status");
-            Reply { status, index: 0, body: body.into() }.fault()
+            Reply { status, index: 0, created: 0, body: body.into() }.fault()
         };
         let problem = r#"{"type":"t","title":"t","status":409,"detail":"none left",
             "code":"out_of_stock","retryable":false}"#;

@@ -13,10 +13,10 @@ use super::{
 };
 use crate::{
     bench::{
-        End, Fault, Items, Kind, OpenLoop, Operation, Outcome, Plan, Second, Session, Store, Tally,
-        Target, prepare, run,
+        CART_ITEMS, End, Fault, Items, Kind, Mix, OpenLoop, Operation, Outcome, Plan, Second,
+        Session, Store, Tally, Target, prepare, run,
     },
-    client::Timeouts,
+    client::{Client, Timeouts, request::GetStockPolicy},
     config::MEMBERS_MAX,
 };
 
@@ -46,6 +46,10 @@ async fn measure(mut args: Bench) -> Result<CommandOutput, CommandError> {
         if args.spread_writes { store.spread_writes() } else { store }
     } else {
         Store::at_client(&client, timeout).await?
+    };
+    let store = match args.checkout {
+        true => check_checkout(&args, &client).await.map(|()| store.checkouts(plan.items))?,
+        false => store,
     };
     if !args.no_prepare {
         create_items(&store, &plan, &args.url).await?;
@@ -77,6 +81,21 @@ async fn measure(mut args: Bench) -> Result<CommandOutput, CommandError> {
         report(&args, &store, &outcome)
     };
     Ok(CommandOutput { text, note: (!problems.is_empty()).then(|| problems.join("\n")), exit })
+}
+
+/// Refuses a checkout that cannot work. The policy is not set here, because it is the whole shop's.
+async fn check_checkout(args: &Bench, client: &Client) -> Result<(), CommandError> {
+    if !matches!(args.mix, Mix::Buy | Mix::Hot) || (args.items as usize) < CART_ITEMS {
+        let message =
+            format!("--checkout needs --mix buy or hot, and at least {CART_ITEMS} --items");
+        return Err(CommandError::usage(message));
+    }
+    if client.execute(GetStockPolicy::new()).await?.commit_until_shipped {
+        return Ok(());
+    }
+    let message = "cannot measure checkouts: this store ships no orders; on a store for tests, run \
+                   `pygmy policy set commit_until_shipped=true`";
+    Err(CommandError { message: message.to_owned(), exit: Exit::No })
 }
 
 fn plan(args: &Bench) -> Plan {
@@ -205,9 +224,10 @@ fn result_json(args: &Bench, store: &Store, outcome: &Outcome) -> Value {
         "spread_writes": args.spread_writes,
         "nodes": store.node_count(),
         "mix": args.mix.name(),
+        "checkout": args.checkout,
         "clients": args.clients,
         "items": args.items,
-        "batch": (args.mix == crate::bench::Mix::Batch).then_some(args.batch),
+        "batch": (args.mix == Mix::Batch).then_some(args.batch),
         "loop": if args.rate.is_some() { "open" } else { "closed" },
     });
     if let (Value::Object(line), Value::Object(figures)) = (&mut line, outcome.json()) {
@@ -239,8 +259,9 @@ fn report(args: &Bench, store: &Store, outcome: &Outcome) -> String {
         (true, nodes) => format!("{nodes} nodes directly"),
     };
     let mut text = format!(
-        "{}, {} clients, {:.1} s, {}, {} items, {place}\n",
+        "{}{}, {} clients, {:.1} s, {}, {} items, {place}\n",
         args.mix.name(),
+        if args.checkout { " with whole checkouts" } else { "" },
         args.clients,
         outcome.measured.as_secs_f64(),
         match args.rate {

@@ -57,6 +57,15 @@ async fn bench_measures_cluster_and_keeps_catalog() {
         assert_eq!(kinds, if mix == "shop" { 4 } else { 1 }, "{last}");
     }
 
+    let refused = pygmy(&["bench", "--url", &facade, "--checkout"]).await;
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("commit_until_shipped=true"));
+    pygmy_ok(&["policy", "set", "commit_until_shipped=true", "--url", &facade]).await;
+    let checkouts = bench(&facade, &["--no-prepare", "--checkout", "--mix", "hot"]).await;
+    assert_eq!(complete_result(&checkouts)["checkout"], true);
+    let newest = cluster.http.get(&cluster.facade("/v1/orders?sort=-id&limit=1")).await.json();
+    let order = &newest["orders"][0];
+    assert!(order["fulfillment"] == "shipped" && order["lines"][2].is_object(), "{newest}");
+
     let open = ["--no-prepare", "--mix", "get-stale", "--rate", "50"];
     let lines = bench(&facade, &open).await;
     let last = complete_result(&lines);

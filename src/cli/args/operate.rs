@@ -391,6 +391,10 @@ pub(in crate::cli) struct Bench {
     /// The mix of operations
     #[arg(long, value_enum, default_value = "buy")]
     pub(in crate::cli) mix: Mix,
+    /// Make each order of --mix buy or hot a whole checkout: read a cart of three items, reserve,
+    /// confirm and ship it
+    #[arg(long)]
+    pub(in crate::cli) checkout: bool,
     /// Number of clients; each has its own connections and sends one operation at a time
     #[arg(long, default_value_t = 64, value_parser = value_parser!(u32).range(1..=10_000))]
     pub(in crate::cli) clients: u32,
