@@ -3,6 +3,7 @@
 #
 #   scripts/bench.sh --rounds 1 --seconds 2              Pygmy alone
 #   scripts/bench.sh --baselines etcd,postgres --rounds 5    also etcd and PostgreSQL
+#   scripts/bench.sh --baselines postgres --phases checkout-64    one row
 #
 # All servers listen on loopback, store their data in a temporary directory, and stop with this
 # script. As root, it installs missing Debian packages of the other stores; it does not use their

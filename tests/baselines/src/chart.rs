@@ -45,7 +45,10 @@ const OPERATIONS: &[(&str, &str)] = &[
     ("hot-64", "all buy the same item"),
 ];
 
-const CHARTS: [Chart; 3] = [
+/// The file of the chart of checkouts.
+pub(crate) const HEADLINE: &str = "bench-checkout.svg";
+
+const CHARTS: [Chart; 4] = [
     Chart {
         file: "bench-throughput.svg",
         title: "Operations per second, 64 clients",
@@ -69,6 +72,14 @@ const CHARTS: [Chart; 3] = [
         value: |summary| Some(summary.per_second),
         format: grouped,
         panels: &[("buy-1", "1 client"), ("buy-64", "64 clients"), ("buy-256", "256 clients")],
+    },
+    Chart {
+        file: HEADLINE,
+        title: "Whole checkouts per second with TLS, 64 clients",
+        subtitle: "longer is better; each panel has its own scale",
+        value: |summary| Some(summary.per_second),
+        format: grouped,
+        panels: &[("checkout-64", "random items"), ("hot-checkout-64", "one item in each cart")],
     },
 ];
 

@@ -5,7 +5,8 @@ use std::{collections::BTreeSet, fmt::Write, fs, path::Path};
 use anyhow::{Context, Result, bail};
 
 use crate::{
-    chart::Picture,
+    chart::{HEADLINE, Picture},
+    headline,
     phase::PHASES,
     results::{Results, Summary},
     system::SystemName,
@@ -22,10 +23,7 @@ const OTHERS: [SystemName; 2] = [SystemName::Etcd, SystemName::Postgres];
 pub fn update(file: &Path, results: &Results, pictures: &[Picture]) -> Result<()> {
     let text =
         fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
-    let mut new = markdown(results);
-    for Picture { file, title } in pictures {
-        new += &format!("\n![{title}]({file})\n");
-    }
+    let new = markdown(results, pictures);
     let Some(text) = replace_between_marks(&text, &new) else {
         bail!("{} has no line `{BEGIN}` followed by a line `{END}`", file.display());
     };
@@ -38,8 +36,38 @@ fn replace_between_marks(text: &str, new: &str) -> Option<String> {
     Some(format!("{before}{BEGIN}\n\n{new}\n{END}{after}"))
 }
 
-/// The results as Markdown.
-pub fn markdown(results: &Results) -> String {
+/// The results as Markdown, with links to these pictures.
+pub fn markdown(results: &Results, pictures: &[Picture]) -> String {
+    let links = |is_headline: bool| {
+        let shown = pictures.iter().filter(|one| (one.file == HEADLINE) == is_headline);
+        shown
+            .map(|Picture { file, title }| format!("![{title}]({file})\n"))
+            .collect::<Vec<_>>()
+            .join("\n")
+    };
+    let sections = [
+        (
+            "A whole checkout",
+            vec![headline::checkouts(results), links(true), headline::sale_day(results)],
+        ),
+        ("Single operations", vec![operations(results), links(false)]),
+        ("Conditions", vec![conditions(results)]),
+    ];
+    let sections = sections.into_iter().filter_map(|(title, mut parts)| {
+        parts.retain(|part| !part.is_empty());
+        (!parts.is_empty()).then(|| format!("## {title}\n\n{}", parts.join("\n")))
+    });
+    sections.collect::<Vec<_>>().join("\n")
+}
+
+/// The table of single operations. Empty without measurements.
+fn operations(results: &Results) -> String {
+    let own = PHASES.iter().filter(|phase| !phase.work.is_secured());
+    let own: Vec<_> =
+        own.filter_map(|one| Some((one, results.summary(one.name, PYGMY)?))).collect();
+    if own.is_empty() {
+        return String::new();
+    }
     let measured: BTreeSet<_> =
         results.measurements.iter().map(|one| one.system.as_str()).collect();
     let others: Vec<_> =
@@ -52,9 +80,7 @@ pub fn markdown(results: &Results) -> String {
         rule += "--:|--:|--:|--:|";
     }
     text = format!("{text}\n{rule}\n");
-    let own = PHASES.iter().filter(|phase| phase.systems.contains(&SystemName::Pygmy));
-    for phase in own {
-        let Some(summary) = results.summary(phase.name, PYGMY) else { continue };
+    for (phase, summary) in own {
         text += &format!("| {} |{}", phase.title, cells(Some(summary), true));
         for system in &others {
             let summary = results.summary(phase.name, system.name());
@@ -64,11 +90,11 @@ pub fn markdown(results: &Results) -> String {
         }
         text.push('\n');
     }
-    text + "\n" + &conditions(results)
+    text
 }
 
 /// The cells of one system in a row.
-fn cells(summary: Option<Summary>, is_own: bool) -> String {
+pub(crate) fn cells(summary: Option<Summary>, is_own: bool) -> String {
     let Some(summary) = summary else { return " | | |".into() };
     let millis = |micros: Option<f64>| {
         micros.map_or_else(|| "-".into(), |micros| format!("{:.1}", micros / 1e3))
@@ -155,13 +181,16 @@ mod tests {
 
     #[test]
     fn table_shows_only_measured_systems() {
-        let text = markdown(&results(&[
-            (1, "put-64", "pygmy", 12_345.6),
-            (1, "put-64", "etcd", 1_000.0),
-            (1, "batch-16", "pygmy", 99_000.0),
-            (1, "hello-64", "hello", 40_000.0),
-        ]));
-        let lines: Vec<_> = text.lines().collect();
+        let text = markdown(
+            &results(&[
+                (1, "put-64", "pygmy", 12_345.6),
+                (1, "put-64", "etcd", 1_000.0),
+                (1, "batch-16", "pygmy", 99_000.0),
+                (1, "hello-64", "hello", 40_000.0),
+            ]),
+            &[],
+        );
+        let lines: Vec<_> = text.lines().skip(2).collect();
         assert_eq!(
             lines[2],
             "| put an item, 64 clients | **12,346** | 1.0 | 4.0 | 1,000 | 1.0 | 4.0 | 12.3x |"

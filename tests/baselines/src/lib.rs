@@ -3,15 +3,21 @@
 //!
 //! Each store has three processes, and confirms a write after a majority has synced it to disk. A
 //! bare HTTP server shows the limit of the load generator itself.
+//! Whole checkouts go to second instances of the stores, with TLS on every connection.
 //!
 //! Only one system is under load at a time. The measurements of all systems are interleaved within
 //! each round, so that other load on the machine affects all of them. Ratios are computed within
 //! one round.
 
 pub mod chart;
+mod checkout;
+mod cpu_time;
 pub mod document;
+mod drop_sale;
 #[cfg(feature = "baselines")]
 mod etcd;
+mod expiry;
+mod headline;
 mod hello;
 pub mod machine;
 mod phase;
@@ -21,7 +27,9 @@ mod process;
 mod pygmy_cluster;
 pub mod results;
 pub mod run;
+mod secured_cluster;
 mod system;
 
-pub use phase::{PHASES, Phase, Route};
+pub use drop_sale::UNITS as DROP_UNITS;
+pub use phase::{PHASES, Phase, Route, Work};
 pub use system::SystemName;

@@ -5,7 +5,7 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 use anyhow::{Result, bail};
 use clap::Parser;
 use pygmy_baselines::{
-    PHASES, SystemName, chart, document,
+    DROP_UNITS, PHASES, SystemName, chart, document,
     results::Results,
     run::{RunSpec, measure},
 };
@@ -32,7 +32,7 @@ struct Cli {
     // `--peers` is the released name.
     #[arg(long, alias = "peers", value_enum, value_delimiter = ',')]
     baselines: Vec<SystemName>,
-    /// Run only these phases
+    /// Run only these rows, such as checkout-64, hot-checkout-64, expiry, drop, buy-64
     #[arg(long, value_delimiter = ',', value_parser = phase)]
     phases: Vec<String>,
     /// Number of rounds, each with all phases
@@ -46,8 +46,19 @@ struct Cli {
     warmup: u64,
     /// Number of items to which the operations are distributed
     #[arg(long, default_value_t = 10_000,
-        value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+        value_parser = clap::value_parser!(u32).range(3..=1_000_000))]
     items: u32,
+    /// Number of customers in the drop
+    #[arg(long, default_value_t = 100_000,
+        value_parser = clap::value_parser!(u32).range(i64::from(DROP_UNITS)..=10_000_000))]
+    customers: u32,
+    /// Number of holds that expire together
+    #[arg(long, default_value_t = 100_000,
+        value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    holds: u32,
+    /// Checkouts per second while they expire
+    #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    rate: u32,
     /// Store the data in this directory on a disk [default: the directory for temporary files]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
@@ -106,16 +117,17 @@ async fn act(cli: Cli) -> Result<()> {
         Some(file) => Results::read(file)?,
         None => measure(&spec(&cli)?).await?,
     };
-    println!("\n{}", document::markdown(&results));
+    println!("\n{}", document::markdown(&results, &[]));
     if cli.from.is_none() {
         println!("The results are in {}.", cli.out.display());
     }
     let Some(file) = &cli.document else { return Ok(()) };
     let settings = &results.settings;
-    if settings.rounds < DOCUMENT_ROUNDS_MIN || settings.seconds < DOCUMENT_SECONDS_MIN {
+    let is_short = settings.rounds < DOCUMENT_ROUNDS_MIN || settings.seconds < DOCUMENT_SECONDS_MIN;
+    if is_short || !cli.phases.is_empty() {
         println!(
-            "{} is unchanged: a document needs at least {DOCUMENT_ROUNDS_MIN} rounds of \
-             {DOCUMENT_SECONDS_MIN} s.",
+            "{} is unchanged: a document needs all phases, in at least {DOCUMENT_ROUNDS_MIN} \
+             rounds of {DOCUMENT_SECONDS_MIN} s.",
             file.display()
         );
         return Ok(());
@@ -138,6 +150,9 @@ fn spec(cli: &Cli) -> Result<RunSpec> {
         length: Duration::from_secs(cli.seconds),
         warm_up: Duration::from_secs(cli.warmup),
         items: cli.items,
+        customers: cli.customers,
+        holds: cli.holds,
+        rate: cli.rate,
         parent: cli.dir.clone(),
         out: cli.out.clone(),
     })

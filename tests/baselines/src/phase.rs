@@ -15,6 +15,26 @@ pub enum Route {
     Facade,
 }
 
+/// What a phase measures. All but single operations go through the facade, with TLS and tokens.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Work {
+    /// Single operations without TLS, on this route to Pygmy.
+    Operations(Route),
+    /// Whole checkouts.
+    Checkouts,
+    /// Whole checkouts at a fixed rate, while many holds expire.
+    Expiry,
+    /// The sale of few units to many customers, through a fail-over.
+    Drop,
+}
+
+impl Work {
+    /// Whether it needs the systems with TLS.
+    pub(crate) fn is_secured(self) -> bool {
+        !matches!(self, Self::Operations(_))
+    }
+}
+
 /// One row of the table.
 #[derive(Debug, Clone, Copy)]
 pub struct Phase {
@@ -26,8 +46,8 @@ pub struct Phase {
     pub mix: Mix,
     /// The number of clients. Each sends one operation at a time.
     pub clients: u32,
-    /// The route of the operations to Pygmy. Ignored for other systems.
-    pub route: Route,
+    /// What it measures.
+    pub work: Work,
     /// The measured systems.
     pub systems: &'static [SystemName],
 }
@@ -36,10 +56,21 @@ pub struct Phase {
 pub(crate) const BATCH: usize = 50;
 
 const STORES: &[SystemName] = &[SystemName::Pygmy, SystemName::Etcd, SystemName::Postgres];
+const SHOPS: &[SystemName] = &[SystemName::Pygmy, SystemName::Postgres];
 const PYGMY: &[SystemName] = &[SystemName::Pygmy];
 
 /// All phases in the order of the table.
-pub const PHASES: [Phase; 12] = [
+pub const PHASES: [Phase; 16] = [
+    secured("checkout-64", "random items, 64 clients", Mix::Buy, 64, Work::Checkouts),
+    secured(
+        "hot-checkout-64",
+        "one item is in each cart, 64 clients",
+        Mix::Hot,
+        64,
+        Work::Checkouts,
+    ),
+    secured("expiry", "holds expire together", Mix::Buy, 256, Work::Expiry),
+    secured("drop", "a drop", Mix::Hot, 64, Work::Drop),
     phase("put-64", "put an item, 64 clients", Mix::Put, 64, Route::Direct, STORES),
     phase("get-64", "linearizable read, 64 clients", Mix::Get, 64, Route::Direct, STORES),
     phase("get-stale-64", "stale read, 64 clients", Mix::GetStale, 64, Route::Direct, STORES),
@@ -90,5 +121,16 @@ const fn phase(
     route: Route,
     systems: &'static [SystemName],
 ) -> Phase {
-    Phase { name, title, mix, clients, route, systems }
+    Phase { name, title, mix, clients, work: Work::Operations(route), systems }
+}
+
+const fn secured(
+    name: &'static str,
+    title: &'static str,
+    mix: Mix,
+    clients: u32,
+    work: Work,
+) -> Phase {
+    let systems = if matches!(work, Work::Checkouts) { SHOPS } else { PYGMY };
+    Phase { name, title, mix, clients, work, systems }
 }

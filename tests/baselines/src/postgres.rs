@@ -4,6 +4,9 @@
 //! A purchase is one statement in one round trip: it decrements the stock if there is any and
 //! inserts the order, whose idempotency key is unique. Each connection prepares its statement once.
 
+mod checkout;
+mod tls;
+
 use std::{
     cell::Cell,
     fs,
@@ -13,11 +16,12 @@ use std::{
 };
 
 use anyhow::{Context, Result, bail};
-use pygmy_bench::{Fault, Kind, Operation, STOCK, Session, Target};
+use pygmy_bench::{Fault, Items, Kind, Operation, STOCK, Session, Target};
 use pygmy_harness::ports::free_ports;
 use rustix::process::Signal;
 use tokio::task::AbortHandle;
-use tokio_postgres::{Client, Config, NoTls, Statement};
+use tokio_postgres::{Client, Config, NoTls, Statement, config::SslMode};
+use tokio_rustls::TlsConnector;
 
 use crate::process::{self, Process, User, is_root};
 
@@ -65,12 +69,20 @@ synchronous_commit = on
 pub(crate) struct Postgres {
     primary: Process,
     standbys: Vec<Process>,
+    /// The items of the carts.
+    items: Items,
     pub(crate) version: String,
     pub(crate) target: PostgresTarget,
 }
 
 impl Postgres {
-    pub(crate) async fn start(directory: &Path, timeout: Duration) -> Result<Self> {
+    /// With `is_secured`, all connections have TLS, and the tables are those for checkouts.
+    pub(crate) async fn start(
+        directory: &Path,
+        is_secured: bool,
+        items: Items,
+        timeout: Duration,
+    ) -> Result<Self> {
         let programs = programs().context(
             "PostgreSQL is not installed; on Debian: apt-get install --no-install-recommends \
              postgresql",
@@ -93,6 +105,12 @@ impl Postgres {
         let init = ["-D", &path, "-U", ROLE, "-A", "trust", "-E", "UTF8", "--locale=C", "-N"];
         run("initdb", &init).await?;
         append(&home.join("postgresql.conf"), SETTINGS)?;
+        let (mut tls, mut schema, mut ssl) = (None, SCHEMA, String::new());
+        if is_secured {
+            append(&home.join("postgresql.conf"), checkout::SETTINGS)?;
+            (tls, schema) = (Some(tls::set_up(&home, user)?), checkout::SCHEMA);
+            ssl = format!(" sslmode=verify-ca sslrootcert={path}/{}", tls::CERTIFICATE);
+        }
         let start = |name: &str, home: &Path, port: u16| {
             let args = ["-D".into(), home.display().to_string(), "-p".into(), port.to_string()];
             let log = directory.join(format!("{name}.log"));
@@ -105,16 +123,18 @@ impl Postgres {
             )
         };
         let mut primary = start("primary", &home, ports[0])?;
-        let admin = await_connection(ports[0], &mut primary).await?;
-        admin.client.batch_execute(SCHEMA).await?;
+        let admin = await_connection(ports[0], tls.as_ref(), &mut primary).await?;
+        admin.client.batch_execute(schema).await?;
 
         let mut standbys = Vec::new();
         for (number, port) in (1..).zip(&ports[1..]) {
             let name = format!("standby{number}");
             let home = directory.join(&name);
             let path = home.display().to_string();
-            let source =
-                format!("host=127.0.0.1 port={} user={ROLE} application_name={name}", ports[0]);
+            let source = format!(
+                "host=127.0.0.1 port={} user={ROLE} application_name={name}{ssl}",
+                ports[0]
+            );
             let copy = ["-d", &source, "-D", &path, "-R", "-X", "stream", "-c", "fast", "-N"];
             run("pg_basebackup", &copy).await?;
             // This later entry replaces the one of `pg_basebackup`, and sets the standby's name.
@@ -123,7 +143,7 @@ impl Postgres {
             standbys.push(start(&name, &home, *port)?);
         }
         for (standby, port) in standbys.iter_mut().zip(&ports[1..]) {
-            await_connection(*port, standby).await?;
+            await_connection(*port, tls.as_ref(), standby).await?;
         }
         let names: Vec<_> = (1..=STANDBYS).map(|number| format!("standby{number}")).collect();
         let any = format!("ANY 1 ({})", names.join(", "));
@@ -134,8 +154,8 @@ impl Postgres {
         admin.client.batch_execute("SELECT pg_reload_conf()").await?;
         await_quorum(&admin.client).await?;
         let (run, sessions) = (rand::random(), Cell::new(0));
-        let target = PostgresTarget { ports, timeout, run, sessions };
-        Ok(Self { primary, standbys, version, target })
+        let target = PostgresTarget { ports, tls, timeout, run, sessions };
+        Ok(Self { primary, standbys, items, version, target })
     }
 
     pub(crate) async fn stop(self) -> Result<()> {
@@ -194,18 +214,12 @@ fn append(file: &Path, text: &str) -> Result<()> {
     fs::write(file, old + text).with_context(|| format!("cannot write {}", file.display()))
 }
 
-async fn await_connection(port: u16, process: &mut Process) -> Result<Connection> {
-    let deadline = Instant::now() + START_TIMEOUT;
-    loop {
-        process.check()?;
-        match Connection::open(port).await {
-            Ok(connection) => return Ok(connection),
-            Err(error) if Instant::now() > deadline => {
-                bail!("PostgreSQL accepts no connection on port {port}: {error}")
-            }
-            Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
-        }
-    }
+async fn await_connection(
+    port: u16,
+    tls: Option<&TlsConnector>,
+    process: &mut Process,
+) -> Result<Connection> {
+    process.until("accepts connections", async |_| Connection::open(port, tls).await.ok()).await
 }
 
 /// Waits until the standbys are part of the quorum for commits.
@@ -236,21 +250,29 @@ impl Drop for Connection {
 }
 
 impl Connection {
-    async fn open(port: u16) -> Result<Self, tokio_postgres::Error> {
+    async fn open(port: u16, tls: Option<&TlsConnector>) -> Result<Self> {
         let mut config = Config::new();
-        config.host("127.0.0.1").port(port).user(ROLE).dbname(ROLE);
-        let (client, driver) = config.connect(NoTls).await?;
-        let driver = tokio::task::spawn_local(async move {
-            // The client reports the same error for its statement.
-            let _ = driver.await;
-        });
-        Ok(Self { client, driver: driver.abort_handle() })
+        // A stream with TLS is established before the client gets it.
+        config.host("127.0.0.1").port(port).user(ROLE).dbname(ROLE).ssl_mode(SslMode::Disable);
+        Ok(match tls {
+            Some(tls) => {
+                Self::driven(config.connect_raw(tls::connect(tls, port).await?, NoTls).await?)
+            }
+            None => Self::driven(config.connect(NoTls).await?),
+        })
+    }
+
+    fn driven((client, driver): (Client, impl Future + 'static)) -> Self {
+        // The client reports the error of the driver for its statement.
+        let driver = tokio::task::spawn_local(async move { drop(driver.await) });
+        Self { client, driver: driver.abort_handle() }
     }
 }
 
 pub(crate) struct PostgresTarget {
     /// The port of the primary, followed by those of the standbys.
     ports: Vec<u16>,
+    tls: Option<TlsConnector>,
     timeout: Duration,
     run: u64,
     sessions: Cell<u64>,
@@ -264,6 +286,7 @@ impl Target for PostgresTarget {
         PostgresSession {
             primary: self.ports[0],
             standby: self.ports[1 + client as usize % STANDBYS],
+            tls: self.tls.clone(),
             open: None,
             timeout: self.timeout,
             key_prefix: format!("bench-{:016x}-{}", self.run, self.sessions.get()),
@@ -275,6 +298,7 @@ impl Target for PostgresTarget {
 pub(crate) struct PostgresSession {
     primary: u16,
     standby: u16,
+    tls: Option<TlsConnector>,
     open: Option<(Kind, Connection, Statement)>,
     timeout: Duration,
     /// The prefix of its idempotency keys.
@@ -283,9 +307,7 @@ pub(crate) struct PostgresSession {
 
 impl Session for PostgresSession {
     async fn perform(&mut self, operation: &Operation<'_>) -> Result<(), Fault> {
-        let timeout = self.timeout;
-        let done = tokio::time::timeout(timeout, self.execute(operation)).await;
-        let result = done.unwrap_or_else(|_| Err(Fault::outage("timeout", "no reply in time")));
+        let result = within(self.timeout, self.execute(operation)).await;
         if result.as_ref().is_err_and(|fault| fault.is_outage) {
             self.open = None;
         }
@@ -309,8 +331,8 @@ impl PostgresSession {
                     ));
                 }
             };
-            let connection = Connection::open(port).await.map_err(|error| fault(&error))?;
-            let statement = connection.client.prepare(text).await.map_err(|error| fault(&error))?;
+            let connection = Connection::open(port, self.tls.as_ref()).await.map_err(fault)?;
+            let statement = connection.client.prepare(text).await.map_err(fault)?;
             self.open = Some((kind, connection, statement));
         }
         let Some((_, Connection { client, .. }, statement)) = &self.open else {
@@ -335,7 +357,7 @@ impl PostgresSession {
         match changed {
             Ok(1..) => Ok(()),
             Ok(0) => Err(Fault::refusal("no row", "the item does not exist or is out of stock")),
-            Err(error) => Err(fault(&error)),
+            Err(error) => Err(fault(error)),
         }
     }
 }
@@ -344,9 +366,18 @@ fn signed(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
 
-fn fault(error: &tokio_postgres::Error) -> Fault {
-    match error.as_db_error() {
+async fn within(
+    timeout: Duration,
+    operation: impl Future<Output = Result<(), Fault>>,
+) -> Result<(), Fault> {
+    let done = tokio::time::timeout(timeout, operation).await;
+    done.unwrap_or_else(|_| Err(Fault::outage("timeout", "no reply in time")))
+}
+
+fn fault(error: impl Into<anyhow::Error>) -> Fault {
+    let error = error.into();
+    match error.downcast_ref().and_then(tokio_postgres::Error::as_db_error) {
         Some(error) => Fault::refusal(format!("sql {}", error.code().code()), error.message()),
-        None => Fault::outage("connection lost", error.to_string()),
+        None => Fault::outage("connection lost", format!("{error:#}")),
     }
 }

@@ -4,7 +4,7 @@ use std::{
     fs::{self, File},
     path::{Path, PathBuf},
     process::Stdio,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context, Result, bail};
@@ -13,6 +13,9 @@ use tokio::process::{Child, Command};
 
 /// For the shutdown of a process. Afterwards it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
+/// For each step of a start.
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The error for an ended process contains this many lines from the end of its log.
 const LOG_LINES: usize = 15;
 const SETPRIV: &str = "/usr/bin/setpriv";
@@ -56,6 +59,30 @@ impl Process {
                 let tail = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n    ");
                 bail!("{} ended by itself ({status}). The end of its log:\n    {tail}", self.name)
             }
+        }
+    }
+
+    /// The id, unless the process has ended.
+    pub(crate) fn id(&self) -> Option<u32> {
+        self.child.id()
+    }
+
+    /// Waits until `find` has a result. It gets the log. `what` completes "the process ...".
+    pub(crate) async fn until<T>(
+        &mut self,
+        what: &str,
+        find: impl AsyncFn(&str) -> Option<T>,
+    ) -> Result<T> {
+        let deadline = Instant::now() + START_TIMEOUT;
+        loop {
+            self.check()?;
+            if let Some(found) = find(&fs::read_to_string(&self.log).unwrap_or_default()).await {
+                return Ok(found);
+            }
+            if Instant::now() > deadline {
+                bail!("waited {START_TIMEOUT:?} in vain until {} {what}", self.name);
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -108,6 +135,10 @@ fn command(program: &Path, args: &[String], user: Option<&User>) -> Command {
         command
     };
     command.args(args).current_dir("/");
+    if user.is_some() {
+        // libpq looks for certificates there, and fails if it may not.
+        command.env_remove("HOME");
+    }
     // Settings in the environment of the caller must not change the results.
     for (name, _) in std::env::vars_os() {
         let text = name.to_string_lossy();

@@ -16,9 +16,6 @@ use rustix::process::Signal;
 use crate::process::Process;
 
 const NODES: usize = 3;
-/// For the start of the facade.
-const FACADE_TIMEOUT: Duration = Duration::from_secs(30);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A running cluster with its facade.
 #[derive(Debug)]
@@ -53,17 +50,9 @@ impl PygmyCluster {
         let log = directory.join("facade.log");
         let mut facade = Process::start("the facade", &program, &args, None, &log)?;
         let url = format!("http://{listen}");
-        let serving = async {
-            let client = Client::new(&url)?;
-            while !client.cluster_ready().await.is_ok_and(|readiness| readiness.ready) {
-                facade.check()?;
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
-            anyhow::Ok(())
-        };
-        tokio::time::timeout(FACADE_TIMEOUT, serving).await.with_context(|| {
-            format!("the facade is not ready; see its log, {}", log.display())
-        })??;
+        let client = Client::new(&url)?;
+        let is_ready = async |_: &str| client.cluster_ready().await.ok().filter(|one| one.ready);
+        facade.until("is ready", is_ready).await?;
         let seed = format!("http://{seed}");
         let direct = Store::direct(&seed, timeout).await?;
         let any_node = Store::direct(&seed, timeout).await?.spread_writes();

@@ -44,7 +44,10 @@ pub struct Measurement {
     pub errors: u64,
     /// The steal time as a share of the CPU time: other virtual machines of the host used it.
     pub stolen: Option<f64>,
-    /// All figures in the format of `pygmy bench --json`.
+    /// For checkouts: the CPU time of each server for one, in microseconds.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub server_cpu_us: BTreeMap<String, f64>,
+    /// All figures in the format of `pygmy bench --json`, and those of a drop or an expiry.
     pub figures: Value,
 }
 
@@ -78,6 +81,8 @@ pub struct Summary {
     pub p50_us: Option<f64>,
     /// Median of the 99th percentiles of latency, in microseconds.
     pub p99_us: Option<f64>,
+    /// Median of the CPU time of all servers for a checkout, in microseconds.
+    pub server_cpu_us: Option<f64>,
     /// The number of failed operations in all rounds.
     pub errors: u64,
 }
@@ -102,7 +107,7 @@ impl Results {
         Ok(Self { settings, measurements })
     }
 
-    fn of<'a>(
+    pub(crate) fn of<'a>(
         &'a self,
         phase: &'a str,
         system: &'a str,
@@ -116,14 +121,14 @@ impl Results {
         let micros = |of: fn(&Measurement) -> Option<u64>| {
             median(self.of(phase, system).filter_map(of).map(|us| us as f64).collect())
         };
+        let cpu =
+            self.of(phase, system).map(|one| &one.server_cpu_us).filter(|cpu| !cpu.is_empty());
         Some(Summary {
-            range: (
-                rates.iter().copied().fold(f64::INFINITY, f64::min),
-                rates.iter().copied().fold(0.0, f64::max),
-            ),
+            range: range(&rates),
             per_second: median(rates)?,
             p50_us: micros(|one| one.p50_us),
             p99_us: micros(|one| one.p99_us),
+            server_cpu_us: median(cpu.map(|each| each.values().sum()).collect()),
             errors: self.of(phase, system).map(|one| one.errors).sum(),
         })
     }
@@ -131,11 +136,16 @@ impl Results {
     /// The ratio of the operations per second of two systems: the median of the ratios within each
     /// round.
     pub fn ratio(&self, phase: &str, system: &str, other: &str) -> Option<f64> {
+        median(self.ratios(phase, system, other))
+    }
+
+    /// The ratio within each round.
+    pub(crate) fn ratios(&self, phase: &str, system: &str, other: &str) -> Vec<f64> {
         let ratios = self.of(phase, system).filter_map(|one| {
             let other = self.of(phase, other).find(|other| other.round == one.round)?;
             (other.per_second > 0.0).then(|| one.per_second / other.per_second)
         });
-        median(ratios.collect())
+        ratios.collect()
     }
 
     /// The share of steal time in the median measurement and in the worst one.
@@ -146,8 +156,13 @@ impl Results {
     }
 }
 
+/// The least and the greatest of numbers that are not negative.
+pub(crate) fn range(numbers: &[f64]) -> (f64, f64) {
+    numbers.iter().fold((f64::INFINITY, 0.0), |(least, most), one| (one.min(least), one.max(most)))
+}
+
 /// The middle number, or the mean of the two middle ones.
-fn median(mut numbers: Vec<f64>) -> Option<f64> {
+pub(crate) fn median(mut numbers: Vec<f64>) -> Option<f64> {
     numbers.sort_by(f64::total_cmp);
     let middle = numbers.len() / 2;
     match numbers.len() {
@@ -186,6 +201,7 @@ pub(crate) mod tests {
                 p99_us: Some(4_000),
                 errors: 0,
                 stolen: Some(f64::from(*round) / 100.0),
+                server_cpu_us: BTreeMap::new(),
                 figures: json!({}),
             })
             .collect();

@@ -1,7 +1,7 @@
 //! Measures all phases in each round, with interleaved systems.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs::{self, File},
     io::Write,
     os::unix::fs::PermissionsExt,
@@ -14,9 +14,9 @@ use pygmy_bench::{End, Items, Mix, Outcome, Plan};
 
 use crate::{
     machine::{Machine, Ticks},
-    phase::{BATCH, PHASES, Phase},
+    phase::{BATCH, PHASES, Phase, Work},
     results::{Line, Measurement, Results, Settings},
-    system::{StartSettings, System, SystemName},
+    system::{Measured, StartSettings, System, SystemName},
 };
 
 /// The timeout of one operation.
@@ -48,10 +48,23 @@ pub struct RunSpec {
     pub warm_up: Duration,
     /// The number of items to which the operations are distributed.
     pub items: u32,
+    /// The number of customers in the drop.
+    pub customers: u32,
+    /// The number of holds that expire together.
+    pub holds: u32,
+    /// The checkouts per second while they expire.
+    pub rate: u32,
     /// The parent of the data directory. By default, the directory for temporary files.
     pub parent: Option<PathBuf>,
     /// The file of results.
     pub out: PathBuf,
+}
+
+impl RunSpec {
+    fn selected_phases(&self) -> impl Iterator<Item = &'static Phase> {
+        let is_named = |phase: &Phase| self.phases.iter().any(|name| name == phase.name);
+        PHASES.iter().filter(move |phase| self.phases.is_empty() || is_named(phase))
+    }
 }
 
 /// Starts the systems, measures them and stops them. Must run inside a `LocalSet`.
@@ -62,6 +75,7 @@ pub async fn measure(spec: &RunSpec) -> Result<Results> {
         program: spec.program.clone(),
         directory: directory.path().to_owned(),
         timeout: TIMEOUT,
+        items: Items { count: spec.items },
     };
     let mut systems = Systems::start(spec, &settings).await?;
     let measured = systems.measure_all(spec, machine).await;
@@ -85,30 +99,35 @@ fn directory(parent: Option<&Path>) -> Result<tempfile::TempDir> {
 
 /// The running systems.
 struct Systems {
-    running: BTreeMap<SystemName, System>,
+    /// By their names, and whether they have TLS.
+    running: BTreeMap<(SystemName, bool), System>,
 }
 
 impl Systems {
-    /// Starts all systems. A baseline that cannot start is skipped.
+    /// Starts the systems of the selected phases. A baseline that cannot start is skipped.
     async fn start(spec: &RunSpec, settings: &StartSettings) -> Result<Self> {
-        let items = Items { count: spec.items };
         let mut running = BTreeMap::new();
-        let own = [SystemName::Hello, SystemName::Pygmy];
-        for name in own.into_iter().chain(spec.baselines.clone()) {
+        let mut needed = BTreeSet::new();
+        for phase in spec.selected_phases() {
+            needed.extend(phase.systems.iter().map(|name| (*name, phase.work.is_secured())));
+        }
+        needed.retain(|(name, _)| !name.is_baseline() || spec.baselines.contains(name));
+        for (name, is_secured) in needed {
             let started = async {
-                let system = System::start(name, settings).await?;
-                system.prepare(items).await?;
+                let system = System::start((name, is_secured), settings).await?;
+                system.prepare(settings.items).await?;
                 anyhow::Ok(system)
             };
             match started.await {
                 Ok(system) => {
                     eprintln!(
-                        "{} {} is running with {} items",
+                        "{} {} is running with {} items{}",
                         name.title(),
                         system.version(),
-                        spec.items
+                        spec.items,
+                        if is_secured { " and TLS" } else { "" },
                     );
-                    running.insert(name, system);
+                    running.insert((name, is_secured), system);
                 }
                 Err(error) if name == SystemName::Pygmy => return Err(error.context("Pygmy")),
                 Err(error) => eprintln!("{} is skipped: {error:#}", name.title()),
@@ -118,12 +137,6 @@ impl Systems {
     }
 
     async fn measure_all(&mut self, spec: &RunSpec, machine: Machine) -> Result<Results> {
-        let phases: Vec<_> = PHASES
-            .iter()
-            .filter(|phase| {
-                spec.phases.is_empty() || spec.phases.iter().any(|name| name == phase.name)
-            })
-            .collect();
         let settings = Settings {
             rounds: spec.rounds,
             seconds: spec.length.as_secs(),
@@ -132,7 +145,7 @@ impl Systems {
             versions: self
                 .running
                 .iter()
-                .map(|(name, system)| (name.name().to_owned(), system.version()))
+                .map(|((name, _), system)| (name.name().to_owned(), system.version()))
                 .collect(),
             machine,
         };
@@ -147,25 +160,31 @@ impl Systems {
         let mut skipped = Vec::new();
         let mut last = None;
         for round in 1..=spec.rounds {
-            for phase in &phases {
+            for phase in spec.selected_phases() {
                 for name in self.interleaved(round, phase) {
                     if skipped.contains(&(phase.name, name)) {
                         continue;
                     }
-                    let Some(system) = self.running.get(&name) else { continue };
-                    if last.replace(name) == Some(name) {
+                    let instance = (name, phase.work.is_secured());
+                    let Some(system) = self.running.get_mut(&instance) else { continue };
+                    if last.replace(instance) == Some(instance) {
                         tokio::time::sleep(PAUSE_OF_SYSTEM).await;
                     }
                     let before = Ticks::now();
-                    let outcome = system.measure(phase.route, &plan(spec, phase, round)).await;
+                    let measured =
+                        system.measure(phase.work, &plan(spec, phase, round), spec).await;
                     let steal_share = before.and_then(|before| Ticks::now()?.steal_share(before));
-                    match outcome {
-                        Ok(outcome) => {
-                            let mut one = measurement(round, phase, name, &outcome)?;
+                    match measured {
+                        Ok(measured) => {
+                            let mut one = measurement(round, phase, name, &measured)?;
                             one.stolen = steal_share;
-                            eprintln!("{}", summary_line(spec, &one, &outcome));
+                            eprintln!("{}", summary_line(spec, &one, &measured.outcome));
                             write_line(&mut out, &Line::Measurement(one.clone()))?;
                             results.measurements.push(one);
+                        }
+                        // It may be that of a check.
+                        Err(error) if phase.work.is_secured() => {
+                            return Err(error.context(format!("{} {}", phase.name, name.title())));
                         }
                         Err(error) => {
                             eprintln!("{} {}: skipped: {error:#}", phase.name, name.title());
@@ -181,8 +200,9 @@ impl Systems {
 
     /// The systems of a phase. Their order rotates with each round.
     fn interleaved(&self, round: u32, phase: &Phase) -> Vec<SystemName> {
-        let mut names: Vec<_> =
-            phase.systems.iter().copied().filter(|name| self.running.contains_key(name)).collect();
+        let is_running =
+            |name: &SystemName| self.running.contains_key(&(*name, phase.work.is_secured()));
+        let mut names: Vec<_> = phase.systems.iter().copied().filter(is_running).collect();
         if !names.is_empty() {
             let first = round as usize % names.len();
             names.rotate_left(first);
@@ -192,7 +212,7 @@ impl Systems {
 
     async fn stop(self) -> Result<()> {
         let mut result = Ok(());
-        for (name, system) in self.running {
+        for ((name, _), system) in self.running {
             let stopped = system.stop().await;
             result = result.and(stopped.with_context(|| format!("cannot stop {}", name.title())));
         }
@@ -206,7 +226,7 @@ fn plan(spec: &RunSpec, phase: &Phase, round: u32) -> Plan {
         items: Items { count: spec.items },
         batch: BATCH,
         clients: phase.clients,
-        rate: None,
+        rate: (phase.work == Work::Expiry).then_some(spec.rate),
         warm_up: spec.warm_up,
         length: spec.length,
         seed: round.into(),
@@ -217,7 +237,7 @@ fn measurement(
     round: u32,
     phase: &Phase,
     system: SystemName,
-    outcome: &Outcome,
+    Measured { outcome, server_cpu_us, further }: &Measured,
 ) -> Result<Measurement> {
     if let End::Gone { silent, last } = &outcome.end {
         let last = last.as_ref().map_or("no reply", |fault| &fault.detail);
@@ -234,6 +254,8 @@ fn measurement(
         (total.latencies() > 0).then(|| u64::try_from(micros).unwrap_or(u64::MAX))
     };
     let orders = outcome.orders_per_second().filter(|_| phase.mix == Mix::Batch);
+    let mut figures = outcome.json();
+    further.iter().for_each(|(name, value)| figures[name] = value.clone());
     Ok(Measurement {
         round,
         phase: phase.name.to_owned(),
@@ -243,7 +265,8 @@ fn measurement(
         p99_us: micros(0.99),
         errors: total.failed(),
         stolen: None,
-        figures: outcome.json(),
+        server_cpu_us: server_cpu_us.clone(),
+        figures,
     })
 }
 
@@ -251,7 +274,7 @@ fn summary_line(spec: &RunSpec, one: &Measurement, outcome: &Outcome) -> String 
     let millis = |micros: Option<u64>| micros.unwrap_or(0) as f64 / 1e3;
     let generator = outcome.processor_per_operation().unwrap_or_default();
     let mut text = format!(
-        "{} of {}  {:14} {:9} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
+        "{} of {}  {:15} {:9} {:8.0}/s  p50 {:7.2} ms  p99 {:8.2} ms  generator {:4.1} us/op",
         one.round,
         spec.rounds,
         one.phase,
@@ -261,6 +284,9 @@ fn summary_line(spec: &RunSpec, one: &Measurement, outcome: &Outcome) -> String 
         millis(one.p99_us),
         generator.as_secs_f64() * 1e6,
     );
+    for (server, micros) in &one.server_cpu_us {
+        text += &format!("  {server} {micros} us");
+    }
     if let Some(share) = one.stolen.filter(|share| *share >= STEAL_NOTED) {
         text += &format!("  {:.0} % steal time", share * 100.0);
     }

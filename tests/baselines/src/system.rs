@@ -1,14 +1,23 @@
 //! The measured systems and their common operations.
 
-use std::{path::PathBuf, time::Duration};
+use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use anyhow::{Result, bail};
 use clap::ValueEnum;
 use pygmy_bench::{Fault, Items, Outcome, Plan, Target, prepare, run};
+use serde_json::Value;
 
+use crate::{
+    checkout::measure_checked,
+    drop_sale, expiry,
+    hello::Hello,
+    phase::{Route, Work},
+    pygmy_cluster::PygmyCluster,
+    run::RunSpec,
+    secured_cluster::SecuredCluster,
+};
 #[cfg(feature = "baselines")]
 use crate::{etcd::Etcd, postgres::Postgres};
-use crate::{hello::Hello, phase::Route, pygmy_cluster::PygmyCluster};
 
 /// A system to measure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -30,7 +39,7 @@ impl SystemName {
     }
 
     /// The name in results.
-    pub fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             Self::Pygmy => "pygmy",
             Self::Etcd => "etcd",
@@ -59,11 +68,28 @@ pub(crate) struct StartSettings {
     pub(crate) directory: PathBuf,
     /// The timeout of one operation.
     pub(crate) timeout: Duration,
+    pub(crate) items: Items,
+}
+
+/// The result of one measurement.
+pub(crate) struct Measured {
+    pub(crate) outcome: Outcome,
+    /// See [`Measurement::server_cpu_us`](crate::results::Measurement::server_cpu_us).
+    pub(crate) server_cpu_us: BTreeMap<String, f64>,
+    /// The figures that only its phase has.
+    pub(crate) further: Vec<(&'static str, Value)>,
+}
+
+impl From<Outcome> for Measured {
+    fn from(outcome: Outcome) -> Self {
+        Self { outcome, server_cpu_us: BTreeMap::new(), further: Vec::new() }
+    }
 }
 
 /// A running system.
 pub(crate) enum System {
     Pygmy(Box<PygmyCluster>),
+    SecuredPygmy(Box<SecuredCluster>),
     Hello(Hello),
     #[cfg(feature = "baselines")]
     Etcd(Box<Etcd>),
@@ -72,11 +98,19 @@ pub(crate) enum System {
 }
 
 impl System {
-    pub(crate) async fn start(name: SystemName, settings: &StartSettings) -> Result<Self> {
-        let StartSettings { program, directory, timeout } = settings;
-        let directory = directory.join(name.name());
+    pub(crate) async fn start(
+        (name, is_secured): (SystemName, bool),
+        settings: &StartSettings,
+    ) -> Result<Self> {
+        let StartSettings { program, directory, timeout, items } = settings;
+        let directory =
+            directory.join(name.name().to_owned() + if is_secured { "-tls" } else { "" });
         std::fs::create_dir_all(&directory)?;
         match name {
+            SystemName::Pygmy if is_secured => {
+                let cluster = SecuredCluster::start(program, &directory, *items, *timeout).await?;
+                Ok(Self::SecuredPygmy(Box::new(cluster)))
+            }
             SystemName::Pygmy => {
                 let cluster = PygmyCluster::start(program, &directory, *timeout).await?;
                 Ok(Self::Pygmy(Box::new(cluster)))
@@ -86,7 +120,8 @@ impl System {
             SystemName::Etcd => Ok(Self::Etcd(Box::new(Etcd::start(&directory, *timeout).await?))),
             #[cfg(feature = "baselines")]
             SystemName::Postgres => {
-                Ok(Self::Postgres(Box::new(Postgres::start(&directory, *timeout).await?)))
+                let postgres = Postgres::start(&directory, is_secured, *items, *timeout).await?;
+                Ok(Self::Postgres(Box::new(postgres)))
             }
             #[cfg(not(feature = "baselines"))]
             SystemName::Etcd | SystemName::Postgres => bail!(
@@ -99,7 +134,9 @@ impl System {
     /// The version that the system reports.
     pub(crate) fn version(&self) -> String {
         match self {
-            Self::Pygmy(_) | Self::Hello(_) => env!("CARGO_PKG_VERSION").to_owned(),
+            Self::Pygmy(_) | Self::SecuredPygmy(_) | Self::Hello(_) => {
+                env!("CARGO_PKG_VERSION").to_owned()
+            }
             #[cfg(feature = "baselines")]
             Self::Etcd(etcd) => etcd.version.clone(),
             #[cfg(feature = "baselines")]
@@ -110,6 +147,7 @@ impl System {
     pub(crate) async fn prepare(&self, items: Items) -> Result<()> {
         let prepared = match self {
             Self::Pygmy(pygmy) => prepare(&pygmy.direct, items, |_| {}).await,
+            Self::SecuredPygmy(pygmy) => prepare(&pygmy.catalog, items, |_| {}).await,
             Self::Hello(_) => Ok(()),
             #[cfg(feature = "baselines")]
             Self::Etcd(etcd) => prepare(&etcd.target, items, |_| {}).await,
@@ -121,24 +159,38 @@ impl System {
         })
     }
 
-    pub(crate) async fn measure(&self, route: Route, plan: &Plan) -> Result<Outcome> {
+    pub(crate) async fn measure(
+        &mut self,
+        work: Work,
+        plan: &Plan,
+        spec: &RunSpec,
+    ) -> Result<Measured> {
         match self {
-            Self::Pygmy(pygmy) => match route {
-                Route::Direct => measure(&pygmy.direct, plan).await,
-                Route::AnyNode => measure(&pygmy.any_node, plan).await,
-                Route::Facade => measure(&pygmy.through_facade, plan).await,
+            Self::Pygmy(pygmy) => match work {
+                Work::Operations(Route::AnyNode) => measure(&pygmy.any_node, plan).await,
+                Work::Operations(Route::Facade) => measure(&pygmy.through_facade, plan).await,
+                _ => measure(&pygmy.direct, plan).await,
+            },
+            Self::SecuredPygmy(pygmy) => match work {
+                Work::Expiry => expiry::measure(pygmy, plan, spec.holds).await,
+                Work::Drop => drop_sale::measure(pygmy, spec.customers, plan.clients).await,
+                _ => measure_checked(&**pygmy, plan).await,
             },
             Self::Hello(hello) => measure(&hello.target, plan).await,
             #[cfg(feature = "baselines")]
             Self::Etcd(etcd) => measure(&etcd.target, plan).await,
             #[cfg(feature = "baselines")]
-            Self::Postgres(postgres) => measure(&postgres.target, plan).await,
+            Self::Postgres(postgres) => match work.is_secured() {
+                true => measure_checked(&**postgres, plan).await,
+                false => measure(&postgres.target, plan).await,
+            },
         }
     }
 
     pub(crate) async fn stop(self) -> Result<()> {
         match self {
             Self::Pygmy(pygmy) => pygmy.stop().await,
+            Self::SecuredPygmy(pygmy) => pygmy.stop().await,
             Self::Hello(_) => Ok(()),
             #[cfg(feature = "baselines")]
             Self::Etcd(etcd) => etcd.stop().await,
@@ -148,9 +200,9 @@ impl System {
     }
 }
 
-async fn measure<T: Target>(target: &T, plan: &Plan) -> Result<Outcome> {
+pub(crate) async fn measure<T: Target>(target: &T, plan: &Plan) -> Result<Measured> {
     if let Err((kind, Fault { code, detail, .. })) = plan.check(target).await {
         bail!("the first {} failed: {detail} ({code})", kind.name());
     }
-    Ok(run(target, plan, |_| {}, std::future::pending()).await?)
+    Ok(run(target, plan, |_| {}, std::future::pending()).await?.into())
 }
