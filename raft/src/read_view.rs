@@ -3,7 +3,8 @@
 //! Read views are created lazily: each one makes later writes copy the data that it shares
 //! (copy-on-write), and dropping it costs time, too. For a follower that applies a batch of orders,
 //! both together were an eighth of its work. So a view is created when a reader asks for one, and a
-//! batch of entries without readers creates none.
+//! batch of entries without readers creates none. A reader of a few records needs no view either:
+//! it [peeks](ReadViews::peek) at the state between two entries.
 
 use std::sync::{
     Arc, Mutex, MutexGuard,
@@ -34,6 +35,9 @@ use crate::{
 /// A new view is created after this many changes even without a reader: the old one keeps all the
 /// data that they replaced.
 const CHANGES_WITHOUT_VIEW_MAX: u64 = 4_096;
+
+/// With more peeks than these for a batch of entries, a view is created. Then readers need no lock.
+const PEEKS_WITHOUT_VIEW_MAX: u64 = 128;
 
 /// The state that entries are applied to, with its history and Raft metadata.
 #[derive(Debug)]
@@ -97,6 +101,8 @@ pub struct ReadViews {
     /// Whether a reader used the newest view while it was current. Then the next batch of entries
     /// creates the next view, because there are enough readers.
     requested: AtomicBool,
+    /// The peeks since the last batch of entries.
+    peeks: AtomicU64,
     /// The number of applied entries, which is the index of the next one.
     applied: Watermark,
     checkpointed: Watermark,
@@ -123,6 +129,7 @@ impl ReadViews {
             view: ArcSwap::new(head.view()),
             head: Mutex::new(head),
             requested: AtomicBool::new(false),
+            peeks: AtomicU64::new(0),
             applied: Watermark::new(next),
             checkpointed: Watermark::new(next),
             level: AtomicU8::new(level),
@@ -136,7 +143,7 @@ impl ReadViews {
     /// wait for one entry that is being applied.
     pub fn view(&self) -> Arc<View> {
         let view = self.view.load_full();
-        if next_index(&view.state) >= self.applied.get() {
+        if self.is_current(&view) {
             if !self.requested.load(Ordering::Relaxed) {
                 self.requested.store(true, Ordering::Relaxed);
             }
@@ -150,6 +157,37 @@ impl ReadViews {
             return newest;
         }
         self.refresh_view(&mut head)
+    }
+
+    /// Reads the newest state, if possible without creating a view. `read` delays the next entry,
+    /// so it must only clone a few records. `None` after a panic in an apply.
+    pub(crate) fn peek<R>(&self, read: impl FnOnce(&State) -> R) -> Option<R> {
+        // Counts no further than needed, so that many readers do not contend for the counter.
+        let is_rare = self.peeks.load(Ordering::Relaxed) < PEEKS_WITHOUT_VIEW_MAX
+            && self.peeks.fetch_add(1, Ordering::Relaxed) < PEEKS_WITHOUT_VIEW_MAX;
+        if is_rare {
+            let view = self.view.load();
+            if self.is_current(&view) {
+                return Some(read(&view.state));
+            }
+            // The head can be ahead of a current view, which a later reader would get.
+            if let Ok(head) = self.head.try_lock()
+                && !self.is_current(&self.view.load())
+            {
+                return Some(read(head.apply_state.state()));
+            }
+        }
+        self.checked_view().map(|view| read(&view.state))
+    }
+
+    /// Like [`view`](Self::view); `None` after a panic in an apply.
+    pub(crate) fn checked_view(&self) -> Option<Arc<View>> {
+        let applied = self.applied.get();
+        Some(self.view()).filter(|view| next_index(&view.state) >= applied)
+    }
+
+    fn is_current(&self, view: &View) -> bool {
+        next_index(&view.state) >= self.applied.get()
     }
 
     fn refresh_view(&self, head: &mut Head) -> Arc<View> {
@@ -168,6 +206,7 @@ impl ReadViews {
     /// Publishes a batch of applied entries: updates the watermarks and wakes their waiters.
     pub(crate) fn publish(&self) -> std::io::Result<()> {
         let mut head = self.head()?;
+        self.peeks.store(0, Ordering::Relaxed);
         if self.requested.swap(false, Ordering::Relaxed)
             || head.changes_since_view() >= CHANGES_WITHOUT_VIEW_MAX
         {
@@ -266,12 +305,17 @@ impl ReadViews {
     /// Waits until the entry at `index` is applied, and returns a state that contains it. Never
     /// returns if the node stops before that.
     pub async fn at_index(&self, index: u64) -> Arc<View> {
-        self.applied.wait_past(index).await;
+        self.wait_for(index).await;
         let view = self.view();
         if next_index(&view.state) <= index {
             std::future::pending::<()>().await;
         }
         view
+    }
+
+    /// Waits until the entry at `index` is applied.
+    pub(crate) async fn wait_for(&self, index: u64) {
+        self.applied.wait_past(index).await;
     }
 
     /// Waits until an entry after `index` is applied.
@@ -402,15 +446,33 @@ mod tests {
     }
 
     #[test]
+    fn few_peeks_create_no_view() {
+        let read_views = read_views();
+        let created = || read_views.view.load().state.applied();
+        for newest in 0..3 {
+            apply_batch(&read_views, 1);
+            for _ in 0..PEEKS_WITHOUT_VIEW_MAX {
+                assert_eq!(read_views.peek(State::applied), Some(Some(newest)));
+            }
+        }
+        assert_eq!(created(), None);
+        assert_eq!((read_views.peek(State::applied), created()), (Some(Some(2)), Some(2)));
+    }
+
+    #[test]
     fn views_never_go_back_during_apply() {
         let read_views = read_views();
         std::thread::scope(|scope| {
             for _ in 0..2 {
                 scope.spawn(|| {
+                    let mut peeks = [true, true, false].into_iter().cycle();
                     let mut seen = None;
                     while seen < Some(20_000) {
                         let applied = read_views.applied();
-                        let now = read_views.view().state.applied();
+                        let now = match peeks.next() {
+                            Some(true) => read_views.peek(State::applied).unwrap(),
+                            _ => read_views.view().state.applied(),
+                        };
                         assert!(now >= applied, "{now:?} was shown when {applied:?} was applied");
                         assert!(now >= seen, "{now:?} was shown after {seen:?}");
                         seen = now;
@@ -435,5 +497,6 @@ mod tests {
         assert!(panicked.is_err() && read_views.publish().is_err());
         assert_eq!(read_views.applied(), Some(1));
         assert!(read_views.at_index(1).now_or_never().is_none());
+        assert!(read_views.checked_view().is_none() && read_views.peek(|_| ()).is_none());
     }
 }

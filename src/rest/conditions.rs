@@ -26,7 +26,7 @@ use pygmy_storage::{command::Precondition, query::View};
 use serde::Serialize;
 
 use crate::{
-    node_api::{Api, ReadReply},
+    node_api::{Api, ReadPoint},
     render::etag,
 };
 
@@ -109,7 +109,7 @@ pub(super) fn unversioned(request: &Request) -> Option<ApiError> {
     is_refused.then(|| ApiError::new(Code::VersionMismatch, detail))
 }
 
-impl ReadReply {
+impl ReadPoint {
     /// The reply with an object of this version, by the conditions of the request.
     pub(super) fn versioned<T: Serialize>(
         &self,

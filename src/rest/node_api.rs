@@ -28,6 +28,7 @@ use pygmy_storage::{
     ids::LogIndex,
     level::{Level, STOCK_AND_MONEY},
     query::View,
+    state::State,
 };
 use serde::Serialize;
 use tokio::sync::{Semaphore, watch};
@@ -136,10 +137,24 @@ impl Api {
 /// A view to answer a read from. Replies that it makes carry the headers that describe the view.
 pub(super) struct ReadReply {
     pub(super) view: Arc<View>,
+    point: ReadPoint,
+}
+
+impl Deref for ReadReply {
+    type Target = ReadPoint;
+
+    fn deref(&self) -> &ReadPoint {
+        &self.point
+    }
+}
+
+/// The log index and the age of the state that a read has seen.
+pub(super) struct ReadPoint {
+    index: LogIndex,
     staleness_ms: Option<u64>,
 }
 
-impl ReadReply {
+impl ReadPoint {
     /// A JSON reply.
     pub(super) fn json(&self, body: &impl Serialize) -> Response {
         self.with_headers(json_reply(StatusCode::OK, body))
@@ -148,7 +163,7 @@ impl ReadReply {
     /// Adds the headers that describe the view.
     pub(super) fn with_headers(&self, mut response: Response) -> Response {
         let headers = response.headers_mut();
-        headers.insert(header::INDEX, HeaderValue::from(self.view.index()));
+        headers.insert(header::INDEX, HeaderValue::from(self.index));
         if let Some(staleness_ms) = self.staleness_ms {
             headers.insert(header::STALENESS_MS, HeaderValue::from(staleness_ms));
         }
@@ -174,17 +189,41 @@ impl Api {
         freshness: Freshness,
         deadline: Instant,
     ) -> Result<ReadReply, ApiError> {
+        let staleness_ms = self.await_fresh(freshness, deadline).await?;
+        let view = self.node.newest_view().map_err(|error| read_error(&error, freshness))?;
+        Ok(ReadReply { point: ReadPoint { index: view.index(), staleness_ms }, view })
+    }
+
+    /// Like [`read`](Self::read), for a few records that `read` clones. See [`Node::peek`].
+    pub(super) async fn peek<R>(
+        &self,
+        freshness: Freshness,
+        read: impl FnOnce(&State) -> R,
+    ) -> Result<(ReadPoint, R), ApiError> {
+        let deadline = Instant::now() + self.settings.request_timeout;
+        let staleness_ms = self.await_fresh(freshness, deadline).await?;
+        let point = |state: &State| ReadPoint { index: state.applied().unwrap_or(0), staleness_ms };
+        let found = self.node.peek(|state| (point(state), read(state)));
+        found.map_err(|error| read_error(&error, freshness))
+    }
+
+    /// Waits until the state has the requested freshness. Returns its age for a stale read.
+    pub(super) async fn await_fresh(
+        &self,
+        freshness: Freshness,
+        deadline: Instant,
+    ) -> Result<Option<u64>, ApiError> {
         check_divergence(&self.node)?;
         // Taken before the view, which can only be newer: the reported staleness is an upper bound.
         let staleness = self.node.staleness();
-        let view = match freshness {
-            Freshness::AtIndex(index) => self.read_at(index, deadline).await?,
+        match freshness {
+            Freshness::AtIndex(index) => self.await_index(index, deadline).await?,
             Freshness::Linearizable | Freshness::Stale(_) => self
                 .node
-                .read(freshness, remaining(deadline))
+                .await_fresh(freshness, remaining(deadline))
                 .await
                 .map_err(|error| read_error(&error, freshness))?,
-        };
+        }
         let staleness_ms = match freshness {
             Freshness::Stale(_) => {
                 let staleness = staleness.or_else(|| self.node.staleness());
@@ -193,22 +232,22 @@ impl Api {
             }
             Freshness::Linearizable | Freshness::AtIndex(_) => None,
         };
-        Ok(ReadReply { view, staleness_ms })
+        Ok(staleness_ms)
     }
 
-    /// Returns a view that includes an index which the client names.
+    /// Waits until the state includes an index which the client names.
     ///
     /// A replica that has not applied the index also asks for the read index. No member has ever
     /// shown an index above that one, so a greater index does not exist: the request is refused
     /// instead of waiting for it.
-    pub(super) async fn read_at(
+    pub(super) async fn await_index(
         &self,
         index: LogIndex,
         deadline: Instant,
-    ) -> Result<Arc<View>, ApiError> {
+    ) -> Result<(), ApiError> {
         let timeout = remaining(deadline);
         let at_index = Freshness::AtIndex(index);
-        let mut reached = pin!(self.node.read(at_index, timeout));
+        let mut reached = pin!(self.node.await_fresh(at_index, timeout));
         let confirmed = tokio::select! {
             biased;
             reached = &mut reached => {
@@ -226,7 +265,7 @@ impl Api {
                 );
                 Err(ApiError::new(Code::IndexAhead, detail).index(last))
             }
-            Ok(view) => Ok(view),
+            Ok(_) => Ok(()),
             // Without a leader the replica may still learn that the index is committed.
             Err(_) => reached.await.map_err(|error| read_error(&error, at_index)),
         }

@@ -14,6 +14,7 @@ use crate::{
     orders::{Cancellation, Order},
     query::View,
     refunds::{Money, Sale},
+    state::State,
 };
 
 /// An order with its later changes.
@@ -177,6 +178,18 @@ impl FullOrder {
             let earlier = self.returns().iter().filter(|one| one.index < cancellation.index);
             Sale::of(&self.order).left_after(earlier)
         }))
+    }
+}
+
+impl State {
+    /// An order with its later changes, if it exists and needs no disk.
+    pub fn recent_order(&self, id: OrderId) -> Option<FullOrder> {
+        let order = Arc::clone(self.orders.get(self.order_row(id)?)?);
+        let cancellation = match self.cancelled.get(&id) {
+            Some(row) => Some(Arc::clone(self.cancellations.get(*row)?)),
+            None => None,
+        };
+        Some(FullOrder { order, amendment: self.amendments.get(id).cloned(), cancellation })
     }
 }
 

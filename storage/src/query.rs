@@ -62,6 +62,16 @@ impl OrderLocation {
 }
 
 impl State {
+    /// An item.
+    pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
+        self.items.get(&id)
+    }
+
+    /// The item with a SKU.
+    pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
+        self.item(*self.skus.get(sku)?)
+    }
+
     /// The location of an order. Does not wait for the disk.
     pub fn find_order(&self, id: OrderId) -> OrderLocation {
         match self.order_row(id) {
@@ -142,7 +152,7 @@ impl View {
 
     /// An item.
     pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
-        self.state.items.get(&id)
+        self.state.item(id)
     }
 
     /// The optional fields of the items. Reads all items, unless the first ones have all fields.
@@ -161,7 +171,7 @@ impl View {
 
     /// The item with a SKU.
     pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
-        self.item(*self.state.skus.get(sku)?)
+        self.state.item_with_sku(sku)
     }
 
     /// Items with numbers above `after`, sorted by number: those of one topic, or all.

@@ -57,7 +57,7 @@ use openraft::{
     ReadPolicy, async_runtime::watch::WatchReceiver, raft::linearizable_read::LinearizerOption,
     type_config::TypeConfigExt,
 };
-use pygmy_storage::query::View;
+use pygmy_storage::{query::View, state::State};
 use tokio::sync::{mpsc, oneshot};
 
 use super::Node;
@@ -139,6 +139,27 @@ impl<E: Environment, T: Transport> Node<E, T> {
         freshness: Freshness,
         deadline: Duration,
     ) -> Result<Arc<View>, ReadError> {
+        self.await_fresh(freshness, deadline).await?;
+        self.newest_view()
+    }
+
+    /// The state after [`await_fresh`](Self::await_fresh).
+    pub fn newest_view(&self) -> Result<Arc<View>, ReadError> {
+        self.read_views.checked_view().ok_or(ReadError::ShuttingDown)
+    }
+
+    /// Like [`newest_view`](Self::newest_view), but cheaper for later writes. `read` delays them,
+    /// so it must only clone a few records.
+    pub fn peek<R>(&self, read: impl FnOnce(&State) -> R) -> Result<R, ReadError> {
+        self.read_views.peek(read).ok_or(ReadError::ShuttingDown)
+    }
+
+    /// Waits until the state has the required freshness.
+    pub async fn await_fresh(
+        &self,
+        freshness: Freshness,
+        deadline: Duration,
+    ) -> Result<(), ReadError> {
         if !self.has_recovered() {
             // Recovery is usually short, so waiting is better for the client than a retry.
             let until = TypeConfig::<E>::now() + deadline;
@@ -150,26 +171,26 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
         }
         match freshness {
-            Freshness::Stale(None) => Ok(self.view()),
+            Freshness::Stale(None) => Ok(()),
             Freshness::Stale(Some(bound)) => match self.staleness() {
-                Some(staleness) if staleness <= bound => Ok(self.view()),
+                Some(staleness) if staleness <= bound => Ok(()),
                 staleness => {
                     let staleness_ms = staleness.map(millis);
                     Err(ReadError::TooStale { staleness_ms })
                 }
             },
             Freshness::AtIndex(index) => {
-                if self.view().index() < index {
+                if self.read_views.applied().unwrap_or(0) < index {
                     self.request_commit_index();
                 }
                 self.wait_for(index, deadline).await
             }
-            Freshness::Linearizable if sabotage::active(sabotage::NO_READ_INDEX) => Ok(self.view()),
+            Freshness::Linearizable if sabotage::active(sabotage::NO_READ_INDEX) => Ok(()),
             Freshness::Linearizable => self.read_linearizable(deadline).await,
         }
     }
 
-    async fn read_linearizable(&self, deadline: Duration) -> Result<Arc<View>, ReadError> {
+    async fn read_linearizable(&self, deadline: Duration) -> Result<(), ReadError> {
         let until = TypeConfig::<E>::now() + deadline;
         loop {
             let (read, index) = oneshot::channel();
@@ -200,15 +221,13 @@ impl<E: Environment, T: Transport> Node<E, T> {
         drop(self.read_index.try_send(read));
     }
 
-    async fn wait_for(&self, index: u64, deadline: Duration) -> Result<Arc<View>, ReadError> {
-        let view = self.view();
-        if view.state.applied().is_some_and(|applied| applied >= index) {
-            return Ok(view);
+    async fn wait_for(&self, index: u64, deadline: Duration) -> Result<(), ReadError> {
+        if self.read_views.applied() >= Some(index) {
+            return Ok(());
         }
-        match TypeConfig::<E>::timeout(deadline, self.read_views.at_index(index)).await {
-            Ok(view) => Ok(view),
-            Err(_) => Err(ReadError::Behind { wanted: index, have: self.view().index() }),
-        }
+        let reached = TypeConfig::<E>::timeout(deadline, self.read_views.wait_for(index)).await;
+        let have = || self.read_views.applied().unwrap_or(0);
+        reached.map_err(|_| ReadError::Behind { wanted: index, have: have() })
     }
 
     /// Gets a read index, on this node if it leads, otherwise from the leader.

@@ -261,8 +261,14 @@ async fn write(
     // The log has decided the change. After an error, only the reply is lost.
     let lost = |error: ApiError| error.outcome(WriteOutcome::Unknown);
     let index = reply.applied.index;
-    let changed = api.read_until(Freshness::AtIndex(index), deadline).await.map_err(lost)?;
-    let row = find(&changed, id).await.map_err(lost)?;
+    let changed = Freshness::AtIndex(index);
+    api.await_fresh(changed, deadline).await.map_err(lost)?;
+    let row = match api.node.peek(|state| state.recent_order(id)) {
+        Ok(Some(recent)) => Some(recent),
+        _ => {
+            find(&api.read_until(changed, deadline).await.map_err(lost)?, id).await.map_err(lost)?
+        }
+    };
     let row = row.ok_or_else(|| lost(errors::unexpected_outcome(&reply)))?;
     let row = match revision {
         Some(revision) => row.at(revision),

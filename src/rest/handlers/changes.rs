@@ -119,7 +119,7 @@ async fn start_index(api: &Api, after: Option<LogIndex>) -> Result<LogIndex, Api
     let newest = api.node.view().index();
     match after {
         Some(after) if after > newest => {
-            api.read_at(after, Instant::now() + CATCH_UP_TIMEOUT).await?;
+            api.await_index(after, Instant::now() + CATCH_UP_TIMEOUT).await?;
             Ok(after)
         }
         Some(after) => Ok(after),

@@ -11,7 +11,7 @@ use pygmy_client::api::{
     self, AMOUNT_MAX, Consistency, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX,
 };
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_raft::proposal::Reply;
+use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     command::{
         Command, CreateItem, DeleteItem, ItemFlags, Outcome, PatchItem, Precondition, PutItem,
@@ -24,7 +24,7 @@ use crate::{
     charges, errors,
     extract::{Id, Json, MergePatch, Params, parse_write},
     listing::{self, Cart},
-    node_api::{Api, ReadReply},
+    node_api::Api,
     openapi,
     render::{self, versioned_reply, with_location, with_write_headers},
     validation::Validator,
@@ -51,7 +51,7 @@ pub(super) async fn list(
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     if let Some(cart) = listing::cart(&mut params) {
         params.finish()?;
-        return Ok(cart_reply(&api.read(freshness).await?, &cart));
+        return cart_reply(&api, freshness, &cart).await;
     }
     let (limit, (listing, query, after)) = (params.limit(), listing::from_params(&mut params));
     let is_active = params.form_flag("active");
@@ -82,16 +82,21 @@ pub(super) async fn list(
 }
 
 /// The existing items of a cart, each once.
-fn cart_reply(reply: &ReadReply, cart: &Cart) -> Response {
-    let view = &reply.view;
-    let found: Vec<_> = match cart {
-        Cart::Ids(ids) => ids.iter().filter_map(|id| view.item(*id)).collect(),
-        Cart::Skus(skus) => skus.iter().filter_map(|sku| view.item_with_sku(sku)).collect(),
-    };
+async fn cart_reply(api: &Api, freshness: Freshness, cart: &Cart) -> Result<Response, ApiError> {
+    let found = api.peek(freshness, |state| {
+        let found: Vec<_> = match cart {
+            Cart::Ids(ids) => ids.iter().filter_map(|id| state.item(*id)).cloned().collect(),
+            Cart::Skus(skus) => {
+                skus.iter().filter_map(|sku| state.item_with_sku(sku)).cloned().collect()
+            }
+        };
+        (found, state.level())
+    });
+    let (reply, (found, level)) = found.await?;
     let mut seen = BTreeSet::new();
-    let items = found.into_iter().filter(|item| seen.insert(item.id));
-    let items = items.map(|item| render::item(item, view.state.level())).collect();
-    reply.json(&api::ItemDetailsPage::new(items, None))
+    let items = found.iter().filter(|item| seen.insert(item.id));
+    let items = items.map(|item| render::item(item, level)).collect();
+    Ok(reply.json(&api::ItemDetailsPage::new(items, None)))
 }
 
 /// `GET /v1/topics`
@@ -149,11 +154,10 @@ pub(crate) async fn get(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     params.finish()?;
-    let reply = api.read(freshness).await?;
-    let Some(item) = reply.view.item(id) else {
-        return Ok(reply.error(no_such_item(id)));
-    };
-    Ok(reply.versioned(&headers, item.version, || render::item(item, reply.view.state.level())))
+    let (reply, (item, level)) =
+        api.peek(freshness, |state| (state.item(id).cloned(), state.level())).await?;
+    let Some(item) = item else { return Ok(reply.error(no_such_item(id))) };
+    Ok(reply.versioned(&headers, item.version, || render::item(&item, level)))
 }
 
 /// `GET /v1/items/{id}/prices`
