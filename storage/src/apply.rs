@@ -118,7 +118,7 @@ pub fn try_apply(
     );
     state.log_time_ms = state.log_time_ms.max(proposal.stamp_ms);
     let before = RecordCounts::of(state);
-    expiry::before(state, index, &proposal.command, effects);
+    expiry::before(target, index, &proposal.command, effects);
     let applied = match idempotency::replay(target, index, proposal) {
         Some(applied) => applied,
         // Without an idempotency record, so that the same request can succeed after the
@@ -132,7 +132,7 @@ pub fn try_apply(
             let outcome = loop {
                 let outcome =
                     execute(target, index, (&proposal.command, fetched.as_ref()), effects);
-                if !expiry::after(&mut target.state, index, (&outcome, attempt), effects) {
+                if !expiry::after(target, index, (&outcome, attempt), effects) {
                     break outcome;
                 }
                 attempt += 1;

@@ -13,6 +13,7 @@ use crate::{
     error::Result,
     history::History,
     idempotency::{KeyIndex, KeyRecord, Pool, Tag},
+    overdue::OverdueIndex,
     state::{Packed, State},
 };
 
@@ -24,13 +25,14 @@ pub struct ApplyState {
     index: KeyIndex,
     /// The newest record of each key of the current entry that has one, and its pool.
     fetched: BTreeMap<KeyHash, (Pool, KeyRecord)>,
+    pub(crate) overdue: OverdueIndex,
 }
 
 impl ApplyState {
     /// Continues from a state.
     pub fn new(state: State) -> Self {
         let index = KeyIndex::of(&state.keys);
-        Self { state, index, fetched: BTreeMap::new() }
+        Self { state, index, fetched: BTreeMap::new(), overdue: OverdueIndex::default() }
     }
 
     /// The state.

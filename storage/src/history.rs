@@ -35,6 +35,8 @@ use crate::{
 
 /// Decoded chunks cached for each kind of record: a few megabytes of orders.
 const CACHED_CHUNKS: usize = 16;
+/// The same for idempotency records, one for each pool. A chunk of long reservations has 65 MB.
+const CACHED_KEY_CHUNKS: usize = 2;
 /// Cached chunks that a scan may replace. The others stay for repeated reads.
 const SCAN_CHUNKS: usize = 4;
 
@@ -111,7 +113,7 @@ impl History {
             archive: Mutex::default(),
             orders: Cache::default(),
             ledger: Cache::default(),
-            keys: Cache::default(),
+            keys: Cache { capacity: CACHED_KEY_CHUNKS, ..Cache::default() },
             retained: Mutex::default(),
             has_erased_data: AtomicBool::new(false),
         }
@@ -356,11 +358,12 @@ enum Access {
 struct Cache<T> {
     /// In the order of eviction.
     chunks: Mutex<VecDeque<(u64, SharedChunk<T>)>>,
+    capacity: usize,
 }
 
 impl<T> Default for Cache<T> {
     fn default() -> Self {
-        Self { chunks: Mutex::default() }
+        Self { chunks: Mutex::default(), capacity: CACHED_CHUNKS }
     }
 }
 
@@ -389,7 +392,7 @@ impl<T: DeserializeOwned> Cache<T> {
         }
         let chunk = Arc::new(Chunk::read(engine, key)?);
         let mut cached = lock();
-        if cached.len() >= CACHED_CHUNKS {
+        if cached.len() >= self.capacity {
             cached.pop_front();
         }
         let place = match access {

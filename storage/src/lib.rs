@@ -64,6 +64,7 @@ pub mod metadata;
 pub mod order_listing;
 pub mod order_numbers;
 pub mod orders;
+mod overdue;
 pub mod prices;
 pub mod query;
 pub mod refunds;

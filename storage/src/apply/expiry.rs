@@ -7,8 +7,10 @@
 
 use super::{Effects, reservations::expire};
 use crate::{
-    command::{Command, Outcome, Rejection},
-    ids::{LogIndex, ReservationId},
+    apply_state::ApplyState,
+    command::{ChangeStock, Command, Outcome, RefusedLine, Rejection},
+    ids::{ItemId, LogIndex, ReservationId},
+    overdue::OverdueIndex,
     reservations::PACED_EXPIRY,
     state::State,
 };
@@ -20,19 +22,31 @@ const LINES_PER_TICK: usize = 256;
 
 /// Expires reservations before a command is applied.
 #[inline]
-pub(super) fn before(state: &mut State, index: LogIndex, command: &Command, effects: &mut Effects) {
+pub(super) fn before(
+    ApplyState { state, overdue, .. }: &mut ApplyState,
+    index: LogIndex,
+    command: &Command,
+    effects: &mut Effects,
+) {
     if oldest_overdue(state).is_none() {
-        return;
+        return overdue.clear();
     }
     let is_backlog = state.level >= PACED_EXPIRY
         && state.expiries.iter().nth(OVERDUE_MAX).is_some_and(|(due, _)| *due <= state.log_time_ms);
     let own = match command {
-        _ if !is_backlog => return expire_oldest(state, index, usize::MAX, effects),
+        _ if !is_backlog => {
+            overdue.clear();
+            return expire_oldest(state, index, usize::MAX, effects);
+        }
         Command::Tick => return expire_oldest(state, index, LINES_PER_TICK, effects),
         Command::PlaceOrder(_)
         | Command::PlaceOrderOfBatch(_)
         | Command::Reserve(_)
         | Command::ChangeOrder(_) => return,
+        Command::ChangeStock(ChangeStock { item, .. }) => {
+            expire_of_item((state, overdue), index, (*item, usize::MAX), effects);
+            return;
+        }
         Command::ConfirmReservation { id }
         | Command::ReleaseReservation { id }
         | Command::ExtendReservation { id, .. }
@@ -51,31 +65,59 @@ pub(super) fn before(state: &mut State, index: LogIndex, command: &Command, effe
     }
 }
 
-/// Expires more of a backlog after a refusal that it may have caused, twice as much with each
+/// Expires the overdue reservations that may have caused a refusal, twice as many with each
 /// attempt. Returns whether the command must be executed again.
 #[inline]
 pub(super) fn after(
-    state: &mut State,
+    ApplyState { state, overdue, .. }: &mut ApplyState,
     index: LogIndex,
     (outcome, attempt): (&Outcome, u32),
     effects: &mut Effects,
 ) -> bool {
-    let is_shortage = matches!(
-        outcome,
-        Outcome::Rejected(
-            Rejection::OutOfStock { .. }
-                | Rejection::Lines { .. }
-                | Rejection::TooManyReservations { .. }
-                | Rejection::CustomerLimit { .. }
-                | Rejection::TooManyCustomerCounts { .. }
-                | Rejection::NotShippable { .. }
-        )
-    );
-    let is_retried = is_shortage && oldest_overdue(state).is_some();
-    if is_retried {
-        expire_oldest(state, index, 2usize.saturating_pow(attempt), effects);
+    let Outcome::Rejected(reason) = outcome else { return false };
+    if oldest_overdue(state).is_none() {
+        return false;
     }
-    is_retried
+    let count = 2usize.saturating_pow(attempt);
+    let short = |line: &RefusedLine| match line {
+        RefusedLine::OutOfStock { item, .. } | RefusedLine::CustomerLimit { item, .. } => {
+            Some(*item)
+        }
+        _ => None,
+    };
+    let items = match reason {
+        Rejection::OutOfStock { item, .. }
+        | Rejection::CustomerLimit { item, .. }
+        | Rejection::NotShippable { item, .. } => vec![*item],
+        Rejection::Lines { lines } => lines.iter().filter_map(short).collect(),
+        Rejection::TooManyReservations { .. } | Rejection::TooManyCustomerCounts { .. } => {
+            expire_oldest(state, index, count, effects);
+            return true;
+        }
+        _ => return false,
+    };
+    let mut has_expired = false;
+    for item in items {
+        has_expired |= expire_of_item((state, overdue), index, (item, count), effects);
+    }
+    has_expired
+}
+
+/// Expires at most this many overdue reservations with an item. Returns whether there was one.
+fn expire_of_item(
+    (state, overdue): (&mut State, &mut OverdueIndex),
+    index: LogIndex,
+    (item, count): (ItemId, usize),
+    effects: &mut Effects,
+) -> bool {
+    let mut left = count;
+    while left > 0
+        && let Some(id) = overdue.take(state, item)
+    {
+        expire(state, index, id, effects);
+        left -= 1;
+    }
+    left < count
 }
 
 fn oldest_overdue(state: &State) -> Option<ReservationId> {

@@ -8,7 +8,7 @@ use pygmy_storage::{
     reservations::ReservationStatus,
 };
 
-use super::{Machine, at, batch, batch_outcome, order, put, reserve};
+use super::{Machine, at, batch, batch_outcome, fingerprint, order, put, reserve};
 
 const HOLDS: u64 = 1000;
 const DUE_MS: u64 = 61_000;
@@ -83,6 +83,36 @@ fn sale_gets_units_of_overdue_reservations() {
     let mut m = with_backlog(Level::LATEST);
     let placed = when_due(&mut m, Command::PlaceOrders(batch(&[(Some("key"), 1, 100)])));
     assert_eq!(batch_outcome(placed).refused, []);
+}
+
+#[test]
+fn refusal_expires_only_reservations_of_its_items() {
+    let mut m = with_backlog(Level::LATEST);
+    m.run(put(3, 500, 0));
+    // The last ones to expire, the second one after the first refusal.
+    m.run(reserve(&[(2, 1), (2, HOLDS - 2)], 60_000));
+    m.run(reserve(&[(2, 1)], 60_001));
+    let sold_out = when_due(&mut m, order(&[(3, 1)]));
+    assert!(matches!(sold_out, Outcome::Rejected(Rejection::OutOfStock { item: 3, .. })));
+    assert_eq!(m.state().held_count(), HOLDS + 2);
+    assert_eq!(m.apply(&at(DUE_MS + 1, order(&[(2, HOLDS)]))).outcome, Outcome::Ordered(1));
+    assert_eq!(m.state().held_count(), HOLDS);
+    m.assert_consistent();
+}
+
+/// The index of overdue reservations is lost at a restart.
+#[test]
+fn backlog_is_equal_after_restarts() {
+    let [mut m, mut restarted] = [(); 2].map(|()| with_backlog(Level::LATEST));
+    for round in 1..8 {
+        let commands = [order(&[(1, 9 * round)]), reserve(&[(1, 20)], 1), Command::Tick];
+        for command in commands.into_iter().take(if round % 3 == 0 { 3 } else { 2 }) {
+            let proposal = at(DUE_MS + round, command);
+            assert_eq!(m.apply(&proposal), restarted.apply(&proposal));
+        }
+        restarted = restarted.restarted();
+        assert_eq!(fingerprint(&m), fingerprint(&restarted));
+    }
 }
 
 #[test]
