@@ -4,7 +4,7 @@
 //! (copy-on-write), and dropping it costs time, too. For a follower that applies a batch of orders,
 //! both together were an eighth of its work. So a view is created when a reader asks for one, and a
 //! batch of entries without readers creates none. A reader of a few records needs no view either:
-//! it [peeks](ReadViews::peek) at the state between two entries.
+//! it peeks at the state between two entries.
 
 use std::sync::{
     Arc, Mutex, MutexGuard,
