@@ -12,7 +12,7 @@ use pygmy_harness::{
     cluster::CATALOG,
     launch,
     ports::free_port,
-    process::{Process, successful},
+    process::{Process, if_successful, successful},
     until,
 };
 use pygmy_http::tls::Validity;
@@ -228,7 +228,9 @@ async fn credentials_of_former_members_open_nothing() {
     refused(&replace, "node2 is up").await;
     second.kill();
     until("node2 is down", async || {
-        site.status("node1").await.members.iter().any(|member| !member.up).then_some(())
+        let status = if_successful(site.run("node1", &["cluster", "status", "--json"]).await)?;
+        let status: ClusterStatus = serde_json::from_str(&status).unwrap();
+        status.members.iter().any(|member| !member.up).then_some(())
     })
     .await;
     let _second = site.start("new", &replace, "has joined as a voter").await;
@@ -286,7 +288,8 @@ async fn bad_join_token_changes_nothing() {
     let _learner = site.start("node2", &join, "node2 has joined as a learner").await;
 
     let before = until("a token has expired, and a join has ended", async || {
-        let all = site.machines("node1").await;
+        let all = if_successful(site.run("node1", &["cluster", "machines", "--json"]).await)?;
+        let all: Machines = serde_json::from_str(&all).unwrap();
         (all.join_tokens.len() == 2 && all.machines.iter().all(|m| m.joined)).then_some(all)
     })
     .await;

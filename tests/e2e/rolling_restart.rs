@@ -5,7 +5,7 @@ use std::fs;
 use pygmy_harness::{
     cluster::{Cluster, SLOW_ELECTIONS, Spec},
     load::Buyers,
-    process::pygmy_ok,
+    process::{if_successful, pygmy, pygmy_ok},
     until,
 };
 use tokio::task::LocalSet;
@@ -70,7 +70,7 @@ async fn drained_member_gets_no_requests_until_resumed() {
     assert_eq!(cluster.http.get(&cluster.node("node1", "/readyz")).await.status, 503);
     until("the facade avoids node1", async || (!is_used().await).then_some(())).await;
     until("the status shows the drain", async || {
-        let status = pygmy_ok(&["cluster", "status", "--url", &url]).await;
+        let status = if_successful(pygmy(&["cluster", "status", "--url", &url]).await)?;
         status.lines().find(|line| line.contains("drained") && line.contains("voter")).map(drop)
     })
     .await;

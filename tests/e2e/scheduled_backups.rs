@@ -10,7 +10,7 @@ use axum::{Router, body::Bytes, response::IntoResponse};
 use http::{HeaderMap, Method, StatusCode, Uri};
 use pygmy_harness::{
     cluster::{CATALOG, Cluster, Spec},
-    process::{pygmy_ok, pygmy_with},
+    process::{if_successful, pygmy, pygmy_ok, pygmy_with},
     until,
 };
 use tokio::net::TcpListener;
@@ -133,8 +133,8 @@ pub(crate) async fn set(cluster: &Cluster, settings: &[&str]) {
 
 pub(crate) async fn await_status(cluster: &Cluster, text: &str) {
     until(text, async || {
-        let status = pygmy_ok(&["cluster", "status", "--url", &cluster.facade("")]).await;
-        status.contains(text).then_some(())
+        let status = pygmy(&["cluster", "status", "--url", &cluster.facade("")]).await;
+        if_successful(status)?.contains(text).then_some(())
     })
     .await;
 }

@@ -101,7 +101,7 @@ fn node_errors_name_file_line_and_key() {
         (
             "[policy]\nkey_limit = 0",
             "FILE:7: policy.key_limit: 0 must be a whole number from 1 to 100000000 (default \
-             1000000)",
+             10000000)",
         ),
         (
             "[policy]\ncurrency = \"euro\"",

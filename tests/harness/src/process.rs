@@ -46,6 +46,11 @@ pub async fn pygmy_ok(args: &[&str]) -> String {
     successful(args, pygmy(args).await)
 }
 
+/// The standard output of a subcommand, if it has succeeded. For a poll that may meet an election.
+pub fn if_successful(output: Output) -> Option<String> {
+    output.status.success().then(|| String::from_utf8(output.stdout).unwrap())
+}
+
 /// The standard output of a subcommand that must have succeeded.
 pub fn successful(args: &[&str], output: Output) -> String {
     assert_eq!(output.status.code(), Some(0), "pygmy {args:?}: {output:?}");
