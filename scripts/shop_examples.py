@@ -76,8 +76,9 @@ class LossyProxy(BaseHTTPRequestHandler):
             self.send_response(reply.status)
             self.send_header("Content-Length", str(len(body)))
             self.send_header("Retry-After", reply.headers.get("Retry-After", "0"))
-            if "Pygmy-Recorded" in reply.headers:
-                self.send_header("Pygmy-Recorded", "true")
+            for name, value in reply.headers.items():
+                if name.lower().startswith("pygmy-"):
+                    self.send_header(name, value)
             self.end_headers()
             self.wfile.write(body)
 
