@@ -3,8 +3,8 @@
 //! Read views are created lazily: each one makes later writes copy the data that it shares
 //! (copy-on-write), and dropping it costs time, too. For a follower that applies a batch of orders,
 //! both together were an eighth of its work. So a view is created when a reader asks for one, and a
-//! batch of entries without readers creates none. A reader of a few records needs no view either:
-//! it peeks at the state between two entries.
+//! batch of entries without readers drops it. Later entries then change the state in place. A
+//! reader of a few records needs no view: it peeks at the state between two entries.
 
 use std::sync::{
     Arc, Mutex, MutexGuard,
@@ -32,10 +32,6 @@ use crate::{
     watermark::Watermark,
 };
 
-/// A new view is created after this many changes even without a reader: the old one keeps all the
-/// data that they replaced.
-const CHANGES_WITHOUT_VIEW_MAX: u64 = 4_096;
-
 /// With more peeks than these for a batch of entries, a view is created. Then readers need no lock.
 const PEEKS_WITHOUT_VIEW_MAX: u64 = 128;
 
@@ -47,8 +43,6 @@ pub(crate) struct Head {
     pub(crate) membership: StoredMembership,
     pub(crate) last_applied: Option<LogId>,
     pub(crate) hash_samples: HashSamples,
-    /// The state's count of changes when the newest view was created.
-    changes_at_view: u64,
 }
 
 impl Head {
@@ -58,14 +52,7 @@ impl Head {
         let (last_applied, membership) = decode_raft(view.state.raft())?;
         let hash_samples = HashSamples::new(&view.state);
         let (apply_state, history) = (ApplyState::new(view.state), view.history);
-        Ok(Self {
-            apply_state,
-            history,
-            membership,
-            last_applied,
-            hash_samples,
-            changes_at_view: 0,
-        })
+        Ok(Self { apply_state, history, membership, last_applied, hash_samples })
     }
 
     /// Continues with a copy of the packed history, and returns the old one.
@@ -79,14 +66,8 @@ impl Head {
         next_index(self.apply_state.state())
     }
 
-    /// The number of changes since the newest view was created.
-    fn changes_since_view(&self) -> u64 {
-        self.apply_state.state().change_count() - self.changes_at_view
-    }
-
     pub(crate) fn view(&mut self) -> Arc<View> {
         self.apply_state.set_raft(encode_raft(self.last_applied, &self.membership));
-        self.changes_at_view = self.apply_state.state().change_count();
         Arc::new(View { state: self.apply_state.state().clone(), history: self.history.clone() })
     }
 }
@@ -96,10 +77,10 @@ impl Head {
 pub struct ReadViews {
     /// Locked while one entry is applied.
     head: Mutex<Head>,
-    /// The newest view. It lags behind `head` while there are no readers.
-    view: ArcSwap<View>,
-    /// Whether a reader used the newest view while it was current. Then the next batch of entries
-    /// creates the next view, because there are enough readers.
+    /// A view that contains every published entry, or none. Replaced only while `head` is locked.
+    view: ArcSwapOption<View>,
+    /// Whether a second reader used the view. Then the next batch of entries creates the next view,
+    /// because there are enough readers.
     requested: AtomicBool,
     /// The peeks since the last batch of entries.
     peeks: AtomicU64,
@@ -119,14 +100,14 @@ pub struct ReadViews {
 }
 
 impl ReadViews {
-    pub(crate) fn new(mut head: Head) -> Self {
+    pub(crate) fn new(head: Head) -> Self {
         let next = head.next();
         let state = head.apply_state.state();
         let (level, log_time_ms) = (state.level().number(), state.log_time_ms());
         Self {
             tokens: ArcSwap::new(state.tokens().clone()),
             registry: ArcSwap::new(state.registry().clone()),
-            view: ArcSwap::new(head.view()),
+            view: ArcSwapOption::empty(),
             head: Mutex::new(head),
             requested: AtomicBool::new(false),
             peeks: AtomicU64::new(0),
@@ -141,22 +122,24 @@ impl ReadViews {
 
     /// The newest state. Creates a view if there is none since the last batch of entries; that may
     /// wait for one entry that is being applied.
+    ///
+    /// # Panics
+    ///
+    /// After a panic in an apply, which leaves no valid state and stops the node.
     pub fn view(&self) -> Arc<View> {
-        let view = self.view.load_full();
-        if self.is_current(&view) {
+        self.checked_view().expect("every entry was applied completely")
+    }
+
+    /// Like [`view`](Self::view); `None` after a panic in an apply.
+    pub(crate) fn checked_view(&self) -> Option<Arc<View>> {
+        if let Some(view) = self.view.load_full() {
             if !self.requested.load(Ordering::Relaxed) {
                 self.requested.store(true, Ordering::Relaxed);
             }
-            return view;
+            return Some(view);
         }
-        // After a panic in an apply there is no valid state, and the node stops. Until then readers
-        // get the last view, but `at_index` does not return it.
-        let Ok(mut head) = self.head.lock() else { return view };
-        let newest = self.view.load_full();
-        if next_index(&newest.state) == head.next() {
-            return newest;
-        }
-        self.refresh_view(&mut head)
+        let mut head = self.head.lock().ok()?;
+        Some(self.view.load_full().unwrap_or_else(|| self.refresh_view(&mut head)))
     }
 
     /// Reads the newest state, if possible without creating a view. `read` delays the next entry,
@@ -166,13 +149,12 @@ impl ReadViews {
         let is_rare = self.peeks.load(Ordering::Relaxed) < PEEKS_WITHOUT_VIEW_MAX
             && self.peeks.fetch_add(1, Ordering::Relaxed) < PEEKS_WITHOUT_VIEW_MAX;
         if is_rare {
-            let view = self.view.load();
-            if self.is_current(&view) {
+            if let Some(view) = &*self.view.load() {
                 return Some(read(&view.state));
             }
-            // The head can be ahead of a current view, which a later reader would get.
+            // The head can be ahead of a view, which a later reader would get.
             if let Ok(head) = self.head.try_lock()
-                && !self.is_current(&self.view.load())
+                && self.view.load().is_none()
             {
                 return Some(read(head.apply_state.state()));
             }
@@ -180,19 +162,9 @@ impl ReadViews {
         self.checked_view().map(|view| read(&view.state))
     }
 
-    /// Like [`view`](Self::view); `None` after a panic in an apply.
-    pub(crate) fn checked_view(&self) -> Option<Arc<View>> {
-        let applied = self.applied.get();
-        Some(self.view()).filter(|view| next_index(&view.state) >= applied)
-    }
-
-    fn is_current(&self, view: &View) -> bool {
-        next_index(&view.state) >= self.applied.get()
-    }
-
     fn refresh_view(&self, head: &mut Head) -> Arc<View> {
         let view = head.view();
-        self.view.store(view.clone());
+        self.view.store(Some(view.clone()));
         view
     }
 
@@ -207,10 +179,10 @@ impl ReadViews {
     pub(crate) fn publish(&self) -> std::io::Result<()> {
         let mut head = self.head()?;
         self.peeks.store(0, Ordering::Relaxed);
-        if self.requested.swap(false, Ordering::Relaxed)
-            || head.changes_since_view() >= CHANGES_WITHOUT_VIEW_MAX
-        {
+        if self.requested.swap(false, Ordering::Relaxed) {
             self.refresh_view(&mut head);
+        } else {
+            self.view.store(None);
         }
         let next = head.next();
         self.publish_counters(head.apply_state.state());
@@ -266,7 +238,7 @@ impl ReadViews {
     pub(crate) fn evict_packed(&self, packed: Packed, covers: u64) -> std::io::Result<()> {
         let mut head = self.head()?;
         head.apply_state.evict_packed(packed);
-        self.refresh_view(&mut head);
+        self.view.store(None);
         drop(head);
         self.checkpointed.set(covers);
         Ok(())
@@ -277,7 +249,7 @@ impl ReadViews {
         let mut current = self.head()?;
         let next = head.next();
         let replaced = std::mem::replace(&mut *current, head);
-        self.refresh_view(&mut current);
+        self.view.store(None);
         self.publish_counters(current.apply_state.state());
         drop(current);
         // Dropping a whole state takes long: not while readers wait for the lock.
@@ -306,11 +278,10 @@ impl ReadViews {
     /// returns if the node stops before that.
     pub async fn at_index(&self, index: u64) -> Arc<View> {
         self.wait_for(index).await;
-        let view = self.view();
-        if next_index(&view.state) <= index {
-            std::future::pending::<()>().await;
+        match self.checked_view().filter(|view| next_index(&view.state) > index) {
+            Some(view) => view,
+            None => std::future::pending().await,
         }
-        view
     }
 
     /// Waits until the entry at `index` is applied.
@@ -423,32 +394,32 @@ mod tests {
         assert_eq!(read_views.applied(), Some(6));
     }
 
+    /// The index of the view that the next reader would get without a lock.
+    fn kept_view(read_views: &ReadViews) -> Option<u64> {
+        read_views.view.load().as_ref()?.state.applied()
+    }
+
     #[test]
-    fn views_are_created_lazily_or_after_many_changes() {
+    fn view_is_kept_only_for_readers() {
         let read_views = read_views();
-        let created = || read_views.view.load().state.applied();
         apply_batch(&read_views, 1);
+        assert_eq!(kept_view(&read_views), None);
+        let read_once = Arc::downgrade(&read_views.view());
         apply_batch(&read_views, 1);
-        assert_eq!(created(), None, "a view without a reader");
-        read_views.view();
-        apply_batch(&read_views, CHANGES_WITHOUT_VIEW_MAX - 1);
-        assert_eq!(created(), Some(1), "one read requests one view only");
+        assert!(read_once.upgrade().is_none(), "later entries would copy what it shares");
+        assert_eq!(kept_view(&read_views), None);
+        // After a second reader, the next batch creates the next view.
+        let _ = [read_views.view(), read_views.view()];
         apply_batch(&read_views, 1);
-        let newest = read_views.applied();
-        assert_eq!(created(), newest, "the last view would keep too much replaced data");
-        // The current view was read, so the next batch creates the next one.
-        read_views.view();
+        assert_eq!(kept_view(&read_views), Some(2));
         apply_batch(&read_views, 1);
-        let newest = read_views.applied();
-        assert_eq!(created(), newest);
-        apply_batch(&read_views, 1);
-        assert_eq!(created(), newest, "a view without a reader");
+        assert_eq!(kept_view(&read_views), None);
     }
 
     #[test]
     fn few_peeks_create_no_view() {
         let read_views = read_views();
-        let created = || read_views.view.load().state.applied();
+        let created = || kept_view(&read_views);
         for newest in 0..3 {
             apply_batch(&read_views, 1);
             for _ in 0..PEEKS_WITHOUT_VIEW_MAX {
