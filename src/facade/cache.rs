@@ -25,7 +25,7 @@ const BODY_BYTES_MAX: usize = 64 * 1024;
 /// The approximate size of an entry without its key and body.
 const ENTRY_BYTES: u64 = 1024;
 
-/// How long after the last read the change feed is still followed.
+/// How long after the last cacheable read the change feed is still followed.
 const IDLE_AFTER: Duration = Duration::from_secs(10);
 
 /// The most items whose last change is recorded. Beyond that all older entries are invalidated.
@@ -173,6 +173,11 @@ impl Cache {
     /// Whether a read took place within [`IDLE_AFTER`], so that the change feed must be followed.
     pub(super) fn is_used(&self) -> bool {
         self.entries.is_some() && self.changes().read_at.is_some_and(|at| at.elapsed() < IDLE_AFTER)
+    }
+
+    /// Whether replies are served and stored.
+    pub(super) fn is_followed(&self) -> bool {
+        self.changes().is_followed
     }
 
     /// Waits for a read.

@@ -121,7 +121,7 @@ impl FrameClient {
         if self.failures.load(Ordering::Relaxed) != failures {
             return Err(UpstreamError::NotSent);
         }
-        match connect(core, address).await {
+        match Box::pin(connect(core, address)).await {
             Ok(link) => {
                 let link = link.map(Arc::new);
                 self.set(match &link {
@@ -173,8 +173,9 @@ pub(super) async fn send(
     if let Some(network) = core.network.get() {
         return network.exchange(core, request, None, timeout).await;
     }
-    let by_http =
-        |in_flight| upstream::send(&core.client, &replica.address, request, timeout, in_flight);
+    let by_http = |in_flight| {
+        Box::pin(upstream::send(&core.client, &replica.address, request, timeout, in_flight))
+    };
     let is_write = is_write(&request.method, request.target.split('?').next().unwrap_or_default());
     let body_max = if is_write { frames::WRITE_BODY_MAX } else { frames::REQUEST_BODY_MAX };
     if request.body.len() > body_max {

@@ -2,8 +2,8 @@
 //!
 //! Owns the position in the log up to which the cache knows every change. No change is ever
 //! skipped: if the position is lost, or the cluster no longer keeps the changes after it, all older
-//! entries are invalidated. The feed is not followed while no reads take place, because it costs
-//! the replica work for each sale.
+//! entries are invalidated. The feed is not followed without cacheable reads, because it costs the
+//! replica work for each sale.
 
 use std::{sync::Arc, time::Duration};
 
@@ -43,7 +43,7 @@ enum Stop {
     ReplicaFailed,
     /// The position is no longer valid.
     PositionLost,
-    /// No reads take place.
+    /// No cacheable reads take place.
     CacheIdle,
 }
 

@@ -315,7 +315,7 @@ async fn dispatch(core: &Arc<Core>, route: Route, parts: Parts, body: Body) -> R
         Route::Read(read) => forward(core, Operation::Read(read), parts, body).await,
         Route::Write(write) => forward(core, Operation::Write(write), parts, body).await,
         Route::Legacy(endpoint) => legacy::answer(core, endpoint, &parts.method, &parts.uri),
-        Route::Metrics => metrics::answer(core).await,
+        Route::Metrics => Box::pin(metrics::answer(core)).await,
         Route::RequestHistory => core.metrics.history(),
         Route::Ui => ui::answer(parts.uri.path(), &parts.headers),
         Route::Livez => health::livez(),

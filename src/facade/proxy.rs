@@ -83,7 +83,8 @@ pub(super) async fn forward(
         return operation.refuse(overloaded(&format!("has reached its limit of {limit}")));
     };
     if let Operation::Write(Write { import: true, .. }) = operation {
-        return import(core, UpstreamRequest::forward(parts, Bytes::new(), &core.via), body).await;
+        let request = UpstreamRequest::forward(parts, Bytes::new(), &core.via);
+        return Box::pin(import(core, request, body)).await;
     }
     let Some(_budget) = reserve_body(core, &parts, &body) else {
         return operation.refuse(overloaded("has reached its limit of memory for request bodies"));

@@ -62,12 +62,14 @@ pub(super) async fn answer(
     {
         return response;
     }
-    let start = core.cache.start_read();
+    let cacheable = cacheable.map(|(key, scope)| (key, scope, core.cache.start_read()));
     let timeouts = Timeouts::new(core, read, &parts.uri);
     let request = UpstreamRequest::forward(parts, body, &core.via);
     let mut read = ReplicaRead { read, request, is_feed };
     let result = match consistency {
-        RequestedConsistency::LegacyDefault => legacy::send_read(core, &mut read, timeouts).await,
+        RequestedConsistency::LegacyDefault => {
+            Box::pin(legacy::send_read(core, &mut read, timeouts)).await
+        }
         RequestedConsistency::Stale
         | RequestedConsistency::Linearizable
         | RequestedConsistency::Other => read.send(core, timeouts, true).await,
@@ -75,7 +77,7 @@ pub(super) async fn answer(
     let method = &read.request.method;
     match result {
         Ok((reply, replica)) => {
-            if let Some((key, scope)) = cacheable
+            if let Some((key, scope, start)) = cacheable
                 // While others write, no read index would confirm the entry.
                 && (consistency != RequestedConsistency::Linearizable || is_caught_up(core))
             {

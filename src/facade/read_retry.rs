@@ -164,7 +164,8 @@ impl ReplicaRead {
         let request = &self.request;
         match self.is_feed || self.read.long {
             true => {
-                upstream::send(&core.client, &replica.address, request, timeout.idle, in_flight)
+                let address = &replica.address;
+                Box::pin(upstream::send(&core.client, address, request, timeout.idle, in_flight))
                     .await
             }
             false => frame_client::send(core, replica, request, timeout, in_flight).await,

@@ -302,9 +302,11 @@ impl PendingWrite {
     fn invalidate(&self, core: &Core, reply: &UpstreamReply, index: u64) {
         let items = match self.write.invalidates {
             Invalidates::Item(item) => Some(vec![item]),
+            Invalidates::Nothing => Some(Vec::new()),
+            // No reply is parsed for a cache that serves none.
+            _ if !core.cache.is_followed() => None,
             Invalidates::OrderedItems => reply.buffered().and_then(ordered_items),
             Invalidates::ShownItem => reply.buffered().and_then(shown_item),
-            Invalidates::Nothing => Some(Vec::new()),
             Invalidates::Everything => None,
         };
         match items {

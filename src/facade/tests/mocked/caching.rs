@@ -240,12 +240,13 @@ async fn changes_are_followed_from_current_index() {
 }
 
 #[tokio::test]
-async fn changes_are_not_followed_before_first_read() {
+async fn changes_are_not_followed_before_cacheable_read() {
     let store = Store::of_three().await;
     let client = store.facade(|settings| settings.cache_entries = 100).await;
     let followed =
         || store.nodes.iter().map(|node| node.followed.lock().unwrap().len()).sum::<usize>();
     for item in 1..=5 {
+        assert_eq!(client.get("/v1/items?ids=1,2").await.status, StatusCode::OK);
         client.order(item).await;
     }
     assert_eq!(followed(), 0);

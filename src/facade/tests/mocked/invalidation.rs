@@ -6,7 +6,7 @@ use http::{Method, StatusCode};
 use pygmy_client::api::header;
 use serde_json::{Value, json};
 
-use super::mock::{FacadeClient, Script, Store, until};
+use super::mock::{Behaviour, FacadeClient, Script, Store, until};
 
 /// The replies that a write invalidates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -129,6 +129,30 @@ async fn write_invalidates_exactly_its_changes() {
             assert_eq!(is_new, !changed.is_empty(), "{what}: {target}");
         }
     }
+}
+
+#[tokio::test]
+async fn write_invalidates_while_feed_is_down() {
+    let store = Store::of_three().await;
+    let client = store.facade(|settings| settings.cache_entries = 100).await;
+    let refuse_changes = |refuses_changes| {
+        let behaviour = Behaviour { refuses_changes, ..Behaviour::default() };
+        store.nodes.iter().for_each(|node| node.set_behaviour(behaviour.clone()));
+    };
+    warm(&client).await;
+    refuse_changes(true);
+    // Ends the pending request for changes.
+    store.sell_elsewhere(9);
+    until("the cache is suspended", async || !is_hit(&client, "/lookup/6").await).await;
+
+    let (status, body) = (StatusCode::CREATED, with_lines(&[5]).to_string());
+    let script = Script { status, body, sets: vec![(5, 1_000)] };
+    store.state().scripts.insert((Method::POST, "/v1/reservations".to_owned()), script);
+    let got = client.send(Request::post("/v1/reservations").body(Body::empty()).unwrap()).await;
+    assert_eq!(got.status, status);
+    refuse_changes(false);
+    until("the cache serves", async || is_hit(&client, "/lookup/9").await).await;
+    assert_eq!(next(&client, "/lookup/5").await, (true, 1_000));
 }
 
 #[tokio::test]

@@ -92,6 +92,8 @@ pub(crate) struct Behaviour {
     pub(crate) not_ready: bool,
     /// The node does not reply to polls and health checks.
     pub(crate) is_silent: bool,
+    /// New requests for pages of changes fail.
+    pub(crate) refuses_changes: bool,
 }
 
 /// A request that a node has received.
@@ -507,6 +509,9 @@ async fn handle(State(node): State<Arc<Node>>, request: Request) -> Response {
         }
         "/v1/changes" if seen.headers.get("accept").is_some_and(|a| a == "text/event-stream") => {
             return node.feed(&seen);
+        }
+        "/v1/changes" if behaviour.borrow().refuses_changes => {
+            return StatusCode::SERVICE_UNAVAILABLE.into_response();
         }
         "/v1/changes" => {
             node.followed.lock().unwrap().push(seen.target.clone());
