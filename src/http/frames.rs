@@ -70,13 +70,17 @@ pub const REPLY_BYTES_MAX: usize = 8 << 20;
 const HEADERS_MAX: usize = 128;
 const HEADER_BYTES_MAX: usize = 32 << 10;
 
+/// Enough for the target and the headers of most frames.
+const USUAL_HEAD_BYTES: usize = 512;
+
 /// Names of common headers, which are decoded without an allocation.
-static COMMON_NAMES: [HeaderName; 10] = [
+static COMMON_NAMES: [HeaderName; 11] = [
     AUTHORIZATION,
     header::CLUSTER_ID,
     header::INDEX,
     header::NODE,
     header::REQUEST_ID,
+    header::SINCE,
     header::TIMEOUT_MS,
     header::IDEMPOTENCY_KEY,
     CONTENT_TYPE,
@@ -307,6 +311,14 @@ impl Serialize for Lines<'_> {
     }
 }
 
+/// Encodes a frame with this body into a buffer that seldom has to grow.
+fn encode(frame: &impl Serialize, body: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(USUAL_HEAD_BYTES + body.len());
+    // Frames have one form at every feature level.
+    codec::encode_into(frame, &mut bytes);
+    bytes
+}
+
 /// Encodes a request as a frame. The header `last` replaces all others of its name.
 pub fn encode_request(
     method: &http::Method,
@@ -316,7 +328,7 @@ pub fn encode_request(
     body: &[u8],
 ) -> Vec<u8> {
     let headers = Lines { headers, last: Some(last) };
-    codec::encode(&RequestOut { method: method.as_str(), target, headers, body: Octets(body) })
+    encode(&RequestOut { method: method.as_str(), target, headers, body: Octets(body) }, body)
 }
 
 /// Decodes a request; `None` if the frame is invalid. Public for the fuzzer only.
@@ -338,7 +350,7 @@ pub fn decode_request(frame: &Bytes) -> Option<Request> {
 #[doc(hidden)]
 pub fn encode_reply(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Vec<u8> {
     let headers = Lines { headers, last: None };
-    codec::encode(&ReplyOut { status: status.as_u16(), headers, body: Octets(body) })
+    encode(&ReplyOut { status: status.as_u16(), headers, body: Octets(body) }, body)
 }
 
 /// Decodes a reply; `None` if the frame is invalid.

@@ -37,7 +37,6 @@ use axum::{
     extract::Request,
     response::{IntoResponse, Response},
 };
-use futures_util::FutureExt;
 use http::{HeaderValue, Method, Uri, header::CACHE_CONTROL};
 use pygmy_client::api::{Scope, WriteOutcome};
 use pygmy_raft::member::Role;
@@ -113,12 +112,12 @@ pub async fn around<F: Future<Output = Response>>(
     let is_versioned = request.uri().path().starts_with("/v1/");
     let accepts_gzip = gzip::accepted(request.uri().path(), request.headers());
     let write = WriteRequest::begin(&mut request, maker, index);
-    let answer = |request| {
-        let answered = unread::around(request, |request| origins.around(request, answer));
-        answered.map(|response| match write {
+    let answer = async |request| {
+        let response = unread::around(request, |request| origins.around(request, answer)).await;
+        match write {
             Some(write) => write.finish(response),
             None => response,
-        })
+        }
     };
     let mut response = request_id::around(request, answer).await;
     if let Some(is_accepted) = accepts_gzip

@@ -3,6 +3,8 @@
 //! It identifies a request for operators only, and nothing depends on it. Idempotency has keys of
 //! its own.
 
+use std::pin::pin;
+
 use axum::{extract::Request, response::Response};
 use http::HeaderValue;
 use pygmy_client::api::header;
@@ -86,11 +88,12 @@ pub async fn around<F: Future<Output = Response>>(
         path = request.uri().path(),
     );
     let value = id.header_value();
-    let answered = CURRENT.scope(id, async {
+    // Pinned here, because each wrapper would copy the whole future of the request.
+    let answered = pin!(CURRENT.scope(id, async {
         let response = answer(request).await;
         tracing::debug!(status = response.status().as_u16(), "answered");
         response
-    });
+    }));
     let mut response = match span.is_disabled() {
         true => answered.await,
         false => answered.instrument(span).await,
