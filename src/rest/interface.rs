@@ -23,7 +23,7 @@ use tower::Service;
 
 use crate::{
     Settings, authentication, body, conditions, extract,
-    handlers::{self, items, orders},
+    handlers::{self, amendments, items, orders, reservations},
     node_api::Api,
 };
 
@@ -117,15 +117,27 @@ fn authorize(api: &Api, router: Router, request: Request) -> BoxFuture<'_, Respo
     }
 }
 
-/// Calls the handler of a request. The three most frequent requests bypass the router, which would
-/// choose the same handler after a dozen allocations. The router decides all other cases.
+/// Calls the handler of a request. The most frequent requests bypass the router, which would choose
+/// the same handler after a dozen allocations. The router decides all other cases.
 fn route(api: &Api, mut router: Router, request: Request) -> BoxFuture<'static, Response> {
-    let path = request.uri().path();
-    let is_item = path.strip_prefix("/v1/items/").and_then(extract::number).is_some();
-    match *request.method() {
-        Method::GET if is_item => items::get.call(request, api.clone()),
-        Method::PUT if is_item => items::put.call(request, api.clone()),
-        Method::POST if path == "/v1/orders" => orders::create.call(request, api.clone()),
+    let mut segments = request.uri().path().strip_prefix("/v1/").unwrap_or_default().splitn(3, '/');
+    let [kind, id, action] = std::array::from_fn(|_| segments.next());
+    let is_number = id.map(|id| extract::number(id).is_some());
+    let api = api.clone();
+    match (request.method(), kind, is_number, action) {
+        (&Method::GET, Some("items"), None, None) => items::list.call(request, api),
+        (&Method::GET, Some("items"), Some(true), None) => items::get.call(request, api),
+        (&Method::PUT, Some("items"), Some(true), None) => items::put.call(request, api),
+        (&Method::POST, Some("orders"), None, None) => orders::create.call(request, api),
+        (&Method::POST, Some("orders"), Some(true), Some("ship")) => {
+            amendments::ship.call(request, api)
+        }
+        (&Method::POST, Some("reservations"), None, None) => {
+            reservations::create.call(request, api)
+        }
+        (&Method::POST, Some("reservations"), Some(true), Some("confirm")) => {
+            reservations::confirm.call(request, api)
+        }
         // A `Router` is always ready, so `poll_ready` is not needed.
         _ => {
             let routed = router.call(request);

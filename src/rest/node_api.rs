@@ -413,7 +413,7 @@ impl Api {
             };
         match has_key
             || command.is_allowed_in_maintenance()
-            || !self.node.view().state.maintenance()
+            || !self.node.peek(State::maintenance).unwrap_or(false)
         {
             true => Ok(()),
             false => Err(rejection(&Rejection::Maintenance)),

@@ -40,7 +40,9 @@ const _: () = assert!((PAGE_BYTES_MAX as u64) < REPLY_BODY_MAX);
 /// The first capacity of a reply whose size is not estimated.
 const SHORT_REPLY_BYTES: usize = 128;
 /// That of an item, an order or a reservation.
-const OBJECT_BYTES: usize = 512;
+const OBJECT_BYTES: usize = 1024;
+/// Enough for the headers that handler and middleware add to a reply.
+const HEADERS: usize = 12;
 
 /// A JSON reply.
 pub(super) fn json_reply(status: StatusCode, body: &impl Serialize) -> Response {
@@ -55,6 +57,7 @@ pub(super) fn sized_json_reply(status: StatusCode, body: &impl Serialize, size: 
         Ok(()) => {
             let mut response = Response::new(Body::from(bytes));
             *response.status_mut() = status;
+            response.headers_mut().reserve(HEADERS);
             let json = HeaderValue::from_static("application/json");
             response.headers_mut().insert(CONTENT_TYPE, json);
             response

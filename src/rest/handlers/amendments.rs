@@ -105,7 +105,7 @@ pub(super) async fn patch(
         openapi::WriteErrors,
     ),
 )]
-pub(super) async fn ship(
+pub(crate) async fn ship(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,

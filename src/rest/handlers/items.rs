@@ -43,7 +43,7 @@ use crate::{
         openapi::ReadErrors,
     ),
 )]
-pub(super) async fn list(
+pub(crate) async fn list(
     State(api): State<Api>,
     headers: HeaderMap,
     mut params: Params,

@@ -10,7 +10,7 @@
 //! 3. Derive `ToSchema` for its types in [`pygmy_client::api`], with the limits that the handler
 //!    checks, and add a line for each limit to `tests/openapi.rs`.
 
-mod amendments;
+pub(crate) mod amendments;
 mod backup;
 mod batch;
 mod changes;
@@ -33,7 +33,7 @@ pub(crate) mod orders;
 mod past_orders;
 mod policy;
 mod purge;
-mod reservations;
+pub(crate) mod reservations;
 mod stock;
 mod tokens;
 mod ui;

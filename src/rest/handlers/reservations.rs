@@ -54,7 +54,7 @@ use crate::{
         openapi::WriteErrors,
     ),
 )]
-pub(super) async fn create(
+pub(crate) async fn create(
     State(api): State<Api>,
     headers: HeaderMap,
     params: Params,
@@ -171,7 +171,7 @@ async fn write(
         openapi::WriteErrors,
     ),
 )]
-pub(super) async fn confirm(
+pub(crate) async fn confirm(
     State(api): State<Api>,
     Id(id): Id,
     headers: HeaderMap,
