@@ -41,8 +41,9 @@ const FRAME_HEADER: usize = 28;
 const DELETED: u32 = u32::MAX;
 /// The highest accepted number of a segment or of its first frame. No journal reaches it.
 const NUMBER_MAX: u64 = 1 << 53;
-/// Bytes of zeros that are written at a time to allocate a file.
-const ZEROS: usize = 1 << 20;
+/// Bytes of zeros that are written at a time to allocate a file. Linux caches a write in one folio,
+/// and each later append and sync visits all blocks of its folio.
+const ZEROS: usize = 64 << 10;
 
 const SUFFIX: &str = ".seg";
 const SPARE: &str = "spare-";
