@@ -48,6 +48,7 @@ pub(crate) async fn measure(
     let item = NewItemBody::new("Limited edition", "Drop", 9900).stock(UNITS.into());
     let key = Client::new_key();
     let item = cluster.admin.create_item_details(&item.customer_limit(1), &key).await?.id;
+    let term = cluster.admin.cluster_status().await?.term;
     let (name, leader) = cluster.take_leader().await?;
     let sale = RefCell::new(Sale {
         began: Instant::now(),
@@ -62,8 +63,10 @@ pub(crate) async fn measure(
     attempts.try_for_each_concurrent(clients as usize, buy).await?;
     let Sale { began, confirmed, sold_out_after, attempts, over_limit, .. } = sale.into_inner();
     let measured = began.elapsed();
-    check(&cluster.admin, item, &confirmed).await?;
+    let later_term = cluster.admin.cluster_status().await?.term;
+    ensure!(later_term > term, "the drop had no fail-over: the term is still {term}");
     cluster.restart(&name).await?;
+    check(&cluster.admin, item, &confirmed).await?;
     let drop = json!({
         "customers": customers,
         "sold": confirmed.len(),

@@ -1,4 +1,4 @@
-//! The latency of checkouts at a fixed rate while many holds expire within one second.
+//! The latency of checkouts at a fixed rate while many holds become due within one second.
 //!
 //! The loop is open, so a pause of the store shows in every checkout that was due in it.
 
@@ -20,8 +20,6 @@ use crate::{
     system::Measured,
 };
 
-/// The measured time from the first expiry on. A longer one would hide a pause from the p99.
-const WINDOW: Duration = Duration::from_secs(2);
 /// The holds that estimate how long the creation of all takes.
 const SAMPLE: u32 = 2000;
 /// The time for the creation, as a multiple of the estimate.
@@ -52,8 +50,7 @@ pub(crate) async fn measure(cluster: &SecuredCluster, plan: &Plan, holds: u32) -
     ensure!(is_ready, "the holds were not created in time; the machine may have other load");
     tokio::time::sleep_until(start.into()).await;
 
-    let plan = Plan { length: WINDOW, ..plan.clone() };
-    let (mut measured, counts) = measure_counted(cluster, &servers, &plan).await?;
+    let (mut measured, counts) = measure_counted(cluster, &servers, plan).await?;
     let mut books = cluster.books().await?;
     while books.check(before, counts).is_err() && start.elapsed() < plan.warm_up + EXPIRY_TIMEOUT {
         // The store may still be ending the holds.

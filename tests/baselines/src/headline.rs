@@ -1,5 +1,7 @@
 //! The tables of the phases with TLS and tokens: checkouts, the expiry of holds, and the drop.
 
+use serde_json::Value;
+
 use crate::{
     document::{cells, grouped},
     phase::{PHASES, Work},
@@ -51,25 +53,33 @@ fn expiry(rounds: &[&Measurement]) -> Option<String> {
     const WITHOUT: &str = "/expiry/without/latency_us/p99";
     let ratios = rounds.iter().filter_map(|one| Some(figure(one, WITH)? / figure(one, WITHOUT)?));
     let is_complete =
-        |one: &&Measurement| one.errors == 0 && one.figures["open_loop"]["kept"] == true;
+        |figures: &Value| figures["errors"] == 0 && figures["open_loop"]["kept"] == true;
+    let has_both = |one: &&Measurement| {
+        is_complete(&one.figures) && is_complete(&one.figures["expiry"]["without"])
+    };
+    let millis = |pointer| Some(middle(rounds, pointer)? / 1e3);
     Some(format!(
-        "| {} holds expire within a second, beside {} checkouts per second | p99 {:.1} ms, and \
-         {:.1} ms without: {}{} |\n",
+        "| {} holds are due within a second, beside {} checkouts per second | all end within \
+         {:.1} s. p50 {:.1} ms and p99 {:.1} ms; without holds {:.1} and {:.1} ms. The p99 is \
+         {}{} |\n",
         grouped(middle(rounds, "/expiry/holds")?),
         grouped(middle(rounds, "/open_loop/asked_per_second")?),
-        middle(rounds, WITH)? / 1e3,
-        middle(rounds, WITHOUT)? / 1e3,
+        middle(rounds, "/expiry/ended_within_seconds")?,
+        millis("/latency_us/p50")?,
+        millis(WITH)?,
+        millis("/expiry/without/latency_us/p50")?,
+        millis(WITHOUT)?,
         spread(ratios.collect()),
-        if rounds.iter().all(is_complete) { "" } else { "; some failed or were never sent" },
+        if rounds.iter().all(has_both) { "" } else { "; some failed or were never sent" },
     ))
 }
 
 fn drop_sale(rounds: &[&Measurement]) -> Option<String> {
     let sold = grouped(middle(rounds, "/drop/sold")?);
     Some(format!(
-        "| {} customers want {sold} units, one each; the leader is killed halfway | exactly {sold} \
-         sold in each round, after {:.1} s. All have their reply after {:.1} s; the longest wait \
-         is {:.1} s |\n",
+        "| {} customers want {sold} units, one each; the leader is killed when half are sold | \
+         exactly {sold} sold in each round, after {:.1} s. All have their reply after {:.1} s; the \
+         longest attempt takes {:.1} s |\n",
         grouped(middle(rounds, "/drop/customers")?),
         middle(rounds, "/drop/sold_out_seconds")?,
         middle(rounds, "/measured_seconds")?,
@@ -116,12 +126,21 @@ mod tests {
     #[test]
     fn expiry_is_compared_within_its_round() {
         let mut results = results(&[(1, "expiry", "pygmy", 1000.0)]);
-        results.measurements[0].figures = json!({
-            "latency_us": { "p99": 9000 },
-            "open_loop": { "asked_per_second": 1000, "kept": true },
-            "expiry": { "holds": 100_000, "without": { "latency_us": { "p99": 6000 } } },
+        let figures = |p50: u64, p99: u64| {
+            json!({
+                "errors": 0,
+                "latency_us": { "p50": p50, "p99": p99 },
+                "open_loop": { "asked_per_second": 1000, "kept": true },
+            })
+        };
+        results.measurements[0].figures = figures(4000, 9000);
+        results.measurements[0].figures["expiry"] = json!({
+            "holds": 100_000, "ended_within_seconds": 7.0, "without": figures(2000, 6000),
         });
-        let row = "| p99 9.0 ms, and 6.0 ms without: 1.5x (1.5 to 1.5) |\n";
+        let row = "within 7.0 s. p50 4.0 ms and p99 9.0 ms; without holds 2.0 and 6.0 ms. The p99 \
+                   is 1.5x (1.5 to 1.5) |\n";
         assert!(sale_day(&results).ends_with(row), "{}", sale_day(&results));
+        results.measurements[0].figures["expiry"]["without"]["errors"] = json!(1);
+        assert!(sale_day(&results).ends_with("some failed or were never sent |\n"));
     }
 }

@@ -57,7 +57,7 @@ struct Cli {
         value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     holds: u32,
     /// Checkouts per second while they expire
-    #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    #[arg(long, default_value_t = 500, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     rate: u32,
     /// Store the data in this directory on a disk [default: the directory for temporary files]
     #[arg(long, value_name = "DIR")]

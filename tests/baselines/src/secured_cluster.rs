@@ -13,7 +13,7 @@ use pygmy_bench::{Items, STOCK, Store, Target};
 use pygmy_client::{
     Bearer, Client, OrderFilter, Timeouts, Trust,
     api::{CreateToken, Scope},
-    request::{GetStockPolicy, ListOrders, PutStockPolicy},
+    request::{GetItems, GetStockPolicy, ListOrders, PutStockPolicy},
 };
 use pygmy_harness::ports::free_ports;
 use rustix::process::Signal;
@@ -176,8 +176,10 @@ impl Shop for SecuredCluster {
         // Orders are numbered without gaps.
         let mut books =
             Books { orders: newest.first().map_or(0, |one| one.id), ..Books::default() };
-        let topic = self.admin.item_details(self.items.id(0)).await?.topic;
-        for item in self.admin.items_of_topic(&topic).await? {
+        // As a cart: after a cacheable read, the facade would follow the change feed for a while.
+        let first = self.admin.execute(GetItems::with_ids([self.items.id(0)])).await?.items;
+        let topic = &first.first().context("the items are missing")?.topic;
+        for item in self.admin.items_of_topic(topic).await? {
             books.shipped += STOCK.checked_sub(item.stock).context("the stock has grown")?;
             books.committed += item.committed.unwrap_or(0);
             books.reserved += item.reserved;
