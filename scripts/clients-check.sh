@@ -76,8 +76,9 @@ java_client() {
 
 # Go has no overloading: `NewOrder` would be a type and the function that creates an `Order`.
 go_client() {
-    local names=NewItem=CreateItem,NewOrder=CreateOrder,NewOrderLine=CreateOrderLine
-    names+=,NewOrderBatch=CreateOrderBatch,NewReservation=CreateReservation
+    local names
+    names=$(grep -o '"#/components/schemas/New[A-Z][A-Za-z]*"' "$OUT/openapi.json" | sort -u |
+        sed -E 's|.*/New(.*)"|New\1=Create\1|' | paste -sd ,)
     generate go --model-name-mappings "$names" --git-host "" \
         --additional-properties packageName=shop,enumClassPrefix=true || return 1
     mkdir -p "$OUT/go/cmd"
