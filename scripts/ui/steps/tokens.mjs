@@ -1,7 +1,7 @@
 // Signing in, and the buttons of each scope.
 
 import assert from "node:assert/strict";
-import { act, api, audit, download, page, press, see, until } from "../browser.mjs";
+import { act, api, audit, download, origin, page, press, see, until } from "../browser.mjs";
 
 export async function tokenDecidesTheButtons() {
   const tokens = {};
@@ -58,4 +58,6 @@ export async function tokenDecidesTheButtons() {
   console.log(`@kill ${node.name}`);
   console.log(`@start ${node.name}`);
   await until("the restart", async () => (await status("/")) === 200);
+  // The facade requires tokens until it has polled this node again.
+  await until("the open facade", async () => (await fetch(`${origin}/v1/items/1`)).ok);
 }
