@@ -2,7 +2,9 @@
 
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 
-use crate::{input::tests::gzip, xlsx::tests::workbook, *};
+use crate::{
+    input::tests::gzip, reader::WORK_BYTES_MAX, sample::SAMPLE_BYTES, xlsx::tests::workbook, *,
+};
 
 const ROW_BYTES_MAX: usize = 64 * 1024;
 
