@@ -1,38 +1,35 @@
 //! openraft's state machine, as a thin adapter of `storage`: decodes and applies entries, updates
 //! the read views, and writes checkpoints and snapshots in the background.
 
+mod checkpoint;
+mod entry;
 mod rewrite;
+mod snapshot_builder;
 
 use std::{
     io,
-    sync::{
-        Arc, Mutex, PoisonError,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::{Arc, Mutex, PoisonError, atomic::AtomicU64},
     time::Duration,
 };
 
 use futures_util::{Stream, StreamExt, stream};
 use openraft::{
-    EntryPayload, OptionalSend, RaftLogReader, RaftSnapshotBuilder,
+    OptionalSend, RaftLogReader,
     storage::{ApplyResponder, EntryResponder, RaftStateMachine},
     type_config::TypeConfigExt,
 };
 use pygmy_storage::{
     Error,
-    apply::{self, Effects},
+    apply::Effects,
     checkpoint::DirtyPages,
-    command::{Applied, Outcome, Proposal, Rejection, WrongState},
-    history::{History, Pin},
     level::Level,
-    query::{OrderLocation, View},
     snapshot,
-    state::Packed,
     store::{self, Origin, StateStore},
     volume::Volume,
 };
-use tokio::sync::oneshot;
 
+use self::checkpoint::RunningCheckpoint;
+pub use self::{checkpoint::CheckpointPolicy, snapshot_builder::SnapshotBuilder};
 use crate::{
     environment::{Environment, Throttle},
     log_store::LogStore,
@@ -71,15 +68,6 @@ const CHECKPOINT_TITLE_BYTES: usize = 16 << 20;
 /// The interval at which an install without disk space is tried again.
 const SPACE_RETRY: Duration = Duration::from_secs(1);
 
-/// When to write a checkpoint.
-#[derive(Debug, Clone, Copy)]
-pub struct CheckpointPolicy {
-    /// After this many entries.
-    pub entries: u64,
-    /// After this time, if there were any entries.
-    pub interval: Duration,
-}
-
 /// The state machine of one node.
 pub struct StateMachine<E: Environment> {
     volume: Arc<dyn Volume>,
@@ -109,27 +97,6 @@ pub struct StateMachine<E: Environment> {
     has_snapshot: bool,
     /// The number of snapshot builds that have ended, with or without success.
     builds_ended: Arc<AtomicU64>,
-}
-
-/// A checkpoint that is being written.
-struct RunningCheckpoint {
-    /// The first index that it covers.
-    from: u64,
-    /// The index after the last one that it covers.
-    covers: u64,
-    ended: oneshot::Receiver<io::Result<CheckpointResult>>,
-}
-
-/// The result of a checkpoint.
-enum CheckpointResult {
-    Done(Packed),
-    /// Nothing was written, because the disk is full. The next checkpoint covers these changes;
-    /// after a restart the log replays them.
-    NoSpace(DirtyPages),
-    /// The state database was replaced by a copy, which has this history.
-    Rewritten(Arc<History>, Packed),
-    /// The copy failed, and nothing has changed. The next checkpoint covers these changes.
-    NotRewritten(DirtyPages),
 }
 
 impl<E: Environment> StateMachine<E> {
@@ -259,121 +226,6 @@ impl<E: Environment> StateMachine<E> {
         Ok(())
     }
 
-    /// Handles the end of a running checkpoint, and starts one if it is due. It also runs
-    /// periodically without an apply, so that an idle node writes its last entries and removes
-    /// erased data.
-    pub fn drive_checkpoint(&mut self) -> io::Result<()> {
-        if let Some(RunningCheckpoint { from, covers, ended }) = &mut self.running {
-            let (from, covers) = (*from, *covers);
-            match ended.try_recv() {
-                Err(oneshot::error::TryRecvError::Empty) => return Ok(()),
-                Err(oneshot::error::TryRecvError::Closed) => {
-                    return Err(io::Error::other("the task that wrote a checkpoint was lost"));
-                }
-                Ok(result) => {
-                    self.running = None;
-                    self.end_checkpoint(from, covers, result?)?;
-                }
-            }
-        }
-        if let Some(request) = self.rewrite.take() {
-            self.start_rewrite(request);
-            return Ok(());
-        }
-        let next = self.read_views.next();
-        let entries = next.saturating_sub(self.last_checkpoint.0);
-        let is_time = TypeConfig::<E>::now() - self.last_checkpoint.1 >= self.policy.interval;
-        let due = (entries >= self.policy.entries && !self.postponed)
-            || (is_time && (entries > 0 || self.read_views.has_erased_data()?));
-        if due {
-            self.start_checkpoint(next);
-        }
-        Ok(())
-    }
-
-    fn end_checkpoint(
-        &mut self,
-        from: u64,
-        covers: u64,
-        written: CheckpointResult,
-    ) -> io::Result<()> {
-        self.postponed = matches!(written, CheckpointResult::NoSpace(_));
-        match written {
-            CheckpointResult::Done(packed) => self.read_views.evict_packed(packed, covers),
-            CheckpointResult::Rewritten(history, packed) => {
-                self.end_rewrite(history, packed, covers)
-            }
-            CheckpointResult::NoSpace(dirty) | CheckpointResult::NotRewritten(dirty) => {
-                self.dirty.merge(dirty);
-                self.last_checkpoint.0 = from;
-                Ok(())
-            }
-        }
-    }
-
-    fn start_checkpoint(&mut self, next: u64) {
-        let (done, ended) = oneshot::channel();
-        let store = self.store.clone();
-        let state = self.read_views.view().state.clone();
-        let dirty = std::mem::take(&mut self.dirty);
-        self.title_bytes = 0;
-        self.running =
-            Some(RunningCheckpoint { from: self.last_checkpoint.0, covers: next, ended });
-        self.last_checkpoint = (next, TypeConfig::<E>::now());
-        let (log, postponed) = (self.log.clone(), self.postponed);
-        let task = async move {
-            // The other members may commit an entry, and this node may apply it, before this node's
-            // own log has synced it. After a power cut the state would then be ahead of the log,
-            // with a gap between the two.
-            let synced = match &log {
-                Some(log) => log.sync().await,
-                None => Ok(()),
-            };
-            let write = move || {
-                let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
-                let mut throttle = E::throttle(CHECKPOINT_THROTTLE);
-                match store.checkpoint(&state, &dirty, &mut throttle) {
-                    Ok(packed) => Ok(CheckpointResult::Done(packed)),
-                    Err(error) if is_retried(&error) => {
-                        // Log this once, and not at each interval.
-                        if !postponed {
-                            tracing::warn!(%error, "the disk is full: checkpoints are postponed");
-                        }
-                        Ok(CheckpointResult::NoSpace(dirty))
-                    }
-                    Err(error) => Err(error.into()),
-                }
-            };
-            let result = match synced {
-                Ok(()) => E::offload_bulk(write).await,
-                Err(error) => Err(error),
-            };
-            if let Err(error) = &result {
-                tracing::error!(%error, "writing a checkpoint failed; this node must stop");
-            }
-            // The receiver is gone if the state machine was dropped.
-            let _ = done.send(result);
-        };
-        drop(TypeConfig::<E>::spawn(task));
-    }
-
-    /// Writes a checkpoint of all applied entries and waits for it. For a clean shutdown.
-    pub async fn checkpoint_now(&mut self) -> io::Result<()> {
-        self.await_checkpoint().await?;
-        self.start_checkpoint(self.read_views.next());
-        self.await_checkpoint().await
-    }
-
-    async fn await_checkpoint(&mut self) -> io::Result<()> {
-        match self.running.take() {
-            Some(RunningCheckpoint { from, covers, ended }) => {
-                let written = ended.await.map_err(io::Error::other)??;
-                self.end_checkpoint(from, covers, written)
-            }
-            None => Ok(()),
-        }
-    }
-
     /// Replaces the stored state by an accepted snapshot. Waits while the disk is full, unless the
     /// node is shutting down. Dropping the future ends the wait.
     async fn import_snapshot(
@@ -409,100 +261,6 @@ impl<E: Environment> StateMachine<E> {
 
     fn is_shutting_down(&self) -> bool {
         self.log.as_ref().is_some_and(LogStore::fails_when_full)
-    }
-}
-
-/// The outcome of an entry, and where to find the orders that its reply contains.
-pub(crate) struct AppliedEntry {
-    pub(crate) applied: Applied,
-    orders: Vec<OrderLocation>,
-}
-
-impl AppliedEntry {
-    /// Loads the orders of the reply. May read the disk: the order of a replayed request can have
-    /// left memory long ago.
-    ///
-    /// `None` if an order is unreadable. The state does not depend on it, so the node continues.
-    /// The client gets an unknown outcome, and retries with the same key.
-    fn reply(self, history: &History) -> Option<Reply> {
-        let orders = self.orders.into_iter();
-        match orders.filter_map(|location| location.load(history).transpose()).collect() {
-            Ok(orders) => Some(Reply { applied: self.applied, orders }),
-            Err(error) => {
-                tracing::error!(%error, "cannot read the orders of a reply");
-                None
-            }
-        }
-    }
-}
-
-impl Head {
-    /// Errors: the entry cannot be read, for instance because its feature level is above `known`;
-    /// or the old order that it changes cannot.
-    pub(crate) fn apply(
-        &mut self,
-        entry: &Entry,
-        known: Level,
-        effects: &mut Effects,
-    ) -> io::Result<Option<AppliedEntry>> {
-        let index = entry.log_id.index;
-        let applied = match &entry.payload {
-            EntryPayload::Normal(data) => {
-                data.0.first().map(|level| known.allow(*level, "a log entry")).transpose()?;
-                let mut proposal = Proposal::decode(&data.0)?;
-                if sabotage::active(sabotage::IGNORE_KEYS) {
-                    proposal.key = None;
-                }
-                let applied = apply::try_apply(&mut self.apply_state, index, &proposal, effects)?;
-                Some(AppliedEntry { orders: self.orders_of(&applied.outcome), applied })
-            }
-            EntryPayload::Blank => {
-                apply::apply_blank(&mut self.apply_state, index);
-                None
-            }
-            EntryPayload::Membership(membership) => {
-                self.membership = StoredMembership::new(Some(entry.log_id), membership.clone());
-                apply::apply_blank(&mut self.apply_state, index);
-                None
-            }
-        };
-        self.last_applied = Some(entry.log_id);
-        self.hash_samples.record(self.apply_state.state());
-        Ok(applied)
-    }
-
-    /// Finds the orders that an outcome names. The outcome itself holds only their numbers.
-    fn orders_of(&self, outcome: &Outcome) -> Vec<OrderLocation> {
-        let find = |id| self.apply_state.state().find_order(id);
-        match outcome {
-            Outcome::Ordered(id) => vec![find(*id)],
-            Outcome::Batch(batch) => batch.orders().map(find).collect(),
-            // A client that lost the reply to a confirmation confirms again.
-            Outcome::Rejected(Rejection::WrongState(WrongState::ReservationEnded {
-                status,
-                ..
-            })) => status.order().map(find).into_iter().collect(),
-            Outcome::Item(_)
-            | Outcome::Restocked(_)
-            | Outcome::PolicySet
-            | Outcome::NodeId(_)
-            | Outcome::Rejected(_)
-            | Outcome::Deleted { .. }
-            | Outcome::Imported(_)
-            | Outcome::Cancelled(_)
-            | Outcome::Reservation(_)
-            | Outcome::MaintenanceSet(_)
-            | Outcome::TokenChanged(())
-            | Outcome::RegistryChanged(())
-            | Outcome::NumbersSkipped(())
-            | Outcome::Ticked
-            | Outcome::PurgeStarted(())
-            | Outcome::OrdersImported(_)
-            | Outcome::Level(_)
-            | Outcome::Amended(_)
-            | Outcome::OrderChanged(_)
-            | Outcome::Erased { .. } => Vec::new(),
-        }
     }
 }
 
@@ -559,15 +317,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
         let view = self.read_views.view();
         self.has_snapshot = true;
-        SnapshotBuilder {
-            volume: self.volume.clone(),
-            builds_ended: self.builds_ended.clone(),
-            // The newest view has all of its history, so pinning it cannot fail. If it did, the
-            // export would return an error.
-            _pin: view.pin().ok(),
-            view,
-            _environment: std::marker::PhantomData,
-        }
+        SnapshotBuilder::new(self.volume.clone(), view, self.builds_ended.clone())
     }
 
     async fn install_snapshot(
@@ -660,52 +410,6 @@ pub(crate) fn snapshot_meta(raft: &[u8]) -> pygmy_storage::Result<SnapshotMeta> 
 fn is_retried(error: &Error) -> bool {
     sabotage::active(sabotage::IGNORE_FAILED_SYNC)
         || error.is_full() && !sabotage::active(sabotage::STOP_WHEN_FULL)
-}
-
-/// Builds a snapshot of one read view, while the state machine continues to apply entries.
-pub struct SnapshotBuilder<E> {
-    volume: Arc<dyn Volume>,
-    view: Arc<View>,
-    builds_ended: Arc<AtomicU64>,
-    /// Keeps the history that the view refers to, while checkpoints continue.
-    _pin: Option<Pin>,
-    _environment: std::marker::PhantomData<fn() -> E>,
-}
-
-impl<E: Environment> RaftSnapshotBuilder<TypeConfig<E>> for SnapshotBuilder<E> {
-    type SnapshotData = SnapshotFile;
-
-    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
-        let (volume, view) = (self.volume.clone(), self.view.clone());
-        let meta = snapshot_meta(view.state.raft())?;
-        tracing::info!(index = ?meta.last_log_id.map(|id| id.index), "building a snapshot");
-        let built = {
-            let volume = volume.clone();
-            let build =
-                move || store::build_snapshot(&*volume, &view, &mut E::throttle(SNAPSHOT_THROTTLE));
-            E::offload_bulk(build).await
-        };
-        self.builds_ended.fetch_add(1, Ordering::Release);
-        let (name, bytes) = match built {
-            Err(error) if is_retried(&error) || error.is_damage() => {
-                match error.is_damage() {
-                    true => tracing::error!(%error, "no snapshot was built"),
-                    false => tracing::warn!(
-                        %error,
-                        "the disk is full: no snapshot was built, retrying later"
-                    ),
-                }
-                // openraft ignores a snapshot that is not newer than the last one.
-                let none = SnapshotFile::missing(volume);
-                let last_membership = StoredMembership::default();
-                let meta = SnapshotMeta { last_log_id: None, last_membership };
-                return Ok(Snapshot { meta, snapshot: none });
-            }
-            built => built?,
-        };
-        tracing::info!(index = ?meta.last_log_id.map(|id| id.index), bytes, "built a snapshot");
-        Ok(Snapshot { meta, snapshot: SnapshotFile::new(volume, name, bytes) })
-    }
 }
 
 /// A stream of entries, to apply them without a Raft core.

@@ -12,7 +12,10 @@ use openraft::type_config::TypeConfigExt;
 use pygmy_storage::{history::History, state::Packed};
 use tokio::sync::oneshot;
 
-use super::{CHECKPOINT_THROTTLE, CheckpointResult, RunningCheckpoint, StateMachine};
+use super::{
+    CHECKPOINT_THROTTLE, StateMachine,
+    checkpoint::{CheckpointResult, RunningCheckpoint},
+};
 use crate::{environment::Environment, types::TypeConfig};
 
 /// Gets the result of a rewrite. It is dropped if the node must stop.

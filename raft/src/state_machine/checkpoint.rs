@@ -1,0 +1,161 @@
+//! Decides when a checkpoint is due, and writes it while further entries are applied.
+
+use std::{
+    io,
+    sync::{Arc, PoisonError},
+    time::Duration,
+};
+
+use openraft::type_config::TypeConfigExt;
+use pygmy_storage::{checkpoint::DirtyPages, history::History, state::Packed};
+use tokio::sync::oneshot;
+
+use super::{CHECKPOINT_THROTTLE, StateMachine, is_retried};
+use crate::{environment::Environment, types::TypeConfig};
+
+/// When to write a checkpoint.
+#[derive(Debug, Clone, Copy)]
+pub struct CheckpointPolicy {
+    /// After this many entries.
+    pub entries: u64,
+    /// After this time, if there were any entries.
+    pub interval: Duration,
+}
+
+/// A checkpoint that is being written.
+pub(super) struct RunningCheckpoint {
+    /// The first index that it covers.
+    pub(super) from: u64,
+    /// The index after the last one that it covers.
+    pub(super) covers: u64,
+    pub(super) ended: oneshot::Receiver<io::Result<CheckpointResult>>,
+}
+
+/// The result of a checkpoint.
+pub(super) enum CheckpointResult {
+    Done(Packed),
+    /// Nothing was written, because the disk is full. The next checkpoint covers these changes;
+    /// after a restart the log replays them.
+    NoSpace(DirtyPages),
+    /// The state database was replaced by a copy, which has this history.
+    Rewritten(Arc<History>, Packed),
+    /// The copy failed, and nothing has changed. The next checkpoint covers these changes.
+    NotRewritten(DirtyPages),
+}
+
+impl<E: Environment> StateMachine<E> {
+    /// Handles the end of a running checkpoint, and starts one if it is due. It also runs
+    /// periodically without an apply, so that an idle node writes its last entries and removes
+    /// erased data.
+    pub fn drive_checkpoint(&mut self) -> io::Result<()> {
+        if let Some(RunningCheckpoint { from, covers, ended }) = &mut self.running {
+            let (from, covers) = (*from, *covers);
+            match ended.try_recv() {
+                Err(oneshot::error::TryRecvError::Empty) => return Ok(()),
+                Err(oneshot::error::TryRecvError::Closed) => {
+                    return Err(io::Error::other("the task that wrote a checkpoint was lost"));
+                }
+                Ok(result) => {
+                    self.running = None;
+                    self.end_checkpoint(from, covers, result?)?;
+                }
+            }
+        }
+        if let Some(request) = self.rewrite.take() {
+            self.start_rewrite(request);
+            return Ok(());
+        }
+        let next = self.read_views.next();
+        let entries = next.saturating_sub(self.last_checkpoint.0);
+        let is_time = TypeConfig::<E>::now() - self.last_checkpoint.1 >= self.policy.interval;
+        let due = (entries >= self.policy.entries && !self.postponed)
+            || (is_time && (entries > 0 || self.read_views.has_erased_data()?));
+        if due {
+            self.start_checkpoint(next);
+        }
+        Ok(())
+    }
+
+    fn end_checkpoint(
+        &mut self,
+        from: u64,
+        covers: u64,
+        written: CheckpointResult,
+    ) -> io::Result<()> {
+        self.postponed = matches!(written, CheckpointResult::NoSpace(_));
+        match written {
+            CheckpointResult::Done(packed) => self.read_views.evict_packed(packed, covers),
+            CheckpointResult::Rewritten(history, packed) => {
+                self.end_rewrite(history, packed, covers)
+            }
+            CheckpointResult::NoSpace(dirty) | CheckpointResult::NotRewritten(dirty) => {
+                self.dirty.merge(dirty);
+                self.last_checkpoint.0 = from;
+                Ok(())
+            }
+        }
+    }
+
+    pub(super) fn start_checkpoint(&mut self, next: u64) {
+        let (done, ended) = oneshot::channel();
+        let store = self.store.clone();
+        let state = self.read_views.view().state.clone();
+        let dirty = std::mem::take(&mut self.dirty);
+        self.title_bytes = 0;
+        self.running =
+            Some(RunningCheckpoint { from: self.last_checkpoint.0, covers: next, ended });
+        self.last_checkpoint = (next, TypeConfig::<E>::now());
+        let (log, postponed) = (self.log.clone(), self.postponed);
+        let task = async move {
+            // The other members may commit an entry, and this node may apply it, before this node's
+            // own log has synced it. After a power cut the state would then be ahead of the log,
+            // with a gap between the two.
+            let synced = match &log {
+                Some(log) => log.sync().await,
+                None => Ok(()),
+            };
+            let write = move || {
+                let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut throttle = E::throttle(CHECKPOINT_THROTTLE);
+                match store.checkpoint(&state, &dirty, &mut throttle) {
+                    Ok(packed) => Ok(CheckpointResult::Done(packed)),
+                    Err(error) if is_retried(&error) => {
+                        // Log this once, and not at each interval.
+                        if !postponed {
+                            tracing::warn!(%error, "the disk is full: checkpoints are postponed");
+                        }
+                        Ok(CheckpointResult::NoSpace(dirty))
+                    }
+                    Err(error) => Err(error.into()),
+                }
+            };
+            let result = match synced {
+                Ok(()) => E::offload_bulk(write).await,
+                Err(error) => Err(error),
+            };
+            if let Err(error) = &result {
+                tracing::error!(%error, "writing a checkpoint failed; this node must stop");
+            }
+            // The receiver is gone if the state machine was dropped.
+            let _ = done.send(result);
+        };
+        drop(TypeConfig::<E>::spawn(task));
+    }
+
+    /// Writes a checkpoint of all applied entries and waits for it. For a clean shutdown.
+    pub async fn checkpoint_now(&mut self) -> io::Result<()> {
+        self.await_checkpoint().await?;
+        self.start_checkpoint(self.read_views.next());
+        self.await_checkpoint().await
+    }
+
+    pub(super) async fn await_checkpoint(&mut self) -> io::Result<()> {
+        match self.running.take() {
+            Some(RunningCheckpoint { from, covers, ended }) => {
+                let written = ended.await.map_err(io::Error::other)??;
+                self.end_checkpoint(from, covers, written)
+            }
+            None => Ok(()),
+        }
+    }
+}

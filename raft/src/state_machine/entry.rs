@@ -1,0 +1,113 @@
+//! Applies one log entry to the state, and loads the orders of its reply.
+
+use std::io;
+
+use openraft::EntryPayload;
+use pygmy_storage::{
+    apply::{self, Effects},
+    command::{Applied, Outcome, Proposal, Rejection, WrongState},
+    history::History,
+    level::Level,
+    query::OrderLocation,
+};
+
+use crate::{
+    proposal::Reply,
+    read_view::Head,
+    sabotage,
+    types::alias::{Entry, StoredMembership},
+};
+
+/// The outcome of an entry, and where to find the orders that its reply contains.
+pub(crate) struct AppliedEntry {
+    pub(crate) applied: Applied,
+    orders: Vec<OrderLocation>,
+}
+
+impl AppliedEntry {
+    /// Loads the orders of the reply. May read the disk: the order of a replayed request can have
+    /// left memory long ago.
+    ///
+    /// `None` if an order is unreadable. The state does not depend on it, so the node continues.
+    /// The client gets an unknown outcome, and retries with the same key.
+    pub(super) fn reply(self, history: &History) -> Option<Reply> {
+        let orders = self.orders.into_iter();
+        match orders.filter_map(|location| location.load(history).transpose()).collect() {
+            Ok(orders) => Some(Reply { applied: self.applied, orders }),
+            Err(error) => {
+                tracing::error!(%error, "cannot read the orders of a reply");
+                None
+            }
+        }
+    }
+}
+
+impl Head {
+    /// Errors: the entry cannot be read, for instance because its feature level is above `known`;
+    /// or the old order that it changes cannot.
+    pub(crate) fn apply(
+        &mut self,
+        entry: &Entry,
+        known: Level,
+        effects: &mut Effects,
+    ) -> io::Result<Option<AppliedEntry>> {
+        let index = entry.log_id.index;
+        let applied = match &entry.payload {
+            EntryPayload::Normal(data) => {
+                data.0.first().map(|level| known.allow(*level, "a log entry")).transpose()?;
+                let mut proposal = Proposal::decode(&data.0)?;
+                if sabotage::active(sabotage::IGNORE_KEYS) {
+                    proposal.key = None;
+                }
+                let applied = apply::try_apply(&mut self.apply_state, index, &proposal, effects)?;
+                Some(AppliedEntry { orders: self.orders_of(&applied.outcome), applied })
+            }
+            EntryPayload::Blank => {
+                apply::apply_blank(&mut self.apply_state, index);
+                None
+            }
+            EntryPayload::Membership(membership) => {
+                self.membership = StoredMembership::new(Some(entry.log_id), membership.clone());
+                apply::apply_blank(&mut self.apply_state, index);
+                None
+            }
+        };
+        self.last_applied = Some(entry.log_id);
+        self.hash_samples.record(self.apply_state.state());
+        Ok(applied)
+    }
+
+    /// Finds the orders that an outcome names. The outcome itself holds only their numbers.
+    fn orders_of(&self, outcome: &Outcome) -> Vec<OrderLocation> {
+        let find = |id| self.apply_state.state().find_order(id);
+        match outcome {
+            Outcome::Ordered(id) => vec![find(*id)],
+            Outcome::Batch(batch) => batch.orders().map(find).collect(),
+            // A client that lost the reply to a confirmation confirms again.
+            Outcome::Rejected(Rejection::WrongState(WrongState::ReservationEnded {
+                status,
+                ..
+            })) => status.order().map(find).into_iter().collect(),
+            Outcome::Item(_)
+            | Outcome::Restocked(_)
+            | Outcome::PolicySet
+            | Outcome::NodeId(_)
+            | Outcome::Rejected(_)
+            | Outcome::Deleted { .. }
+            | Outcome::Imported(_)
+            | Outcome::Cancelled(_)
+            | Outcome::Reservation(_)
+            | Outcome::MaintenanceSet(_)
+            | Outcome::TokenChanged(())
+            | Outcome::RegistryChanged(())
+            | Outcome::NumbersSkipped(())
+            | Outcome::Ticked
+            | Outcome::PurgeStarted(())
+            | Outcome::OrdersImported(_)
+            | Outcome::Level(_)
+            | Outcome::Amended(_)
+            | Outcome::OrderChanged(_)
+            | Outcome::Erased { .. } => Vec::new(),
+        }
+    }
+}
