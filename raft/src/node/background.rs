@@ -7,8 +7,11 @@ use std::{
 };
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::command::{Command, Policy};
-use pygmy_storage::currency::Currency;
+use pygmy_storage::{
+    command::{Command, Policy},
+    currency::Currency,
+    state::State,
+};
 
 use super::Node;
 use crate::{
@@ -165,7 +168,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
     async fn tick(&self) {
         let until = TypeConfig::<E>::now() + TICKING_MAX;
         let is_due = |expires_ms| self.log_time_ms().is_some_and(|now| now >= expires_ms);
-        while self.view().state.next_expiry_ms().is_some_and(is_due)
+        // A read view would make each tick copy the parts of the state that it changes.
+        while self.read_views.peek(State::next_expiry_ms).flatten().is_some_and(is_due)
             && TypeConfig::<E>::now() < until
         {
             let proposed = Proposed { key: None, command: Command::Tick };
