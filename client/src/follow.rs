@@ -88,13 +88,13 @@ pub struct FollowDetails {
 }
 
 impl FollowDetails {
-    fn new(client: Client, after: Option<u64>, kinds: &[&str]) -> Self {
+    fn new(client: Client, cluster: Option<&str>, after: Option<u64>, kinds: &[&str]) -> Self {
         let kinds = (!kinds.is_empty()).then(|| kinds.join(","));
         let feed = Feed {
             client,
             kinds,
             position: after,
-            cluster: None,
+            cluster: cluster.map(Vec::from),
             connection: None,
             failing: None,
             was_connected: false,
@@ -155,7 +155,7 @@ struct Feed {
     /// Every event up to this log index was received.
     position: Option<u64>,
     /// The cluster in which `position` is valid. Earlier versions do not name it.
-    cluster: Option<HeaderValue>,
+    cluster: Option<Vec<u8>>,
     connection: Option<Connection>,
     /// The time of the first failure since the last event, and the number of failures.
     failing: Option<(Instant, u32)>,
@@ -272,7 +272,8 @@ impl Feed {
             match connected {
                 Ok(response) => {
                     if let Some(cluster) = response.headers().get(header::CLUSTER_ID)
-                        && *self.cluster.get_or_insert_with(|| cluster.clone()) != *cluster
+                        && self.cluster.get_or_insert_with(|| cluster.as_bytes().into())
+                            != cluster.as_bytes()
                     {
                         let detail = "The store was restored or replaced, so the position of this \
                                       feed is not valid. Read the current state again.";
@@ -438,6 +439,14 @@ impl Client {
 
     /// [`Client::follow`] with all fields.
     pub fn follow_details(&self, after: Option<u64>, kinds: &[&str]) -> FollowDetails {
-        FollowDetails::new(self.clone(), after, kinds)
+        FollowDetails::new(self.clone(), None, after, kinds)
+    }
+
+    /// [`Client::follow_details`] from a stored position, which is valid only in its cluster. The
+    /// stream ends with `history_gone` if the store was restored since then.
+    ///
+    /// Read the [`cluster_id`](Client::cluster_status) before the first position, and store both.
+    pub fn resume_feed(&self, cluster_id: &str, after: u64, kinds: &[&str]) -> FollowDetails {
+        FollowDetails::new(self.clone(), Some(cluster_id), Some(after), kinds)
     }
 }

@@ -554,3 +554,16 @@ async fn feed_ends_when_store_is_restored() {
     assert_eq!(error.problem().map(|problem| problem.code.as_str()), Some("history_gone"));
     assert_eq!(changes.position(), Some(6));
 }
+
+#[tokio::test]
+async fn resumed_feed_refuses_position_of_other_cluster() {
+    let at =
+        |index, cluster| feed(&format!(":\nid: {index}\n\n")).with("pygmy-cluster-id", cluster);
+    for (stored, reached) in [("old", 5), ("", 5), ("new", 9)] {
+        let mock = Mock::script(vec![at(9, "new"), at(12, "newer")]).await;
+        let mut changes = client(&mock, long()).await.resume_feed(stored, 5, &[]);
+        let error = changes.next().await.expect("an error").expect_err("an error");
+        assert_eq!(error.problem().map(|problem| problem.code.as_str()), Some("history_gone"));
+        assert_eq!(changes.position(), Some(reached), "{stored}");
+    }
+}
