@@ -32,6 +32,12 @@ CART = ["1:1:2000", "5:2:999"]
 LATE_CUSTOMERS_MAX = 20
 # A position in the change feed that the store does not reach.
 PAST_THE_END = 1_000_000
+# No consumer ships it.
+PAST_ORDER = {
+    "number": "2019-0043",
+    "placed_at": "2019-05-02T10:00:00Z",
+    "lines": [{"item": 5, "quantity": 1, "unit_price_cents": 999}],
+}
 started = []
 
 
@@ -41,9 +47,11 @@ def expect(holds, what):
         raise SystemExit(f"shop-examples-check: not true: {what}")
 
 
-def call(url, method="GET"):
+def call(url, method="GET", body=None):
     """Returns the reply of the store."""
-    with urllib.request.urlopen(urllib.request.Request(url, method=method), timeout=10) as reply:
+    data = body and json.dumps(body).encode()
+    request = urllib.request.Request(url, data, {"Content-Type": "application/json"}, method=method)
+    with urllib.request.urlopen(request, timeout=10) as reply:
         return json.load(reply)
 
 
@@ -222,16 +230,19 @@ def main(url, directory, count, *programs):
         customers += buy_late(url, proxy, command, log, name)
 
     orders = check(url, customers, before)
+    imported = call(f"{url}/v1/orders/import", "POST", {"orders": [PAST_ORDER]})
+    expect(imported["created"] == 1, f"a past order is imported: {imported}")
     for consumer in consumers:
         consumer.await_orders(orders)
         expect(consumer.begins() == 1, f"{consumer.log} shows one start")
-        # As after the restore of an older backup.
-        consumer.kill()
-        state = {**consumer.state(), "position": PAST_THE_END, "to_ship": [0]}
-        with open(consumer.file, "w", encoding="utf-8") as file:
-            json.dump(state, file)
-        consumer.start()
-        consumer.await_orders(orders)
+        # As after the restore of an older backup, whose log is shorter or has grown again.
+        for restored in ({"position": PAST_THE_END}, {"cluster": "0" * 32}):
+            consumer.kill()
+            state = {**consumer.state(), **restored, "to_ship": [0]}
+            with open(consumer.file, "w", encoding="utf-8") as file:
+                json.dump(state, file)
+            consumer.start()
+            consumer.await_orders(orders)
     print(f"shop-examples-check: {len(orders)} customers have one order each")
 
 

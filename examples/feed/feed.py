@@ -7,7 +7,7 @@ fails, the client continues at the next. Needs the package of client/python.
 
 The file has the list and the position in the feed, and both are replaced in one step. So each
 change is handled once, even if the program is killed. With a database, write both in one
-transaction.
+transaction. The list does not follow shipments, and has no imported past orders.
 """
 
 import json
@@ -32,7 +32,8 @@ def read_all(store: Client, file: Path) -> None:
     """Makes the list from the orders up to a position. The feed has the later ones."""
     print("Reading all orders.")
     position = store.position()
-    orders = store.list_orders(status="placed", limit=1000)
+    placed = store.list_orders(status="placed", limit=1000)
+    orders = (one for one in placed if not one.get("imported"))
     save(file, position, [one["id"] for one in orders if one["index"] <= position["after"]])
 
 

@@ -8,7 +8,7 @@
 //
 // The file has the list and the position in the feed, and both are replaced in one step. So each
 // change is handled once, even if the program is killed. With a database, write both in one
-// transaction.
+// transaction. The list does not follow shipments, and has no imported past orders.
 
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 
@@ -29,7 +29,7 @@ async function readAll(store: Client, file: string) {
   const position = await store.position();
   const toShip = [];
   for await (const order of store.listOrders({ status: "placed", limit: 1000 })) {
-    if (order.index <= position.after) toShip.push(order.id);
+    if (order.index <= position.after && !order.imported) toShip.push(order.id);
   }
   save(file, position, toShip);
 }

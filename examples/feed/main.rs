@@ -7,16 +7,16 @@
 //!
 //! The file has the list and the position in the feed, and both are replaced in one step. So each
 //! change is handled once, even if the program is killed. With a database, write both in one
-//! transaction.
+//! transaction. The list does not follow shipments, and has no imported past orders.
 
 use std::{fs, io::Write, path::Path};
 
 use anyhow::Context;
 use futures_util::TryStreamExt;
-use pygmy_client::{ChangeQuery, Client, ClientError, OrderQuery};
+use pygmy_client::{ChangeQuery, Client, ClientError, OrderFilter};
 use serde::{Deserialize, Serialize};
 
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 struct State {
     cluster: String,
     position: u64,
@@ -33,35 +33,30 @@ fn save(file: &Path, state: &State) -> anyhow::Result<()> {
 }
 
 /// Makes the list from the orders up to a position. The feed has the later ones.
-async fn read_all(store: &Client, cluster: String) -> Result<State, ClientError> {
+async fn read_all(store: &Client, file: &Path) -> anyhow::Result<()> {
     println!("Reading all orders.");
+    let cluster = store.cluster_status().await?.cluster_id;
     let position = store.changes(&ChangeQuery::default()).await?.next_after;
-    let mut to_ship = Vec::new();
-    let mut query =
-        OrderQuery { status: Some("placed".into()), limit: Some(1000), ..OrderQuery::default() };
+    let (mut to_ship, mut filter) = (Vec::new(), OrderFilter::default());
+    (filter.query.status, filter.query.limit) = (Some("placed".into()), Some(1000));
     loop {
-        let page = store.orders(&query).await?;
-        to_ship.extend(page.orders.iter().filter(|one| one.index <= position).map(|one| one.id));
-        query.cursor = page.next_cursor;
-        if query.cursor.is_none() {
-            return Ok(State { cluster, position, to_ship });
+        let page = store.orders_details(&filter).await?;
+        let orders = page.orders.iter().filter(|one| one.index <= position && !one.imported);
+        to_ship.extend(orders.map(|one| one.id));
+        filter.query.cursor = page.next_cursor;
+        if filter.query.cursor.is_none() {
+            return save(file, &State { cluster, position, to_ship });
         }
     }
 }
 
 /// Updates the list until a request fails.
 async fn follow(store: &Client, file: &Path) -> anyhow::Result<()> {
-    let mut state = match file.exists() {
-        true => serde_json::from_slice(&fs::read(file)?)?,
-        false => State::default(),
-    };
-    // A restored store has a new id, and may have other changes at the same position.
-    let cluster = store.cluster_status().await?.cluster_id;
-    if state.cluster != cluster {
-        state = read_all(store, cluster).await?;
-        save(file, &state)?;
+    if !file.exists() {
+        read_all(store, file).await?;
     }
-    let mut changes = store.follow(Some(state.position), &["order"]);
+    let mut state: State = serde_json::from_slice(&fs::read(file)?)?;
+    let mut changes = store.resume_feed(&state.cluster, state.position, &["order"]);
     while let Some(change) = changes.try_next().await? {
         match change.what.as_str() {
             "created" => state.to_ship.push(change.id),
