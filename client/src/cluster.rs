@@ -169,6 +169,7 @@ impl Client {
     }
 
     async fn probe(&self, name: &str) -> Result<Readiness, ClientError> {
+        self.await_lookup().await?;
         let url = self.path(&[name]);
         let transport = |error: reqwest::Error| ClientError::Unavailable {
             url: self.url().to_owned(),

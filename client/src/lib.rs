@@ -49,6 +49,7 @@ mod follow;
 mod items;
 mod legacy;
 mod liveness;
+mod lookups;
 mod orders;
 mod reservations;
 mod send;
@@ -78,6 +79,7 @@ use self::{
     addresses::Addresses,
     api::{Cluster, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, Problem, WriteOutcome, header},
     attempts::WriteAttempts,
+    lookups::Lookups,
     request::RequestError,
     send::{Call, Reply},
     unsettled::Unsettled,
@@ -109,6 +111,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 pub struct Client {
     http: reqwest::Client,
     addresses: Arc<Addresses>,
+    lookups: Lookups,
     trust: Trust,
     timeouts: Timeouts,
     consistency: Consistency,
@@ -148,7 +151,10 @@ impl Client {
         let addresses = Arc::new(Addresses::parse(url)?);
         // Loading the authorities of the system is slow, and fails if it has none.
         let used = if addresses.scheme() == "https" { &trust } else { &Trust::none() };
+        let hosts = (0..addresses.count()).map(|address| addresses.url(address).domain());
+        let lookups = Lookups::new(&hosts.collect::<Vec<_>>());
         let http = reqwest::Client::builder()
+            .dns_resolver(lookups.clone())
             .tls_backend_preconfigured(used.client_config().map_err(refuse)?)
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
@@ -163,6 +169,7 @@ impl Client {
         Ok(Self {
             http,
             addresses,
+            lookups,
             trust,
             timeouts,
             consistency: Consistency::default(),
@@ -289,10 +296,23 @@ impl Client {
         RequestError::new(error, &[], key.map(|key| (key, &attempts)))
     }
 
+    /// Waits for the first lookup of the store's host names.
+    async fn await_lookup(&self) -> Result<(), ClientError> {
+        self.lookups.await_first(self.timeouts.total).await.map_err(|name| {
+            ClientError::Unavailable {
+                url: self.url().to_owned(),
+                attempts: 0,
+                waited_ms: self.timeouts.total.as_millis(),
+                last: Failure::Body(format!("the DNS lookup of {name} has no answer yet")),
+            }
+        })
+    }
+
     /// Refuses addresses of different clusters: after a restore the old and the new cluster may run
     /// side by side, and a call could go to either. An address that does not reply within
     /// [`STATUS_TIMEOUT`] is not checked.
     async fn check_cluster(&self) -> Result<(), ClientError> {
+        self.await_lookup().await?;
         if !self.addresses.is_check_due() {
             return Ok(());
         }

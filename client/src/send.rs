@@ -33,7 +33,8 @@ const ATTEMPT_MIN: Duration = Duration::from_millis(100);
 /// The timeouts of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Timeouts {
-    /// Establishing a connection.
+    /// Establishing a connection. The first lookup of a host name precedes it, and may take
+    /// `total`.
     pub connect: Duration,
     /// One attempt, from sending to the last byte of the reply. Longer than the facade's own
     /// deadline, so that the facade can wait for the end of an election.

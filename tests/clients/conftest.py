@@ -115,10 +115,11 @@ def language(request):
 def client(language, stack):
     """Starts a process with a client of these addresses."""
 
-    def start(*urls, language=language, timeout_s=TIMEOUT_S, **options):
+    def start(*urls, language=language, timeout_s=TIMEOUT_S, env=None, **options):
         options = json.dumps({"urls": urls, "timeout_s": timeout_s, **options})
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-        process = stack.enter_context(subprocess.Popen([*PROGRAMS[language], options], **pipes))
+        command = [*PROGRAMS[language], options]
+        process = stack.enter_context(subprocess.Popen(command, env=env, **pipes))
         stack.callback(process.kill)
         return Program(process)
 

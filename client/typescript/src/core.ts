@@ -22,6 +22,8 @@ const PAUSE_MIN_MS = 50;
 const PAUSE_MAX_MS = 1000;
 const LIVENESS_MS = 2000;
 const STATUS_MS = 500;
+/** Further time for a host name. A lookup takes 5 s if the first name server is silent. */
+const LOOKUP_MS = 6000;
 const CHECK_INTERVAL_MS = 5000;
 /** With an older index, the store may refuse a retry although it has all keys that matter. */
 const RECENT_MS = 60_000;
@@ -290,7 +292,9 @@ export class Core {
         break;
       }
       // Without an index, a retry may be refused. So the last address gets more time.
-      const ms = within(deadline, untried > 0 ? LIVENESS_MS : (deadline - now) / 2);
+      // The first one is left early if it hangs.
+      const lookupMs = untried < this.#urls.length - 1 ? this.#lookupMs(address) : 0;
+      const ms = within(deadline, untried > 0 ? LIVENESS_MS + lookupMs : (deadline - now) / 2);
       const reply = await this.#send(address, { method: "HEAD", path: "/livez", signal }, ms);
       if (reply instanceof Reply) {
         this.#note(reply.number("Pygmy-Index") ?? 0);
@@ -301,19 +305,36 @@ export class Core {
     return this.#index;
   }
 
+  #lookupMs(address: number): number {
+    const { hostname } = new URL(this.#urls[address] ?? "");
+    return /^(\[|[\d.]+$)/.test(hostname) ? 0 : LOOKUP_MS;
+  }
+
   /** Refuses addresses of different clusters, which may run side by side after a restore. */
   async #compareClusters(deadline: number, signal?: AbortSignal): Promise<Problem | undefined> {
     const isDue = this.#hasMoved && performance.now() - this.#checkedAt >= CHECK_INTERVAL_MS;
     if (this.#urls.length === 1 || !isDue) {
       return undefined;
     }
-    const call = { method: "GET", path: "/v1/cluster", headers: this.#headers, signal };
+    // The time for the others begins with the first reply, which may wait for a slow lookup.
+    const others = new AbortController();
+    const abort = (): void => others.abort();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    signal?.addEventListener("abort", abort);
+    const headers = this.#headers;
+    const call = { method: "GET", path: "/v1/cluster", headers, signal: others.signal };
     const reports = this.#urls.map(async (url, address) => {
-      const reply = await this.#send(address, call, within(deadline, STATUS_MS));
+      const ms = within(deadline, STATUS_MS + (signal?.aborted ? 0 : this.#lookupMs(address)));
+      const reply = await this.#send(address, call, ms);
+      if (reply instanceof Reply) {
+        timer ??= setTimeout(abort, STATUS_MS);
+      }
       const cluster = reply instanceof Reply ? reply.document?.cluster_id : undefined;
       return typeof cluster === "string" && cluster ? [{ url, cluster }] : [];
     });
     const clusters = (await Promise.all(reports)).flat();
+    clearTimeout(timer);
+    signal?.removeEventListener("abort", abort);
     if (new Set(clusters.map(({ cluster }) => cluster)).size > 1) {
       const named = clusters.map(({ url, cluster }) => `${cluster} at ${url}`).join("; ");
       const detail = `the addresses belong to several clusters: ${named}. Use only those of one`;

@@ -11,7 +11,7 @@ from typing import Any, Generic, Self, TypeVar
 import httpx
 
 from ._attempts import Reply
-from ._core import CONNECT_S, Core, NoReply, Pause, Send, Steps
+from ._core import Core, NoReply, Pause, Send, Steps
 from ._operations import Operations
 from .types import Consistency
 
@@ -146,7 +146,7 @@ def _arguments(step: Send) -> dict[str, Any]:
         "url": step.url,
         "headers": step.headers,
         "content": step.body,
-        "timeout": httpx.Timeout(step.timeout_s, connect=min(step.timeout_s, CONNECT_S)),
+        "timeout": httpx.Timeout(step.timeout_s, connect=min(step.timeout_s, step.connect_s)),
     }
 
 

@@ -4,6 +4,7 @@ A call is a generator of steps. The blocking and the asynchronous client perform
 send its result back, so both have the same rules.
 """
 
+import ipaddress
 import json
 import math
 import random
@@ -31,6 +32,8 @@ from ._errors import (
 from .types import Consistency, Problem
 
 CONNECT_S = 2.0
+# Further time for a host name. A lookup takes 5 s if the first name server is silent.
+LOOKUP_S = 6.0
 # Longer than the deadline of a facade, which can then wait for the end of an election.
 ATTEMPT_S = 12.0
 # A retry with less time would probably end with an unknown outcome.
@@ -57,6 +60,7 @@ class Send:
     timeout_s: float
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)
     body: bytes | None = None
+    connect_s: float = CONNECT_S
 
 
 @dataclass(frozen=True)
@@ -162,6 +166,12 @@ class Core:
             if address == self._current:
                 self._current = (self._current + 1) % len(self.urls)
 
+    def _connect_s(self, address: int, untried: int) -> float:
+        """The time for a connection. The first of several addresses is left early if it hangs."""
+        is_first_of_several = 0 < untried == len(self.urls) - 1
+        has_lookup = _has_host_name(self.urls[address]) and not is_first_of_several
+        return CONNECT_S + LOOKUP_S if has_lookup else CONNECT_S
+
     def _write(self, call: Call, key: str, deadline: float) -> Steps[Reply]:
         conflict = yield from self._compare_clusters(deadline)
         since = self._unsettled.get(key)
@@ -192,7 +202,8 @@ class Core:
             url = self.urls[address]
             timeout_s = _within(deadline, ATTEMPT_S + call.wait_s)
             dated = {**headers, **attempts.begin()} if attempts else headers
-            reply = yield Send(call.method, url + call.path, timeout_s, dated, body)
+            connect_s = self._connect_s(address, untried)
+            reply = yield Send(call.method, url + call.path, timeout_s, dated, body, connect_s)
             if isinstance(reply, Reply):
                 self._note(reply.number("pygmy-index"))
                 if attempts and attempts.answered(reply):
@@ -259,8 +270,10 @@ class Core:
             if now - self._index_at < RECENT_S or now >= deadline:
                 break
             # Without an index, a retry may be refused. So the last address gets more time.
-            timeout_s = _within(deadline, CONNECT_S if untried else (deadline - now) / 2)
-            reply = yield Send("HEAD", f"{self.urls[address]}/livez", timeout_s)
+            connect_s = self._connect_s(address, untried)
+            timeout_s = _within(deadline, connect_s if untried else (deadline - now) / 2)
+            livez = f"{self.urls[address]}/livez"
+            reply = yield Send("HEAD", livez, timeout_s, connect_s=connect_s)
             if isinstance(reply, Reply):
                 self._note(reply.number("pygmy-index") or 0)
             else:
@@ -272,8 +285,12 @@ class Core:
         is_due = self._has_moved and time.monotonic() - self._checked_at >= CHECK_INTERVAL_S
         if len(self.urls) == 1 or not is_due:
             return None
-        clusters = {}
-        for url in self.urls:
+        clusters, limit = {}, time.monotonic() + STATUS_S * len(self.urls) + CONNECT_S
+        # No timeout ends the lookup of a blocking client. After a slow one, the call needs the rest
+        # of its time, and the connection to the current address.
+        for url in self.urls[self._current :] + self.urls[: self._current]:
+            if time.monotonic() > limit:
+                break
             timeout_s = _within(deadline, STATUS_S)
             reply = yield Send("GET", f"{url}/v1/cluster", timeout_s, self._headers)
             if isinstance(reply, Reply) and (cluster := (reply.document or {}).get("cluster_id")):
@@ -293,6 +310,14 @@ def _parse(text: str) -> str:
         # The text may have a password.
         raise ValueError("an address is invalid; use one like http://127.0.0.1:8080")
     return url.geturl().rstrip("/")
+
+
+def _has_host_name(url: str) -> bool:
+    try:
+        ipaddress.ip_address(urlsplit(url).hostname or "")
+    except ValueError:
+        return True
+    return False
 
 
 def _within(deadline: float, seconds: float) -> float:
