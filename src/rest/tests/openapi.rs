@@ -252,6 +252,19 @@ fn document_suits_generated_clients() {
     assert_eq!(DOCUMENT["security"], json!([]));
 }
 
+#[test]
+fn operations_name_each_scope_that_allows_them() {
+    for (path, method, scopes) in [
+        ("/v1/backup", "get", &["admin", "backup"][..]),
+        ("/v1/orders", "post", &["order", "admin", "checkout"]),
+        ("/v1/items", "get", &["read", "order", "stock", "admin", "catalog", "checkout"]),
+    ] {
+        let alternatives = scopes.iter().map(|scope| json!({ "token": [scope] }));
+        let expected: Value = alternatives.chain([json!({})]).collect();
+        assert_eq!(DOCUMENT["paths"][path][method]["security"], expected, "{path}");
+    }
+}
+
 /// Bodies are parsed strictly, and the document must say so.
 #[test]
 fn body_schemas_refuse_unknown_fields() {

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use pygmy_client::api::{Identity, Scope};
 use pygmy_http::{
+    access::authorize,
     endpoints,
     problem::{AddedCode, CONTENT_TYPE_PROBLEM, Code},
 };
@@ -84,12 +86,16 @@ pub(super) fn finish(mut document: Value) -> Value {
     document
 }
 
-/// Names the scope of an operation, and the errors without it. The token is optional, because a
-/// store may require none.
+/// Names each scope that allows an operation, and the errors without one. The token is optional,
+/// because a store may require none.
 fn add_security(method: &str, path: &str, operation: &mut Value) {
     let method = method.to_uppercase().parse().expect("it is one of METHODS");
-    let Some(scope) = endpoints::find(&method, path).endpoint.scope else { return };
-    operation["security"] = json!([{ "token": [scope] }, {}]);
+    let endpoint = endpoints::find(&method, path).endpoint;
+    let Some(scope) = endpoint.scope else { return };
+    let allows = |other: &Scope| authorize(&Identity::new(None, &[*other]), &endpoint).is_ok();
+    let others = Scope::ALL.iter().copied().filter(|other| *other != scope && allows(other));
+    let alternatives = [scope].into_iter().chain(others).map(|one| json!({ "token": [one] }));
+    operation["security"] = alternatives.chain([json!({})]).collect();
     for code in [Code::Unauthenticated, Code::Forbidden] {
         let response = &mut operation["responses"][code.status().as_str()];
         let others = response["description"].as_str().map(|text| format!("{text}. "));
