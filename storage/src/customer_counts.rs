@@ -25,6 +25,9 @@ pub(crate) const COUNTS_MAX: u64 = 1_000_000;
 pub(crate) struct CustomerHash(#[serde(with = "codec::bytes16")] [u8; 16]);
 
 impl CustomerHash {
+    /// The customer of an order whose customer was removed or erased.
+    pub(crate) const REMOVED: Self = Self([0; 16]);
+
     pub(crate) fn of(customer: &str) -> Self {
         let mut cut = [0; 16];
         cut.copy_from_slice(&blake3::hash(customer.as_bytes()).as_bytes()[..16]);

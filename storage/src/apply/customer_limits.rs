@@ -10,11 +10,15 @@ use crate::{
     command::{RefusedLine, Rejection},
     customer_counts::{COUNTS_MAX, Count, CustomerHash, Owner},
     ids::{ItemId, OrderId},
+    level::Level,
     orders::OrderLine,
     refunds::Sale,
     reservations::Reservation,
     state::State,
 };
+
+/// The feature level from which an order keeps its counts while it has no customer.
+const COUNTS_WITHOUT_CUSTOMER: Level = Level::new(12);
 
 /// The customer of an order or a reservation that is being planned.
 #[derive(Clone, Copy, Default)]
@@ -164,11 +168,11 @@ pub(super) fn plan_confirmation(
     counts.check(state, Buyer { customer, replaces, ..Buyer::default() }, RefusedLines::default())
 }
 
-/// The counts of an order after its customer is corrected. Without a customer it has none.
+/// The counts of an order after its customer is corrected.
 pub(super) fn plan_correction(
     state: &State,
     (order, sale): (OrderId, &Sale),
-    customer: Option<&str>,
+    customer: &str,
 ) -> Result<NewCounts, Rejection> {
     let owner = Owner::order(order);
     let limited = |Count { item, units, .. }| {
@@ -176,8 +180,8 @@ pub(super) fn plan_correction(
         let line = first.map_or(0, |(position, _)| position);
         Limited { line, item, units, limit: limit_of(state, item) }
     };
-    let items = state.customer_counts.of(owner).filter(|_| customer.is_some()).map(limited);
-    let buyer = Buyer { customer, replaces: Some(owner), ..Buyer::default() };
+    let items = state.customer_counts.of(owner).map(limited);
+    let buyer = Buyer { customer: Some(customer), replaces: Some(owner), ..Buyer::default() };
     let counts = NewCounts { customer: None, items: items.collect() };
     counts.check(state, buyer, RefusedLines::default())
 }
@@ -204,6 +208,18 @@ pub(super) fn remove(state: &mut State, owner: Owner, effects: &mut Effects) {
     let items: Vec<ItemId> = state.customer_counts.of(owner).map(|count| count.item).collect();
     effects.customer_counts.extend((!items.is_empty()).then_some(owner.0));
     items.into_iter().for_each(|item| state.remove_customer_count(owner, item));
+}
+
+/// Takes the counts of an order from its customer. The order keeps them for the next customer that
+/// it gets, because otherwise two corrections would free a limit.
+pub(super) fn remove_customer(state: &mut State, order: OrderId, effects: &mut Effects) {
+    let counts: Vec<Count> = state.customer_counts.of(Owner::order(order)).collect();
+    remove(state, Owner::order(order), effects);
+    if state.level >= COUNTS_WITHOUT_CUSTOMER {
+        for count in counts {
+            state.put_customer_count(Count { customer: CustomerHash::REMOVED, ..count });
+        }
+    }
 }
 
 /// Removes the counts of an item that loses its limit, or is deleted.

@@ -52,15 +52,16 @@ pub(super) fn change_order(
     let mut changing = Changing { state, effects, index, sale, amendment, is_cancelled };
     let event = match &request.change {
         OrderChange::Patch { label, metadata, customer, reference } => {
-            let moved = customer.as_ref().map(|customer| {
-                let sale = (order, &changing.sale);
-                customer_limits::plan_correction(changing.state, sale, customer.as_deref())
+            let moved = customer.as_ref().and_then(Option::as_deref).map(|customer| {
+                customer_limits::plan_correction(changing.state, (order, &changing.sale), customer)
             });
             let moved = moved.transpose()?;
             let event = changing.patch([label, customer, reference], metadata.as_ref())?;
             if let Some(counts) = moved {
                 customer_limits::remove(changing.state, Owner::order(order), changing.effects);
                 counts.store(changing.state, Owner::order(order), changing.effects);
+            } else if customer.is_some() {
+                customer_limits::remove_customer(changing.state, order, changing.effects);
             }
             event
         }

@@ -38,7 +38,8 @@ impl CountChecks {
         for count in state.customer_counts.of(owner) {
             self.checked += 1;
             let has_limit = state.items.get(&count.item).is_some_and(|one| one.customer_limit > 0);
-            let is_theirs = customer.map(CustomerHash::of) == Some(count.customer);
+            let is_theirs =
+                customer.map_or(CustomerHash::REMOVED, CustomerHash::of) == count.customer;
             self.findings
                 .expect(has_limit && is_theirs && count.units == units(count.item), || {
                     format!("{count:?} does not match its item, or its order or reservation")
