@@ -9,6 +9,7 @@ mod allocation;
 mod batch;
 mod cancel;
 mod cart;
+mod cost;
 mod currency;
 mod customer_limits;
 mod erase;
@@ -44,6 +45,7 @@ use crate::{
 };
 
 pub use batch::BATCH_REFUSALS_MAX;
+pub use cost::CHUNKS_PER_ENTRY;
 pub use items::IMPORT_REFUSALS_MAX;
 
 /// Old records of a kind that an entry may prune, whatever it adds. Bounds the time that an entry
@@ -132,10 +134,14 @@ pub fn try_apply(
             let outcome = loop {
                 let outcome =
                     execute(target, index, (&proposal.command, fetched.as_ref()), effects);
-                if !expiry::after(target, index, (&outcome, attempt), effects) {
-                    break outcome;
+                match &outcome {
+                    Outcome::Rejected(reason)
+                        if expiry::after(target, index, (reason, attempt), effects) =>
+                    {
+                        attempt += 1;
+                    }
+                    _ => break outcome,
                 }
-                attempt += 1;
             };
             if let Some(claim) = proposal.key {
                 idempotency::store_record(target, index, claim, outcome.clone());

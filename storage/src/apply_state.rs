@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use crate::{
     apply::Effects,
     checkpoint::DirtyPages,
-    command::KeyHash,
+    command::{KeyClaim, KeyHash},
     error::Result,
     history::History,
     idempotency::{KeyIndex, KeyRecord, Pool, Tag},
@@ -61,6 +61,22 @@ impl ApplyState {
         let changed = effects.reservations.drain(..);
         let reservations: usize = changed.map(|id| dirty.add_reservation(&self.state, id)).sum();
         reservations + std::mem::take(&mut self.state.title_bytes)
+    }
+
+    /// The numbers of the records that may have a key.
+    pub(crate) fn record_numbers(&self, key: &KeyHash) -> impl Iterator<Item = u64> {
+        self.index.find(Tag::of(key), &self.state.keys)
+    }
+
+    /// A copy whose index has only these keys, for [`replays`](Self::replays) on another thread.
+    pub fn with_keys(&self, claims: &[KeyClaim]) -> Self {
+        let mut index = KeyIndex::default();
+        for claim in claims {
+            for number in self.record_numbers(&claim.key) {
+                index.insert(Tag::of(&claim.key), number, &self.state.keys);
+            }
+        }
+        Self { state: self.state.clone(), index, ..Self::default() }
     }
 
     /// Reads the records of the keys of an entry, before it has any effect. Only these keys can be

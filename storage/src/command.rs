@@ -237,6 +237,19 @@ impl Command {
             | Self::Erase(_) => false,
         }
     }
+
+    /// The reservation that it changes.
+    pub(crate) fn reservation(&self) -> Option<ReservationId> {
+        match self {
+            Self::ConfirmReservation { id }
+            | Self::ReleaseReservation { id }
+            | Self::ExtendReservation { id, .. }
+            | Self::ChangeReservationIf { id, .. } => Some(*id),
+            Self::ConfirmCharged(confirm) => Some(confirm.id),
+            Self::ReplaceLines(request) => Some(request.id),
+            _ => None,
+        }
+    }
 }
 
 /// See [`Command::PlaceOrder`].

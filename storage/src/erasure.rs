@@ -5,6 +5,7 @@
 //! checkpoint rewrites them with their summaries, a few at a time. Packed cancellations keep their
 //! reasons until the database is purged.
 
+mod parts;
 mod plan;
 
 use std::{collections::BTreeSet, sync::Arc};

@@ -7,7 +7,7 @@ use std::{
     collections::{BTreeSet, VecDeque},
     sync::{
         Arc, Mutex, MutexGuard, PoisonError, RwLock,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
 
@@ -58,6 +58,8 @@ pub struct History {
     retained: Mutex<Retained>,
     /// Whether some chunks of orders still have erased data.
     has_erased_data: AtomicBool,
+    /// The reads of the kinds of chunks that have no cache.
+    uncached_reads: AtomicU64,
 }
 
 /// The history that views can still read as it was. Only the oldest changes and idempotency records
@@ -116,6 +118,7 @@ impl History {
             keys: Cache { capacity: CACHED_KEY_CHUNKS, ..Cache::default() },
             retained: Mutex::default(),
             has_erased_data: AtomicBool::new(false),
+            uncached_reads: AtomicU64::new(0),
         }
     }
 
@@ -214,6 +217,7 @@ impl History {
     /// The amendments that a page of the archive has now.
     pub(crate) fn archive_page(&self, page: u64) -> Result<archive::Page> {
         let Some((record, _)) = self.archive_record(page)? else { return Ok(Vec::new()) };
+        self.uncached_reads.fetch_add(1, Ordering::Relaxed);
         archive::decode(page, &record).map_err(|error| self.damage.record(error))
     }
 
@@ -251,6 +255,7 @@ impl History {
     /// that are not pinned.
     pub(crate) fn key_chunk(&self, number: u64) -> Result<Option<Chunk<KeyRecord>>> {
         let key = Key::Keys(number);
+        self.uncached_reads.fetch_add(1, Ordering::Relaxed);
         self.read_retained(key, |engine| Chunk::read(engine, key))
     }
 
@@ -290,6 +295,7 @@ impl History {
 
     /// The cancellations of a chunk. They may have reasons that were erased since.
     pub fn cancellation_chunk(&self, number: u64) -> Result<Chunk<Arc<Cancellation>>> {
+        self.uncached_reads.fetch_add(1, Ordering::Relaxed);
         self.read(|engine| Chunk::read(engine, Key::Cancellations(number)))
     }
 
@@ -298,6 +304,13 @@ impl History {
     pub fn change_chunk(&self, number: u64) -> Result<Option<Chunk<Change>>> {
         let key = Key::Changes(number);
         self.read_retained(key, |engine| Chunk::read(engine, key))
+    }
+
+    /// The number of chunks that were unpacked so far, of the kinds that `apply` reads: orders,
+    /// cancellations, amendments and idempotency records.
+    pub fn chunks_read(&self) -> u64 {
+        let counters = [&self.uncached_reads, &self.orders.misses, &self.keys.misses];
+        counters.iter().map(|counter| counter.load(Ordering::Relaxed)).sum()
     }
 
     /// The engine with the packed chunks.
@@ -359,11 +372,12 @@ struct Cache<T> {
     /// In the order of eviction.
     chunks: Mutex<VecDeque<(u64, SharedChunk<T>)>>,
     capacity: usize,
+    misses: AtomicU64,
 }
 
 impl<T> Default for Cache<T> {
     fn default() -> Self {
-        Self { chunks: Mutex::default(), capacity: CACHED_CHUNKS }
+        Self { chunks: Mutex::default(), capacity: CACHED_CHUNKS, misses: AtomicU64::new(0) }
     }
 }
 
@@ -390,6 +404,7 @@ impl<T: DeserializeOwned> Cache<T> {
                 return Ok(chunk);
             }
         }
+        self.misses.fetch_add(1, Ordering::Relaxed);
         let chunk = Arc::new(Chunk::read(engine, key)?);
         let mut cached = lock();
         if cached.len() >= self.capacity {

@@ -3,8 +3,14 @@
 //! Their records have the log time of their import like all others, so each history stays sorted.
 //! Their own dates are beside it. The summary of a chunk has the span of these dates, which leads
 //! listings, the journal and a second import to the few chunks that matter.
+//!
+//! A second import can still lead to a chunk for each of its orders. So its proposer searches them,
+//! and `apply` continues that search in the orders that were added since.
 
-use std::{collections::BTreeMap, ops::Range, sync::Arc};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    ops::Range,
+};
 
 use serde::{Deserialize, Serialize};
 
@@ -13,10 +19,11 @@ use crate::{
     command::PastOrder,
     error::{Error, Result},
     history::History,
-    ids::LogTimeMs,
+    ids::{LogIndex, LogTimeMs, OrderId},
     journal::EntryKind,
+    level::Level,
     orders::Order,
-    query::OrderLocation,
+    query::{OrderLocation, View},
     refunds::Money,
     sequence::CHUNK_ROWS,
     state::State,
@@ -25,6 +32,11 @@ use crate::{
 /// Two orders with the same number are the same if their dates are at most this far apart: the
 /// greatest difference between two time zones.
 const SAME_ORDER_MS: u64 = 26 * 60 * 60 * 1000;
+
+/// The feature level from which a command carries the result of its proposer's search.
+const SEARCHED_IMPORTS: Level = Level::new(12);
+/// The imports whose search is kept for their retries.
+const SEARCHES_KEPT: usize = 4;
 
 /// The past of an imported order. It never changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,8 +117,71 @@ pub(crate) fn same_dates(placed_ms: LogTimeMs) -> Range<LogTimeMs> {
     placed_ms.saturating_sub(SAME_ORDER_MS)..placed_ms.saturating_add(SAME_ORDER_MS + 1)
 }
 
+/// What an import compares of an order of the store. None of it ever changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StoredOrder {
+    pub(crate) id: OrderId,
+    pub(crate) index: LogIndex,
+    pub(crate) date_ms: LogTimeMs,
+    /// The payment, and the refunds that were imported with it.
+    pub(crate) payments: (Money, Vec<(EntryKind, Money)>),
+}
+
+impl StoredOrder {
+    pub(crate) fn of(order: &Order) -> Self {
+        let refunds = order.imported.iter().flat_map(|imported| &imported.refunds);
+        let payments = (order.paid(), refunds.map(|refund| (refund.kind, refund.money)).collect());
+        Self { id: order.id, index: order.index, date_ms: order.date_ms(), payments }
+    }
+}
+
 /// The order of the store that an order of a command is.
-pub(crate) type Known = Option<Arc<Order>>;
+pub(crate) type Known = Option<StoredOrder>;
+
+/// The result of a search in the first rows of the orders. It holds in every later state.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Searched {
+    rows: u64,
+    known: Known,
+}
+
+/// The newest searches of a proposer, by the hash of their orders. A search can take longer than an
+/// attempt of its request may, so the next attempt continues it.
+#[derive(Debug, Default)]
+pub struct Searches(VecDeque<(u128, Vec<Searched>)>);
+
+impl Searches {
+    /// Searches a view for the orders of an import, and adds the results to them, if the feature
+    /// level allows that. May wait for the disk.
+    pub fn search(&mut self, view: &View, orders: &mut [PastOrder]) -> Result<()> {
+        if view.state.level < SEARCHED_IMPORTS {
+            return Ok(());
+        }
+        let hash = codec::hash_of(0, &*orders);
+        let add = |orders: &mut [PastOrder], results: &[Searched]| {
+            for (order, result) in orders.iter_mut().zip(results) {
+                order.searched = Some(result.clone());
+            }
+        };
+        let place = self.0.iter().position(|(other, _)| *other == hash);
+        if let Some((_, earlier)) = place.and_then(|place| self.0.remove(place)) {
+            add(orders, &earlier);
+        }
+        let (rows, found) =
+            (view.state.orders.next(), find(&view.state, Some(&view.history), orders)?);
+        let results: Vec<_> = found.into_iter().map(|known| Searched { rows, known }).collect();
+        add(orders, &results);
+        self.0.push_front((hash, results));
+        self.0.truncate(SEARCHES_KEPT);
+        Ok(())
+    }
+}
+
+/// The first row that was not searched for all of these orders.
+pub(crate) fn unsearched_from(orders: &[PastOrder]) -> u64 {
+    let rows = orders.iter().map(|order| order.searched.as_ref().map_or(0, |found| found.rows));
+    rows.min().unwrap_or(u64::MAX)
+}
 
 /// The orders of a command, each with the order of the store that it is.
 pub(crate) struct Matches<'a> {
@@ -124,12 +199,17 @@ pub(crate) fn find(
     orders: &[PastOrder],
 ) -> Result<Vec<Known>> {
     let history = || history.ok_or(Error::Gone { what: "the history" });
-    let mut matches = Matches::new(orders, &[]);
+    let first_row = unsearched_from(orders);
+    let known = orders.iter().map(|order| order.searched.as_ref()?.known.clone());
+    let mut matches = Matches::new(orders, &known.collect::<Vec<_>>());
     let mut exported: Vec<_> = orders.iter().map(PastOrder::exported_as).zip(0..).collect();
     // Neighbours share a cached chunk.
     exported.sort_unstable();
     for (exported, position) in exported {
         let Some((id, index)) = exported else { continue };
+        if state.order_row(id).is_none_or(|row| row < first_row) {
+            continue;
+        }
         let own = match state.find_order(id) {
             OrderLocation::Missing => None,
             OrderLocation::InMemory(order) => Some(order),
@@ -137,16 +217,20 @@ pub(crate) fn find(
         };
         // A store that was restored gives numbers and indexes a second time.
         let PastOrder { placed_ms, expected_total_cents, .. } = orders[position];
-        matches.found[position] = own.filter(|own| {
+        let own = own.filter(|own| {
             (own.index, own.date_ms() / 1000) == (index, placed_ms / 1000)
                 && expected_total_cents.is_none_or(|cents| cents == own.paid_cents())
         });
+        if let Some(own) = own {
+            matches.found[position] = Some(StoredOrder::of(&own));
+        }
     }
     if state.order_fields.imported {
-        if state.orders.base() > 0 {
-            matches.search_packed(history()?, state.orders.base() / CHUNK_ROWS)?;
+        if state.orders.base() > first_row {
+            let chunks = first_row / CHUNK_ROWS..state.orders.base() / CHUNK_ROWS;
+            matches.search_packed(history()?, chunks)?;
         }
-        state.orders.from(0).for_each(|order| matches.offer(order));
+        state.orders.from(first_row).for_each(|order| matches.offer(order));
     }
     Ok(matches.found)
 }
@@ -163,7 +247,7 @@ impl<'a> Matches<'a> {
         Self { orders, positions, found }
     }
 
-    fn search_packed(&mut self, history: &History, chunks: u64) -> Result<()> {
+    fn search_packed(&mut self, history: &History, chunks: Range<u64>) -> Result<()> {
         let wanted = self.orders.iter().flat_map(|order| {
             let keys = Imported::filter_keys(Imported::key_of(order));
             order
@@ -176,7 +260,8 @@ impl<'a> Matches<'a> {
         let dates = || wanted.iter().map(|(dates, _)| dates);
         let start = dates().map(|dates| dates.start).min().unwrap_or(0);
         let all_dates = start..dates().map(|dates| dates.end).max().unwrap_or(0);
-        for (number, summary) in (0..chunks).zip(history.index().orders()) {
+        let summaries = (0..chunks.end).zip(history.index().orders());
+        for (number, summary) in summaries.filter(|(number, _)| chunks.contains(number)) {
             let Some(span) = summary.imported.filter(|span| span.has_sales_in(&all_dates)) else {
                 continue;
             };
@@ -192,25 +277,26 @@ impl<'a> Matches<'a> {
 
     /// Records an order of the store for those that it is. The first one with the same date has
     /// precedence, and then the first one with the misread date.
-    pub(crate) fn offer(&mut self, order: &Arc<Order>) {
+    pub(crate) fn offer(&mut self, order: &Order) {
         let Some(imported) = &order.imported else { return };
         for &position in self.positions.get(&imported.key).into_iter().flatten() {
             let (wanted, found) = (&self.orders[position], &mut self.found[position]);
-            let is_at = |ms, order: &Order| same_dates(ms).contains(&order.date_ms());
+            let is_at = |ms| same_dates(ms).contains(&order.date_ms());
             let is_better = match found {
-                Some(found) => !is_at(wanted.placed_ms, found) && is_at(wanted.placed_ms, order),
-                None => {
-                    wanted.misread_ms.iter().chain([&wanted.placed_ms]).any(|ms| is_at(*ms, order))
+                Some(found) => {
+                    !same_dates(wanted.placed_ms).contains(&found.date_ms)
+                        && is_at(wanted.placed_ms)
                 }
+                None => wanted.misread_ms.into_iter().chain([wanted.placed_ms]).any(is_at),
             };
             if is_better {
-                *found = Some(Arc::clone(order));
+                *found = Some(StoredOrder::of(order));
             }
         }
     }
 
     /// The order of the store that the one at a position is.
-    pub(crate) fn get(&self, position: usize) -> Option<&Order> {
-        self.found[position].as_deref()
+    pub(crate) fn get(&self, position: usize) -> Option<&StoredOrder> {
+        self.found[position].as_ref()
     }
 }

@@ -146,24 +146,30 @@ async fn erase_all(
                 None => found.json(&erased),
             });
         }
-        let written = api.write_within(headers, None, Command::Erase(erase), remaining(deadline));
-        let reply =
-            written.await.map_err(|error| if last.is_some() { failed(error) } else { error })?;
-        let Outcome::Erased { orders, reservations } = reply.applied.outcome else {
-            return match (&reply.applied.outcome, last) {
-                (Outcome::Rejected(why), Some(_)) => Err(failed(errors::rejection(why))),
-                _ => Ok(errors::refused(&reply)),
+        let erased_before = erased.orders;
+        for part in erase.parts(&found.view.state) {
+            let written =
+                api.write_within(headers, None, Command::Erase(part), remaining(deadline));
+            let is_first = last.is_none();
+            let unknown = |error: ApiError| error.outcome(WriteOutcome::Unknown);
+            let reply =
+                written.await.map_err(|error| if is_first { error } else { unknown(error) })?;
+            let Outcome::Erased { orders, reservations } = reply.applied.outcome else {
+                return match &reply.applied.outcome {
+                    Outcome::Rejected(why) if !is_first => Err(unknown(errors::rejection(why))),
+                    _ => Ok(errors::refused(&reply)),
+                };
             };
-        };
-        erased.orders += orders;
-        erased.reservations += reservations;
+            erased.orders += orders;
+            erased.reservations += reservations;
+            last = Some(reply);
+        }
         // Otherwise another request has changed some of the orders meanwhile.
-        if orders == planned {
-            if next.is_some() {
-                return Ok(with_write_headers(&reply, json_reply(StatusCode::OK, &erased)));
+        if erased.orders - erased_before == planned {
+            if let Some(reply) = last.as_ref().filter(|_| next.is_some()) {
+                return Ok(with_write_headers(reply, json_reply(StatusCode::OK, &erased)));
             }
             after = Some(found.view.state.next_order_number() - 1);
         }
-        last = Some(reply);
     }
 }

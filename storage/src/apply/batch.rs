@@ -17,6 +17,7 @@ use std::{
 use super::{
     Effects,
     customer_limits::BatchCounts,
+    expiry,
     idempotency::{find_record, store_record},
     orders::{Plan, Shortfall, add_order, plan_order, sale_terms},
 };
@@ -67,8 +68,19 @@ pub(super) fn place_orders(
             None => {
                 let taken = |item| taken.get(&item).copied().unwrap_or(0);
                 let sellable = |item: &Item| item.sellable().saturating_sub(taken(item.id));
-                plan_order(&target.state, &one.order, Some(&counts), sellable)
-                    .map_or_else(Decision::Refused, Decision::New)
+                let mut attempt = 0;
+                // An expiry only frees units, so the earlier plans still hold.
+                loop {
+                    match plan_order(&target.state, &one.order, Some(&counts), sellable) {
+                        Ok(plan) => break Decision::New(plan),
+                        Err(reason)
+                            if expiry::after(target, index, (&reason, attempt), effects) =>
+                        {
+                            attempt += 1;
+                        }
+                        Err(reason) => break Decision::Refused(reason),
+                    }
+                }
             }
         };
         match decision {

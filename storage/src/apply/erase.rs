@@ -9,7 +9,7 @@ use crate::{
     customer_counts::Owner,
     erasure::PersonalFields,
     error::Result,
-    idempotency::{ChunkChange, KeyRecord},
+    idempotency::{ChunkChange, KeyRecord, Subjects},
     ids::{LogIndex, OrderId},
     level::STOCK_AND_MONEY,
     orders::Cancellation,
@@ -60,11 +60,8 @@ pub(super) fn prepare_keys(state: &State, erase: &Erase) -> Result<Vec<ChunkChan
     let own = erase.orders.iter().filter(|one| !one.is_former);
     let orders: BTreeSet<OrderId> = own.map(|one| one.order).collect();
     if let Some(found_at) = erase.found_at.filter(|_| !orders.is_empty()) {
-        state.keys.each_after(found_at, history.as_deref(), |number, record| {
-            if record.outcome.changed_order().is_some_and(|id| orders.contains(&id)) {
-                numbers.push(number);
-            }
-        })?;
+        let subjects = Subjects { orders, ..Subjects::default() };
+        numbers.extend(state.keys.of_subjects_after(&subjects, found_at, history.as_deref())?);
     }
     state.keys.prepare_changes(numbers, history.as_deref(), |record| {
         Some(KeyRecord { outcome: record.outcome.without(erase.fields)?, ..*record })
@@ -93,7 +90,7 @@ fn erase_order(
     state.clear_order(order, amendment.erased);
     // An order that was corrected to another customer keeps that one's counts.
     if amendment.erased.customer && !matches!(amendment.customer, Some(Some(_))) {
-        customer_limits::remove(state, Owner::order(order), effects);
+        customer_limits::remove_customer(state, order, effects);
     }
     state.push_change(index, ChangeKind::Order, order, Event::Erased);
     put_amendment(state, index, amendment, effects);

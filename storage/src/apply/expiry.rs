@@ -1,20 +1,24 @@
 //! The expiry of reservations.
 //!
 //! Each entry first expires the overdue reservations. If very many are due together, that would
-//! stop all sales until the last one has ended. So from the level [`PACED_EXPIRY`] on, the commands
-//! of a checkout leave such a *backlog* to the leader's ticks, and expire only the reservations
-//! that they depend on: none of them uses an overdue one, or is refused because of one.
+//! stop all sales until the last one has ended. So commands leave such a *backlog* to the leader's
+//! ticks, and expire only the reservations that they depend on: none of them uses an overdue one,
+//! or is refused because of one. The commands of a checkout do so from the level [`PACED_EXPIRY`]
+//! on, and all others from [`PACED_FOR_ALL`] on.
 
 use super::{Effects, reservations::expire};
 use crate::{
     apply_state::ApplyState,
-    command::{ChangeStock, Command, Outcome, RefusedLine, Rejection},
+    command::{ChangeStock, Command, RefusedLine, Rejection, WrongState},
     ids::{ItemId, LogIndex, ReservationId},
+    level::Level,
     overdue::OverdueIndex,
     reservations::PACED_EXPIRY,
     state::State,
 };
 
+/// The feature level from which no command expires a whole backlog.
+const PACED_FOR_ALL: Level = Level::new(12);
 /// More overdue reservations than these are a backlog.
 const OVERDUE_MAX: usize = 16;
 /// The lines that a tick expires of a backlog, in about a millisecond.
@@ -33,35 +37,28 @@ pub(super) fn before(
     }
     let is_backlog = state.level >= PACED_EXPIRY
         && state.expiries.iter().nth(OVERDUE_MAX).is_some_and(|(due, _)| *due <= state.log_time_ms);
-    let own = match command {
-        _ if !is_backlog => {
-            overdue.clear();
-            return expire_oldest(state, index, usize::MAX, effects);
+    if !is_backlog {
+        overdue.clear();
+        return expire_oldest(state, index, usize::MAX, effects);
+    }
+    if let Some(own) = command.reservation() {
+        let (row, now_ms) = (state.reservations.get(&own), state.log_time_ms);
+        if row.is_some_and(|row| row.ended.is_none() && row.expires_ms <= now_ms) {
+            expire(state, index, own, effects);
         }
-        Command::Tick => return expire_oldest(state, index, LINES_PER_TICK, effects),
+        return;
+    }
+    match command {
+        Command::Tick => expire_oldest(state, index, LINES_PER_TICK, effects),
+        _ if state.level >= PACED_FOR_ALL => {}
         Command::PlaceOrder(_)
         | Command::PlaceOrderOfBatch(_)
         | Command::Reserve(_)
-        | Command::ChangeOrder(_) => return,
+        | Command::ChangeOrder(_) => {}
         Command::ChangeStock(ChangeStock { item, .. }) => {
             expire_of_item((state, overdue), index, (*item, usize::MAX), effects);
-            return;
         }
-        Command::ConfirmReservation { id }
-        | Command::ReleaseReservation { id }
-        | Command::ExtendReservation { id, .. }
-        | Command::ChangeReservationIf { id, .. } => *id,
-        Command::ConfirmCharged(confirm) => confirm.id,
-        Command::ReplaceLines(request) => request.id,
-        _ => return expire_oldest(state, index, usize::MAX, effects),
-    };
-    let now_ms = state.log_time_ms;
-    if state
-        .reservations
-        .get(&own)
-        .is_some_and(|row| row.ended.is_none() && row.expires_ms <= now_ms)
-    {
-        expire(state, index, own, effects);
+        _ => expire_oldest(state, index, usize::MAX, effects),
     }
 }
 
@@ -71,10 +68,9 @@ pub(super) fn before(
 pub(super) fn after(
     ApplyState { state, overdue, .. }: &mut ApplyState,
     index: LogIndex,
-    (outcome, attempt): (&Outcome, u32),
+    (reason, attempt): (&Rejection, u32),
     effects: &mut Effects,
 ) -> bool {
-    let Outcome::Rejected(reason) = outcome else { return false };
     if oldest_overdue(state).is_none() {
         return false;
     }
@@ -88,7 +84,9 @@ pub(super) fn after(
     let items = match reason {
         Rejection::OutOfStock { item, .. }
         | Rejection::CustomerLimit { item, .. }
-        | Rejection::NotShippable { item, .. } => vec![*item],
+        | Rejection::NotShippable { item, .. }
+        | Rejection::StockTooLow { item, .. }
+        | Rejection::WrongState(WrongState::ItemReserved { item, .. }) => vec![*item],
         Rejection::Lines { lines } => lines.iter().filter_map(short).collect(),
         Rejection::TooManyReservations { .. } | Rejection::TooManyCustomerCounts { .. } => {
             expire_oldest(state, index, count, effects);

@@ -57,8 +57,7 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
     fetch_amendments(state, [order])?;
     // A cancellation from before the level has left no amendment, but gives the order's version.
     let has_refund = state.amendments.get(order).is_some_and(|row| row.cancel_refund.is_some());
-    let cancellation = if has_refund { None } else { cancellation(state, order)? };
-    let cancellations = cancellation.into_iter().collect();
+    let cancellations = if has_refund { Vec::new() } else { cancellations(state, [order])? };
     Ok(Some(Fetched { order: sale, cancellations, ..Fetched::default() }))
 }
 
@@ -69,9 +68,8 @@ fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
     }
     let orders = || erase.orders.iter().map(|one| one.order);
     fetch_amendments(state, orders())?;
-    let with_reasons = orders().filter(|_| erase.fields.reasons);
-    let cancellations = with_reasons.filter_map(|order| cancellation(state, order).transpose());
-    Ok(Fetched { cancellations: cancellations.collect::<Result<_>>()?, keys, ..Fetched::default() })
+    let cancellations = cancellations(state, orders().filter(|_| erase.fields.reasons))?;
+    Ok(Fetched { cancellations, keys, ..Fetched::default() })
 }
 
 fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>) -> Result<()> {
@@ -91,12 +89,39 @@ fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>
     Ok(())
 }
 
-fn cancellation(state: &State, order: OrderId) -> Result<Option<Arc<Cancellation>>> {
-    let Some(&row) = state.cancelled.get(&order) else { return Ok(None) };
-    match state.cancellations.get(row) {
-        Some(cancellation) => Ok(Some(Arc::clone(cancellation))),
-        None => history(state)?.cancellation_chunk(row / CHUNK_ROWS)?.row(row).cloned().map(Some),
+/// The cancellations of these orders. Reads each chunk once.
+fn cancellations(
+    state: &State,
+    orders: impl IntoIterator<Item = OrderId>,
+) -> Result<Vec<Arc<Cancellation>>> {
+    let (mut found, mut packed) = (Vec::new(), Vec::new());
+    for order in orders {
+        let Some(&row) = state.cancelled.get(&order) else { continue };
+        match state.cancellations.get(row) {
+            Some(cancellation) => found.push(Arc::clone(cancellation)),
+            None => packed.push(row),
+        }
     }
+    if !packed.is_empty() {
+        read_cancellations(&*history(state)?, packed, &mut found)?;
+    }
+    Ok(found)
+}
+
+#[cold]
+fn read_cancellations(
+    history: &History,
+    mut rows: Vec<u64>,
+    found: &mut Vec<Arc<Cancellation>>,
+) -> Result<()> {
+    rows.sort_unstable();
+    for rows in rows.chunk_by(|one, next| one / CHUNK_ROWS == next / CHUNK_ROWS) {
+        let chunk = history.cancellation_chunk(rows[0] / CHUNK_ROWS)?;
+        for row in rows {
+            found.push(Arc::clone(chunk.row(*row)?));
+        }
+    }
+    Ok(())
 }
 
 fn history(state: &State) -> Result<Arc<History>> {

@@ -47,6 +47,21 @@ pub(super) fn replay(target: &ApplyState, index: LogIndex, proposal: &Proposal) 
     }
 }
 
+impl ApplyState {
+    /// For each claim, the outcome that the record of its key decides at this log time, if it has
+    /// one. May wait for the disk. The caller has [pinned](crate::query::View::pin) the history.
+    pub fn replays(
+        mut self,
+        claims: &[KeyClaim],
+        now_ms: LogTimeMs,
+    ) -> Result<Vec<Option<Applied>>> {
+        self.fetch_keys(claims.iter().map(|claim| claim.key))?;
+        self.state.log_time_ms = self.state.log_time_ms.max(now_ms);
+        let index = self.state.applied.unwrap_or(0);
+        Ok(claims.iter().map(|claim| replay_claim(&self, index, claim)).collect())
+    }
+}
+
 /// The refusal of a claim whose key has no valid record, although an earlier attempt may have left
 /// one.
 fn forgotten(target: &ApplyState, index: LogIndex, claim: &KeyClaim) -> Option<Rejection> {

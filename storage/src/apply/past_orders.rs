@@ -11,7 +11,7 @@ use crate::{
     command::{OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal, Rejection},
     error,
     ids::{LogIndex, LogTimeMs, OrderId},
-    imported::{self, Imported, Known, Matches, PastRefund, same_dates},
+    imported::{self, Imported, Known, Matches, PastRefund, StoredOrder, same_dates},
     journal::EntryKind,
     orders::{Cancellation, LineSku, Order, OrderLine},
     query::View,
@@ -83,7 +83,7 @@ fn plan(
         let id = outcome.first + u64::from(outcome.created);
         let new = plan_order(state, stamp, id, past);
         let refusal = match (new, matches.get(position as usize)) {
-            (Ok(_), Some(known)) if !same_dates(past.placed_ms).contains(&known.date_ms()) => {
+            (Ok(_), Some(known)) if !same_dates(past.placed_ms).contains(&known.date_ms) => {
                 PastRefusal::Misread(known.id)
             }
             (Ok(new), Some(known)) if differs(past, &new.order, known) => {
@@ -111,13 +111,9 @@ fn plan(
 
 /// Whether an order has other payments than at its first import. The store's own export shows later
 /// changes, too, so it never differs.
-fn differs(past: &PastOrder, new: &Order, known: &Order) -> bool {
-    let refunds = |order: &Order| -> Vec<(EntryKind, Money)> {
-        let refunds = order.imported.iter().flat_map(|imported| &imported.refunds);
-        refunds.map(|refund| (refund.kind, refund.money)).collect()
-    };
+fn differs(past: &PastOrder, new: &Order, known: &StoredOrder) -> bool {
     past.exported_as() != Some((known.id, known.index))
-        && (new.paid() != known.paid() || refunds(new) != refunds(known))
+        && StoredOrder::of(new).payments != known.payments
 }
 
 fn plan_order(

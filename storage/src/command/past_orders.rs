@@ -8,6 +8,8 @@ use crate::{
     charges::OrderCharge,
     currency::Currency,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId},
+    imported::Searched,
+    level::Since,
     metadata::Metadata,
 };
 
@@ -43,6 +45,9 @@ pub struct PastOrder {
     pub metadata: Metadata,
     /// Its returns and its cancellation, in any order.
     pub refunds: Vec<PastChange>,
+    /// The result of the proposer's search for it. `None`: `apply` searches all orders.
+    #[serde(with = "Since::<12>")]
+    pub(crate) searched: Option<Searched>,
 }
 
 impl PastOrder {

@@ -20,8 +20,8 @@ use crate::{
 
 /// The most records of each kind that one command erases data from.
 const ERASED_PER_ENTRY: usize = 1000;
-/// The most chunks of idempotency records that one command changes. `apply` reads each of them.
-const KEY_CHUNKS_PER_ENTRY: usize = 128;
+/// The most chunks of idempotency records that one plan changes.
+const KEY_CHUNKS_PER_PLAN: usize = 128;
 
 impl View {
     /// The command that erases a customer's data from the orders with numbers above `after`, and
@@ -131,7 +131,7 @@ impl View {
             let before = numbers.len();
             numbers.extend(theirs.map(|(number, _)| number).take(ERASED_PER_ENTRY - before));
             chunks += usize::from(numbers.len() > before);
-            if numbers.len() == ERASED_PER_ENTRY || chunks == KEY_CHUNKS_PER_ENTRY {
+            if numbers.len() == ERASED_PER_ENTRY || chunks == KEY_CHUNKS_PER_PLAN {
                 return Ok((numbers, false));
             }
         }

@@ -125,8 +125,8 @@ impl KeyRecords {
         self.stubs[pool as usize].push(stub);
         let number = recent.push(record);
         if (number + 1).is_multiple_of(CHUNK_ROWS) {
-            let outcomes = recent.from(number + 1 - CHUNK_ROWS).map(|record| &record.outcome);
-            self.summaries.insert(number / CHUNK_ROWS, Arc::new(SubjectSummary::of(outcomes)));
+            let summary = SubjectSummary::of(recent.from(number + 1 - CHUNK_ROWS));
+            self.summaries.insert(number / CHUNK_ROWS, Arc::new(summary));
         }
         (number, stub.hash)
     }
@@ -222,27 +222,36 @@ impl KeyRecords {
         chunks.filter(|chunk| self.summary(*chunk).is_none_or(|summary| summary.may_have(subjects)))
     }
 
-    /// Visits the records of the entries after a log index, in any order.
-    pub(crate) fn each_after(
+    /// The numbers of the records with personal data of these subjects, of the entries after a log
+    /// index. Reads only chunks whose summaries match.
+    pub(crate) fn of_subjects_after(
         &self,
+        subjects: &Subjects<'_>,
         index: LogIndex,
         history: Option<&History>,
-        mut visit: impl FnMut(u64, &KeyRecord),
-    ) -> Result<()> {
+    ) -> Result<Vec<u64>> {
+        let mut numbers = Vec::new();
+        let mut visit = |(number, record): (u64, &KeyRecord)| {
+            if record.index > index && subjects.own(&record.outcome) {
+                numbers.push(number);
+            }
+        };
         for pool in Pool::ALL {
             let recent = self.recent(pool);
             let first = recent.partition_point(|record| record.index <= index);
-            (first..).zip(recent.from(first)).for_each(|(number, row)| visit(number, row));
-            let mut is_complete = first > recent.base();
-            let mut earlier = self.evicted(pool).rev();
-            while !is_complete && let Some(chunk) = earlier.next() {
-                let Chunk { first, rows } = self.chunk(chunk, history)?;
-                is_complete = rows.first().is_some_and(|record| record.index <= index);
-                let later = (first..).zip(&rows).filter(|(_, record)| record.index > index);
-                later.for_each(|(number, row)| visit(number, row));
+            (first..).zip(recent.from(first)).for_each(&mut visit);
+            for chunk in self.evicted(pool).rev() {
+                let summary = self.summary(chunk);
+                if summary.is_some_and(|summary| summary.last_index <= index) {
+                    break;
+                }
+                if summary.is_none_or(|summary| summary.may_have(subjects)) {
+                    let Chunk { first, rows } = self.chunk(chunk, history)?;
+                    (first..).zip(&rows).for_each(&mut visit);
+                }
             }
         }
-        Ok(())
+        Ok(numbers)
     }
 
     /// Prepares the replacement of some records. Numbers of no record are ignored, and so are
@@ -266,7 +275,7 @@ impl KeyRecords {
                 }
             }
             // Otherwise each later search for the same subjects would read the chunk again.
-            let summary = SubjectSummary::of(records.iter().map(|record| &record.outcome));
+            let summary = SubjectSummary::of(records.iter());
             Ok(ChunkChange { chunk, rows, summary: Arc::new(summary) })
         };
         by_chunk.into_iter().map(prepare).collect()

@@ -3,7 +3,10 @@
 
 use std::{collections::BTreeSet, ops::RangeInclusive};
 
-use crate::{codec::hash64, command::Outcome, filter::Filter, reservations::Reservation};
+use super::KeyRecord;
+use crate::{
+    codec::hash64, command::Outcome, filter::Filter, ids::LogIndex, reservations::Reservation,
+};
 
 /// The kinds of objects that an outcome can show.
 #[derive(Debug, Clone, Copy)]
@@ -72,18 +75,23 @@ pub(crate) struct SubjectSummary {
     /// For each [`Kind`]. Without them, a search for a thousand orders would read most chunks
     /// because of false positives.
     ids: [Option<RangeInclusive<u64>>; 2],
+    /// The log index of the newest record.
+    pub(super) last_index: LogIndex,
 }
 
 impl SubjectSummary {
-    pub(crate) fn of<'a>(outcomes: impl Iterator<Item = &'a Outcome>) -> Self {
+    pub(crate) fn of<'a>(records: impl Iterator<Item = &'a KeyRecord>) -> Self {
         let (mut terms, mut ids) = (Vec::new(), [None::<RangeInclusive<u64>>, None]);
-        for (kind, id, customer) in outcomes.filter_map(subject) {
+        let mut last_index = 0;
+        for record in records {
+            last_index = record.index;
+            let Some((kind, id, customer)) = subject(&record.outcome) else { continue };
             terms.push(object_term(kind, id));
             terms.extend(customer.map(customer_term));
             let range = ids[kind as usize].get_or_insert(id..=id);
             *range = id.min(*range.start())..=id.max(*range.end());
         }
-        Self { filter: Filter::of(terms), ids }
+        Self { filter: Filter::of(terms), ids, last_index }
     }
 
     /// `false` is certain.

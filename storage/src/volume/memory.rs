@@ -27,6 +27,7 @@ struct Inner {
     new_data_error: Option<io::ErrorKind>,
     /// The number of files and engines that got this error.
     new_data_errors: u64,
+    new_engines_hang: bool,
 }
 
 impl Inner {
@@ -73,6 +74,11 @@ impl MemoryVolume {
         self.lock().new_data_error = error;
     }
 
+    /// Makes the syncs of engines that are created from now on [hang](MemoryEngine::hang_syncs).
+    pub fn hang_new_engines(&self, hang: bool) {
+        self.lock().new_engines_hang = hang;
+    }
+
     /// The number of files and engines that failed because of
     /// [`fail_new_data`](Self::fail_new_data).
     pub fn new_data_errors(&self) -> u64 {
@@ -111,6 +117,7 @@ impl Volume for MemoryVolume {
             return Ok(engine.clone());
         }
         let engine = Arc::new(MemoryEngine::with_write_error(inner.next_error()));
+        engine.hang_syncs(inner.new_engines_hang);
         inner.engines.insert(name.to_owned(), engine.clone());
         Ok(engine)
     }

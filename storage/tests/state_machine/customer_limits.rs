@@ -133,6 +133,34 @@ fn units_move_with_customer() {
 }
 
 #[test]
+fn order_counts_again_with_next_customer() {
+    let mut machine = machine();
+    let m = &mut machine;
+    m.run(buy("ada", &[(1, 3)]));
+    assert_eq!(counted_after(m, correct(1, None)), [0, 0]);
+    assert_eq!(counted_after(m, correct(1, Some("ada"))), [3, 0]);
+    let fields = PersonalFields { customer: true, ..PersonalFields::default() };
+    assert_eq!(
+        counted_after(m, Command::Erase(m.view().plan_erasure("ada", fields, None).unwrap().0)),
+        [0, 0]
+    );
+    let m = &mut machine.restarted();
+    assert_eq!(counted_after(m, buy("ada", &[(1, 1)])), [1, 0]);
+    assert_eq!(m.run(correct(1, Some("ada"))), over(3, 2));
+    assert_eq!(counted_after(m, correct(1, Some("bob"))), [1, 3]);
+}
+
+#[test]
+fn earlier_level_drops_counts_with_customer() {
+    let m = &mut Machine::memory();
+    m.run(Command::RaiseLevel(Level::new(11)));
+    for command in [put(1, 100, 9), limit(1, 3), buy("ada", &[(1, 3)]), correct(1, None)] {
+        m.run(command);
+    }
+    assert_eq!(counted_after(m, correct(1, Some("ada"))), [0, 0]);
+}
+
+#[test]
 fn old_order_gives_back_cancelled_and_returned_units() {
     let mut m = machine();
     m.run(stock_policy(true));

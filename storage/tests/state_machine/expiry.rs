@@ -2,13 +2,16 @@
 
 use pygmy_storage::{
     command::{
-        Command, Outcome, PlaceOrderLine, Policy, Rejection, ReplaceLines, Reserve, WrongState,
+        Command, DeleteItem, ImportStock, Outcome, PatchItem, PlaceOrderLine, Policy, Precondition,
+        PutItems, PutItemsRow, Rejection, ReplaceLines, Reserve, WrongState,
     },
     level::Level,
     reservations::ReservationStatus,
 };
 
-use super::{Machine, at, batch, batch_outcome, fingerprint, order, put, reserve};
+use super::{
+    Machine, at, batch, batch_outcome, fingerprint, order, past_orders::past, put, reserve,
+};
 
 const HOLDS: u64 = 1000;
 const DUE_MS: u64 = 61_000;
@@ -131,5 +134,42 @@ fn overdue_reservations_fill_no_limit() {
     assert!(matches!(m.run(of_ada.clone()), Outcome::Reservation(_)));
     assert!(matches!(m.run(of_ada.clone()), Outcome::Rejected(Rejection::CustomerLimit { .. })));
     assert!(matches!(when_due(&mut m, of_ada), Outcome::Reservation(_)));
+    m.assert_consistent();
+}
+
+fn set_stock(id: u64, units: u64) -> Command {
+    Command::PatchItem(PatchItem { id, stock: Some(units), ..PatchItem::default() })
+}
+
+#[test]
+fn bulk_work_and_edits_leave_backlog() {
+    let row = PutItemsRow { id: 1, stock: Some(2 * HOLDS), ..PutItemsRow::default() };
+    let commands = [
+        Command::PlaceOrders(batch(&[(None, 2, 1)])),
+        Command::PutItems(PutItems { rows: vec![row], stock: ImportStock::Set }),
+        Command::ImportOrders(vec![past(1, 1)]),
+        put(1, 600, HOLDS),
+        set_stock(2, 7),
+        Command::SetPolicy(Policy::default()),
+    ];
+    for command in commands {
+        for (level, held) in [(Level::LATEST, HOLDS), (Level::new(11), 0)] {
+            let mut m = with_backlog(level);
+            assert!(!matches!(when_due(&mut m, command.clone()), Outcome::Rejected(_)));
+            assert_eq!(m.state().held_count(), held, "{command:?}");
+        }
+    }
+}
+
+#[test]
+fn batches_and_edits_get_units_of_overdue_reservations() {
+    let mut m = with_backlog(Level::LATEST);
+    let orders = batch(&[(Some("first"), 1, 20), (None, 2, 1), (Some("third"), 1, 30)]);
+    assert_eq!(batch_outcome(when_due(&mut m, Command::PlaceOrders(orders))).refused, []);
+    assert!(matches!(when_due(&mut m, set_stock(1, HOLDS - 100)), Outcome::Item(_)));
+    assert!(m.state().held_count() >= HOLDS - 200, "few more than needed have expired");
+    m.assert_consistent();
+    let delete = Command::DeleteItem(DeleteItem { id: 1, precondition: Precondition::None });
+    assert!(matches!(when_due(&mut m, delete), Outcome::Deleted { .. }));
     m.assert_consistent();
 }

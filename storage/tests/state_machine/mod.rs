@@ -7,6 +7,7 @@ mod batches;
 mod carts;
 mod changes;
 mod charges;
+mod chunks_read;
 mod correction;
 mod customer_limits;
 mod damage;
