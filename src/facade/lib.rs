@@ -59,6 +59,7 @@ use pygmy_http::{
     outcome::KeyMaker,
     problem::{ApiError, Code},
     rate_limit::Counted,
+    reply_budget::ReplyBudget,
     stale_reserve,
     tls::Tls,
     ui,
@@ -107,6 +108,7 @@ struct Core {
     feeds: Arc<Semaphore>,
     /// Memory for request bodies, in units of [`proxy::BODY_UNIT`].
     body_budget: Arc<Semaphore>,
+    replies: ReplyBudget,
     /// The unique name of this facade in `Via`: a request that carries it has returned to it.
     via: HeaderValue,
     /// Whether a request has returned: one of the seeds is the address of this facade.
@@ -179,6 +181,7 @@ pub fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Facade> {
         writes: semaphore(writes_max),
         feeds: semaphore(settings.max_feeds),
         body_budget: semaphore(body_budget / proxy::BODY_UNIT),
+        replies: ReplyBudget::default(),
         #[cfg(test)]
         network: std::sync::OnceLock::new(),
         via: HeaderValue::from_str(&via).expect("letters and digits are a header value"),
@@ -207,10 +210,13 @@ impl Answer for Interface {
         async move {
             let core = &facade.core;
             let keys = (Some(KeyMaker::Facade), core.members.newest_known().unwrap_or(0));
-            around(&core.settings.origins, &core.metrics, keys, request, |request| {
-                answer(core, request)
-            })
-            .await
+            let is_write = is_write(request.method(), request.uri().path());
+            let response =
+                around(&core.settings.origins, &core.metrics, keys, request, |request| {
+                    answer(core, request, is_write)
+                })
+                .await;
+            if is_write { response } else { core.replies.evictable(response) }
         }
         .boxed()
     }
@@ -264,7 +270,7 @@ fn classify(method: &Method, uri: &Uri) -> Route {
         .unwrap_or_else(|| route::classify(method, uri.path(), segments))
 }
 
-async fn answer(core: &Arc<Core>, request: Request) -> Response {
+async fn answer(core: &Arc<Core>, request: Request, is_write: bool) -> Response {
     let (parts, body) = request.into_parts();
     let route = classify(&parts.method, &parts.uri);
     let counted = core
@@ -278,7 +284,10 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
     };
     let mut response = match refusal {
         Some(error) => refuse(route, &parts.method, &parts.uri, error),
-        None => dispatch(core, route, parts, body).await,
+        None => {
+            let version = parts.version;
+            core.replies.admit(dispatch(core, route, parts, body).await, is_write, version)
+        }
     };
     if let Some(counted) = counted {
         counted.tell(&mut response);

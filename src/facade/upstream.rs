@@ -38,6 +38,10 @@ use crate::{
 /// streamed.
 const BUFFERED_BYTES_MAX: u64 = 1024 * 1024;
 
+/// The buffer of a connection to a member. It stays full while a client does not read a streamed
+/// reply.
+const READ_BUFFER_BYTES: usize = 32 << 10;
+
 /// The longest pause within a reply. Live feeds send a comment every 15 seconds: this is more than
 /// two of them.
 const READ_TIMEOUT: Duration = Duration::from_secs(35);
@@ -152,6 +156,7 @@ pub(super) fn client(
         .pool_timer(TokioTimer::new())
         .pool_idle_timeout(POOL_IDLE_TIMEOUT)
         .pool_max_idle_per_host(idle_max)
+        .http1_max_buf_size(READ_BUFFER_BYTES)
         .build(connector)
 }
 

@@ -137,3 +137,22 @@ async fn fill_with(waits: &'static str) {
         assert_eq!(client.get(target).await.status, 200, "{target}");
     }
 }
+
+#[tokio::test]
+async fn unread_pages_are_limited_and_give_way() {
+    let store = one_member().await;
+    let page = Script { status: StatusCode::OK, body: " ".repeat(1_000_000), sets: Vec::new() };
+    store.state().scripts.insert((Method::GET, "/v1/orders".to_owned()), page);
+    let client = store.facade(|_| {}).await;
+    let (app, mut pages) = (client.facade.app(), Vec::new());
+    for _ in 0..50 {
+        pages.push(app.answer(Request::get("/v1/orders").body(Body::empty()).unwrap()).await);
+    }
+    until("another client gets its page", async || client.get("/v1/orders").await.status == 200)
+        .await;
+    let mut kept = 0;
+    for page in pages.into_iter().filter(|page| page.status() == 200) {
+        kept += axum::body::to_bytes(page.into_body(), usize::MAX).await.map_or(0, |all| all.len());
+    }
+    assert!(kept < 35_000_000, "{kept} bytes");
+}
