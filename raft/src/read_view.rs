@@ -87,6 +87,8 @@ pub struct ReadViews {
     /// The number of applied entries, which is the index of the next one.
     applied: Watermark,
     checkpointed: Watermark,
+    /// Whether so much waits for the next checkpoint that bulk writes must wait.
+    is_checkpoint_behind: AtomicBool,
     /// The cluster's feature level, as a number.
     level: AtomicU8,
     log_time_ms: AtomicU64,
@@ -113,6 +115,7 @@ impl ReadViews {
             peeks: AtomicU64::new(0),
             applied: Watermark::new(next),
             checkpointed: Watermark::new(next),
+            is_checkpoint_behind: AtomicBool::new(false),
             level: AtomicU8::new(level),
             log_time_ms: AtomicU64::new(log_time_ms),
             index: ArcSwapOption::empty(),
@@ -173,6 +176,24 @@ impl ReadViews {
     /// Errors: an earlier apply panicked and left the state incomplete.
     pub(crate) fn head(&self) -> std::io::Result<MutexGuard<'_, Head>> {
         self.head.lock().map_err(|_| std::io::Error::other("an entry could not be applied"))
+    }
+
+    /// Errors: like [`head`](Self::head).
+    pub(crate) fn into_head(self) -> std::io::Result<Head> {
+        self.head.into_inner().map_err(|_| std::io::Error::other("an entry could not be applied"))
+    }
+
+    /// Like [`head`](Self::head), unless that would wait.
+    pub(crate) fn try_head(&self) -> Option<MutexGuard<'_, Head>> {
+        self.head.try_lock().ok()
+    }
+
+    pub(crate) fn is_checkpoint_behind(&self) -> bool {
+        self.is_checkpoint_behind.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_checkpoint_behind(&self, is_behind: bool) {
+        self.is_checkpoint_behind.store(is_behind, Ordering::Relaxed);
     }
 
     /// Publishes a batch of applied entries: updates the watermarks and wakes their waiters.

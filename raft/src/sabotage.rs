@@ -47,12 +47,24 @@ pub(crate) const COUNT_UNABLE_VOTERS: &str = "count_unable_voters";
 /// Leadership is transferred to a voter with any lag, without back-off.
 pub(crate) const TRANSFER_TO_LAGGARD: &str = "transfer_to_laggard";
 
+/// The start check asks only the members in the node's own log, and no member tells it more.
+pub(crate) const TRUST_OWN_MEMBERSHIP: &str = "trust_own_membership";
+
+/// A replica that has copied its state from another one counts as a witness for that state.
+pub(crate) const COUNT_COPIED_STATE: &str = "count_copied_state";
+
+/// Log time keeps what the node's monotonic clock has gained on the members' clocks.
+pub(crate) const TRUST_MONOTONIC_CLOCK: &str = "trust_monotonic_clock";
+
+/// A jump of the wall clock is followed at once.
+pub(crate) const FOLLOW_CLOCK_JUMPS: &str = "follow_clock_jumps";
+
 /// A facade takes an attempt whose connection has failed for one that was not sent.
 #[doc(hidden)]
 pub const FORGET_LOST_ANSWER: &str = "forget_lost_answer";
 
 /// All switches.
-pub const ALL: [&str; 15] = [
+pub const ALL: [&str; 19] = [
     ACK_BEFORE_SYNC,
     NO_READ_INDEX,
     IGNORE_KEYS,
@@ -68,6 +80,10 @@ pub const ALL: [&str; 15] = [
     COUNT_UNABLE_VOTERS,
     TRANSFER_TO_LAGGARD,
     FORGET_LOST_ANSWER,
+    TRUST_OWN_MEMBERSHIP,
+    COUNT_COPIED_STATE,
+    TRUST_MONOTONIC_CLOCK,
+    FOLLOW_CLOCK_JUMPS,
 ];
 
 /// Whether a known bug is active: the environment variable `PYGMY_SABOTAGE` names it.

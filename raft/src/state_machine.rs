@@ -3,6 +3,7 @@
 
 mod checkpoint;
 mod entry;
+mod rebuild;
 mod rewrite;
 mod snapshot_builder;
 
@@ -28,8 +29,8 @@ use pygmy_storage::{
     volume::Volume,
 };
 
-use self::checkpoint::RunningCheckpoint;
 pub use self::{checkpoint::CheckpointPolicy, snapshot_builder::SnapshotBuilder};
+use self::{checkpoint::RunningCheckpoint, rebuild::Rebuilding};
 use crate::{
     environment::{Environment, Throttle},
     log_store::LogStore,
@@ -47,8 +48,8 @@ use crate::{
 /// replies.
 const APPLY_BATCH_MAX: usize = 256;
 
-/// The entries that a replay at the start reads at a time.
-const REPLAY_ENTRIES: usize = 64;
+/// The entries that a replay reads at a time.
+const REPLAY_ENTRIES: u64 = 64;
 
 /// Background work pauses for a multiple of the time that it works, so that it hardly delays
 /// requests. The pauses are long enough for several members on one machine, which write their
@@ -59,11 +60,6 @@ const REPLAY_ENTRIES: usize = 64;
 const CHECKPOINT_THROTTLE: Throttle = Throttle { ratio: 2, total_max: Duration::MAX };
 pub(crate) const SNAPSHOT_THROTTLE: Throttle = Throttle { ratio: 8, total_max: Duration::MAX };
 const INSTALL_THROTTLE: Throttle = Throttle { ratio: 4, total_max: Duration::from_secs(15) };
-
-/// With this many [bytes of titles](pygmy_storage::apply_state::ApplyState::take_title_bytes) a
-/// checkpoint starts at once, because it is written from memory. Until the previous one has ended,
-/// no further entry is applied.
-const CHECKPOINT_TITLE_BYTES: usize = 16 << 20;
 
 /// The interval at which an install without disk space is tried again.
 const SPACE_RETRY: Duration = Duration::from_secs(1);
@@ -93,6 +89,7 @@ pub struct StateMachine<E: Environment> {
     level: Level,
     /// Whether openraft has not asked for the state yet.
     is_starting: bool,
+    rebuilding: Rebuilding,
     /// Whether openraft may rely on a snapshot: it got one, or has asked for one to be built.
     has_snapshot: bool,
     /// The number of snapshot builds that have ended, with or without success.
@@ -109,6 +106,7 @@ impl<E: Environment> StateMachine<E> {
         let head = Head::new(view)?;
         let machine = Self {
             is_starting: true,
+            rebuilding: Rebuilding::No,
             has_snapshot: false,
             builds_ended: Arc::default(),
             volume,
@@ -153,38 +151,6 @@ impl<E: Environment> StateMachine<E> {
         self.builds_ended.clone()
     }
 
-    /// Replaces a state that is marked as damaged by an older one, if the log has all entries
-    /// between the two. openraft then replays them.
-    async fn rebuild_state(&mut self) -> io::Result<()> {
-        let Some(log) = &self.log else { return Ok(()) };
-        let after = |index: Option<u64>| index.map_or(0, |index| index + 1);
-        let (first, end) = (after(log.purged_index()), after(log.last_index()));
-        let (store, next) = (self.store.clone(), self.read_views.next());
-        let rebuild = move || {
-            let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);
-            let view = store.rebuild(|from| from >= next || from >= first && end >= next)?;
-            view.map(Head::new).transpose()
-        };
-        match E::offload_bulk(rebuild).await {
-            Ok(Some(head)) => {
-                tracing::warn!(
-                    from = head.next(),
-                    "the state was marked as damaged; rebuilding it from the snapshot and the log"
-                );
-                self.last_checkpoint = (head.next(), TypeConfig::<E>::now());
-                return self.read_views.replace(head);
-            }
-            Ok(None) => {
-                tracing::error!("cannot rebuild the damaged state: no intact snapshot exists");
-            }
-            Err(error) if error.is_full() => {
-                tracing::error!(%error, "cannot rebuild the damaged state: the disk is full");
-            }
-            Err(error) => return Err(error.into()),
-        }
-        Ok(())
-    }
-
     /// Applies the log up to a snapshot that is newer than the checkpoint, if the log leads to it.
     /// Otherwise openraft installs the snapshot, which copies the whole history and waits for disk
     /// space.
@@ -204,12 +170,38 @@ impl<E: Environment> StateMachine<E> {
         if found.first().is_none_or(|entry| entry.log_id != last) {
             return Ok(());
         }
-        for from in (next..=last.index).step_by(REPLAY_ENTRIES) {
-            let end = (from + REPLAY_ENTRIES as u64).min(last.index + 1);
-            let entries = log.try_get_log_entries(from..end).await?;
+        self.replay(log, last.index + 1).await
+    }
+
+    /// Applies the entries of the log that precede an index.
+    async fn replay(&mut self, mut log: LogStore<E>, end: u64) -> io::Result<()> {
+        while self.read_views.next() < end {
+            let from = self.read_views.next();
+            let to = end.min(from + REPLAY_ENTRIES);
+            let entries = log.try_get_log_entries(from..to).await?;
+            if entries.first().is_none_or(|entry| entry.log_id.index != from) {
+                return Err(Error::corrupt("the log", format!("it lacks entry {from}")).into());
+            }
             Box::pin(self.apply(entries_stream::<E>(entries))).await?;
         }
         Ok(())
+    }
+
+    /// Applies one entry, and returns its reply if that is wanted and can be loaded.
+    ///
+    /// Errors: the entry has had no effect.
+    fn apply_entry(
+        &mut self,
+        entry: &Entry,
+        is_awaited: bool,
+        effects: &mut Effects,
+    ) -> io::Result<Option<Reply>> {
+        let mut head = self.read_views.head()?;
+        let applied = head.apply(entry, self.level, effects)?;
+        self.title_bytes += head.apply_state.take_title_bytes(effects, &mut self.dirty);
+        let history = head.history.clone();
+        drop(head);
+        Ok(applied.filter(|_| is_awaited).and_then(|applied| applied.reply(&history)))
     }
 
     /// Publishes applied entries: first to readers, then to the clients that wait for replies.
@@ -271,9 +263,7 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         // The first call of openraft at a start. The log is known from here on.
         if std::mem::take(&mut self.is_starting) {
-            if self.read_views.view().history.damage().is_some() {
-                self.rebuild_state().await?;
-            }
+            self.rebuild_at_start().await?;
             self.replay_to_snapshot().await?;
         }
         let head = self.read_views.head()?;
@@ -284,23 +274,27 @@ impl<E: Environment> RaftStateMachine<TypeConfig<E>> for StateMachine<E> {
     where
         S: Stream<Item = io::Result<EntryResponder<TypeConfig<E>>>> + Unpin + OptionalSend,
     {
+        if self.rebuilding == Rebuilding::Failed {
+            return Err(io::Error::other("the damaged state could not be rebuilt"));
+        }
         let mut effects = Effects::default();
         let mut replies = Vec::new();
         let mut unpublished = 0;
         while let Some(item) = entries.next().await {
             let (entry, responder) = item?;
-            let (entry, history) = {
-                let mut head = self.read_views.head()?;
-                let applied = head.apply(&entry, self.level, &mut effects)?;
-                self.title_bytes +=
-                    head.apply_state.take_title_bytes(&mut effects, &mut self.dirty);
-                (applied, head.history.clone())
+            let reply = match self.apply_entry(&entry, responder.is_some(), &mut effects) {
+                Ok(reply) => reply,
+                Err(error) => {
+                    self.publish_batch(&mut effects, &mut replies)?;
+                    self.rebuild_after(error).await?;
+                    self.apply_entry(&entry, responder.is_some(), &mut effects)?
+                }
             };
             if let Some(responder) = responder {
-                replies.push((responder, entry.and_then(|entry| entry.reply(&history))));
+                replies.push((responder, reply));
             }
             unpublished += 1;
-            let is_heavy = self.title_bytes >= CHECKPOINT_TITLE_BYTES && !self.postponed;
+            let is_heavy = self.needs_checkpoint_now();
             if unpublished >= APPLY_BATCH_MAX || is_heavy {
                 self.publish_batch(&mut effects, &mut replies)?;
                 unpublished = 0;

@@ -50,8 +50,8 @@ impl Damage {
             true => Error::corrupt(
                 what,
                 format!(
-                    "{detail}; the state database is marked, and the next start of this node \
-                     rebuilds it from the snapshot and the log"
+                    "{detail}; the state database is marked, and this node rebuilds it from the \
+                     snapshot and the log"
                 ),
             ),
             false => error,

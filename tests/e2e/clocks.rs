@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use pygmy_harness::{
-    cluster::{Cluster, Spec},
+    cluster::{CATALOG, Cluster, Spec},
+    process::pygmy_ok,
     until,
 };
 use serde_json::{Value, json};
@@ -54,5 +55,31 @@ async fn leader_with_wrong_clock_changes_no_outcome() {
         cluster.body.contains(&warning).then_some(())
     })
     .await;
+    assert_eq!(place("pay-1").await, first);
+}
+
+/// The members share their time source, which is a day ahead for some seconds.
+#[tokio::test]
+async fn glitch_of_all_clocks_changes_no_outcome() {
+    let mut cluster = Cluster::prepare(Spec::three());
+    cluster.set_clocks(Timestamp::now());
+    cluster.start_all();
+    cluster.await_serving().await;
+    pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
+    let order = json!({"lines": [{"item": 5, "quantity": 1}]});
+    let place = async |key: &str| -> Value {
+        let reply = cluster.http.post(&cluster.facade("/v1/orders"), &order, Some(key)).await;
+        assert_eq!(reply.status, 201, "{reply:?}");
+        reply.json()
+    };
+    let first = place("pay-1").await;
+    cluster.names().iter().for_each(|name| cluster.clock(name).advance(JUMP));
+    for name in cluster.names() {
+        cluster.await_log(&name, 0, "clock is off").await;
+    }
+    let second = place("pay-2").await;
+    let placed: Timestamp = second["placed_at"].as_str().unwrap().parse().unwrap();
+    assert!(placed.duration_since(Timestamp::now()).as_secs() < 60, "{second}");
+    cluster.names().iter().for_each(|name| cluster.clock(name).set(Timestamp::now()));
     assert_eq!(place("pay-1").await, first);
 }

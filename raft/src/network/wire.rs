@@ -75,6 +75,18 @@ pub enum PeerRequest<E: Environment> {
     GetProcess(#[serde(with = "Added::<4>")] ()),
     /// From the leader: drain, resume or restart.
     Control(#[serde(with = "Added::<4>")] Control),
+    /// To a member that has not heard of the sender: what its directory must contain.
+    Remind(#[serde(with = "Added::<12>")] Reminder),
+}
+
+/// What one member knows of the log of another one.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reminder {
+    /// The highest `durable_index` that the receiver is known to have had.
+    pub durable_index: Option<u64>,
+    /// The index of the newest membership that is known to be committed.
+    pub membership_index: u64,
 }
 
 /// The new addresses of a member.
@@ -165,6 +177,8 @@ pub enum PeerResponse<E: Environment> {
     GetProcess(#[serde(with = "Added::<4>")] u64),
     /// To `Control`, with the reason of a refusal.
     Control(#[serde(with = "Added::<4>")] Result<(), String>),
+    /// To `Remind`.
+    Remind(#[serde(with = "Added::<12>")] ()),
 }
 
 /// Why a membership change was not made.
@@ -268,6 +282,21 @@ pub struct HelloReply {
     /// The progress of the archive, as far as it knows.
     #[serde(with = "Since::<10>")]
     pub archive: Option<Progress>,
+    /// Whether it could not write the archive, if it were the leader.
+    #[serde(with = "Since::<12>")]
+    pub has_archive_fault: bool,
+    /// Its wall clock without the jumps of the last minutes.
+    #[serde(with = "Since::<12>")]
+    pub steady_clock_ms: Option<u64>,
+    /// The index of the newest membership that it knows to be committed.
+    #[serde(with = "Since::<12>")]
+    pub membership_index: u64,
+    /// Whether its state comes from another member's snapshot, which no comparison has confirmed.
+    #[serde(with = "Since::<12>")]
+    pub has_copied_state: bool,
+    /// The newest index at which a comparison has confirmed its state.
+    #[serde(with = "Since::<12>")]
+    pub confirmed_index: Option<u64>,
 }
 
 /// The status of the cluster, as the leader sees it.

@@ -8,12 +8,20 @@
 //! The check is one [survey](super::survey), after the members' host names were resolved. It waits
 //! for no majority and for no particular member, so a minority that stays down delays it by its
 //! timeouts only. A survey without any answer is repeated, because the network of a restored
-//! machine can come up after its processes. After a member has called, the next survey counts in
-//! any case: this node may not know the current addresses.
+//! machine can come up after its processes.
+//!
+//! Two kinds of nodes may never get an answer: one that does not know the current addresses, and
+//! the only voter. Both could be [old copies](super::old_copy), so they listen for the surveys of
+//! other members before they end the check: the former once a member has called it, the latter from
+//! its start.
 
 use std::{
+    net::SocketAddr,
     pin::pin,
-    sync::atomic::{AtomicBool, Ordering},
+    sync::{
+        OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -23,13 +31,16 @@ use tokio::sync::Notify;
 
 use super::Node;
 use crate::{
-    environment::Environment,
+    environment::{Environment, millis},
     network::{Refusal, Transport},
     types::TypeConfig,
 };
 
 /// How long the start check waits for host names. It covers two silent name servers of 5 s each.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(12);
+/// How long a node without answers listens for other members. Each of them calls once a second, or
+/// every two seconds while another one is silent.
+const LISTEN_TIME: Duration = Duration::from_millis(2500);
 
 /// The progress of the start check.
 #[derive(Debug, Default)]
@@ -38,15 +49,13 @@ pub(super) struct StartCheck {
     ended: Notify,
     /// Whether a request waits for the end.
     is_awaited: AtomicBool,
+    /// When the node began to listen, in milliseconds since its start.
+    listening_since_ms: OnceLock<u64>,
 }
 
 impl StartCheck {
     pub(super) fn has_ended(&self) -> bool {
         self.has_ended.load(Ordering::Acquire)
-    }
-
-    pub(super) fn is_awaited(&self) -> bool {
-        self.is_awaited.load(Ordering::Relaxed)
     }
 
     async fn wait(&self) {
@@ -74,11 +83,28 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
+    /// Whether the log names no other voter. Then the start check asks the configured members, too.
+    pub(super) fn has_no_witness(&self) -> bool {
+        self.members().is_empty() || self.is_only_voter()
+    }
+
+    /// Whether the start check may end without the answer of another member.
+    pub(super) fn has_listened(&self) -> bool {
+        if !self.is_only_voter() && !self.start_check.is_awaited.load(Ordering::Relaxed) {
+            return false;
+        }
+        // No member can call a node without a fixed port, such as that of `pygmy serve --single`.
+        let address = self.settings.member.peer.parse::<SocketAddr>();
+        let since_ms = *self.start_check.listening_since_ms.get_or_init(|| self.since_start_ms());
+        address.is_ok_and(|address| address.port() == 0)
+            || self.since_start_ms() >= since_ms + millis(LISTEN_TIME)
+    }
+
     /// Waits for the first lookups of the members' host names. Otherwise slow DNS would make a
     /// member count as silent before it was asked.
     pub(super) async fn resolve_members(&self) {
         let mut members: Vec<_> = self.members().into_iter().map(|(_, member, _)| member).collect();
-        if members.is_empty() {
+        if self.has_no_witness() {
             members.extend(self.settings.bootstrap.iter().map(|(_, member)| member.clone()));
         }
         members.retain(|member| member.name != self.name());

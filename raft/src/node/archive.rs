@@ -1,7 +1,11 @@
 //! The log as the source of an archive. The writer of the archive reads applied entries like a
 //! lagging follower, so no write waits for it.
 
-use std::{io, sync::PoisonError, time::Duration};
+use std::{
+    io,
+    sync::{PoisonError, atomic::Ordering},
+    time::Duration,
+};
 
 use futures_util::future::BoxFuture;
 use openraft::{EntryPayload, RaftLogReader};
@@ -65,6 +69,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// the archive needs, within its limit of bytes.
     pub fn record_archive(&self, progress: Option<Progress>) {
         *self.archive.lock().unwrap_or_else(PoisonError::into_inner) = progress;
+    }
+
+    /// Records whether this member is unable to write the archive. If so, it leaves the leadership
+    /// to a voter that is able, and as well suited otherwise.
+    pub fn record_archive_fault(&self, has_fault: bool) {
+        self.has_archive_fault.store(has_fault, Ordering::Relaxed);
     }
 
     /// The progress that was recorded last.

@@ -51,6 +51,7 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
         node.drive_checkpoint().await;
         node.drive_snapshot().await;
         node.drive_purge();
+        node.forget_source().await;
         if node.is_leader() {
             node.set_initial_policy().await;
             node.leave_joint_consensus().await;
@@ -85,8 +86,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let status = self.status();
         let applied = status.applied_index.unwrap_or(0);
         let snapshot = status.snapshot_index.unwrap_or(0);
-        // A snapshot would copy the damaged history.
-        if self.snapshot_is_due(applied, snapshot) && self.history_damage().is_none() {
+        // A snapshot would copy the damaged history, and its rebuild needs the log.
+        if self.history_damage().is_some() {
+            return;
+        }
+        if self.snapshot_is_due(applied, snapshot) {
             if let Err(error) = self.raft.trigger().snapshot().await {
                 tracing::warn!(%error, "the Raft core stopped before a snapshot");
             }
@@ -125,7 +129,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
             Some((index, at)) if now - at < SNAPSHOT_RETRY => index.max(snapshot),
             _ => snapshot,
         };
-        let due = applied.saturating_sub(requested) >= self.settings.snapshot_entries
+        // While it is unknown which replica is right, a member that returns should get the log or
+        // an earlier snapshot, and decide. The limit of bytes has the last word.
+        let due = (applied.saturating_sub(requested) >= self.settings.snapshot_entries
+            && !self.comparison.is_disputed())
             || (applied > requested
                 && self.log.bytes_after(requested) >= self.settings.log_limit_bytes / 2);
         if due {

@@ -1,27 +1,21 @@
 //! Log time: the timestamp that the leader puts into each entry.
 //!
-//! Idempotency keys, reservations and all dates use log time, so it must not depend on a single
-//! wall clock. Each node keeps an estimate of the right time, which advances with its monotonic
-//! clock. Only a majority of all voters moves it: forward to a time that the clocks of a majority
-//! have reached, and back to one that the clocks of a majority have not passed. If all answer, that
-//! is their median. A minority of wrong clocks therefore has no effect, whether it is off by a
-//! minute or by twenty years, and whichever members are unreachable.
+//! Idempotency keys, reservations and all dates use log time, so it must depend on no single clock,
+//! wall or monotonic, and must survive a short glitch of all wall clocks. It has three steps:
 //!
-//! A jump of the only voter's clock is followed after [`JUMP_IGNORED_FOR`]. After a start there is
-//! no estimate, so it begins with the time that a majority has reached.
-//!
-//! Log time is the estimate, or if that is later, the time that runs on from the newest entry.
-//! The times of entries never fall. While they are ahead of the clocks, they advance more slowly:
-//! see [`SLOWDOWN`].
+//! 1. Each member reports its *steady clock*: its wall clock, whose jumps count only after
+//!    [`JUMP_IGNORED_FOR`]. Members often share their time source, so they can all jump together.
+//! 2. Each node keeps an *estimate* of the right time, which each survey corrects: forward to a
+//!    time that the steady clocks of a majority of all voters have reached, and back to one that
+//!    those of a majority have not passed. If all answer, that is their median. So a minority of
+//!    wrong clocks has no effect, whichever members are unreachable. The monotonic clock only
+//!    bridges the time between two surveys, and the next one takes back what it has gained.
+//! 3. The times of entries never fall. If they are far ahead of the estimate, log time continues
+//!    with that *lead*, so that timeouts keep their length. The lead shrinks by [`SLOWDOWN`].
 
 use std::{
-    marker::PhantomData,
     pin::pin,
-    sync::{
-        Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
-    time::Duration,
+    sync::{Mutex, MutexGuard, PoisonError},
 };
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
@@ -33,73 +27,50 @@ use crate::{
     types::TypeConfig,
 };
 
-/// How long the clock of the only voter must differ from the estimate before it is followed.
-const JUMP_IGNORED_FOR: Duration = Duration::from_secs(300);
+/// How long a jump of the wall clock must last before the steady clock follows it, in milliseconds.
+const JUMP_IGNORED_FOR: u64 = 300_000;
 /// Differences up to this are measurement errors.
 const TOLERANCE_MS: u64 = 100;
-/// While log time is ahead of the clocks, it loses 1 ms in this many. A reservation of one hour
-/// then expires 4 s late.
+/// The most that the monotonic clock may gain on the wall clock between two surveys.
+const GAIN_MAX_MS: u64 = 500;
+/// If entries are ahead by less than this, log time stands still until the estimate reaches them.
+/// It is more than a fast clock of the leader gains between two surveys, so that adds no lead.
+const STANDSTILL_MAX_MS: u64 = 2500;
+/// A lead loses 1 ms in this many. A reservation of one hour then expires 4 s late.
 const SLOWDOWN: u64 = 1000;
 
 /// The log time of a node, for the entries that it proposes as the leader.
 #[derive(Debug)]
 pub(super) struct LogClock<E: Environment> {
-    running: Mutex<Running<InstantOf<TypeConfig<E>>>>,
-    /// Whether the members' clocks were compared since the start.
-    set: AtomicBool,
+    started: InstantOf<TypeConfig<E>>,
+    clocks: Mutex<Clocks>,
     /// Wakes the writes that wait for the first comparison, in the order of their arrival.
     changed: Notify,
-    _environment: PhantomData<fn() -> E>,
-}
-
-#[derive(Debug)]
-struct Running<I> {
-    /// The estimate of the right time at `since`.
-    estimate_ms: u64,
-    /// The time that runs on from the newest entry, at `since`.
-    logged_ms: u64,
-    since: I,
-    /// Whether log time is ahead of the clocks.
-    ahead: bool,
-    /// When the clock of the only voter began to differ from the estimate.
-    outvoted: Option<I>,
 }
 
 impl<E: Environment> LogClock<E> {
     pub(super) fn new() -> Self {
-        let since = TypeConfig::<E>::now();
-        let running = Running { estimate_ms: 0, logged_ms: 0, since, ahead: false, outvoted: None };
-        Self {
-            running: Mutex::new(running),
-            set: AtomicBool::new(false),
-            changed: Notify::new(),
-            _environment: PhantomData,
-        }
+        Self { started: TypeConfig::<E>::now(), clocks: Mutex::default(), changed: Notify::new() }
     }
 
-    fn running(&self) -> MutexGuard<'_, Running<InstantOf<TypeConfig<E>>>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Reads the clocks under the lock, so that the readings arrive in order.
+    fn read(&self) -> (MutexGuard<'_, Clocks>, Reading) {
+        let clocks = self.clocks.lock().unwrap_or_else(PoisonError::into_inner);
+        let monotonic_ms = millis(TypeConfig::<E>::now() - self.started);
+        (clocks, Reading { monotonic_ms, wall_ms: E::clock_ms() })
     }
 
     /// The log time, at least that of the newest entry, `applied_ms`. `None` until the members'
     /// clocks were compared.
     pub(super) fn now(&self, applied_ms: u64) -> Option<u64> {
-        self.set.load(Ordering::Acquire).then(|| self.advance(&mut self.running(), applied_ms))
+        let (clocks, now) = self.read();
+        Some(clocks.estimate?.log_time_ms(now).max(applied_ms))
     }
 
-    fn advance(&self, running: &mut Running<InstantOf<TypeConfig<E>>>, applied_ms: u64) -> u64 {
-        let elapsed = millis(TypeConfig::<E>::now() - running.since);
-        // Whole multiples of the slowdown, so that rounding loses nothing.
-        let settled = elapsed - elapsed % SLOWDOWN;
-        let lost = if running.ahead { settled / SLOWDOWN } else { 0 };
-        running.since += Duration::from_millis(settled);
-        running.estimate_ms = running.estimate_ms.saturating_add(settled);
-        // Continues from the newest entry. Otherwise log time would stand still until the estimate
-        // reaches it, and timeouts would take too long.
-        let rest = elapsed - settled;
-        let logged_ms = running.logged_ms.saturating_add(settled - lost);
-        running.logged_ms = logged_ms.max(applied_ms.saturating_sub(rest));
-        running.estimate_ms.max(running.logged_ms).saturating_add(rest)
+    /// The steady clock of this member.
+    pub(super) fn steady_ms(&self) -> u64 {
+        let (mut clocks, now) = self.read();
+        clocks.steady_ms(now)
     }
 
     /// Waits until the members' clocks were compared.
@@ -107,44 +78,126 @@ impl<E: Environment> LogClock<E> {
         let mut changed = pin!(self.changed.notified());
         // Registered before the check, so that no change in between is missed.
         changed.as_mut().enable();
-        if !self.set.load(Ordering::Acquire) {
+        if self.now(0).is_none() {
             changed.await;
         }
     }
 
-    /// Corrects the estimate by the clocks of the voters of each configuration in force; `None`
-    /// stands for a voter that did not answer. Returns the estimate, unless too few have answered.
+    /// Corrects the estimate by the steady clocks of the voters of each configuration in force;
+    /// `None` stands for a voter that did not answer. Returns the estimate, unless too few have
+    /// answered.
     pub(super) fn correct(&self, clocks_ms: &[Vec<Option<u64>>], applied_ms: u64) -> Option<u64> {
+        let (mut clocks, now) = self.read();
+        let estimate_ms = clocks.correct(now, clocks_ms, applied_ms)?;
+        drop(clocks);
+        self.changed.notify_waiters();
+        Some(estimate_ms)
+    }
+}
+
+/// The two clocks of this machine at one moment.
+#[derive(Debug, Clone, Copy)]
+struct Reading {
+    monotonic_ms: u64,
+    wall_ms: u64,
+}
+
+impl Reading {
+    /// The time since an earlier reading, by the monotonic clock unless that has run away.
+    fn since(self, earlier: Self) -> u64 {
+        let monotonic_ms = self.monotonic_ms.saturating_sub(earlier.monotonic_ms);
+        // A wall clock that went back is the wrong one.
+        let wall_ms = self.wall_ms.checked_sub(earlier.wall_ms).unwrap_or(monotonic_ms);
+        monotonic_ms.min(wall_ms.saturating_add(GAIN_MAX_MS))
+    }
+}
+
+#[derive(Debug, Default)]
+struct Clocks {
+    steady: Option<Steady>,
+    estimate: Option<Estimate>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Steady {
+    time_ms: u64,
+    /// The monotonic clock at that time.
+    at_ms: u64,
+    /// The monotonic clock when it last agreed with the wall clock.
+    agreed_at_ms: u64,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Estimate {
+    time_ms: u64,
+    /// How far log time is ahead of it, in units of 1 / [`SLOWDOWN`] ms.
+    lead: u64,
+    at: Reading,
+}
+
+impl Estimate {
+    fn advanced(self, now: Reading) -> Self {
+        let elapsed_ms = now.since(self.at);
+        let time_ms = self.time_ms.saturating_add(elapsed_ms);
+        Self { time_ms, lead: self.lead.saturating_sub(elapsed_ms), at: now }
+    }
+
+    fn log_time_ms(self, now: Reading) -> u64 {
+        let Self { time_ms, lead, .. } = self.advanced(now);
+        time_ms.saturating_add(lead / SLOWDOWN)
+    }
+}
+
+impl Clocks {
+    fn steady_ms(&mut self, now: Reading) -> u64 {
+        let Reading { monotonic_ms: at_ms, wall_ms } = now;
+        let estimate_ms = self.estimate.map(|estimate| estimate.advanced(now).time_ms);
+        let despite_jump = |last: Steady| {
+            let time_ms = last.time_ms.saturating_add(at_ms.saturating_sub(last.at_ms));
+            let earliest = last.time_ms.saturating_sub(TOLERANCE_MS);
+            let has_jumped = !(earliest..=time_ms.saturating_add(TOLERANCE_MS)).contains(&wall_ms);
+            // A jump towards the time of the majority repairs a clock that was wrong.
+            let is_repair =
+                estimate_ms.is_some_and(|right| wall_ms.abs_diff(right) < time_ms.abs_diff(right));
+            let has_lasted = at_ms.saturating_sub(last.agreed_at_ms) >= JUMP_IGNORED_FOR
+                || sabotage::active(sabotage::FOLLOW_CLOCK_JUMPS);
+            (has_jumped && !is_repair && !has_lasted).then_some(Steady { time_ms, at_ms, ..last })
+        };
+        let agreeing = Steady { time_ms: wall_ms, at_ms, agreed_at_ms: at_ms };
+        let steady = self.steady.and_then(despite_jump).unwrap_or(agreeing);
+        self.steady = Some(steady);
+        steady.time_ms
+    }
+
+    fn correct(
+        &mut self,
+        now: Reading,
+        clocks_ms: &[Vec<Option<u64>>],
+        applied_ms: u64,
+    ) -> Option<u64> {
         let bounds = clocks_ms.iter().map(|clocks| majority_bounds(clocks));
         let (earliest, latest) = bounds
             .collect::<Option<Vec<_>>>()?
             .into_iter()
             .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
-        let mut running = self.running();
-        let now = TypeConfig::<E>::now();
-        self.advance(&mut running, applied_ms);
-        let rest = millis(now - running.since);
-        let is_set = self.set.load(Ordering::Acquire);
-        let before = running.estimate_ms.saturating_add(rest);
-        let mut estimate = if is_set { before.clamp(earliest, latest) } else { earliest };
-        let is_single = clocks_ms.iter().all(|clocks| clocks.len() == 1);
-        if is_single && is_set && estimate.abs_diff(before) > TOLERANCE_MS {
-            if now - *running.outvoted.get_or_insert(now) < JUMP_IGNORED_FOR {
-                estimate = before;
-            }
-        } else {
-            running.outvoted = None;
+        // After a start it begins with the time that a majority has reached.
+        let first = Estimate { time_ms: earliest, lead: 0, at: now };
+        let before = self.estimate.map_or(first, |estimate| estimate.advanced(now));
+        let time_ms = before.time_ms.clamp(earliest, latest);
+        // Clocks that jump forward catch up with the entries.
+        let gained_ms = time_ms.saturating_sub(before.time_ms).saturating_sub(TOLERANCE_MS);
+        let mut lead = before.lead.saturating_sub(gained_ms.saturating_mul(SLOWDOWN));
+        if sabotage::active(sabotage::TRUST_MONOTONIC_CLOCK)
+            || sabotage::active(sabotage::MINORITY_CLOCKS)
+        {
+            lead += before.time_ms.saturating_sub(time_ms) * SLOWDOWN;
         }
-        running.estimate_ms = estimate.saturating_sub(rest);
-        if sabotage::active(sabotage::MINORITY_CLOCKS) {
-            running.logged_ms = running.logged_ms.max(running.estimate_ms);
+        let ahead_ms = applied_ms.saturating_sub(time_ms);
+        if ahead_ms > lead / SLOWDOWN + STANDSTILL_MAX_MS {
+            lead = ahead_ms.saturating_mul(SLOWDOWN);
         }
-        running.ahead = running.estimate_ms.saturating_add(TOLERANCE_MS) < running.logged_ms;
-        drop(running);
-        if !self.set.swap(true, Ordering::AcqRel) {
-            self.changed.notify_waiters();
-        }
-        Some(estimate)
+        self.estimate = Some(Estimate { time_ms, lead, at: now });
+        Some(time_ms)
     }
 }
 
@@ -165,89 +218,149 @@ fn majority_bounds(clocks_ms: &[Option<u64>]) -> Option<(u64, u64)> {
 
 #[cfg(test)]
 mod tests {
-    use tokio::time::advance;
-
     use super::*;
-    use crate::environment::Tokio;
 
     const START: u64 = 1_000_000_000;
     const HOUR: u64 = 3_600_000;
 
-    /// One configuration whose voters all answer.
-    fn all(clocks: &[u64]) -> [Vec<Option<u64>>; 1] {
-        [clocks.iter().copied().map(Some).collect()]
+    /// A machine whose clocks the test moves.
+    struct Machine {
+        clocks: Clocks,
+        now: Reading,
     }
 
-    fn clock(clocks: &[u64]) -> LogClock<Tokio> {
-        let clock = LogClock::new();
-        assert_eq!(clock.now(0), None);
-        clock.correct(&all(clocks), 0);
-        clock
+    impl Machine {
+        fn started(voters: &[u64]) -> Self {
+            let now = Reading { monotonic_ms: 0, wall_ms: START };
+            let mut machine = Self { clocks: Clocks::default(), now };
+            machine.steady();
+            machine.survey(voters, 0);
+            machine
+        }
+
+        fn pass(&mut self, ms: u64) {
+            self.now.monotonic_ms += ms;
+            self.now.wall_ms += ms;
+        }
+
+        fn steady(&mut self) -> u64 {
+            self.clocks.steady_ms(self.now)
+        }
+
+        /// One configuration whose voters all answer.
+        fn survey(&mut self, voters: &[u64], applied_ms: u64) -> u64 {
+            let answers = voters.iter().copied().map(Some).collect();
+            self.clocks.correct(self.now, &[answers], applied_ms).unwrap()
+        }
+
+        fn survey_alone(&mut self) -> u64 {
+            let own = self.steady();
+            self.survey(&[own], 0)
+        }
+
+        fn log_time(&self) -> u64 {
+            self.clocks.estimate.unwrap().log_time_ms(self.now)
+        }
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn one_wrong_clock_of_three_has_no_effect() {
+    #[test]
+    fn one_wrong_clock_of_three_has_no_effect() {
         for wrong in [0, START - HOUR, START + 60_000, START + 20 * 365 * 24 * HOUR] {
-            let clock = clock(&[START, wrong, START + 1]);
-            let first = clock.now(0).unwrap();
+            let mut machine = Machine::started(&[START, wrong, START + 1]);
+            let first = machine.log_time();
             assert!((START..=START + 1).contains(&first), "{wrong}: {first}");
-            advance(Duration::from_secs(10)).await;
-            assert_eq!(clock.now(0), Some(first + 10_000));
+            machine.pass(10_000);
+            assert_eq!(machine.log_time(), first + 10_000);
         }
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn wrong_minority_has_no_effect_among_few_answers() {
+    #[test]
+    fn wrong_minority_has_no_effect_among_few_answers() {
         for wrong in [START + 25 * HOUR, START - 25 * HOUR] {
-            let clock = clock(&[START; 5]);
+            let Machine { mut clocks, now } = Machine::started(&[START; 5]);
             let answers = vec![None, None, Some(START), Some(wrong), Some(wrong)];
-            assert_eq!(clock.correct(&[answers], START), Some(START));
-            assert_eq!(clock.now(START), Some(START));
+            assert_eq!(clocks.correct(now, &[answers], START), Some(START));
             let too_few = vec![None, None, None, Some(wrong), Some(wrong)];
-            assert_eq!(clock.correct(&[too_few], START), None);
+            assert_eq!(clocks.correct(now, &[too_few], START), None);
+            assert_eq!(Machine { clocks, now }.log_time(), START);
         }
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn estimate_falls_unless_an_entry_has_it() {
-        let clock = clock(&[START + HOUR; 3]);
-        clock.correct(&all(&[START; 3]), START);
-        assert_eq!(clock.now(START), Some(START));
+    #[test]
+    fn estimate_falls_unless_an_entry_has_it() {
+        let mut machine = Machine::started(&[START + HOUR; 3]);
+        machine.survey(&[START; 3], START);
+        assert_eq!(machine.log_time(), START);
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn jump_of_single_clock_is_followed_after_delay() {
-        let clock = clock(&[START]);
-        advance(Duration::from_secs(2)).await;
-        assert_eq!(clock.correct(&all(&[START + 25 * HOUR]), 0), Some(START + 2000));
-        assert_eq!(clock.now(0), Some(START + 2000));
-        // The clock is right again, and later jumps for good.
-        assert_eq!(clock.correct(&all(&[START + 2000]), 0), Some(START + 2000));
-        clock.correct(&all(&[START + HOUR]), 0);
-        advance(JUMP_IGNORED_FOR).await;
-        assert_eq!(clock.correct(&all(&[START + 2 * HOUR]), 0), Some(START + 2 * HOUR));
-        assert_eq!(clock.now(0), Some(START + 2 * HOUR));
+    #[test]
+    fn jump_of_wall_clock_is_followed_after_delay() {
+        for wrong in [START + 25 * HOUR, START - 25 * HOUR] {
+            let mut machine = Machine::started(&[START]);
+            machine.now.wall_ms = wrong;
+            machine.pass(2000);
+            assert_eq!((machine.log_time(), machine.survey_alone()), (START + 2000, START + 2000));
+            // The clock is right again, and later jumps for good.
+            machine.now.wall_ms = START + 2000;
+            assert_eq!(machine.survey_alone(), START + 2000);
+            machine.now.wall_ms = wrong;
+            machine.pass(JUMP_IGNORED_FOR - 1);
+            assert_eq!(machine.survey_alone(), START + 2000 + JUMP_IGNORED_FOR - 1);
+            machine.pass(1);
+            assert_eq!(machine.survey_alone(), wrong + JUMP_IGNORED_FOR);
+            assert_eq!(machine.log_time(), wrong + JUMP_IGNORED_FOR);
+        }
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn log_time_decides_between_two_clocks() {
-        let clock = clock(&[START, START]);
+    #[test]
+    fn repaired_clock_counts_at_once() {
+        let mut machine = Machine::started(&[START, START - HOUR, START - HOUR]);
+        machine.now.wall_ms = START - HOUR;
+        assert_eq!(machine.steady(), START - HOUR);
+    }
+
+    #[test]
+    fn jump_of_monotonic_clock_moves_no_date() {
+        let mut machine = Machine::started(&[START]);
+        machine.pass(300);
+        machine.now.monotonic_ms += 25 * HOUR;
+        assert_eq!(machine.log_time(), START + 300 + GAIN_MAX_MS);
+        assert_eq!(machine.survey_alone(), START + 300);
+    }
+
+    /// Both clocks of the machine run a twelfth faster, as they do while chrony slews them.
+    #[test]
+    fn fast_machine_adds_no_lead() {
+        for leads in [false, true] {
+            let mut machine = Machine::started(&[START; 3]);
+            for right in (1..=100).map(|survey| START + survey * 1200) {
+                machine.pass(1300);
+                let applied_ms = if leads { machine.log_time() } else { right };
+                let own = machine.steady();
+                machine.survey(&[own, right, right], applied_ms);
+                assert_eq!(machine.log_time(), right);
+            }
+        }
+    }
+
+    #[test]
+    fn log_time_decides_between_two_clocks() {
+        let mut machine = Machine::started(&[START, START]);
         for wrong in [START + HOUR, START - HOUR] {
-            assert_eq!(clock.correct(&all(&[START, wrong]), 0), Some(START));
+            assert_eq!(machine.survey(&[START, wrong], 0), START);
         }
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn log_time_slows_down_while_ahead() {
-        let clock = clock(&[START; 3]);
-        let ahead = START + HOUR;
-        assert_eq!(clock.now(ahead), Some(ahead));
-        clock.correct(&all(&[START; 3]), ahead);
-        advance(Duration::from_secs(1000)).await;
-        assert_eq!(clock.now(ahead), Some(ahead + 999_000));
-        // Clocks that are ahead of log time are followed at once, for example after the whole
-        // cluster was stopped.
-        clock.correct(&all(&[START + 9 * HOUR; 3]), ahead);
-        assert_eq!(clock.now(ahead), Some(START + 9 * HOUR));
+    #[test]
+    fn log_time_slows_down_while_ahead() {
+        let (mut machine, ahead) = (Machine::started(&[START; 3]), START + HOUR);
+        machine.survey(&[START; 3], ahead);
+        assert_eq!(machine.log_time(), ahead);
+        machine.pass(1_000_000);
+        assert_eq!(machine.log_time(), ahead + 999_000);
+        // Clocks that are ahead of log time are followed, for example after the whole cluster was
+        // stopped.
+        machine.survey(&[START + 9 * HOUR; 3], ahead);
+        assert_eq!(machine.log_time(), START + 9 * HOUR);
     }
 }

@@ -24,6 +24,12 @@ pub(super) fn is_off(offset_ms: i64) -> bool {
 }
 
 impl<E: Environment, T: Transport> Node<E, T> {
+    /// The current log time, which no single clock moves. `None` after the start, until the
+    /// members' clocks were compared.
+    pub fn now_ms(&self) -> Option<u64> {
+        self.log_time_ms()
+    }
+
     /// Warns while log time is far ahead of the agreed time of the members' clocks.
     pub(super) fn check_log_time(&self, agreed_ms: u64) {
         let ahead_ms = self.read_views.log_time_ms().saturating_sub(agreed_ms);

@@ -3,7 +3,7 @@
 //! | cause | found by | stored | the process |
 //! |---|---|---|---|
 //! | it was removed | the leader's status | no: each start finds it again | ends |
-//! | its directory is an older copy | [durable indexes], the leader's status | yes | ends |
+//! | its directory is an older copy | [durable indexes], [memberships], the leader | yes | ends |
 //! | the leader contradicts its committed entries | each append | yes | ends |
 //! | its state differs from that of the majority | [state hashes] | yes | stays, for monitoring |
 //!
@@ -12,6 +12,7 @@
 //! contain the removal. So a node without contact to a leader requests the leader's status.
 //!
 //! [durable indexes]: crate::network::match_index
+//! [memberships]: super::old_copy
 //! [state hashes]: super::divergence
 
 use std::{cmp::Ordering, sync::Weak, time::Duration};
@@ -56,6 +57,14 @@ pub(super) enum Cause {
          data from the others"
     )]
     LogLost { name: String, location: String, last: u64, acknowledged: u64 },
+    #[error(
+        "{name} has lost entries: the data in {location} is older than what this node has \
+         acknowledged. In its log {name} is the only voter, but the members have changed at index \
+         {index}. An older copy of the directory was probably put back. If it has taken orders \
+         since, save them with `pygmy backup --data`. Move the directory away and start {name} \
+         with `--join`: it then joins as a new member and gets all data from the others"
+    )]
+    MembershipLost { name: String, location: String, index: u64 },
     #[error(
         "the leader {leader} lacks entries up to index {index} that {name} has committed: other \
          members have lost data, probably to an older copy of a directory. Keep {location}: it may \
@@ -211,7 +220,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
     pub(super) async fn exclude(&self, cause: &Cause) {
         let kind = match cause {
             Cause::Removed { .. } => Kind::Removed,
-            Cause::LogLost { .. } | Cause::Contradicted { .. } => Kind::UnusableLog,
+            Cause::LogLost { .. } | Cause::MembershipLost { .. } | Cause::Contradicted { .. } => {
+                Kind::UnusableLog
+            }
             Cause::Diverged { .. } => Kind::Diverged,
         };
         let reason = cause.to_string();

@@ -7,7 +7,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Weak,
+    sync::{Weak, atomic::Ordering},
     time::Duration,
 };
 
@@ -19,7 +19,7 @@ use crate::{
     disk_state::DiskState,
     environment::{Environment, millis},
     member::NodeId,
-    network::Transport,
+    network::{Transport, wire::HelloReply},
     sabotage,
     types::TypeConfig,
 };
@@ -46,6 +46,7 @@ struct Handicap {
     is_drained: bool,
     disk_is_low: bool,
     clock_is_off: bool,
+    has_archive_fault: bool,
 }
 
 impl Handicap {
@@ -58,9 +59,10 @@ impl Handicap {
             (self.is_damaged, better.is_damaged, "its state database is damaged"),
             (self.is_drained, better.is_drained, "it is drained"),
             (self.disk_is_low, better.disk_is_low, "its disk is nearly full"),
+            (self.clock_is_off, better.clock_is_off, "its clock is off"),
         ];
         let differing = reasons.into_iter().find(|(own, other, _)| own != other);
-        differing.map_or("its clock is off", |(.., reason)| reason)
+        differing.map_or("it cannot write the archive", |(.., reason)| reason)
     }
 }
 
@@ -99,17 +101,26 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let voters = self.voters().pop().unwrap_or_default();
         let others =
             self.members_up().into_keys().filter(|id| *id != self.id() && voters.contains(id));
+        let reports = |id, flag: fn(&HelloReply) -> bool| {
+            self.answers().get(&id).is_some_and(|answer| flag(&answer.hello))
+        };
         let handicap = |id| match self.member_health(id) {
             Some(health) => Handicap {
                 disk_is_full: health.disk == DiskState::Full,
-                is_damaged: self.answers().get(&id).is_some_and(|answer| answer.hello.is_damaged),
+                is_damaged: reports(id, |hello| hello.is_damaged),
                 is_drained: health.drained,
                 disk_is_low: health.disk == DiskState::Low,
                 clock_is_off: health.clock_offset_ms.is_none_or(is_off),
+                has_archive_fault: reports(id, |hello| hello.has_archive_fault),
                 ..Handicap::default()
             },
             // It has missed the last survey. Assume the worst that still lets it commit.
-            None => Handicap { disk_is_low: true, clock_is_off: true, ..Handicap::default() },
+            None => Handicap {
+                disk_is_low: true,
+                clock_is_off: true,
+                has_archive_fault: true,
+                ..Handicap::default()
+            },
         };
         others.map(|id| (id, handicap(id))).collect()
     }
@@ -124,6 +135,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
             is_drained: self.is_drained(),
             disk_is_low: self.disk_state() == DiskState::Low,
             clock_is_off: offset_ms.is_some_and(is_off),
+            has_archive_fault: self.has_archive_fault.load(Ordering::Relaxed),
         }
     }
 

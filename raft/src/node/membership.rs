@@ -153,6 +153,12 @@ impl<E: Environment, T: Transport> Node<E, T> {
                  full disk"
             )));
         }
+        // A new leader may not have applied the record of a demotion yet.
+        let applied = self.read_views.wait_for(status.last_index);
+        TypeConfig::<E>::timeout(PROMOTE_TIMEOUT, applied).await.map_err(failed)?;
+        if self.was_demoted(id) {
+            return Err(MembershipError::Failed(format!("node {id} was demoted")));
+        }
         tracing::info!(id, ?voters, "promoting a learner to a voter");
         let voters = ChangeMembers::ReplaceAllVoters(voters);
         let change = match stale.is_empty() {
@@ -180,8 +186,8 @@ pub(super) fn set_awaits_promotion(volume: &dyn Volume, awaits: bool) -> pygmy_s
     }
 }
 
-/// On a new member: requests its promotion until it is a voter. The leader refuses until the member
-/// has caught up.
+/// On a new member: requests its promotion until it is a voter, or was demoted. The leader refuses
+/// until the member has caught up.
 pub(super) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
     let mut reason = None;
     let mut backoff = Backoff::<E>::new(PROMOTE_INTERVAL / 2, PROMOTE_PAUSE_MAX);
@@ -192,7 +198,7 @@ pub(super) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<
             return;
         }
         let committed = node.raft.metrics().borrow_watched().committed_membership_config.clone();
-        if committed.voter_ids().any(|id| id == node.id()) {
+        if committed.voter_ids().any(|id| id == node.id()) || node.was_demoted(node.id()) {
             break node.volume.clone();
         }
         let is_learner = node.members().iter().any(|(id, _, voter)| *id == node.id() && !voter);
@@ -219,8 +225,10 @@ pub(super) async fn run_promotion<E: Environment, T: Transport>(node: Weak<Node<
     if let Err(error) = E::offload(move || set_awaits_promotion(&*volume, false)).await {
         tracing::warn!(%error, "the end of the join could not be recorded");
     }
-    if let Some(node) = node.upgrade() {
-        node.is_joining.store(false, Ordering::Relaxed);
+    let Some(node) = node.upgrade() else { return };
+    node.is_joining.store(false, Ordering::Relaxed);
+    match node.was_demoted(node.id()) {
+        true => tracing::info!("this node was demoted, and stays a learner"),
+        false => tracing::info!("this node is now a voter"),
     }
-    tracing::info!("this node is now a voter");
 }

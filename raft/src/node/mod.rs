@@ -11,6 +11,7 @@ mod clock_check;
 mod cluster_events;
 mod commit_probe;
 mod control;
+mod demotion;
 mod disk;
 mod divergence;
 mod election_timeout;
@@ -23,6 +24,9 @@ mod leadership_transfer;
 mod level;
 mod membership;
 mod metrics;
+mod old_copy;
+mod old_records;
+mod pacing;
 mod purge;
 mod purge_status;
 mod read;
@@ -43,7 +47,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
         Arc, Mutex, OnceLock,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::{Duration, SystemTime},
 };
@@ -209,9 +213,11 @@ pub struct Node<E: Environment, T: Transport> {
     snapshot_requested: Mutex<Option<(u64, InstantOf<TypeConfig<E>>)>>,
     last_backup: Mutex<Option<SystemTime>>,
     archive: Mutex<Option<Progress>>,
+    has_archive_fault: AtomicBool,
     disk: disk::Disk,
     scrub: scrub::Scrub<E>,
     purge: purge::Purge,
+    pacing: pacing::Pacing,
     /// Held during a fast fail-over.
     failover_running: tokio::sync::Mutex<()>,
     versions: Mutex<level::MemberVersions<E>>,
@@ -225,8 +231,9 @@ pub struct Node<E: Environment, T: Transport> {
     excluded: OnceLock<exclusion::Exclusion>,
     /// The members that have reported their exclusion, each with the reason.
     excluded_members: Mutex<BTreeMap<NodeId, String>>,
-    /// Whether the state differs from that of another voter, and no majority agrees on one.
-    is_disputed: AtomicBool,
+    /// The index of the newest committed membership that this node was told of.
+    told_membership: AtomicU64,
+    comparison: divergence::Comparison,
     /// Whether this node has joined to become a voter, and still requests its promotion.
     is_joining: AtomicBool,
     /// Held while the membership is changed.

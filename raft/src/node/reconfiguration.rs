@@ -86,6 +86,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let members = self.observe(&status, change).await.ok_or(RETRY)?;
         let target = change.check(&members)?;
         let (ids, leads) = (BTreeSet::from([target.id]), target.id == self.id());
+        if change.action == Action::Demote && !target.up {
+            self.record_demotion(target.id).await?;
+        }
         let members = match (change.action, target.voter) {
             // It has not seen its promotion yet, and would request it again.
             (Action::Demote, true) if target.is_joining => return Err(RETRY),

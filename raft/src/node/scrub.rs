@@ -1,8 +1,8 @@
 //! Scrubbing: checks the snapshot and the packed history in the background, because nothing else
 //! reads them before they are needed.
 //!
-//! A damaged or missing snapshot is rebuilt from the state at once. Damaged history needs the
-//! snapshot and a replay of the log, so the next start rebuilds it.
+//! A damaged or missing snapshot is rebuilt from the state, and damaged history from the snapshot
+//! and the log.
 
 use std::{
     io::{self, Read},
@@ -13,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-use futures_util::future::join3;
+use futures_util::future::join4;
 use openraft::{
     async_runtime::watch::WatchReceiver,
     type_config::{TypeConfigExt, alias::InstantOf},
@@ -22,6 +22,7 @@ use pygmy_storage::{Error, history::packed_chunks, key::Key, snapshot, store, vo
 
 use super::Node;
 use crate::{
+    backoff::Backoff,
     environment::Environment,
     network::{Transport, client::snapshot::SnapshotTransfers},
     state_machine::{SNAPSHOT_THROTTLE, StateMachine},
@@ -36,8 +37,10 @@ const INTERVAL_MIN: Duration = Duration::from_secs(60);
 /// The chunks of history, and the bytes of a snapshot, that are checked between two pauses.
 const CHUNKS_PER_PAUSE: usize = 16;
 const BYTES_PER_PAUSE: usize = 1 << 20;
-/// The first and the longest pause between two rebuilds of a snapshot that stays damaged.
+/// The first and the longest pause between two rebuilds of a snapshot, or of the history.
 const REBUILD_PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
+/// How long a damaged leader waits for its successor. It confirms no write during a rebuild.
+const SUCCESSOR_AWAITED: Duration = Duration::from_secs(5);
 
 /// The state of a node's checks.
 pub(super) struct Scrub<E: Environment> {
@@ -58,7 +61,7 @@ impl<E: Environment> Scrub<E> {
 
 /// Runs until the node is dropped or stops. A long pass delays neither the other nor the warnings.
 pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
-    join3(scrub_snapshot(&node), scrub_history(&node), report(&node)).await;
+    join4(scrub_snapshot(&node), scrub_history(&node), repair_history(&node), report(&node)).await;
 }
 
 /// The node, unless it is dropped or stops.
@@ -259,6 +262,36 @@ async fn scrub_history<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) ->
     }
 }
 
+/// Rebuilds the state database when a read has found damage in it.
+async fn repair_history<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -> Option<()> {
+    let mut backoff = Backoff::<E>::new(REBUILD_PAUSES.0, REBUILD_PAUSES.1);
+    let mut intact_at = TypeConfig::<E>::now();
+    loop {
+        let node = next_tick(weak).await?;
+        let Some(damage) = node.history_damage() else {
+            intact_at = TypeConfig::<E>::now();
+            continue;
+        };
+        let awaits_successor = node.is_leader()
+            && !node.is_only_voter()
+            && TypeConfig::<E>::now() - intact_at < SUCCESSOR_AWAITED;
+        if awaits_successor || node.has_no_source() || !backoff.is_due() {
+            continue;
+        }
+        node.report_history(&damage);
+        let raft = node.raft.clone();
+        drop(node);
+        let rebuilt = raft.with_state_machine(|machine: &mut StateMachine<E>| machine.rebuild());
+        match rebuilt.await.ok()? {
+            Ok(_) => backoff.pause(),
+            Err(error) => {
+                tracing::error!(%error, "rebuilding the state failed; this node must stop");
+                running(weak)?.shut_down_core().await;
+            }
+        }
+    }
+}
+
 /// Shows the faults while they last.
 async fn report<E: Environment, T: Transport>(weak: &Weak<Node<E, T>>) -> Option<()> {
     loop {
@@ -288,18 +321,21 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
     }
 
+    /// Whether neither the snapshot nor the log can rebuild the state.
+    fn has_no_source(&self) -> bool {
+        self.scrub.snapshot_fault().is_some() && self.log.purged_index().is_some()
+    }
+
     fn report_history(&self, damage: &str) {
         let name = self.name();
-        let has_no_source =
-            self.scrub.snapshot_fault().is_some() && self.log.purged_index().is_some();
-        let remedy = match has_no_source {
+        let remedy = match self.has_no_source() {
             true => format!(
                 "its snapshot is unusable, too. Stop {name}, move its directory away and start it \
                  with `--join`; without other members, restore a backup"
             ),
             false => format!(
-                "restart {name}: it then rebuilds the database from its snapshot and its log, \
-                 which needs free disk space. Until then it builds no snapshots, and its log grows"
+                "{name} rebuilds it from its snapshot and its log, which needs free disk space. \
+                 If this recurs, check the disk"
             ),
         };
         self.warnings.note(format!("the state database of {name} is damaged ({damage}); {remedy}"));

@@ -143,7 +143,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             | PeerRequest::Change(_)
             | PeerRequest::Moved(_)
             | PeerRequest::GetProcess(())
-            | PeerRequest::Control(_) => return Ok(()),
+            | PeerRequest::Control(_)
+            | PeerRequest::Remind(_) => return Ok(()),
         };
         if let Some(cause) = contradiction {
             // Boxed, so that it does not enlarge the future of each append.
@@ -245,6 +246,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
             }
             PeerRequest::Control(control) => {
                 PeerResponse::Control(Box::pin(self.execute_control(control)).await)
+            }
+            PeerRequest::Remind(reminder) => {
+                self.record_reminder(reminder);
+                PeerResponse::Remind(())
             }
             PeerRequest::GetProcess(()) => PeerResponse::GetProcess(self.process),
             PeerRequest::Hello | PeerRequest::Adopt(_) | PeerRequest::Join(_) => {

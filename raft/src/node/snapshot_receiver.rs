@@ -81,7 +81,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         slot: &mut Option<Incoming>,
         chunk: SnapshotChunk,
     ) -> pygmy_storage::Result<Received> {
-        let SnapshotChunk { meta, transfer, offset, data, last, .. } = chunk;
+        let SnapshotChunk { vote, meta, transfer, offset, data, last } = chunk;
         if offset == 0 {
             tracing::info!(transfer, bytes = data.len(), last, "receiving a snapshot");
             // First, because an unfinished file deletes its name when it is dropped.
@@ -119,6 +119,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         if state_machine::snapshot_meta(&header.raft)? != meta {
             return Err(Error::corrupt("the snapshot", "it does not match its metadata"));
         }
+        self.record_source(vote.leader_id.node_id, header.applied.unwrap_or(0)).await?;
         Ok(Received::Whole(Snapshot { meta, snapshot: file }))
     }
 

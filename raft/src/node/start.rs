@@ -1,7 +1,10 @@
 //! Starts a node: checks its data directory, opens log and state, and spawns its tasks.
 
 use std::{
-    sync::{Arc, Mutex, OnceLock, atomic::AtomicBool},
+    sync::{
+        Arc, Mutex, OnceLock,
+        atomic::{AtomicBool, AtomicU64},
+    },
     time::Duration,
 };
 
@@ -180,6 +183,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let refusals = Arc::<LogThrottle<E>>::default();
         let transport = AddressBook::new(transport);
         let awaits_promotion = membership::awaits_promotion(&*volume)?;
+        let comparison = super::divergence::Comparison::load(&*volume)?;
         let purge = super::purge::Purge::load(&*volume)?;
         let network = PeerNetworkFactory::new(
             transport.clone(),
@@ -229,9 +233,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
             control: super::control::ControlState::default(),
             last_backup: Mutex::default(),
             archive: Mutex::default(),
+            has_archive_fault: AtomicBool::new(false),
             disk: disk::Disk::default(),
             scrub,
             purge,
+            pacing: super::pacing::Pacing::default(),
             failover_running: tokio::sync::Mutex::new(()),
             versions: Mutex::default(),
             clock: clock::LogClock::new(),
@@ -240,7 +246,8 @@ impl<E: Environment, T: Transport> Node<E, T> {
             start_check: Default::default(),
             excluded: OnceLock::new(),
             excluded_members: Mutex::default(),
-            is_disputed: AtomicBool::new(false),
+            told_membership: AtomicU64::new(0),
+            comparison,
             move_witnesses: Mutex::default(),
             is_joining: AtomicBool::new(awaits_promotion),
             membership_change: tokio::sync::Mutex::new(()),
@@ -380,6 +387,9 @@ fn raft_config(settings: &Settings, timing: Timing) -> Result<Config, openraft::
         // snapshot, even entries that no checkpoint covers.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
+        // The Raft core acknowledges nothing while this queue of commits is full. A member that
+        // rebuilds its state applies none for a while, and the quorum may need it meanwhile.
+        state_machine_channel_size: Some(1 << 17),
         // Until the start check has ended: see `admission`.
         enable_elect: false,
         // A node that was isolated must not depose a working leader with its higher term.

@@ -217,6 +217,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
         metrics.membership_config.membership().get_joint_config().clone()
     }
 
+    /// Whether this node is a majority by itself.
+    pub(super) fn is_only_voter(&self) -> bool {
+        self.voters().iter().flatten().eq([&self.id()])
+    }
+
     /// The warnings of this node.
     pub(super) fn own_warnings(&self) -> Vec<String> {
         let mut warnings = self.warnings.current();
@@ -357,6 +362,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
             finished_purge: self.purge.finished(),
             purge_step: self.purge.step(),
             archive: self.archive(),
+            has_archive_fault: self.has_archive_fault.load(Ordering::Relaxed),
+            steady_clock_ms: Some(self.clock.steady_ms()),
+            membership_index: self.membership_index(),
+            has_copied_state: self.comparison.has_copied_state(),
+            confirmed_index: self.comparison.confirmed_index(),
         }
     }
 }

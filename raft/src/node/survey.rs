@@ -36,7 +36,10 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// The interval after the start, until the start check has ended and the members' clocks were
 /// compared. Writes wait for both.
 const FIRST_INTERVAL: Duration = Duration::from_millis(50);
-const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+pub(super) const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// A reading of a member's clock is not used after this time. No survey takes that long, unless
+/// this process was paused or its monotonic clock has jumped.
+const READING_AGE_MAX: Duration = Duration::from_secs(2);
 
 /// The measurements of the last `Hello` call to a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -145,6 +148,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 Ok(_) => return None,
                 Err(error) => {
                     self.note_refusal(member, &error);
+                    self.remind_other_id(&error, &member.peer);
                     return None;
                 }
             }
@@ -154,6 +158,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
         for (member, index) in &hello.durable_indexes {
             match_indexes.record_durable(*member, Some(*index));
         }
+        if hello.cluster.is_some() && hello.cluster == self.cluster() {
+            self.recall_membership(hello.membership_index);
+            self.remind_stranger(&hello, &member.peer);
+        }
         let round_trip = TypeConfig::<E>::now() - began;
         Some(Answer { hello, round_trip, at: began + round_trip / 2 })
     }
@@ -162,15 +170,19 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// offset of its clock.
     fn compare_clocks(&self, answers: &Answers<E>) -> BTreeMap<NodeId, MemberVersion> {
         let now = TypeConfig::<E>::now();
-        // The first release does not send its clock.
-        let clock_of = |Answer { hello, at, .. }: &Answer<E>| {
-            (hello.clock_ms > 0).then(|| hello.clock_ms.saturating_add(millis(now - *at)))
+        let running_on = |clock_ms: u64, answer: &Answer<E>| {
+            // The first release does not send its clock.
+            let age = now - answer.at;
+            (clock_ms > 0 && age <= READING_AGE_MAX).then(|| clock_ms.saturating_add(millis(age)))
+        };
+        let clock_of = |answer: &Answer<E>| {
+            running_on(answer.hello.steady_clock_ms.unwrap_or(answer.hello.clock_ms), answer)
         };
         let readings = |voters: &BTreeSet<NodeId>| -> Vec<Option<u64>> {
             let answered: Vec<_> = voters.iter().filter_map(|id| answers.get(id)).collect();
             // Beside such members, the clocks within a majority must do. Writes wait for them.
             match answered.len() * 2 > voters.len()
-                && answered.iter().any(|a| clock_of(a).is_none())
+                && answered.iter().any(|a| a.hello.clock_ms == 0)
             {
                 true => answered.into_iter().filter_map(clock_of).map(Some).collect(),
                 false => voters.iter().map(|id| clock_of(answers.get(id)?)).collect(),
@@ -184,7 +196,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let version_of = |(id, answer): (&NodeId, &Answer<E>)| {
             let offset =
                 |clock: u64| Some(clock.cast_signed().saturating_sub(agreed?.cast_signed()));
-            let clock_offset_ms = clock_of(answer).and_then(offset);
+            let clock_offset_ms = running_on(answer.hello.clock_ms, answer).and_then(offset);
             // The first release does not send its level either.
             let level = Level::new(answer.hello.level).max(Level::FIRST);
             (*id, MemberVersion { version: answer.hello.version.clone(), level, clock_offset_ms })
@@ -194,19 +206,22 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// One survey with all checks of its replies.
     async fn survey_and_check(&self) {
-        if !self.start_check.has_ended() {
+        let is_starting = !self.start_check.has_ended();
+        let (mut has_answer, mut has_listened) = (false, false);
+        if is_starting {
             self.resolve_members().await;
+            // Before the calls, so that the last ones follow the call of a member.
+            has_listened = self.has_listened();
+            has_answer = self.has_no_witness() && !self.configured_members().await.is_empty();
         }
-        let is_awaited = self.start_check.is_awaited();
-        let has_answer = match self.members().is_empty() {
-            true => self.start_check.has_ended() || !self.configured_members().await.is_empty(),
-            false => self.survey().await.keys().any(|id| *id != self.id()),
-        };
-        if let Some(cause) = self.compare_durable_index().or_else(|| self.compare_hashes()) {
+        if !self.members().is_empty() {
+            has_answer |= self.survey().await.keys().any(|id| *id != self.id());
+        }
+        let outdated = self.compare_membership().await.or_else(|| self.compare_durable_index());
+        if let Some(cause) = outdated.or_else(|| self.compare_hashes()) {
             return self.exclude(&cause).await;
         }
-        let is_alone = self.voters().iter().flatten().eq([&self.id()]);
-        if !self.start_check.has_ended() && (has_answer || is_awaited || is_alone) {
+        if is_starting && (has_answer || has_listened) {
             self.end_start_check();
         }
         self.check_clocks();

@@ -1,9 +1,10 @@
 //! Writes: proposes them on the leader, or forwards them from a follower to the leader.
 //!
 //! The entries of a non-atomic batch ([`Node::write_many`]) are pipelined: the Raft core gets them
-//! in one message, and a follower forwards them in one call.
+//! in one message, and a follower forwards them in one call. Expensive writes first wait for
+//! their [turn](super::pacing).
 
-use std::time::Duration;
+use std::{slice, time::Duration};
 
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -15,12 +16,17 @@ use openraft::{
     type_config::{TypeConfigExt, alias::InstantOf},
 };
 use pygmy_storage::{
+    apply::CHUNKS_PER_ENTRY,
     command::{Command, KeyClaim, Proposal},
     level::Level,
 };
 use tokio::sync::mpsc;
 
-use super::Node;
+use super::{
+    Node,
+    old_records::{DividedBatch, claim_of_order, without_replays},
+    pacing::{BULK_RETRY, Cost},
+};
 use crate::{
     coalesce::coalesce,
     environment::Environment,
@@ -60,10 +66,58 @@ impl<E: Environment, T: Transport> Node<E, T> {
     ) -> Result<Reply, WriteError> {
         let proposed = Proposed { key, command };
         let until = TypeConfig::<E>::now() + deadline;
+        match self.cost_of(slice::from_ref(&proposed)) {
+            cost if cost.is_free() => self.write_now(&proposed, until).await,
+            // Boxed, so that it does not enlarge the future of each sale.
+            cost => Box::pin(self.write_in_turn(proposed, cost, until)).await,
+        }
+    }
+
+    async fn write_in_turn(
+        &self,
+        mut proposed: Proposed,
+        cost: Cost,
+        until: InstantOf<TypeConfig<E>>,
+    ) -> Result<Reply, WriteError> {
+        let (mut divided, end_of_wait) = (None, Self::end_of_wait(until));
+        match &mut proposed.command {
+            Command::ImportOrders(orders) => {
+                *orders = self.search_imported(std::mem::take(orders), end_of_wait).await?;
+            }
+            // The record of a key for the whole batch must have the whole outcome.
+            Command::PlaceOrders(batch)
+                if cost.chunks > CHUNKS_PER_ENTRY && proposed.key.is_none() =>
+            {
+                let claims = batch.orders.iter().map(|one| one.key).collect();
+                let replays = self.find_replays(claims, end_of_wait).await?;
+                divided = Some(DividedBatch::of(batch, replays));
+            }
+            _ => {}
+        }
+        let _turn = self.wait_for_turn(slice::from_ref(&proposed), end_of_wait).await?;
+        loop {
+            match self.write_now(&proposed, until).await {
+                // The checkpoints of the leader may be behind.
+                Err(WriteError::Overloaded) if Self::time_until(end_of_wait) > BULK_RETRY => {
+                    TypeConfig::<E>::sleep(BULK_RETRY).await;
+                }
+                written => {
+                    let Some(batch) = divided else { return written };
+                    return written.map(|reply| batch.complete(reply));
+                }
+            }
+        }
+    }
+
+    async fn write_now(
+        &self,
+        proposed: &Proposed,
+        until: InstantOf<TypeConfig<E>>,
+    ) -> Result<Reply, WriteError> {
         loop {
             let (leader, left) = self.leader_and_time_left(until)?;
             let written = match leader {
-                Some(id) if id == self.id() => self.propose(&proposed, left).await,
+                Some(id) if id == self.id() => self.propose(proposed, left).await,
                 // One reply for each command, or an error.
                 Some(_) => all_replies(self.forward(vec![proposed.clone()], left).await)
                     .and_then(|mut replies| replies.pop().ok_or(WriteError::LeadershipLost)),
@@ -86,14 +140,38 @@ impl<E: Environment, T: Transport> Node<E, T> {
         commands: Vec<(Option<KeyClaim>, Command)>,
         deadline: Duration,
     ) -> Result<Vec<Reply>, WriteError> {
-        let proposed: Vec<Proposed> =
+        let all: Vec<Proposed> =
             commands.into_iter().map(|(key, command)| Proposed { key, command }).collect();
         let until = TypeConfig::<E>::now() + deadline;
+        let cost = self.cost_of(&all);
+        if cost.is_free() {
+            return self.write_many_now(&all, until).await;
+        }
+        let end_of_wait = Self::end_of_wait(until);
+        let claims = all.iter().map(claim_of_order).collect();
+        let replays = match cost.chunks > CHUNKS_PER_ENTRY {
+            true => self.find_replays(claims, end_of_wait).await?,
+            false => vec![None; all.len()],
+        };
+        let rest = without_replays(all, &replays);
+        let mut written = Vec::new().into_iter();
+        if !rest.is_empty() {
+            let _turn = self.wait_for_turn(&rest, end_of_wait).await?;
+            written = self.write_many_now(&rest, until).await?.into_iter();
+        }
+        Ok(replays.into_iter().filter_map(|replay| replay.or_else(|| written.next())).collect())
+    }
+
+    async fn write_many_now(
+        &self,
+        proposed: &[Proposed],
+        until: InstantOf<TypeConfig<E>>,
+    ) -> Result<Vec<Reply>, WriteError> {
         loop {
             let (leader, left) = self.leader_and_time_left(until)?;
             let results = match leader {
-                Some(id) if id == self.id() => self.propose_many(&proposed, left).await,
-                Some(_) => self.forward(proposed.clone(), left).await,
+                Some(id) if id == self.id() => self.propose_many(proposed, left).await,
+                Some(_) => self.forward(proposed.to_vec(), left).await,
                 None => vec![Err(WriteError::NoLeader)],
             };
             match all_replies(results) {
@@ -147,6 +225,11 @@ impl<E: Environment, T: Transport> Node<E, T> {
     ) -> Result<Reply, WriteError> {
         if self.is_draining() {
             return Err(WriteError::ShuttingDown);
+        }
+        // A follower that forwards an import knows only its own checkpoints.
+        let is_import = matches!(proposed.command, Command::ImportOrders(_));
+        if is_import && self.read_views.is_checkpoint_behind() {
+            return Err(WriteError::Overloaded);
         }
         let (responder, outcome) = OneshotResponder::new_pair();
         let submitted = Submitted { entry: self.stamp(proposed, deadline).await?, responder };

@@ -7,11 +7,20 @@ use std::{
 };
 
 use openraft::type_config::TypeConfigExt;
-use pygmy_storage::{checkpoint::DirtyPages, history::History, state::Packed};
+use pygmy_storage::{checkpoint::DirtyPages, history::History, query::View, state::Packed};
 use tokio::sync::oneshot;
 
 use super::{CHECKPOINT_THROTTLE, StateMachine, is_retried};
 use crate::{environment::Environment, types::TypeConfig};
+
+/// With this many [bytes of titles](pygmy_storage::apply_state::ApplyState::take_title_bytes) a
+/// checkpoint starts at once, because it is written from memory. Until the previous one has ended,
+/// no further entry is applied.
+const CHECKPOINT_TITLE_BYTES: usize = 16 << 20;
+/// The same during a rewrite, which takes too long for sales to wait for it.
+const REWRITE_TITLE_BYTES: usize = 256 << 20;
+/// With this many, bulk writes wait for the previous checkpoint, so that `apply` need not.
+const BULK_TITLE_BYTES: usize = 4 << 20;
 
 /// When to write a checkpoint.
 #[derive(Debug, Clone, Copy)]
@@ -28,6 +37,7 @@ pub(super) struct RunningCheckpoint {
     pub(super) from: u64,
     /// The index after the last one that it covers.
     pub(super) covers: u64,
+    pub(super) is_rewrite: bool,
     pub(super) ended: oneshot::Receiver<io::Result<CheckpointResult>>,
 }
 
@@ -44,11 +54,25 @@ pub(super) enum CheckpointResult {
 }
 
 impl<E: Environment> StateMachine<E> {
+    /// Whether a checkpoint must start before the next entry is applied.
+    pub(super) fn needs_checkpoint_now(&self) -> bool {
+        let is_rewriting = self.running.as_ref().is_some_and(|running| running.is_rewrite);
+        let limit = if is_rewriting { REWRITE_TITLE_BYTES } else { CHECKPOINT_TITLE_BYTES };
+        self.title_bytes >= limit && !self.postponed
+    }
+
     /// Handles the end of a running checkpoint, and starts one if it is due. It also runs
     /// periodically without an apply, so that an idle node writes its last entries and removes
     /// erased data.
     pub fn drive_checkpoint(&mut self) -> io::Result<()> {
-        if let Some(RunningCheckpoint { from, covers, ended }) = &mut self.running {
+        self.end_or_start_checkpoint()?;
+        let is_behind = self.running.is_some() && self.title_bytes >= BULK_TITLE_BYTES;
+        self.read_views.set_checkpoint_behind(is_behind);
+        Ok(())
+    }
+
+    fn end_or_start_checkpoint(&mut self) -> io::Result<()> {
+        if let Some(RunningCheckpoint { from, covers, ended, .. }) = &mut self.running {
             let (from, covers) = (*from, *covers);
             match ended.try_recv() {
                 Err(oneshot::error::TryRecvError::Empty) => return Ok(()),
@@ -99,11 +123,11 @@ impl<E: Environment> StateMachine<E> {
     pub(super) fn start_checkpoint(&mut self, next: u64) {
         let (done, ended) = oneshot::channel();
         let store = self.store.clone();
-        let state = self.read_views.view().state.clone();
+        let View { state, history } = View::clone(&self.read_views.view());
         let dirty = std::mem::take(&mut self.dirty);
         self.title_bytes = 0;
-        self.running =
-            Some(RunningCheckpoint { from: self.last_checkpoint.0, covers: next, ended });
+        let from = self.last_checkpoint.0;
+        self.running = Some(RunningCheckpoint { from, covers: next, is_rewrite: false, ended });
         self.last_checkpoint = (next, TypeConfig::<E>::now());
         let (log, postponed) = (self.log.clone(), self.postponed);
         let task = async move {
@@ -125,6 +149,10 @@ impl<E: Environment> StateMachine<E> {
                             tracing::warn!(%error, "the disk is full: checkpoints are postponed");
                         }
                         Ok(CheckpointResult::NoSpace(dirty))
+                    }
+                    // The node replaces a damaged database. Until then the log has the changes.
+                    Err(_) if history.damage().is_some() => {
+                        Ok(CheckpointResult::NotRewritten(dirty))
                     }
                     Err(error) => Err(error.into()),
                 }
@@ -151,7 +179,7 @@ impl<E: Environment> StateMachine<E> {
 
     pub(super) async fn await_checkpoint(&mut self) -> io::Result<()> {
         match self.running.take() {
-            Some(RunningCheckpoint { from, covers, ended }) => {
+            Some(RunningCheckpoint { from, covers, ended, .. }) => {
                 let written = ended.await.map_err(io::Error::other)??;
                 self.end_checkpoint(from, covers, written)
             }

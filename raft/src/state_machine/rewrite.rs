@@ -36,7 +36,7 @@ impl<E: Environment> StateMachine<E> {
         let dirty = std::mem::take(&mut self.dirty);
         self.title_bytes = 0;
         let from = std::mem::replace(&mut self.last_checkpoint.0, covers);
-        self.running = Some(RunningCheckpoint { from, covers, ended });
+        self.running = Some(RunningCheckpoint { from, covers, is_rewrite: true, ended });
         let (store, log) = (self.store.clone(), self.log.clone());
         let rewrite = move || -> io::Result<CheckpointResult> {
             let mut store = store.lock().unwrap_or_else(PoisonError::into_inner);

@@ -5,12 +5,12 @@ use std::{io::ErrorKind, sync::Arc};
 
 use pygmy_raft::{member::NodeId, node::StartError, offline_backup};
 use pygmy_storage::{
-    command::{BatchOrder, Command, PlaceOrders},
+    command::{BatchOrder, CancelOrder, Command, KeyClaim, Outcome, PlaceOrders},
     engine::Engine,
     history::packed_chunks,
     key::Key,
     snapshot, store,
-    volume::{MemoryVolume, Volume, read_file},
+    volume::{MemoryVolume, Volume, read_file, write_file},
 };
 
 use super::harness::{Cluster, DEADLINE, Disk, eventually, purchase, refused};
@@ -300,21 +300,70 @@ fn damage_first_orders(volume: &MemoryVolume) {
     engine.corrupt(&Key::Orders(0).encode(0), vec![1; 40]);
 }
 
+/// Waits until a node has replaced this state database, and can read its first order.
+async fn await_rebuild(cluster: &Cluster, id: NodeId, damaged: &str) {
+    eventually("the state is rebuilt", || async {
+        !cluster.memory(id).engines().unwrap().iter().any(|name| name == damaged)
+            && cluster.node(id).view().history.damage().is_none()
+            && cluster.node(id).view().order(1).is_ok()
+    })
+    .await;
+    assert_eq!(cluster.assert_equal().await.order(1).unwrap().unwrap().id, 1);
+}
+
 #[tokio::test(flavor = "multi_thread")]
-async fn scrub_finds_damaged_history_and_restart_rebuilds() {
+async fn scrub_finds_damaged_history_and_rebuilds() {
     // From a snapshot, and from the log alone.
     for snapshot_entries in [20, 100_000] {
         let cluster = with_packed_orders(1, snapshot_entries).await;
         cluster.stop(1).await;
+        let damaged = state_engine(&cluster.memory(1));
         damage_first_orders(&cluster.memory(1));
         cluster.start_all().await;
-        await_warning(&cluster, 1, "restart node1").await;
-        cluster.buy_many("despite the damage", 30).await;
-        cluster.stop(1).await;
+        await_warning(&cluster, 1, "node1 rebuilds it").await;
+        let bought = cluster.buy_many("despite the damage", 30).await;
+        await_rebuild(&cluster, 1, &damaged).await;
+        cluster.crash(1).await;
         cluster.start_all().await;
         let view = cluster.assert_equal().await;
         assert_eq!((view.history.damage(), view.order(1).unwrap().unwrap().id), (None, 1));
+        assert_eq!(bought.values().max(), Some(&view.state.order_count()));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn start_rebuilds_marked_history() {
+    for snapshot_entries in [20, 100_000] {
+        let cluster = with_packed_orders(1, snapshot_entries).await;
+        cluster.stop(1).await;
+        let (volume, damaged) = (cluster.memory(1), state_engine(&cluster.memory(1)));
+        damage_first_orders(&volume);
+        write_file(&volume, &format!("damaged-{damaged}"), b"").unwrap();
+        cluster.start(1).await;
+        assert_ne!(state_engine(&volume), damaged);
+        await_rebuild(&cluster, 1, &damaged).await;
+    }
+}
+
+/// The third member is down, so the store sells only while the damaged one runs.
+#[tokio::test(flavor = "multi_thread")]
+async fn change_of_damaged_order_stops_no_member() {
+    let cluster = with_packed_orders(3, 20).await;
+    let leader = cluster.leader().await;
+    let [down, follower] = cluster.others(leader)[..] else { unreachable!() };
+    let cancel = CancelOrder::of(&cluster.node(down).view().order(1).unwrap().unwrap(), None);
+    cluster.crash(down).await;
+    let damaged = state_engine(&cluster.memory(follower));
+    damage_first_orders(&cluster.memory(follower));
+    let command = Command::CancelOrder(cancel);
+    let key = Some(KeyClaim::new("cancel", &command));
+    eventually("the order is cancelled", || async {
+        let reply = cluster.write(leader, key, command.clone(), DEADLINE).await;
+        reply.is_ok_and(|reply| !matches!(reply.applied.outcome, Outcome::Rejected(_)))
+    })
+    .await;
+    cluster.buy_many("afterwards", 5).await;
+    await_rebuild(&cluster, follower, &damaged).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -331,6 +380,11 @@ async fn damaged_history_stays_without_snapshot() {
         cluster.buy_with_retries(start).await;
         cluster.stop(1).await;
     }
+    // The damage makes checkpoints fail, too.
+    cluster.start_all().await;
+    let volume = cluster.memory(1);
+    volume.engine(&state_engine(&volume)).unwrap().fail_next_syncs(u64::MAX);
+    cluster.buy_many("without checkpoints", 200).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -9,6 +9,7 @@ mod harness;
 mod latency;
 mod levels;
 mod membership;
+mod old_records;
 mod partitions;
 mod purge;
 mod reads_and_writes;

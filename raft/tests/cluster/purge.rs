@@ -2,14 +2,19 @@
 
 use std::{io::ErrorKind, sync::Arc, time::Duration};
 
-use pygmy_raft::member::NodeId;
+use pygmy_raft::{member::NodeId, proposal::WriteError};
 use pygmy_storage::{
-    command::Command,
+    command::{Command, Outcome, PlaceOrder, PlaceOrderLine, PutItem},
+    level::Level,
     store::newest_snapshot,
     volume::{MemoryVolume, Space, Volume},
 };
 
-use super::harness::{Cluster, DEADLINE, Disk, Load, eventually};
+use super::{
+    harness::{Cluster, DEADLINE, Disk, Load, eventually},
+    levels::await_level,
+    old_records::past_order,
+};
 
 async fn start_purge(cluster: &Cluster) -> u64 {
     let leader = cluster.leader().await;
@@ -124,4 +129,34 @@ async fn full_disk_postpones_purge() {
         await_purged(&cluster, id, index, &old).await;
     }
     cluster.assert_bought(&bought).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn imports_wait_for_rewrite_and_sales_continue() {
+    let cluster = Cluster::started(1, 1000).await;
+    await_level(&cluster, Level::LATEST).await;
+    let (volume, title) = (cluster.memory(1), "t".repeat(1000));
+    let item = PutItem { id: 1, title: title.clone(), stock: Some(1 << 20), ..PutItem::default() };
+    cluster.write(1, None, Command::PutItem(item), DEADLINE).await.unwrap();
+    let old = databases(&volume);
+    volume.hang_new_engines(true);
+    let index = start_purge(&cluster).await;
+    eventually("the rewrite has begun", || async { databases(&volume) != old }).await;
+
+    // More titles than `apply` allows beside an ordinary checkpoint.
+    let line = PlaceOrderLine { item: 1, quantity: 1, ..PlaceOrderLine::default() };
+    let sale = PlaceOrder { lines: vec![line; 100], separate_lines: true, ..PlaceOrder::default() };
+    for _ in 0..200 {
+        let reply = cluster.write(1, None, Command::PlaceOrder(sale.clone()), DEADLINE).await;
+        assert!(matches!(reply.unwrap().applied.outcome, Outcome::Ordered(_)));
+    }
+    let import = Command::ImportOrders(vec![past_order(1, &title)]);
+    let waited = cluster.write(1, None, import.clone(), Duration::from_secs(2)).await;
+    assert_eq!(waited, Err(WriteError::Overloaded));
+
+    volume.hang_new_engines(false);
+    volume.engine(&databases(&volume)[1]).unwrap().hang_syncs(false);
+    cluster.write(1, None, import, DEADLINE).await.unwrap();
+    await_purged(&cluster, 1, index, &old).await;
+    assert_eq!(cluster.assert_equal().await.state.order_count(), 201);
 }

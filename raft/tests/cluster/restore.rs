@@ -74,6 +74,9 @@ async fn cluster_is_restored_from_backup_under_load() {
     load.await_orders(10).await;
     let leader = old.leader().await;
     let from = old.others(leader)[0];
+    // A follower may lag behind all confirmed orders.
+    eventually("it has new orders", || async { old.node(from).view().state.order_count() > 120 })
+        .await;
     let backup = backup_of(&old, from).await;
     load.await_orders(10).await;
     let bought = load.finish().await;

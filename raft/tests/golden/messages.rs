@@ -17,7 +17,7 @@ use pygmy_raft::{
         OldVersion, Refusal,
         wire::{
             Announcement, HelloReply, LeaderStatus, MemberStatus, MembershipError, NameInUse,
-            PeerRequest, PeerResponse, ReplyTime, SnapshotChunk,
+            PeerRequest, PeerResponse, Reminder, ReplyTime, SnapshotChunk,
         },
     },
     proposal::{DiskFull, LevelTooLow, NotLeader, Proposed, Reply, WriteError},
@@ -93,6 +93,8 @@ fn expect_messages<T: Serialize + DeserializeOwned>(file: &str, messages: &[(&st
 
 fn requests() -> Vec<(&'static str, PeerRequest<Tokio>)> {
     use PeerRequest as R;
+    let mut reminder = Reminder::default();
+    (reminder.durable_index, reminder.membership_index) = (Some(5), 6);
     let append = AppendEntriesRequest {
         vote: leader_vote(),
         prev_log_id: Some(log_id(70_000)),
@@ -144,6 +146,7 @@ fn requests() -> Vec<(&'static str, PeerRequest<Tokio>)> {
         ("control-drain", R::Control(Control::Drain)),
         ("control-resume", R::Control(Control::Resume)),
         ("control-restart", R::Control(Control::Restart)),
+        ("remind", R::Remind(reminder)),
     ]
 }
 
@@ -167,6 +170,13 @@ fn responses() -> Vec<(&'static str, PeerResponse<Tokio>)> {
     let level_too_low = WriteError::LevelTooLow(LevelTooLow { needed: 3, cluster: 2 });
     let disk_full = WriteError::DiskFull(DiskFull { members: "n1".into() });
     let name_in_use = NameInUse { name: "n1".into(), peer: "p:1".into() };
+    let copied = HelloReply {
+        steady_clock_ms: Some(15),
+        membership_index: 16,
+        has_copied_state: true,
+        confirmed_index: Some(17),
+        ..hello(DiskState::Low, [true, false])
+    };
     let vote = |last, granted| R::Vote(VoteResponse::new(candidate_vote(), last, granted));
     vec![
         ("append", R::Append(Success, Some(REPLY_TIME))),
@@ -193,6 +203,7 @@ fn responses() -> Vec<(&'static str, PeerResponse<Tokio>)> {
         ("status-no-leader", R::Status(Err(NotLeader { leader: None }))),
         ("hello", R::Hello(hello(DiskState::Low, [true, false]))),
         ("hello-disk-full", R::Hello(hello(DiskState::Full, [false, true]))),
+        ("hello-copied", R::Hello(copied)),
         ("adopt", R::Adopt(CLUSTER)),
         ("join", R::Join(Ok((CLUSTER, 5)))),
         ("join-not-leader", R::Join(Err(MembershipError::NotLeader(not_leader())))),
@@ -209,6 +220,7 @@ fn responses() -> Vec<(&'static str, PeerResponse<Tokio>)> {
         ("get-process", R::GetProcess(8)),
         ("control", R::Control(Ok(()))),
         ("control-refused", R::Control(Err("why".into()))),
+        ("remind", R::Remind(())),
     ]
 }
 
@@ -259,5 +271,10 @@ fn hello(disk: DiskState, [is_joining, is_damaged]: [bool; 2]) -> HelloReply {
         finished_purge: Some(10),
         purge_step: Some("step".into()),
         archive: Some(progress),
+        has_archive_fault: false,
+        steady_clock_ms: None,
+        membership_index: 0,
+        has_copied_state: false,
+        confirmed_index: None,
     }
 }

@@ -139,10 +139,22 @@ impl SimCluster {
     /// Sets the offset of the wrong clocks.
     pub(crate) fn set_wrong_clocks(&self, by_ms: i64) {
         self.trace.event(format!("the wrong clocks are off by {by_ms} ms"));
-        for &slot in &self.profile.wrong_clocks {
-            let mut state = self.slot(slot);
-            state.skew_ms = SKEW_MS[slot] + by_ms;
-            state.running.iter().for_each(|running| running.scope.set_skew_ms(state.skew_ms));
+        self.profile.wrong_clocks.iter().for_each(|slot| self.set_clock(*slot, by_ms));
+    }
+
+    /// Sets the offset of one wall clock.
+    pub(crate) fn set_clock(&self, slot: usize, by_ms: i64) {
+        let mut state = self.slot(slot);
+        state.skew_ms = SKEW_MS[slot] + by_ms;
+        state.running.iter().for_each(|running| running.scope.set_skew_ms(state.skew_ms));
+    }
+
+    /// Lets the monotonic clock of a node run a quarter faster, until it has gained this much.
+    pub(crate) async fn speed_up_clock(&self, slot: usize, gain_ms: u64) {
+        self.trace.event(format!("the monotonic clock of {} gains {gain_ms} ms", host(slot)));
+        for _ in 0..gain_ms / 25 {
+            Runtime::sleep(Duration::from_millis(100)).await;
+            self.incarnation(slot).inspect(|running| running.scope.gain(25));
         }
     }
 
@@ -382,9 +394,11 @@ impl SimCluster {
         let members: Vec<_> = self.slots().map(|n| self.slot(n).member(n)).collect();
         let mut state = self.slot(slot);
         state.configured = members.iter().map(|member| member.peer.clone()).collect();
+        let mut bootstrap: Vec<_> = (1..).zip(members).collect();
+        bootstrap.retain(|(_, listed)| !state.lists_only_itself || listed.name == member.name);
         Settings {
             member,
-            bootstrap: (1..).zip(members).collect(),
+            bootstrap,
             join: state.joins,
             learner: false,
             cluster_name: CLUSTER_NAME.to_owned(),

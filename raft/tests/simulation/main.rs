@@ -8,6 +8,7 @@
 mod clients;
 mod cluster;
 mod disk;
+mod instant;
 mod liveness;
 mod nemesis;
 mod network;
@@ -343,6 +344,7 @@ fn invariants_hold_for_all_seeds() {
         "members downgraded",
         "levels raised",
         "clocks jumped",
+        "fast monotonic clocks",
         "members left broken",
         "hanging disks",
         "nearly full disks",
@@ -362,12 +364,15 @@ fn invariants_hold_for_all_seeds() {
         "count",
         "purge",
         "requests of clerks resolved",
+        "requests within a limit",
+        "requests over a limit",
     ] {
         let least = match event {
             // A quarter of the seeds has two versions.
             "members upgraded" | "members downgraded" => count / 4,
             // These succeed only between other faults.
             "old copies" | "voters removed or demoted" => count / 8,
+            "fast monotonic clocks" => count / 4,
             _ => count / 2,
         };
         let counted = counts.get(event).copied().unwrap_or(0);

@@ -134,6 +134,12 @@ impl Nemesis {
                 let is_behind = cluster.is_formed() && chance.percent(40);
                 cluster.set_wrong_clocks(if is_behind { -by } else { by });
             }
+            Kind::FastClock => {
+                trace.count("fast monotonic clocks");
+                let slot = profile.wrong_clocks[chance.index(profile.wrong_clocks.len())];
+                let gain_ms = chance.within(500, 2000);
+                self.spawn(async move { cluster.speed_up_clock(slot, gain_ms).await });
+            }
             Kind::OldCopy => self.spawn(operator::restore_old_copy(cluster, slot)),
             Kind::LostDisk => self.spawn(operator::lose_disk(cluster, slot)),
             Kind::ChangeOfVoters => {

@@ -403,6 +403,7 @@ fn is_repeatable(body: &[u8]) -> bool {
             | PeerRequest::Change(_)
             | PeerRequest::Moved(_)
             | PeerRequest::Control(_)
+            | PeerRequest::Remind(_)
             | PeerRequest::GetProcess(()),
         )
         | Err(_) => false,
@@ -432,6 +433,7 @@ pub(crate) fn leader_in(request: &PeerRequest<Sim>) -> Option<(u64, NodeId)> {
         | PeerRequest::Change(_)
         | PeerRequest::Moved(_)
         | PeerRequest::Control(_)
+        | PeerRequest::Remind(_)
         | PeerRequest::GetProcess(()) => None,
     }
 }

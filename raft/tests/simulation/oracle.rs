@@ -227,7 +227,7 @@ impl Oracle {
             return self.trace.violation("the orders cannot be read");
         };
         // The orders of the clerks have their own check.
-        page.rows.retain(|order| order.lines[0].item != shop::ITEM);
+        page.rows.retain(|order| order.lines[0].item < shop::ITEM);
         let mut found: BTreeMap<&str, Vec<&Order>> = BTreeMap::new();
         for order in &page.rows {
             found.entry(order.reference.as_deref().unwrap_or_default()).or_default().push(order);

@@ -27,6 +27,7 @@ pub(crate) enum Kind {
     DamagedSnapshot,
     Transfer,
     WrongClocks,
+    FastClock,
     OldCopy,
     LostDisk,
     ChangeOfVoters,
@@ -35,7 +36,7 @@ pub(crate) enum Kind {
 }
 
 /// The kinds with their weights, and whether they need the newest version on all members.
-const KINDS: [(Kind, usize, bool); 19] = [
+const KINDS: [(Kind, usize, bool); 20] = [
     (Kind::Crash, 6, false),
     (Kind::CrashAll, 2, false),
     (Kind::PowerCutInOperation, 3, false),
@@ -50,6 +51,7 @@ const KINDS: [(Kind, usize, bool); 19] = [
     (Kind::DamagedSnapshot, 2, false),
     (Kind::Transfer, 2, false),
     (Kind::WrongClocks, 5, true),
+    (Kind::FastClock, 2, true),
     (Kind::OldCopy, 8, true),
     (Kind::LostDisk, 4, true),
     (Kind::ChangeOfVoters, 4, true),
@@ -103,7 +105,7 @@ impl Profile {
         if profile.has(Kind::ChangeOfVoters) && profile.nodes == LASTING_VOTERS {
             profile.kinds.retain(|(kind, _)| !matches!(kind, Kind::OldCopy | Kind::LostDisk));
         }
-        if profile.has(Kind::WrongClocks) {
+        if profile.has(Kind::WrongClocks) || profile.has(Kind::FastClock) {
             let (first, count) = (chance.index(profile.nodes), profile.minority());
             profile.wrong_clocks = (first..first + count).map(|n| n % profile.nodes).collect();
         }

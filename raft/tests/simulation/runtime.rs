@@ -18,12 +18,12 @@ use std::{
     time::Duration,
 };
 
-use openraft_rt::AsyncRuntime;
+use openraft_rt::{AsyncRuntime, Instant};
 use openraft_rt_sim::SimRuntime;
 use pygmy_raft::environment::{Environment, Throttle};
 use rand::{Rng, SeedableRng, rngs::StdRng};
 
-use crate::trace::Trace;
+use crate::{instant::LocalInstant, trace::Trace};
 
 thread_local! {
     /// The scope of the task that is being polled.
@@ -77,6 +77,8 @@ pub(crate) struct Scope {
     next_task: AtomicU64,
     /// The offset of its clock, in milliseconds.
     skew_ms: AtomicI64,
+    /// What its monotonic clock has gained on the simulated time, in milliseconds.
+    gain_ms: AtomicU64,
     /// The longest duration of a disk operation, in milliseconds.
     disk_ms: AtomicU64,
     /// Whether its disk completes no operation.
@@ -93,7 +95,19 @@ impl Scope {
         let skew_ms = AtomicI64::new(skew_ms);
         let (tasks, hangs) = (Mutex::default(), AtomicBool::new(false));
         let trace = trace.clone();
-        Arc::new(Self { name, alive, tasks, next_task, skew_ms, disk_ms, hangs, chance, trace })
+        let gain_ms = AtomicU64::new(0);
+        Arc::new(Self {
+            name,
+            alive,
+            tasks,
+            next_task,
+            skew_ms,
+            gain_ms,
+            disk_ms,
+            hangs,
+            chance,
+            trace,
+        })
     }
 
     pub(crate) fn is_alive(&self) -> bool {
@@ -103,6 +117,11 @@ impl Scope {
     /// Sets the offset of its clock.
     pub(crate) fn set_skew_ms(&self, skew_ms: i64) {
         self.skew_ms.store(skew_ms, Ordering::Relaxed);
+    }
+
+    /// Moves its monotonic clock forward. Timers that are running do not notice it.
+    pub(crate) fn gain(&self, ms: u64) {
+        self.gain_ms.fetch_add(ms, Ordering::Relaxed);
     }
 
     pub(crate) fn set_disk_ms(&self, longest: u64) {
@@ -206,6 +225,13 @@ fn current() -> Arc<Scope> {
     CURRENT.with_borrow(Clone::clone).expect("simulated code runs in a scope")
 }
 
+/// What the monotonic clock of the current scope has gained on the simulated time.
+pub(crate) fn monotonic_gain() -> Duration {
+    let gain_ms =
+        CURRENT.with_borrow(|scope| Some(scope.as_ref()?.gain_ms.load(Ordering::Relaxed)));
+    Duration::from_millis(gain_ms.unwrap_or(0))
+}
+
 /// The time of a correct clock.
 pub(crate) fn right_time_ms(trace: &Trace) -> u64 {
     let now = u64::try_from(trace.now().as_millis()).expect("a simulation is short");
@@ -266,7 +292,7 @@ impl AsyncRuntime for Runtime {
     type JoinError = <SimRuntime as AsyncRuntime>::JoinError;
     type JoinHandle<T: Send + 'static> = <SimRuntime as AsyncRuntime>::JoinHandle<T>;
     type Sleep = <SimRuntime as AsyncRuntime>::Sleep;
-    type Instant = <SimRuntime as AsyncRuntime>::Instant;
+    type Instant = LocalInstant;
     type TimeoutError = <SimRuntime as AsyncRuntime>::TimeoutError;
     type Timeout<R, T: Future<Output = R> + Send> = <SimRuntime as AsyncRuntime>::Timeout<R, T>;
     type ThreadLocalRng = <SimRuntime as AsyncRuntime>::ThreadLocalRng;
@@ -288,7 +314,7 @@ impl AsyncRuntime for Runtime {
     }
 
     fn sleep_until(deadline: Self::Instant) -> Self::Sleep {
-        SimRuntime::sleep_until(deadline)
+        SimRuntime::sleep(deadline - LocalInstant::now())
     }
 
     fn timeout<R, F: Future<Output = R> + Send>(
@@ -302,7 +328,7 @@ impl AsyncRuntime for Runtime {
         deadline: Self::Instant,
         future: F,
     ) -> Self::Timeout<R, F> {
-        SimRuntime::timeout_at(deadline, future)
+        SimRuntime::timeout(deadline - LocalInstant::now(), future)
     }
 
     fn is_panic(join_error: &Self::JoinError) -> bool {

@@ -1,7 +1,10 @@
 //! The clerks: clients that ship, refund and cancel their own orders, count stock, switch the stock
 //! policy and start purges. They use an item of their own, so the stock of the others stays exact.
+//! They also fill [carts] with an item that has a limit for each customer.
 //!
 //! Every request has a key and is retried after the faults, so the oracle knows every outcome.
+
+mod carts;
 
 use std::{
     collections::BTreeMap,
@@ -48,6 +51,7 @@ pub(crate) struct Request {
     /// The same request for an earlier feature level, if that one is sent.
     earlier: Option<Command>,
     observed: ObservedOutcome,
+    is_of_cart: bool,
 }
 
 impl Request {
@@ -88,6 +92,7 @@ pub(crate) struct Clerk {
     chance: Chance,
     requests: Arc<Mutex<Vec<Request>>>,
     number: u64,
+    is_filling_cart: bool,
 }
 
 impl Clerk {
@@ -96,7 +101,8 @@ impl Clerk {
         name: String,
         requests: Arc<Mutex<Vec<Request>>>,
     ) -> Self {
-        Self { chance: Chance::new(cluster.seed, &name), cluster, name, requests, number: 0 }
+        let chance = Chance::new(cluster.seed, &name);
+        Self { chance, cluster, name, requests, number: 0, is_filling_cart: false }
     }
 
     /// Works until a time. Below feature level 8, the cluster refuses the newer commands.
@@ -111,8 +117,8 @@ impl Clerk {
             ..PutItem::default()
         });
         while self.cluster.trace.is_before(until) {
-            let command = match self.chance.index(20) {
-                _ if self.cluster.slots().all(|slot| self.lacks_item(slot)) => item.clone(),
+            let command = match self.chance.index(23) {
+                _ if self.cluster.slots().all(|slot| self.lacks_item(slot, ITEM)) => item.clone(),
                 0..=4 => {
                     let mut policy = StockPolicy::default();
                     policy.commits = self.chance.percent(75);
@@ -127,6 +133,10 @@ impl Clerk {
                     precondition: Precondition::None,
                 }),
                 9 => Command::Purge(()),
+                10..=12 => {
+                    self.fill_cart(until).await;
+                    continue;
+                }
                 _ => {
                     self.serve_customer(until).await;
                     continue;
@@ -136,8 +146,8 @@ impl Clerk {
         }
     }
 
-    fn lacks_item(&self, slot: usize) -> bool {
-        self.cluster.node(slot).is_none_or(|node| node.view().item(ITEM).is_none())
+    fn lacks_item(&self, slot: usize, item: ItemId) -> bool {
+        self.cluster.node(slot).is_none_or(|node| node.view().item(item).is_none())
     }
 
     /// Sells units, and changes the order several times.
@@ -204,9 +214,10 @@ impl Clerk {
         earlier: Option<Command>,
     ) -> (Request, Option<Arc<Order>>) {
         self.number += 1;
-        let Self { cluster, chance, name, number, requests } = &*self;
+        let Self { cluster, chance, name, number, requests, is_filling_cart } = &*self;
         let name = format!("{name}-{number}");
-        let mut request = Request { name, command, earlier, observed: ObservedOutcome::Unknown };
+        let (observed, is_of_cart) = (ObservedOutcome::Unknown, *is_filling_cart);
+        let mut request = Request { name, command, earlier, observed, is_of_cart };
         let began = cluster.trace.now();
         let (observed, _, order) = request.send(cluster, chance, chance.within(1, 5)).await;
         if let ObservedOutcome::Known(index, _) = observed {
@@ -247,12 +258,13 @@ type Fact = (LogIndex, OrderId, &'static str, u64);
 /// Compares the journal and the shipments with the outcomes, and checks the conditional changes.
 pub(crate) fn check(cluster: &SimCluster, view: &View, requests: &[Request]) {
     let trace = &cluster.trace;
+    carts::check(trace, view, requests);
     let mut confirmed: Vec<Fact> = Vec::new();
     // The changes of each order and reservation: their indexes, and the versions that they require.
     let mut changes = BTreeMap::new();
     for request in requests {
         let Some((index, outcome)) = request.effect() else { continue };
-        if let Outcome::Ordered(order) = outcome {
+        if let (Outcome::Ordered(order), false) = (outcome, request.is_of_cart) {
             confirmed.push((index, *order, "sale", UNITS * PRICE_CENTS));
         }
         match &request.command {
@@ -303,8 +315,8 @@ pub(crate) fn check(cluster: &SimCluster, view: &View, requests: &[Request]) {
     }
 }
 
-/// The rows of the journal, and the shipments. Adds the sales of the buyers to `confirmed`: the
-/// oracle compares their orders with their replies.
+/// The rows of the journal, and the shipments. Adds the sales of the buyers and of the carts to
+/// `confirmed`: other checks compare their orders with their replies.
 fn stored(view: &View, confirmed: &mut Vec<Fact>) -> Result<Vec<Fact>> {
     let mut stored = Vec::new();
     let mut journal = view.journal(0..u64::MAX, None)?;

@@ -34,6 +34,8 @@ pub(crate) struct Slot {
     pub(crate) has_wrong_address: bool,
     /// The addresses of all slots at its last start, from its configuration.
     pub(crate) configured: Vec<String>,
+    /// Whether its configuration has no other member, like that of `pygmy cluster init`.
+    pub(crate) lists_only_itself: bool,
     /// Whether it starts with `--join`.
     pub(crate) joins: bool,
     /// Whether its removal was requested, or an interrupted join may remove it.

@@ -18,6 +18,7 @@ use super::{SECOND, buy_many, change, check, cut, warns, within};
 use crate::{
     cluster::{CLUSTER_NAME, End, SECRET, SimCluster},
     disk::{FULL_FREE_BYTES, LOW_FREE_BYTES},
+    liveness,
     network::SimNode,
     operator,
     profile::Profile,
@@ -173,6 +174,44 @@ fn demotion_of_joining_member_is_refused() {
         let is_refused =
             matches!(&result, Err(ChangeError::Refused(why)) if why.contains("joining"));
         assert!(is_refused, "{result:?}");
+    });
+}
+
+/// The member cannot be asked whether it is still joining.
+#[test]
+fn demotion_of_silent_joining_member_lasts() {
+    check(Profile::quiet(5), |cluster| async move {
+        change(&cluster, Action::Remove, 4).await.unwrap();
+        cluster.slot(4).has_wrong_address = true;
+        operator::join_again(&cluster, 4);
+        within(10, "it has joined", || async { cluster.node(4).is_some() }).await;
+        change(&cluster, Action::Demote, 4).await.unwrap();
+        change(&cluster, Action::Transfer, 1).await.unwrap();
+        cluster.kill(4, End::Kill);
+        cluster.slot(4).has_wrong_address = false;
+        cluster.start(4);
+        assert!(liveness::recover(&cluster, &[4]).await);
+        Runtime::sleep(5 * SECOND).await;
+        let voters = cluster.node(1).unwrap().members().iter().filter(|m| m.2).count();
+        assert_eq!(voters, 4);
+        // It has ended its join, and an operator can still promote it.
+        change(&cluster, Action::Demote, 4).await.unwrap();
+        change(&cluster, Action::Promote, 4).await.unwrap();
+        await_voter(&cluster, 4).await;
+    });
+}
+
+#[test]
+fn leader_that_cannot_archive_hands_over() {
+    check(Profile::quiet(3), |cluster| async move {
+        let set = |slot, has_fault| cluster.node(slot).unwrap().record_archive_fault(has_fault);
+        [1, 2].into_iter().for_each(|slot| set(slot, true));
+        Runtime::sleep(2 * SECOND).await;
+        set(0, true);
+        Runtime::sleep(5 * SECOND).await;
+        assert_eq!(cluster.leader(), Some(0), "no voter is better suited");
+        set(2, false);
+        within(5, "the able voter leads", || async { cluster.leader() == Some(2) }).await;
     });
 }
 

@@ -1,6 +1,7 @@
 //! Scripted runs: two faults that meet in one particular order. They repeat exactly.
 
 mod changes;
+mod clocks;
 mod copies;
 mod forwarding;
 mod moves;

@@ -1,34 +1,15 @@
-//! What members notice of each other: clocks, states and warnings.
+//! What members notice of each other: states and warnings.
 
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{member_change::Action, node::Freshness};
 
-use super::{SECOND, buy, buy_many, change, check, cut, order_count, run, warns, within};
+use super::{SECOND, buy, buy_many, change, check, order_count, run, warns, within};
 use crate::{
     cluster::{End, SimCluster},
     profile::Profile,
     runtime::Runtime,
     slot::host,
 };
-
-/// A follower reaches only the two wrong clocks of five, and leads later.
-#[test]
-fn minority_of_clocks_expires_no_key() {
-    let mut profile = Profile::quiet(5);
-    profile.wrong_clocks = vec![3, 4];
-    check(profile, |cluster| async move {
-        let first = buy(&cluster, 0, "once").await.unwrap();
-        cluster.set_wrong_clocks(25 * 3_600_000);
-        (0..2).for_each(|slot| cut(&cluster, slot, 2));
-        Runtime::sleep(7 * SECOND).await;
-        cluster.set_wrong_clocks(0);
-        cluster.network.restore_all();
-        Runtime::sleep(20 * SECOND).await;
-        change(&cluster, Action::Transfer, 2).await.unwrap();
-        buy_many(&cluster, 2, "later", 1).await;
-        assert_eq!(buy(&cluster, 2, "once").await.unwrap().outcome, first.outcome);
-    });
-}
 
 #[test]
 fn every_status_has_warnings_of_all_members() {
@@ -100,6 +81,55 @@ fn replicas_without_majority_warn_and_continue() {
         cluster.start(2);
         within(5, "the third decides", || async { !serves_reads(&cluster, 1).await }).await;
         within(3, "the other is cleared", || async { !has_diverged(0) }).await;
+    });
+}
+
+fn is_outvoted(cluster: &SimCluster, slot: usize) -> bool {
+    cluster.node(slot).unwrap().divergence().is_some()
+}
+
+/// The wrong replica leads, and the third member needs its snapshot.
+#[test]
+fn copied_state_outvotes_no_replica() {
+    run(Profile::quiet(3), |cluster| async move {
+        cluster.kill(2, End::Kill);
+        lose_order_at(&cluster, &[1]).await;
+        change(&cluster, Action::Transfer, 1).await.unwrap();
+        buy_many(&cluster, 1, "missed", 200).await;
+        Runtime::sleep(SECOND).await;
+        for _ in ["installs the snapshot", "is restarted"] {
+            cluster.start(2);
+            let orders = |slot| cluster.node(slot).map(|node| node.view().state.order_count());
+            within(5, "it has the wrong state", || async { orders(2) == Some(200) }).await;
+            assert_eq!(orders(0), Some(201));
+            Runtime::sleep(5 * SECOND).await;
+            assert!(!cluster.slots().any(|slot| is_outvoted(&cluster, slot)));
+            for slot in cluster.slots() {
+                assert!(cluster.node(slot).unwrap().has_diverged());
+                assert!(warns(&cluster, slot, "is no witness").await);
+            }
+            cluster.kill(2, End::Kill);
+        }
+    });
+}
+
+/// The third member gets a snapshot on which the two had still agreed.
+#[test]
+fn confirmed_snapshot_makes_a_witness() {
+    run(Profile::quiet(3), |cluster| async move {
+        cluster.kill(2, End::Kill);
+        buy_many(&cluster, 0, "missed", 200).await;
+        Runtime::sleep(3 * SECOND).await;
+        let leader = cluster.node(0).unwrap();
+        let agreed = leader.status().snapshot_index;
+        lose_order_at(&cluster, &[1]).await;
+        within(5, "the dispute", || async { leader.has_diverged() }).await;
+        buy_many(&cluster, 0, "disputed", 200).await;
+        Runtime::sleep(SECOND).await;
+        assert_eq!(leader.status().snapshot_index, agreed);
+        cluster.start(2);
+        within(10, "the third decides", || async { is_outvoted(&cluster, 1) }).await;
+        assert!(!is_outvoted(&cluster, 0) && !is_outvoted(&cluster, 2));
     });
 }
 
