@@ -5,9 +5,10 @@ use std::{
     path::PathBuf,
 };
 
-use age::{DecryptError, Decryptor, Encryptor, IdentityFile, x25519};
+use age::{DecryptError, Decryptor, Encryptor, IdentityFile};
 use anyhow::{Context, anyhow};
 use flate2::bufread::MultiGzDecoder;
+use pygmy_rest::cluster_settings::Recipient;
 
 use super::names::ENCRYPTED;
 
@@ -15,16 +16,15 @@ const AGE_MAGIC: &[u8] = b"age-encryption.org/";
 const GZIP_MAGIC: &[u8] = &[0x1f, 0x8b];
 const BUFFER_BYTES: usize = 64 << 10;
 
-#[expect(deprecated, reason = "it is the kind of key that `age-keygen` makes by default")]
-type Recipient = x25519::Recipient;
-
 /// The public keys that files are encrypted to. Without any, files are written as they are.
 #[derive(Clone, Default)]
 pub(crate) struct Recipients(Vec<Recipient>);
 
 impl Recipients {
     pub(crate) fn parse(keys: &[String]) -> anyhow::Result<Self> {
-        let parse = |key: &String| key.parse().map_err(|_| anyhow!("{key} is no age recipient"));
+        let parse = |key: &String| {
+            Recipient::parse(key).ok_or_else(|| anyhow!("{key} is no age recipient"))
+        };
         keys.iter().map(parse).collect::<Result<_, _>>().map(Self)
     }
 
@@ -42,7 +42,7 @@ impl Recipients {
         if self.0.is_empty() {
             return write(out);
         }
-        let keys = self.0.iter().map(|key| key as &dyn age::Recipient);
+        let keys = self.0.iter().map(|one| &*one.key as &dyn age::Recipient);
         let mut encrypted = Encryptor::with_recipients(keys)?.wrap_output(out)?;
         write(&mut encrypted)?;
         encrypted.finish()?;

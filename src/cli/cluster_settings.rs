@@ -8,6 +8,8 @@ use crate::{
 
 /// The value of a setting that is not set.
 const NONE: &str = "none";
+/// The length of a key that is not post-quantum.
+const KEY_CHARS_MAX: usize = 62;
 
 pub(super) async fn settings(args: Settings) -> Result<CommandOutput, CommandError> {
     let mut patch = ClusterSettingsPatch::default();
@@ -26,10 +28,38 @@ pub(super) async fn settings(args: Settings) -> Result<CommandOutput, CommandErr
             },
         }
     })?;
-    Ok(match args.reading.json {
+    let note = encryption_note(&patch, &settings).map(str::to_owned);
+    let output = match args.reading.json {
         true => CommandOutput::json(&settings, Exit::Ok),
         false => CommandOutput::ok(table(settings)),
-    })
+    };
+    Ok(CommandOutput { note, ..output })
+}
+
+/// Tells of files that a change leaves without the key of the settings.
+fn encryption_note(patch: &ClusterSettingsPatch, now: &ClusterSettings) -> Option<&'static str> {
+    let targets = [(&patch.backup_to, &now.backup_to), (&patch.archive_to, &now.archive_to)];
+    let has_target =
+        |is_new: bool| targets.iter().any(|(set, now)| set.is_some() == is_new && now.is_some());
+    if now.encrypt_to.is_empty() {
+        return has_target(true).then_some(
+            "The files are not encrypted, and have the data of customers. Set encrypt_to to \
+             encrypt the later ones.",
+        );
+    }
+    (patch.encrypt_to.is_some() && has_target(false)).then_some(
+        "Earlier files stay as they are, unencrypted or with their old key, until they are older \
+         than keep_days.",
+    )
+}
+
+/// The keys of `encrypt_to` for people. A post-quantum key has 2,000 characters.
+pub(super) fn shown_keys(keys: &[String]) -> String {
+    let shown = keys.iter().map(|key| match key.get(..KEY_CHARS_MAX) {
+        Some(start) if start != key => format!("{start}..."),
+        Some(_) | None => key.clone(),
+    });
+    shown.collect::<Vec<_>>().join(",")
 }
 
 /// Adds `KEY=VALUE` to a patch.
@@ -62,7 +92,7 @@ fn set(patch: &mut ClusterSettingsPatch, text: &str) -> Result<(), String> {
 }
 
 fn table(settings: ClusterSettings) -> String {
-    let recipients = Some(settings.encrypt_to.join(",")).filter(|all| !all.is_empty());
+    let recipients = Some(shown_keys(&settings.encrypt_to)).filter(|all| !all.is_empty());
     let rows = [
         ("require_token", Some(settings.require_token.to_string())),
         ("backup_to", settings.backup_to),
@@ -78,6 +108,22 @@ fn table(settings: ClusterSettings) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn files_without_the_key_are_noted() {
+        let note = |texts: &[&str], is_encrypted: bool| {
+            let (mut patch, mut now) =
+                (ClusterSettingsPatch::default(), ClusterSettings::default());
+            texts.iter().for_each(|text| set(&mut patch, text).unwrap());
+            now.archive_to = Some("/a".to_owned());
+            now.encrypt_to.extend(is_encrypted.then(|| "age1".to_owned()));
+            encryption_note(&patch, &now).unwrap_or_default()
+        };
+        assert!(note(&["archive_to=/a"], false).contains("not encrypted"));
+        assert!(note(&["encrypt_to=age1"], true).contains("Earlier files"));
+        assert_eq!(note(&["archive_to=/a", "encrypt_to=age1"], true), "");
+        assert_eq!(note(&["keep_days=3"], false), "");
+    }
 
     #[test]
     fn none_removes_and_mistakes_are_refused() {

@@ -1,6 +1,9 @@
-//! The record with the settings of the cluster, and whether it requires tokens.
+//! The record with the settings of the cluster: its keys, and whether it requires tokens.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
 
 pub use pygmy_client::api::ClusterSettings;
 use pygmy_http::problem::ApiError;
@@ -13,6 +16,26 @@ use crate::{
 
 impl Record for ClusterSettings {
     const NAME: &'static str = "settings";
+}
+
+/// A public key of age.
+#[derive(Clone)]
+pub struct Recipient {
+    pub key: Arc<dyn age::Recipient + Send + Sync>,
+    /// age does not encrypt one file to keys of both kinds.
+    pub is_post_quantum: bool,
+}
+
+impl Recipient {
+    /// Parses a key of either kind that `age-keygen` makes.
+    #[expect(deprecated, reason = "operators have keys of this kind")]
+    pub fn parse(text: &str) -> Option<Self> {
+        if let Ok(key) = text.parse::<age::pq::Recipient>() {
+            return Some(Self { key: Arc::new(key), is_post_quantum: true });
+        }
+        let key = text.parse::<age::x25519::Recipient>().ok()?;
+        Some(Self { key: Arc::new(key), is_post_quantum: false })
+    }
 }
 
 /// The settings, as far as this node has applied the log.

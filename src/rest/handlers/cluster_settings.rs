@@ -9,12 +9,14 @@ use pygmy_http::problem::{ApiError, Code};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     command::{Command, Outcome},
+    level::Level,
     query::View,
     registry::RegistryChange,
 };
 
 use crate::{
     authentication::has_scope,
+    cluster_settings::Recipient,
     errors::{self, not_applied},
     extract::{Json, Params, parse_write},
     node_api::{Api, remaining},
@@ -28,6 +30,7 @@ const TARGET_BYTES_MAX: usize = 1024;
 const BACKUP_INTERVAL_S_MAX: u64 = 30 * 86_400;
 const KEEP_DAYS_MAX: u64 = 36_500;
 const RECIPIENTS_MAX: usize = 16;
+const POST_QUANTUM_KEYS: Level = Level::new(12);
 
 /// The version of the settings before their first change.
 const UNCHANGED: u64 = 0;
@@ -101,6 +104,7 @@ pub(super) async fn patch(
     let read = api.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?;
     let (old, version) =
         registry::get::<ClusterSettings>(read.view.state.registry()).map_err(not_applied)?;
+    check_level(&patch, read.view.state.level())?;
     drop(read);
     let new = patched(old.clone(), patch.clone());
     if new.require_token && !old.require_token && !has_scope(&api, &headers, Scope::Admin) {
@@ -149,19 +153,33 @@ fn check(patch: &ClusterSettingsPatch) -> Result<(), ApiError> {
     let recipients = patch.encrypt_to.as_deref().unwrap_or_default();
     let limit = format_args!("must have {RECIPIENTS_MAX} recipients at most");
     validator.check(recipients.len() <= RECIPIENTS_MAX, "/encrypt_to", limit);
+    let mut first_kind = None;
     for (place, recipient) in recipients.iter().take(RECIPIENTS_MAX).enumerate() {
-        validator.check(
-            is_recipient(recipient),
-            format_args!("/encrypt_to/{place}"),
-            "must be a public key like age1..., as `age-keygen -y` prints it",
-        );
+        let pointer = format!("/encrypt_to/{place}");
+        let kind = Recipient::parse(recipient).map(|key| key.is_post_quantum);
+        let detail = "must be a public key like age1..., as `age-keygen -y` prints it";
+        validator.check(kind.is_some(), &pointer, detail);
+        let detail = "must be of the kind of the first key, because age does not mix post-quantum \
+                      keys (age1pq1...) with others";
+        let is_same = kind.is_none_or(|kind| kind == *first_kind.get_or_insert(kind));
+        validator.check(is_same, &pointer, detail);
     }
     validator.finish()
 }
 
-#[expect(deprecated, reason = "it is the kind of key that `age-keygen` makes by default")]
-fn is_recipient(text: &str) -> bool {
-    text.parse::<age::x25519::Recipient>().is_ok()
+/// Refuses keys with which a leader of an earlier version could not write the archive.
+fn check_level(patch: &ClusterSettingsPatch, level: Level) -> Result<(), ApiError> {
+    let first = patch.encrypt_to.iter().flatten().next().and_then(|key| Recipient::parse(key));
+    if level >= POST_QUANTUM_KEYS || first.is_none_or(|key| !key.is_post_quantum) {
+        return Ok(());
+    }
+    let detail = format!(
+        "A post-quantum key needs feature level {}, and the cluster has level {}. Upgrade all \
+         members, and run `pygmy cluster raise-level`.",
+        POST_QUANTUM_KEYS.number(),
+        level.number()
+    );
+    Err(not_applied(ApiError::new(Code::WrongState, detail)))
 }
 
 fn is_target(text: &str) -> bool {

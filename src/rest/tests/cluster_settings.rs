@@ -17,6 +17,7 @@ use crate::{
 };
 
 const PATH: &str = "/v1/cluster/settings";
+const RECIPIENT: &str = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
 fn patch(body: &Value) -> TestRequest {
@@ -35,14 +36,13 @@ async fn require_tokens(store: &Store) {
 #[tokio::test]
 async fn patch_keeps_other_settings() {
     let store = Store::start().await;
-    let recipient = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
-    let first = json!({ "backup_to": "/a", "archive_to": "s3://b/c/", "encrypt_to": [recipient] });
+    let first = json!({ "backup_to": "/a", "archive_to": "s3://b/c/", "encrypt_to": [RECIPIENT] });
     for body in [first, json!({ "backup_to": null, "keep_days": 30 })] {
         assert_eq!(store.send(patch(&body)).await.json(), body);
     }
     let all = json!({
         "require_token": false, "backup_to": null, "backup_interval_s": 3600,
-        "archive_to": "s3://b/c/", "keep_days": 30, "encrypt_to": [recipient],
+        "archive_to": "s3://b/c/", "keep_days": 30, "encrypt_to": [RECIPIENT],
     });
     assert_eq!(store.get(PATH).await.json(), all);
 }
@@ -67,6 +67,17 @@ async fn invalid_settings_are_refused() {
     assert_eq!(store.position(), before);
     let old = Store::start_at(Level::new(9)).await;
     old.send(patch(&json!({ "keep_days": 1 }))).await.problem(Code::WrongState, NOT_APPLIED);
+}
+
+#[tokio::test]
+async fn post_quantum_keys_need_their_level_and_kind() {
+    let key = age::pq::Identity::generate().to_public().to_string();
+    let (store, keys) = (Store::start().await, json!({ "encrypt_to": vec![&key; 16] }));
+    assert_eq!(store.send(patch(&keys)).await.json(), keys);
+    let mixed = store.send(patch(&json!({ "encrypt_to": [&key, RECIPIENT] }))).await;
+    assert_eq!(mixed.problem(Code::Invalid, NOT_APPLIED).errors[0].pointer, "/encrypt_to/1");
+    let old = Store::start_at(Level::new(11)).await;
+    old.send(patch(&keys)).await.problem(Code::WrongState, NOT_APPLIED);
 }
 
 /// Its state does not tell yet whether the cluster requires tokens.
