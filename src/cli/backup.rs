@@ -25,6 +25,7 @@ use super::{
     backup_source::{BackupFile, Source, bar, identities, spinner},
     no,
     serve::with_causes,
+    source_reads::{ReadError, Retries},
 };
 use crate::partial_file::{Partial, cannot};
 
@@ -189,7 +190,8 @@ async fn read_directory(
 /// Checks a backup that the operator names.
 async fn check_named(args: &Backup) -> Result<Summary, CommandError> {
     let (name, keys) = (args.file.display().to_string(), identities(&args.identity)?);
-    let Source::Backup(source) = Source::find(&args.file).await? else {
+    let retries = Retries { seconds: args.reading.remote.timeout };
+    let Source::Backup(source) = Source::find(&args.file, retries).await? else {
         return Err(CommandError::usage(format!(
             "cannot read {name}: it is a folder; name a file, or check an archive with `pygmy \
              restore --dry-run`"
@@ -227,7 +229,10 @@ async fn checked<T: Send + 'static>(
         Some(error) if !matches!(error, Error::UnknownFormat { .. }) => {
             no(format!("{name} is not a complete backup: {error}; create another one"))
         }
-        Some(_) | None => no(format!("cannot check {name}: {}", with_causes(&error))),
+        Some(_) | None => CommandError {
+            message: format!("cannot check {name}: {}", with_causes(&error)),
+            exit: ReadError::exit(&error, Exit::No),
+        },
     })
 }
 

@@ -10,15 +10,18 @@ use std::{
 };
 
 use anyhow::Context;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{ProgressBar, ProgressBarIter, ProgressFinish, ProgressStyle};
 use pygmy_storage::Error;
 use tokio::runtime::Handle;
 
-use super::CommandError;
+use super::{
+    CommandError, Exit,
+    source_reads::{ReadError, Retries},
+};
 use crate::{
     backup::{
         encoding::Identities,
-        repository::{Repository, cause},
+        repository::{Repository, may_pass},
     },
     config::backup_schedule::{Location, Target},
 };
@@ -36,17 +39,18 @@ pub(super) enum BackupSource {
     /// Standard input or a pipe, which can be read once.
     Stream(Box<dyn io::Read + Send>),
     /// A path in a repository.
-    Stored(Repository, String),
+    Stored(Repository, String, Retries),
 }
 
 impl Source {
-    pub(super) async fn find(argument: &Path) -> Result<Self, CommandError> {
-        Self::open(argument).await.map_err(|error| {
-            CommandError::usage(format!("cannot read {}: {}", argument.display(), cause(&error)))
+    pub(super) async fn find(argument: &Path, retries: Retries) -> Result<Self, CommandError> {
+        retries.read(|| Self::open(argument, retries)).await.map_err(|error| CommandError {
+            message: format!("cannot read {}: {error}", argument.display()),
+            exit: ReadError::exit(&error.into(), Exit::Usage),
         })
     }
 
-    async fn open(argument: &Path) -> anyhow::Result<Self> {
+    async fn open(argument: &Path, retries: Retries) -> anyhow::Result<Self> {
         if argument == Path::new("-") {
             anyhow::ensure!(!io::stdin().is_terminal(), "it is a terminal; send a backup to it");
             return Ok(Self::Backup(BackupSource::Stream(Box::new(io::stdin()))));
@@ -55,9 +59,15 @@ impl Source {
             let location = Location::parse(url).context("it must look like s3://BUCKET/FOLDER")?;
             let is_top = location.folder.as_ref().is_empty();
             let repository = Repository::open(&Target::Bucket(location), None).await?;
-            // Some compatible stores report a folder as an empty object.
-            if !is_top && repository.length("").await.is_ok_and(|bytes| bytes > Some(0)) {
-                return Ok(Self::Backup(BackupSource::Stored(repository, String::new())));
+            let length = if is_top { Ok(None) } else { repository.length("").await };
+            match length {
+                // Some compatible stores report a folder as an empty object.
+                Ok(Some(1..)) => {
+                    let stored = BackupSource::Stored(repository, String::new(), retries);
+                    return Ok(Self::Backup(stored));
+                }
+                Err(error) if may_pass(&error) => return Err(error),
+                Ok(_) | Err(_) => {}
             }
             let listing = repository.list("").await?;
             anyhow::ensure!(listing.files.len() + listing.folders.len() > 0, "it does not exist");
@@ -82,8 +92,8 @@ impl BackupSource {
         scratch: &Path,
         keys: &Arc<Identities>,
     ) -> anyhow::Result<BackupFile> {
-        let copy = |fill: &mut dyn FnMut(&mut dyn io::Write) -> anyhow::Result<()>| {
-            let path = scratch.join("fetched");
+        let path = scratch.join("fetched");
+        let create = || -> anyhow::Result<ProgressBarIter<File>> {
             let file = File::options()
                 .write(true)
                 .create(true)
@@ -91,18 +101,19 @@ impl BackupSource {
                 .mode(0o600)
                 .open(&path)
                 .with_context(|| format!("creating {}", path.display()))?;
-            let progress = spinner().with_message("fetching");
-            let filled = fill(&mut progress.wrap_write(file));
-            progress.finish_and_clear();
-            filled.map(|()| path)
+            let progress = spinner().with_message("fetching").with_finish(ProgressFinish::AndClear);
+            Ok(progress.wrap_write(file))
         };
-        let path = match self {
-            Self::File(path) => path,
-            Self::Stream(mut input) => copy(&mut |out| Ok(io::copy(&mut input, out).map(drop)?))?,
-            Self::Stored(repository, path) => copy(&mut |mut out| {
-                Handle::current().block_on(repository.download(&path, &mut out))
-            })?,
-        };
+        match self {
+            Self::File(path) => return Ok(BackupFile::new(path, keys)),
+            Self::Stream(mut input) => {
+                io::copy(&mut input, &mut create()?)?;
+            }
+            Self::Stored(repository, name, retries) => {
+                let download = || async { repository.download(&name, &mut create()?).await };
+                Handle::current().block_on(retries.read(download))?;
+            }
+        }
         Ok(BackupFile::new(path, keys))
     }
 }
@@ -152,7 +163,7 @@ pub(super) fn style(template: &str) -> ProgressStyle {
 /// A progress bar for [`BackupFile::open`].
 pub(super) fn bar(message: &'static str) -> ProgressBar {
     let template = "{msg} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta}";
-    let finish = indicatif::ProgressFinish::AndClear;
+    let finish = ProgressFinish::AndClear;
     ProgressBar::new(0).with_style(style(template)).with_message(message).with_finish(finish)
 }
 

@@ -39,6 +39,7 @@ mod serve;
 pub(crate) mod shop;
 mod show;
 mod sorter;
+mod source_reads;
 mod tokens;
 mod verify;
 mod wait;

@@ -2,12 +2,12 @@
 //!
 //! The commands in the log cannot be applied as they are: they name records that the restored state
 //! lacks, and carry hashes of records that it has in an earlier form. So only their targets are
-//! collected, and the erasures are planned again.
+//! collected, and the erasures are planned again. A command does not show whether it was refused,
+//! so the records of the registry are taken from later states only.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::Read,
-    sync::Arc,
 };
 
 use crate::{
@@ -17,9 +17,10 @@ use crate::{
     command::{Command, Erase},
     erasure::PersonalFields,
     error::Result,
-    ids::{LogIndex, OrderId, ReservationId},
+    ids::{OrderId, ReservationId},
     key::Key,
     query::View,
+    registry::{Registered, Registry},
     reservation_page,
     reservations::Reservation,
     snapshot,
@@ -37,11 +38,10 @@ pub struct CarryOver {
     erasures: Vec<Erasure>,
     revoked: BTreeSet<String>,
     /// The newest values of the records that the restored registry has.
-    records: BTreeMap<String, (Recency, Option<Arc<str>>)>,
+    records: BTreeMap<String, Registered>,
+    /// The names of those records that a later command has tried to change.
+    attempted: BTreeSet<String>,
 }
-
-/// A version of a record, and whether a value is the one that has replaced it.
-type Recency = (Option<LogIndex>, bool);
 
 /// The records that lose the same fields.
 #[derive(Debug, Default)]
@@ -55,7 +55,8 @@ struct Erasure {
 }
 
 impl CarryOver {
-    /// Adds a later command of the log.
+    /// Adds a later command of the log. An erasure or a revocation counts even if it was refused,
+    /// because leaving one out would be the greater harm.
     pub fn add_command(&mut self, state: &State, command: &Command) {
         match command {
             Command::ChangeToken(TokenChange::Revoke(name))
@@ -63,9 +64,8 @@ impl CarryOver {
             {
                 self.revoked.insert(name.clone());
             }
-            // Of the changes that name one version, the first has succeeded.
-            Command::ChangeRegistry(change) => {
-                self.add_record(state, &change.name, (change.version, true), change.value.clone());
+            Command::ChangeRegistry(change) if state.registry.get(&change.name).is_some() => {
+                self.attempted.insert(change.name.clone());
             }
             Command::Erase(Erase { fields, orders, reservations, keys, .. }) => {
                 for one in orders.iter().filter(|one| state.order_row(one.order).is_some()) {
@@ -82,20 +82,21 @@ impl CarryOver {
 
     /// Adds the differences of a later snapshot, for a part of the log that is missing.
     pub fn add_snapshot(&mut self, state: &State, input: &mut dyn Read) -> Result<()> {
+        let mut pruned: BTreeSet<ReservationId> = state.reservations.keys().copied().collect();
         snapshot::each_record(input, &mut |key, record| {
             let amendments: Vec<Amendment> = match key {
                 Key::Meta => {
                     let later = Meta::read(&record, "the meta frame of a snapshot")?;
                     self.revoked.extend(state.tokens.missing_in(&later.tokens).map(str::to_owned));
-                    for (name, record) in &later.registry.0 {
-                        let value = Some(record.value.clone());
-                        self.add_record(state, name, (Some(record.version), false), value);
-                    }
+                    self.add_registry(state, &later.registry);
                     return Ok(());
                 }
                 Key::ReservationPage(_) => {
                     let rows = reservation_page::decode(key, &record)?;
-                    rows.iter().for_each(|row| self.add_reservation(state, row));
+                    for row in rows.iter() {
+                        pruned.remove(&row.id);
+                        self.add_reservation(state, row.id, Some(row));
+                    }
                     return Ok(());
                 }
                 Key::AmendmentPage(_) => record.decode(&format!("{key:?}"))?,
@@ -106,32 +107,43 @@ impl CarryOver {
             };
             amendments.into_iter().for_each(|row| self.add_amendment(state, row));
             Ok(())
-        })
+        })?;
+        // They may have been erased before they were pruned.
+        pruned.into_iter().for_each(|id| self.add_reservation(state, id, None));
+        Ok(())
     }
 
-    fn add_record(&mut self, state: &State, name: &str, recency: Recency, value: Option<Arc<str>>) {
-        let Some(own) = state.registry.get(name) else { return };
-        let known = self.records.get(name).map_or((Some(own.version), false), |(known, _)| *known);
-        if recency > known {
-            self.records.insert(name.to_owned(), (recency, value));
+    /// Adds the registry of a later state.
+    pub fn add_registry(&mut self, state: &State, later: &Registry) {
+        for (name, record) in &later.0 {
+            let known = self.records.get(name).or_else(|| state.registry.get(name));
+            if known.is_some_and(|known| known.version < record.version) {
+                self.records.insert(name.clone(), record.clone());
+            }
         }
+    }
+
+    /// Whether a later command has tried to change a record. Only a later registry tells the
+    /// result.
+    pub fn may_have_changed(&self, name: &str) -> bool {
+        self.attempted.contains(name)
     }
 
     /// The newest value of a record of the registry, if it was changed.
     pub fn record(&self, name: &str) -> Option<&str> {
-        self.records.get(name)?.1.as_deref()
+        self.records.get(name).map(|record| &*record.value)
     }
 
-    fn add_reservation(&mut self, state: &State, later: &Reservation) {
-        let Some(own) = state.reservations.get(&later.id) else { return };
+    fn add_reservation(&mut self, state: &State, id: ReservationId, later: Option<&Reservation>) {
+        let Some(own) = state.reservations.get(&id) else { return };
         let fields = PersonalFields {
-            customer: own.customer.is_some() && later.customer.is_none(),
-            reference: own.reference.is_some() && later.reference.is_none(),
-            metadata: !own.metadata.is_empty() && later.metadata.is_empty(),
+            customer: own.customer.is_some() && later.is_none_or(|row| row.customer.is_none()),
+            reference: own.reference.is_some() && later.is_none_or(|row| row.reference.is_none()),
+            metadata: !own.metadata.is_empty() && later.is_none_or(|row| row.metadata.is_empty()),
             reasons: false,
         };
         if fields.any() {
-            self.erasure(fields, false).reservations.insert(later.id);
+            self.erasure(fields, false).reservations.insert(id);
         }
     }
 

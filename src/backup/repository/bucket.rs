@@ -1,16 +1,23 @@
 //! A folder of an S3 bucket as a repository. The standard `AWS_*` variables have the endpoint and
 //! the credentials.
 
-use std::{io::Write, time::Duration};
+use std::{
+    io::Write,
+    sync::{Arc, LazyLock},
+    time::Duration,
+};
 
 use anyhow::{Context, bail, ensure};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use object_store::{
-    ClientConfigKey, MultipartUpload, ObjectStore, ObjectStoreExt, PutPayloadMut, RetryConfig,
+    ClientConfigKey, ClientOptions, MultipartUpload, ObjectStore, ObjectStoreExt, PutPayloadMut,
+    RetryConfig,
     aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key},
+    client::{DnsFuture, DnsResolver},
     path::Path,
 };
+use pygmy_raft::network::http::Resolver;
 use tokio::{sync::mpsc, task::spawn_blocking};
 
 use super::{Listing, Part};
@@ -83,6 +90,48 @@ fn check_credentials(variable: Variables<'_>) -> anyhow::Result<()> {
     bail!("set {} in its environment", begun.unwrap_or(&CREDENTIALS[0]).join(" and "))
 }
 
+/// Lets a slow lookup outlive the connection that has started it, so that the retry needs none.
+#[derive(Debug)]
+struct CachedDns;
+
+impl DnsResolver for CachedDns {
+    fn resolve(&self, host: &str) -> DnsFuture {
+        static RESOLVER: LazyLock<Resolver> = LazyLock::new(Resolver::default);
+        let host = host.to_owned();
+        Box::pin(async move {
+            Ok(RESOLVER.resolve(&host).await?.iter().map(|address| address.ip()).collect())
+        })
+    }
+}
+
+/// Like `AmazonS3Builder::from_env`, which cannot be given a resolver.
+fn builder_from_variables() -> AmazonS3Builder {
+    let options = ClientOptions::new().with_dns_resolver(Arc::new(CachedDns));
+    let settings = std::env::vars_os().filter_map(|(name, value)| {
+        let name = name.to_str().filter(|name| name.starts_with("AWS_"))?;
+        Some((name.to_ascii_lowercase().parse::<Key>().ok()?, value.into_string().ok()?))
+    });
+    let builder = AmazonS3Builder::new().with_client_options(options);
+    settings.fold(builder, |builder, (key, value)| builder.with_config(key, value))
+}
+
+/// Whether a request to a bucket got no reply, or one that asks for a retry.
+pub(crate) fn may_pass(error: &anyhow::Error) -> bool {
+    if !matches!(error.downcast_ref(), Some(object_store::Error::Generic { .. })) {
+        return error.is::<NoReply>();
+    }
+    // The library has the status only in its text.
+    let text = error.root_cause().to_string();
+    match text.split_once("status code: ") {
+        Some((_, status)) => ["5", "408", "429"].iter().any(|start| status.starts_with(start)),
+        None => !text.contains("redirect"),
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("no reply in time")]
+struct NoReply;
+
 pub(crate) struct Bucket {
     builder: AmazonS3Builder,
     store: AmazonS3,
@@ -96,7 +145,7 @@ impl Bucket {
         // The callers retry, too, and show the error meanwhile.
         let retry =
             RetryConfig { max_retries: 3, retry_timeout: RETRY_TIMEOUT, ..RetryConfig::default() };
-        let mut store = AmazonS3Builder::from_env()
+        let mut store = builder_from_variables()
             .with_bucket_name(&location.bucket)
             .with_retry(retry)
             // Some compatible stores lack it.
@@ -135,10 +184,9 @@ impl Bucket {
         }
     }
 
-    pub(super) async fn get(&self, path: &str, bytes_max: usize) -> anyhow::Result<Bytes> {
+    pub(super) async fn get(&self, path: &str, bytes_max: usize) -> anyhow::Result<Option<Bytes>> {
         let found = self.store.get(&self.key(path)?).await?;
-        ensure!(found.meta.size <= bytes_max as u64, "it is too long");
-        Ok(found.bytes().await?)
+        Ok(if found.meta.size <= bytes_max as u64 { Some(found.bytes().await?) } else { None })
     }
 
     /// One request whose only time limit is on silence: not all stores serve ranges correctly.
@@ -186,7 +234,7 @@ impl Bucket {
 }
 
 async fn within<T>(limit: Duration, request: impl Future<Output = T>) -> anyhow::Result<T> {
-    tokio::time::timeout(limit, request).await.ok().context("no reply in time")
+    Ok(tokio::time::timeout(limit, request).await.map_err(|_| NoReply)?)
 }
 
 /// The signature of each part covers its bytes.

@@ -76,10 +76,10 @@ impl Directory {
             .await
     }
 
-    pub(super) async fn get(&self, path: &str, bytes_max: usize) -> anyhow::Result<Bytes> {
+    pub(super) async fn get(&self, path: &str, bytes_max: usize) -> anyhow::Result<Option<Bytes>> {
         self.at(path, move |_, file| {
-            ensure!(fs::metadata(file)?.len() <= bytes_max as u64, "it is too long");
-            Ok(fs::read(file)?.into())
+            let is_short = fs::metadata(file)?.len() <= bytes_max as u64;
+            Ok(if is_short { Some(fs::read(file)?.into()) } else { None })
         })
         .await
     }

@@ -9,7 +9,7 @@ use std::{io::Write, path::Path, sync::Arc, time::SystemTime};
 use bytes::Bytes;
 use tokio::sync::mpsc;
 
-pub(crate) use self::bucket::check_variables;
+pub(crate) use self::bucket::{check_variables, may_pass};
 use self::{bucket::Bucket, directory::Directory};
 use crate::config::backup_schedule::Target;
 
@@ -63,8 +63,8 @@ impl Repository {
         }
     }
 
-    /// Reads a short file. Fails if it has more than `bytes_max` bytes.
-    pub(crate) async fn get(&self, path: &str, bytes_max: usize) -> anyhow::Result<Bytes> {
+    /// Reads a short file; `None` if it has more than `bytes_max` bytes.
+    pub(crate) async fn get(&self, path: &str, bytes_max: usize) -> anyhow::Result<Option<Bytes>> {
         match self {
             Self::Directory(directory) => directory.get(path, bytes_max).await,
             Self::Bucket(bucket) => bucket.get(path, bytes_max).await,

@@ -405,14 +405,16 @@ nodes join with empty directories and copy the data from it. Writes after the ba
 Restore on one node only. An interrupted restore can be repeated.
 To a point in time, from the archive:
   pygmy restore --config node1.toml s3://shop/archive --time 2025-01-31T14:02:00Z --dry-run
-Exits with 1 if the directory is not empty, or the source is damaged or has a gap; nothing was
-changed then."
+Exits with 1 if the directory is not empty, or the source is damaged or has a gap, and with 3 if it
+is unreachable; nothing was changed then. Exits with 4 if the store was restored, but later parts of
+the archive are lost, so that their erasures are missing."
     )]
     Restore(Restore),
     /// Wait until the store answers linearizable reads
     #[command(after_help = "Examples:
   pygmy wait --timeout 60
-  pygmy wait --ready --url http://127.0.0.1:8101")]
+  pygmy wait --ready --url http://127.0.0.1:8101
+On a machine of a cluster, it also waits until the store accepts the token of that machine.")]
     Wait(Wait),
     /// Measure the throughput and the latency of a store
     #[command(after_help = "Examples:

@@ -304,6 +304,13 @@ pub(in crate::cli) struct Restore {
     /// File with a private key of age, for an encrypted backup or archive; can be repeated
     #[arg(long, value_name = "FILE")]
     pub(in crate::cli) identity: Vec<PathBuf>,
+    /// Restore an archive although no --identity decrypts its later parts, whose erasures are then
+    /// missing
+    #[arg(long)]
+    pub(in crate::cli) lost_key: bool,
+    /// Time for which a read from S3 is retried, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = seconds())]
+    pub(in crate::cli) timeout: u64,
     /// Skip this many further numbers of orders and of reservations, which lost ones may have had
     #[arg(long, value_name = "N", default_value_t = 0)]
     #[arg(value_parser = clap::value_parser!(u64).range(..=1_000_000_000))]

@@ -1,9 +1,9 @@
-//! Replays an archive to a point, and reads its rest for erasures, revocations and numbers. It runs
-//! on a thread that may block.
+//! Replays an archive to a point. It runs on a thread that may block.
 
 use std::{fs, io::Read, path::Path, sync::Arc};
 
 use anyhow::{Context, anyhow, bail, ensure};
+use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use indicatif::{ProgressBar, ProgressFinish};
 use pygmy_raft::{
@@ -11,50 +11,48 @@ use pygmy_raft::{
     member::ClusterId,
 };
 use pygmy_rest::time;
-use pygmy_storage::{carry_over::CarryOver, state::State};
 use tokio::runtime::Handle;
 
-use super::{STATE_DIR, load};
+use super::{
+    Job, STATE_DIR,
+    fault::{Attempt, Fault},
+    load,
+    sequel::Sequel,
+};
 use crate::{
     backup::{
         archive::{Archive, ArchiveFile, BASES},
-        encoding::{Identities, KeyError},
+        encoding::Identities,
         names::{self, BACKUP},
-        repository::{Repository, cause},
+        repository::Repository,
     },
-    cli::backup_source::{BackupFile, BackupSource, bar, style},
+    cli::{
+        backup_source::{BackupFile, BackupSource, style},
+        source_reads::Retries,
+    },
 };
 
 /// The segments that are fetched ahead of the replay.
 const PREFETCHED: usize = 16;
-/// The most unreadable parts that a restore names.
-const UNREAD_MAX: usize = 10;
-
-/// What followed the restored point.
-#[derive(Default)]
-pub(super) struct Sequel {
-    pub(super) carried: CarryOver,
-    /// The highest index, time and numbers in the archive.
-    pub(super) end: Position,
-    /// The parts whose erasures and revocations are unknown.
-    pub(super) unread: Vec<String>,
-    /// Why an earlier base was used than the nearest one.
-    pub(super) skipped_base: Option<String>,
-}
 
 /// The archive of one cluster.
 pub(super) struct Reader<'a> {
-    archive: Archive,
+    pub(super) archive: Archive,
     /// Oldest first.
-    bases: Vec<ArchiveFile>,
+    pub(super) bases: Vec<ArchiveFile>,
+    pub(super) retries: Retries,
+    pub(super) is_key_lost: bool,
     keys: &'a Arc<Identities>,
     scratch: &'a Path,
     /// That of the first segment that was read.
     cluster: Option<ClusterId>,
 }
 
-fn wait<T>(request: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
-    Handle::current().block_on(request).map_err(|error| anyhow!(cause(&error)))
+fn wait<T, F: Future<Output = anyhow::Result<T>>>(
+    retries: Retries,
+    attempt: impl FnMut() -> F,
+) -> anyhow::Result<T> {
+    Ok(Handle::current().block_on(retries.read(attempt))?)
 }
 
 fn shown(at: Position) -> String {
@@ -65,10 +63,11 @@ impl<'a> Reader<'a> {
     /// Takes the folder of a cluster, or an archive with one such folder.
     pub(super) fn open(
         repository: Repository,
-        keys: &'a Arc<Identities>,
+        job: &'a Job,
         scratch: &'a Path,
     ) -> anyhow::Result<Self> {
-        let mut listing = wait(repository.list(""))?;
+        let (keys, retries, is_key_lost) = (&job.keys, job.retries, job.is_key_lost);
+        let mut listing = wait(retries, || repository.list(""))?;
         if listing.folders.iter().any(|folder| folder == BASES) {
             listing.folders = vec![String::new()];
         } else {
@@ -79,16 +78,18 @@ impl<'a> Reader<'a> {
         let mut found = Vec::new();
         for folder in listing.folders {
             let archive = Archive::new(repository.clone(), &folder);
-            let bases = wait(archive.bases())?;
+            let bases = wait(retries, || archive.bases())?;
             if !bases.is_empty() {
-                found.push((folder, Self { archive, bases, keys, scratch, cluster: None }));
+                let reader =
+                    Self { archive, bases, retries, is_key_lost, keys, scratch, cluster: None };
+                found.push((folder, reader));
             }
         }
         if found.len() > 1 {
             let mut clusters = String::new();
             for (folder, Self { archive, bases, .. }) in &found {
                 let newest = bases[bases.len() - 1].last;
-                let end = end_of(newest, &wait(archive.segments_after(newest))?);
+                let end = end_of(newest, &wait(retries, || archive.segments_after(newest))?);
                 let (from, to) = (time(bases[0].last.log_time_ms), time(end.log_time_ms));
                 clusters += &format!("\n  {folder}  from {from} to {to}, order {}", end.last_order);
             }
@@ -108,19 +109,17 @@ impl<'a> Reader<'a> {
     pub(super) fn recover(mut self, until: Option<Until>) -> anyhow::Result<(Replay, Sequel)> {
         let mut bases = self.bases.clone();
         bases.retain(|base| until.is_none_or(|until| until.includes(base.last)));
-        let mut skipped = None;
+        let mut skipped: Option<Fault> = None;
         while let Some(base) = bases.pop() {
-            let mut replay = match self.load_base(&base) {
+            let mut replay = match self.load_base(&base, STATE_DIR)? {
                 Ok(replay) => replay,
-                Err(error) => {
-                    let is_key = error.is::<KeyError>();
-                    let error = anyhow!("cannot read {}: {}", base.path, super::message(&error));
-                    ensure!(!is_key, skipped.unwrap_or(error));
-                    skipped.get_or_insert(error);
+                Err(fault) => {
+                    ensure!(!fault.needs_key || self.is_key_lost, "{}", skipped.unwrap_or(fault));
+                    skipped.get_or_insert(fault);
                     continue;
                 }
             };
-            let segments = wait(self.archive.segments_after(base.last))?;
+            let segments = wait(self.retries, || self.archive.segments_after(base.last))?;
             let end = end_of(self.bases[self.bases.len() - 1].last, &segments);
             let until = until.unwrap_or(Until::Index(end.index));
             ensure!(
@@ -128,50 +127,67 @@ impl<'a> Reader<'a> {
                 "the archive ends at {}; leave out --time and --index to restore all of it",
                 shown(end)
             );
-            let replayed = self.replay(&mut replay, &segments, until);
-            replayed.map_err(|error| match &skipped {
-                Some(skipped) => anyhow!("{skipped}. From an earlier base: {error}"),
-                None => error,
-            })?;
-            let sequel = self.read_sequel(replay.state(), &segments, end);
-            let skipped_base = skipped.map(|error| error.to_string());
+            if let Some((fault, last_good)) = self.replay(&mut replay, &segments, until)? {
+                let earlier = skipped.map(|skipped| format!("{skipped}. From an earlier base: "));
+                let text = format!("{}{fault}", earlier.unwrap_or_default());
+                ensure!(!fault.needs_key || self.is_key_lost, text);
+                let (time, index) = (time(last_good.log_time_ms), last_good.index);
+                bail!("{text}. The last good time is {time}; restore it with --index {index}");
+            }
+            let sequel = self.read_sequel(replay.state(), &segments, end)?;
+            let skipped_base = skipped.map(|fault| fault.text);
             return Ok((replay, Sequel { skipped_base, ..sequel }));
         }
-        let begins =
-            || anyhow!("the archive begins at {}; name a later point", shown(self.bases[0].last));
-        Err(skipped.unwrap_or_else(begins))
+        Err(match skipped {
+            Some(fault) => anyhow!(fault.text),
+            None => {
+                anyhow!("the archive begins at {}; name a later point", shown(self.bases[0].last))
+            }
+        })
     }
 
-    fn fetch(&self, base: &ArchiveFile) -> anyhow::Result<BackupFile> {
-        let source = BackupSource::Stored(self.archive.repository.clone(), base.path.clone());
-        source.fetch(self.scratch, self.keys)
+    pub(super) fn fetch(&self, base: &ArchiveFile) -> anyhow::Result<BackupFile> {
+        let (repository, path) = (self.archive.repository.clone(), base.path.clone());
+        BackupSource::Stored(repository, path, self.retries).fetch(self.scratch, self.keys)
     }
 
-    fn load_base(&self, base: &ArchiveFile) -> anyhow::Result<Replay> {
+    /// Loads a base into a directory of the scratch folder.
+    pub(super) fn load_base(&self, base: &ArchiveFile, directory: &str) -> Attempt<Replay> {
         // Left by the attempt with a later base.
-        let _ = fs::remove_dir_all(self.scratch.join(STATE_DIR));
-        let file = self.fetch(base)?;
-        let replay = load(&file, self.scratch)?;
-        fs::remove_file(&file.path)?;
-        let index = Position::of(replay.state()).index;
-        ensure!(index == base.last.index, "it ends at index {index}, unlike its name");
-        Ok(replay)
+        self.remove_replay(directory);
+        let loaded = self.fetch(base).and_then(|file| {
+            let replay = load(&file, &self.scratch.join(directory))?;
+            fs::remove_file(&file.path)?;
+            let index = Position::of(replay.state()).index;
+            ensure!(index == base.last.index, "it ends at index {index}, unlike its name");
+            Ok(replay)
+        });
+        Fault::sort("read", &base.path, loaded)
     }
 
-    fn replay(
+    pub(super) fn remove_replay(&self, directory: &str) {
+        // After an error it goes with the scratch folder.
+        let _ = fs::remove_dir_all(self.scratch.join(directory));
+    }
+
+    /// Returns the fault that ends the replay before the point, with the last good position.
+    pub(super) fn replay(
         &mut self,
         replay: &mut Replay,
         segments: &[ArchiveFile],
         until: Until,
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<Option<(Fault, Position)>> {
         let mut at = Position::of(replay.state());
+        let segments: Vec<_> =
+            segments.iter().filter(|f| f.last.index > at.index).cloned().collect();
         let count = segments.iter().take_while(|file| until.includes(file.last)).count();
         let progress = segment_bar("replaying", count);
         let (mut damage, mut following) = (None, None);
-        for (file, bytes) in prefetched(&self.archive, segments) {
+        for fetched in prefetched(&self.archive, &segments, self.retries) {
             if until == Until::Index(at.index) {
-                return Ok(());
+                return Ok(None);
             }
+            let (file, bytes) = fetched?;
             progress.inc(1);
             if file.first > at.index + 1 {
                 following = Some(file.first);
@@ -180,113 +196,57 @@ impl<'a> Reader<'a> {
             if file.last.index <= at.index {
                 continue;
             }
-            // A segment of another leader may have the same entries.
-            let Ok(segment) = self.decode(file, bytes).map_err(|error| damage = Some(error)) else {
-                continue;
-            };
-            match replay.apply(&segment, until) {
-                Ok(true) => return Ok(()),
-                Ok(false) => (at, damage) = (Position::of(replay.state()), None),
-                Err(error) => {
-                    let error = format!("cannot replay {}: {error}", file.path);
-                    return Err(with_last_good(&error, replay.verified()));
+            let segment = match Fault::sort("read", &file.path, self.decode(file, bytes))? {
+                Ok(segment) => segment,
+                // A segment of another leader may have the same entries.
+                Err(fault) => {
+                    damage = Some(fault);
+                    continue;
                 }
+            };
+            let applied = replay.apply(&segment, until).map_err(anyhow::Error::from);
+            match Fault::sort("replay", &file.path, applied)? {
+                Ok(true) => return Ok(None),
+                Ok(false) => (at, damage) = (Position::of(replay.state()), None),
+                Err(fault) => return Ok(Some((fault, replay.verified()))),
             }
         }
         if is_at(until, at) {
-            return Ok(());
+            return Ok(None);
         }
-        let next_base = self.bases.iter().map(|base| base.last).find(|base| base.index > at.index);
-        let mut fault = match (damage, following) {
-            (Some(damage), _) => damage.to_string(),
-            (None, Some(first)) => format!("entries {} to {} are missing", at.index + 1, first - 1),
-            (None, None) => format!("the entries from {} on are missing", at.index + 1),
-        };
-        if let Some(base) = next_base {
-            fault += &format!(". The next base is from {}", shown(base));
+        let first = at.index + 1;
+        let mut fault = damage.unwrap_or_else(|| {
+            Fault::damage(match following {
+                Some(next) => format!("entries {first} to {} are missing", next - 1),
+                None => format!("the entries from {first} on are missing"),
+            })
+        });
+        if let Some(base) = self.bases.iter().find(|base| base.last.index > at.index) {
+            fault.text += &format!(". The next base is from {}", shown(base.last));
         }
-        Err(with_last_good(&fault, at))
+        Ok(Some((fault, at)))
     }
 
-    fn decode(
+    pub(super) fn decode(
         &mut self,
         file: &ArchiveFile,
-        fetched: anyhow::Result<bytes::Bytes>,
+        fetched: Option<Bytes>,
     ) -> anyhow::Result<Segment> {
-        let decode = || {
-            let (fetched, mut bytes) = (fetched?, Vec::new());
-            let mut content = self.keys.decode(&fetched[..])?.take(SEGMENT_BYTES_MAX as u64);
-            content.read_to_end(&mut bytes).context("it is truncated or damaged")?;
-            let segment = Segment::decode(&bytes)?;
-            let is_named = segment.indexes() == (file.first..=file.last.index);
-            ensure!(is_named, "it has other entries than its name says");
-            let cluster = *self.cluster.get_or_insert(segment.cluster());
-            ensure!(segment.cluster() == cluster, "it is from the cluster {}", segment.cluster());
-            Ok(segment)
-        };
-        decode().map_err(|error| anyhow!("cannot read {}: {error}", file.path))
-    }
-
-    /// Reads the entries after the restored state. The newest base stands in for missing ones.
-    fn read_sequel(&mut self, state: &State, segments: &[ArchiveFile], end: Position) -> Sequel {
-        let (mut carried, mut read) = (CarryOver::default(), Position::of(state).index);
-        let later: Vec<_> = segments.iter().filter(|f| f.last.index > read).cloned().collect();
-        let progress = segment_bar("reading later entries", later.len());
-        let (mut holes, mut fault) = (Vec::new(), None);
-        for (file, bytes) in prefetched(&self.archive, &later) {
-            progress.inc(1);
-            if file.last.index <= read {
-                continue;
-            }
-            let added = self.decode(file, bytes).and_then(|segment| {
-                segment.proposals_after(read).try_for_each(|proposal| {
-                    carried.add_command(state, &proposal?.command);
-                    Ok(())
-                })
-            });
-            match added {
-                Ok(()) if file.first > read + 1 => {
-                    holes.push((read + 1, file.first - 1, fault.take()))
-                }
-                Ok(()) => fault = None,
-                Err(error) => {
-                    fault.get_or_insert(error);
-                    continue;
-                }
-            }
-            read = file.last.index;
-        }
-        drop(progress);
-        if read < end.index {
-            holes.push((read + 1, end.index, fault));
-        }
-        let mut unread = Vec::new();
-        let base = &self.bases[self.bases.len() - 1];
-        if holes.first().is_some_and(|(first, ..)| *first <= base.last.index) {
-            let added = self.fetch(base).and_then(|file| {
-                Ok(carried.add_snapshot(state, &mut file.open(&bar("reading a later base"))?)?)
-            });
-            match added {
-                Ok(()) => holes.retain(|(_, last, _)| *last > base.last.index),
-                Err(error) => unread.push(format!("cannot read {}: {error}", base.path)),
-            }
-        }
-        unread.extend(holes.into_iter().take(UNREAD_MAX).map(|(first, last, fault)| match fault {
-            Some(fault) => format!("entries {first} to {last}: {fault}"),
-            None => format!("entries {first} to {last} are missing"),
-        }));
-        Sequel { carried, end, unread, skipped_base: None }
+        let (fetched, mut bytes) = (fetched.context("it is too long")?, Vec::new());
+        let mut content = self.keys.decode(&fetched[..])?.take(SEGMENT_BYTES_MAX as u64);
+        content.read_to_end(&mut bytes).context("it is truncated or damaged")?;
+        let segment = Segment::decode(&bytes)?;
+        let is_named = segment.indexes() == (file.first..=file.last.index);
+        ensure!(is_named, "it has other entries than its name says");
+        let cluster = *self.cluster.get_or_insert(segment.cluster());
+        ensure!(segment.cluster() == cluster, "it is from the cluster {}", segment.cluster());
+        Ok(segment)
     }
 }
 
 /// Whether a position is the point itself.
 fn is_at(until: Until, at: Position) -> bool {
     until == Until::Index(at.index) || until == Until::Time(at.log_time_ms)
-}
-
-fn with_last_good(fault: &str, at: Position) -> anyhow::Error {
-    let (time, index) = (time(at.log_time_ms), at.index);
-    anyhow!("{fault}. The last good time is {time}; restore it with --index {index}")
 }
 
 /// The highest index, time and numbers of a base and some segments.
@@ -300,21 +260,33 @@ fn end_of(mut end: Position, segments: &[ArchiveFile]) -> Position {
     end
 }
 
-/// The content of each file. The next ones are fetched while the caller works.
-fn prefetched<'a>(
+/// The content of each file, unless it is too long. The next ones are fetched while the caller
+/// works. A failed request is repeated alone, which also lowers the rate.
+pub(super) fn prefetched<'a>(
     archive: &Archive,
     files: &'a [ArchiveFile],
-) -> impl Iterator<Item = (&'a ArchiveFile, anyhow::Result<bytes::Bytes>)> + use<'a> {
+    retries: Retries,
+) -> impl Iterator<Item = anyhow::Result<(&'a ArchiveFile, Option<Bytes>)>> + use<'a> {
     let repository = archive.repository.clone();
-    let fetch = move |file: &ArchiveFile| {
+    let get = move |file: &ArchiveFile| {
         let (repository, path) = (repository.clone(), file.path.clone());
-        tokio::spawn(async move { repository.get(&path, SEGMENT_BYTES_MAX).await })
+        async move { repository.get(&path, SEGMENT_BYTES_MAX).await }
     };
-    let mut fetched = stream::iter(files).map(fetch).buffered(PREFETCHED);
-    files.iter().map(move |file| (file, wait(async { fetched.next().await.context("no reply")?? })))
+    let first_try = get.clone();
+    let mut ahead =
+        stream::iter(files).map(move |file| tokio::spawn(first_try(file))).buffered(PREFETCHED);
+    files.iter().map(move |file| {
+        let bytes = match Handle::current().block_on(ahead.next()) {
+            Some(Ok(Ok(bytes))) => bytes,
+            Some(_) | None => {
+                wait(retries, || get(file)).with_context(|| format!("cannot read {}", file.path))?
+            }
+        };
+        Ok((file, bytes))
+    })
 }
 
-fn segment_bar(message: &'static str, segments: usize) -> ProgressBar {
+pub(super) fn segment_bar(message: &'static str, segments: usize) -> ProgressBar {
     let bar = ProgressBar::new(segments as u64).with_finish(ProgressFinish::AndClear);
     bar.with_style(style("{msg} {wide_bar} {pos}/{len} segments {eta}")).with_message(message)
 }

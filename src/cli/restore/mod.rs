@@ -6,7 +6,9 @@
 mod amend;
 mod archive;
 mod destination;
+mod fault;
 mod report;
+mod sequel;
 
 use std::{
     fs::{self, File},
@@ -15,7 +17,7 @@ use std::{
     sync::Arc,
 };
 
-use anyhow::{Context, anyhow};
+use anyhow::Context;
 use pygmy_raft::{
     archive::{Position, Replay, Until},
     environment::{Environment, Tokio},
@@ -29,16 +31,17 @@ use pygmy_storage::{
 };
 
 use self::{
-    archive::Sequel,
     destination::Destination,
     report::{FromArchive, Outcome, Point},
+    sequel::Sequel,
 };
 use super::{
-    CommandError, CommandOutput,
+    CommandError, CommandOutput, Exit,
     args::Restore,
     backup_source::{BackupFile, Source, as_damage, bar, identities, spinner},
     no, serve,
     serve::with_causes as message,
+    source_reads::{ReadError, Retries},
 };
 use crate::{backup::encoding::Identities, config::NodeConfig};
 
@@ -58,6 +61,8 @@ const TIME_ZONES_MS: LogTimeMs = 24 * 3_600_000;
 struct Job {
     config: NodeConfig,
     keys: Arc<Identities>,
+    is_key_lost: bool,
+    retries: Retries,
     until: Option<Until>,
     skip_orders: u64,
     is_single: bool,
@@ -83,6 +88,8 @@ pub(super) async fn restore(args: Restore) -> Result<CommandOutput, CommandError
         is_single: own.single,
         config: serve::node_config(own, serve::sources(&args.set))?,
         keys: identities(&args.identity)?,
+        is_key_lost: args.lost_key,
+        retries: Retries { seconds: args.timeout },
         until: time_ms.map(Until::Time).or(args.index.map(Until::Index)),
         now_ms: Tokio::clock_ms(),
         skip_orders,
@@ -92,7 +99,7 @@ pub(super) async fn restore(args: Restore) -> Result<CommandOutput, CommandError
         serve_with,
     };
     // First, so that a wrong name leads to this error only.
-    let source = Source::find(&file).await?;
+    let source = Source::find(&file, job.retries).await?;
     if job.until.is_some() && matches!(source, Source::Backup(_)) {
         return Err(CommandError::usage(format!(
             "--time and --index need an archive, and {} is one backup; name the value of \
@@ -107,7 +114,10 @@ pub(super) async fn restore(args: Restore) -> Result<CommandOutput, CommandError
     tokio::task::spawn_blocking(work)
         .await
         .map_err(|error| no(format!("the restore was aborted: {error}; run it again")))?
-        .map_err(|error| no(message(&error)))
+        .map_err(|error| CommandError {
+            message: message(&error),
+            exit: ReadError::exit(&error, Exit::No),
+        })
 }
 
 /// Refuses to correct times by a clock that is certainly wrong.
@@ -132,8 +142,8 @@ impl Job {
         let prepare = |scratch: &Path| {
             self.prepare(source, scratch).map_err(|error| match error.downcast().map(as_damage) {
                 Ok(error) if error.is_damage() => RestoreError::Damaged(error).into(),
-                Ok(error) => failure(name, &error.into()),
-                Err(error) => failure(name, &error),
+                Ok(error) => failure(name, error.into()),
+                Err(error) => failure(name, error),
             })
         };
         if self.dry_run {
@@ -152,7 +162,7 @@ impl Job {
     fn prepare(&self, source: Source, scratch: &Path) -> anyhow::Result<(BackupFile, Outcome)> {
         let (mut replay, sequel) = match source {
             Source::Folder(repository) => {
-                let reader = archive::Reader::open(repository, &self.keys, scratch)?;
+                let reader = archive::Reader::open(repository, self, scratch)?;
                 reader.recover(self.until).map(|(replay, sequel)| (replay, Some(sequel)))?
             }
             Source::Backup(backup) => {
@@ -164,7 +174,7 @@ impl Job {
                     let outcome = Outcome { contents, restored: None, point: None, archive: None };
                     return Ok((backup, outcome));
                 }
-                (load(&backup, scratch)?, None)
+                (load(&backup, &scratch.join(STATE_DIR))?, None)
             }
         };
         let point = Some(Point {
@@ -201,17 +211,21 @@ impl Job {
     }
 }
 
-fn failure(source: &Path, error: &anyhow::Error) -> anyhow::Error {
-    anyhow!("cannot restore {}: {}\nNothing was changed.", source.display(), message(error))
+fn failure(source: &Path, error: anyhow::Error) -> anyhow::Error {
+    let (source, mut why) = (source.display(), message(&error));
+    if let Some(ReadError::Failed(_)) = error.downcast_ref() {
+        why += ". Remove the cause, and repeat the command";
+    }
+    error.context(format!("cannot restore {source}: {why}\nNothing was changed."))
 }
 
 fn contents(backup: &BackupFile) -> anyhow::Result<Contents> {
     Ok(snapshot::read_contents(&mut backup.open(&indicatif::ProgressBar::hidden())?)?)
 }
 
-/// Checks a backup, and loads it into the scratch folder.
-fn load(backup: &BackupFile, scratch: &Path) -> anyhow::Result<Replay> {
-    let (volume, bar) = (DirVolume::open(&scratch.join(STATE_DIR), CACHE_BYTES)?, bar("loading"));
+/// Checks a backup, and loads it into a new directory.
+fn load(backup: &BackupFile, directory: &Path) -> anyhow::Result<Replay> {
+    let (volume, bar) = (DirVolume::open(directory, CACHE_BYTES)?, bar("loading"));
     Ok(Replay::open(Arc::new(volume), &mut backup.open(&bar)?)?)
 }
 

@@ -9,7 +9,7 @@ use pygmy_storage::{ids::LogTimeMs, snapshot::Contents};
 use serde::Serialize;
 
 use super::{Job, amend::Repeated};
-use crate::cli::{CommandOutput, Exit, printable::printable};
+use crate::cli::{CommandOutput, Exit, cluster_settings::shown_keys, printable::printable};
 
 /// What a restore has done, or a dry run would do.
 pub(super) struct Outcome {
@@ -89,14 +89,16 @@ impl Outcome {
         notes.extend(skipped.map(|why| format!("WARNING: {why}. An earlier base was used.")));
         if !report.unread.is_empty() {
             notes.push(format!(
-                "WARNING: later parts of the archive are unreadable. Repeat their erasures, \
-                 revocations and changes of settings yourself.\n  {}",
+                "WARNING: later parts of the archive are unreadable, so erased data and revoked \
+                 tokens may be back. Repeat the erasures, revocations and changes of settings of \
+                 these parts yourself.\n  {}",
                 report.unread.join("\n  ")
             ));
         }
         let note = (!notes.is_empty()).then(|| notes.join("\n"));
+        let exit = if report.unread.is_empty() { Exit::Ok } else { Exit::Unknown };
         if job.json {
-            return CommandOutput { note, ..CommandOutput::json(&report, Exit::Ok) };
+            return CommandOutput { note, ..CommandOutput::json(&report, exit) };
         }
         let tokens = tokens.iter().map(|one| format!("{} ({})", one.name, one.scopes.join(", ")));
         let mut lines = self.summary(job, &report);
@@ -115,7 +117,7 @@ impl Outcome {
                     .to_owned(),
             );
         }
-        CommandOutput { note, ..CommandOutput::ok(lines.join("\n")) }
+        CommandOutput { text: lines.join("\n"), note, exit }
     }
 
     fn summary(&self, job: &Job, report: &Report<'_>) -> Vec<String> {
@@ -175,7 +177,7 @@ impl Outcome {
         let kept =
             targets.iter().filter_map(|(key, value)| Some(format!("{key}={}", value.as_ref()?)));
         let kept = kept.collect::<Vec<_>>().join(", ");
-        let encryption = match settings.encrypt_to.join(",") {
+        let encryption = match shown_keys(&settings.encrypt_to) {
             none if none.is_empty() => "not encrypted".to_owned(),
             keys => format!("encrypted to {keys}"),
         };

@@ -130,3 +130,18 @@ fn later_erasures_and_revocations_are_carried_over() {
         assert_eq!(orders_of(&m, "eve", false), [3]);
     }
 }
+
+/// The later snapshot cannot tell whether it was erased first.
+#[test]
+fn reservation_pruned_within_gap_loses_its_customer() {
+    let mut backup = Vec::new();
+    snapshot::export(&Machine::latest().view(), &mut backup).unwrap();
+    let (mut m, mut carried) = (restored(), CarryOver::default());
+    carried.add_snapshot(m.state(), &mut &backup[..]).unwrap();
+    while let Some(erase) = carried.next_erasure(&m.view()).unwrap() {
+        m.run(Command::Erase(erase));
+    }
+    m.assert_consistent();
+    assert_eq!(m.view().reservation(1).unwrap().customer, None);
+    assert_eq!(orders_of(&m, "ada", false), [1]);
+}
