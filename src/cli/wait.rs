@@ -24,12 +24,17 @@ pub(super) async fn wait(args: Wait) -> Result<CommandOutput, CommandError> {
     let attempt = ATTEMPT.min(limit);
     let timeouts =
         Timeouts { connect: attempt, attempt, total: attempt, nobody_there: Duration::ZERO };
-    let client = Target::find(&args.url, &args.given, &args.ca)?.client(timeouts, None)?;
+    let target = Target::find(&args.url, &args.given, &args.ca)?;
+    let has_token = target.has_token();
+    let client = target.client(timeouts, None)?;
     let progress = Progress::new(args.quiet);
     let start = Instant::now();
     loop {
-        let result =
-            if args.ready { probed(client.ready().await) } else { linearizable(&client).await };
+        let result = if args.ready {
+            probed(client.ready().await)
+        } else {
+            linearizable(&client, has_token).await
+        };
         let reason = match result {
             Ok(()) => {
                 progress.finish();
@@ -61,12 +66,13 @@ pub(super) async fn wait(args: Wait) -> Result<CommandOutput, CommandError> {
     }
 }
 
-/// Sends a linearizable read; returns the reason if it fails.
-async fn linearizable(client: &Client) -> Result<(), String> {
+/// Sends a linearizable read; returns the reason if it fails. The token of this machine must be
+/// valid, too, because the next command uses it: a new member has it before the store knows it.
+async fn linearizable(client: &Client, has_token: bool) -> Result<(), String> {
     match client.items(&ItemQuery { limit: Some(1), ..ItemQuery::default() }).await {
         Ok(_) => Ok(()),
         // The health check makes the same read, and needs no token.
-        Err(ClientError::Refused(problem)) if problem.status == 401 => {
+        Err(ClientError::Refused(problem)) if problem.status == 401 && !has_token => {
             probed(client.cluster_ready().await)
         }
         Err(error) => Err(reason(&error)),

@@ -76,6 +76,11 @@ impl Target {
         Ok(Self { url, trust, token })
     }
 
+    /// Whether the store is the cluster of this machine, which has a token for it.
+    pub(in crate::cli) fn has_token(&self) -> bool {
+        self.token.is_some()
+    }
+
     /// A client with the named token, or else with that of this machine.
     pub(in crate::cli) fn client(
         self,
