@@ -92,12 +92,13 @@ pub(super) async fn rotate_secret(reading: Reading) -> Result<CommandOutput, Com
     Ok(shown(&await_rotation(&client, |_| true).await?, reading.json))
 }
 
-/// After a removal: waits until the credentials of these former members open nothing. Returns the
-/// advice for the operator.
-pub(super) async fn await_retirement(client: &Client, members: &[&str]) -> String {
+/// After a removal: waits until the credentials of the removed member, and of a machine that was to
+/// replace it, open nothing. `members` are those that are left. Returns the text for the operator.
+pub(super) async fn await_retirement(client: &Client, removed: &str, members: &[&str]) -> String {
     let is_retired = |all: &Machines| {
-        let mut joined = all.machines.iter().filter(|m| m.joined && m.role == MachineRole::Member);
-        joined.all(|machine| members.contains(&machine.name.as_str()))
+        let all = all.machines.iter().filter(|machine| machine.role == MachineRole::Member);
+        let mut due = all.filter(|machine| machine.joined || machine.name == removed);
+        due.all(|machine| members.contains(&machine.name.as_str()))
     };
     // An earlier version has no such route.
     if client
@@ -112,11 +113,11 @@ pub(super) async fn await_retirement(client: &Client, members: &[&str]) -> Strin
         Ok(_) => "Its token is revoked, and the cluster secret is rotated. Erase its disk: it has \
                   the data, and the key of the authority."
             .to_owned(),
-        Err(_) => {
-            "The leader now revokes its token and rotates the cluster secret. `pygmy cluster \
-                   machines` on another member shows when that is complete."
-                .to_owned()
-        }
+        Err(_) => format!(
+            "WARNING: the end of its credentials is not confirmed. Run `pygmy cluster machines` on \
+             another member: they have ended when {removed} is not listed and no rotation is \
+             running. If it stays listed, revoke its token."
+        ),
     }
 }
 
@@ -158,10 +159,11 @@ fn shown(all: &Machines, json: bool) -> CommandOutput {
     let machines = all.machines.iter().map(|machine| {
         let state = if machine.joined { "joined" } else { "joining" };
         let secret = machine.has_secret.map_or("-", |has| if has { "current" } else { "old" });
-        let cells = [&machine.name, machine.role.as_str(), state, &machine.token, secret];
+        let hosts = if machine.hosts.is_empty() { "-".into() } else { machine.hosts.join(", ") };
+        let cells = [&machine.name, machine.role.as_str(), state, &machine.token, secret, &hosts];
         cells.map(str::to_owned).into()
     });
-    let mut text = show::table(&["machine", "role", "state", "token", "secret"], machines);
+    let mut text = show::table(&["machine", "role", "state", "token", "secret", "hosts"], machines);
     if !all.join_tokens.is_empty() {
         let tokens = all.join_tokens.iter().map(|token| {
             let uses = token.uses_left.to_string();

@@ -17,11 +17,19 @@ pub(super) async fn change(
     let mut change = MemberChange::new(action, args.member);
     change.force = args.force;
     let client = args.reading.remote.client()?;
+    let mut name = change.member.clone();
+    // After the removal, nothing tells the name of an id.
+    if let (MemberAction::Remove, Ok(id)) = (action, name.parse::<u64>()) {
+        let members = client.cluster_status().await?.members;
+        let named = members.iter().find(|member| member.name == name);
+        let member = named.or_else(|| members.iter().find(|member| member.id == id));
+        name = member.map_or(name, |member| member.name.clone());
+    }
     let cluster = client.change_member(&change).await.map_err(admin_error)?;
     let mut output = changed(&cluster, args.reading.json);
     if action == MemberAction::Remove {
         let members: Vec<_> = cluster.members.iter().map(|member| member.name.as_str()).collect();
-        output.note = Some(machines::await_retirement(&client, &members).await);
+        output.note = Some(machines::await_retirement(&client, &name, &members).await);
     }
     Ok(output)
 }

@@ -96,7 +96,8 @@ pub struct AuditRecord {
 }
 
 impl AuditRecord {
-    fn new(token: Option<&str>, request: &Parts) -> Self {
+    /// The record of a request that is always audited.
+    pub fn new(token: Option<&str>, request: &Parts) -> Self {
         let forwarded = [FORWARDED_FOR, X_FORWARDED_FOR];
         Self {
             token: token.map(str::to_owned),

@@ -12,8 +12,8 @@ use rcgen::{
 };
 
 /// A certificate is valid from before its creation, for clocks that are behind: by a tenth of its
-/// life, and at most by this time.
-const BACKDATING_MAX: Duration = Duration::from_secs(3600);
+/// life, and at most by this time. A wrong time zone or date stays within it.
+const BACKDATING_MAX: Duration = Duration::from_secs(48 * 3600);
 
 /// The holder of a certificate.
 #[derive(Debug, Clone, Copy)]

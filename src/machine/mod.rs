@@ -19,7 +19,7 @@ use std::{
 };
 
 use age::{pq::Identity, secrecy::ExposeSecret};
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use jiff::Timestamp;
 use pygmy_http::tls::{Validity, pinned};
@@ -217,6 +217,22 @@ impl Credentials {
         let chain = self.parse(CERTIFICATE, |pem| certificates(pem.as_bytes())).ok()?;
         let validity = Validity::of(&chain[0])?;
         validity.check(Timestamp::now()).ok().map(|()| validity.until)
+    }
+
+    /// On a facade: stores a certificate from a member, if it is valid now and outlasts the current
+    /// one.
+    pub(crate) fn replace_certificate(&self, pem: &str) -> Result<()> {
+        let chain = certificates(pem.as_bytes()).ok();
+        let validity = chain.and_then(|chain| Validity::of(&chain[0]));
+        let validity @ Validity { from, until } =
+            validity.context("its certificate is malformed")?;
+        let now = Timestamp::now();
+        ensure!(
+            validity.check(now).is_ok() && Some(until) >= self.valid_until(),
+            "its certificate is valid from {from} to {until}, and the time here is {now:.0}; \
+             check the clocks of both machines"
+        );
+        self.write(CERTIFICATE, pem)
     }
 
     pub(crate) fn has_certificate(&self) -> bool {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use pygmy_http::tls::pinned;
+use pygmy_raft::network::http::Resolver;
 use pygmy_rest::machines::SealedSecrets;
 use reqwest::{RequestBuilder, StatusCode, redirect::Policy};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -89,14 +90,40 @@ pub(crate) enum CallError {
 
 /// Calls the members of one authority, and no other server.
 #[derive(Clone)]
-pub(crate) struct Caller(reqwest::Client);
+pub(crate) struct Caller {
+    http: reqwest::Client,
+    /// A slow lookup outlives a call with a short timeout, so that the next call needs none.
+    resolver: Resolver,
+}
 
 impl Caller {
     pub(crate) fn new(fingerprint: &str) -> reqwest::Result<Self> {
-        let client =
-            reqwest::Client::builder().tls_backend_preconfigured(pinned::client(fingerprint));
-        let client = client.no_proxy().redirect(Policy::none()).pool_max_idle_per_host(0);
-        client.connect_timeout(CONNECT_TIMEOUT).timeout(CALL_TIMEOUT).build().map(Self)
+        let resolver = Resolver::default();
+        let http = reqwest::Client::builder()
+            .tls_backend_preconfigured(pinned::client(fingerprint))
+            .dns_resolver(resolver.clone())
+            .no_proxy()
+            .redirect(Policy::none())
+            .pool_max_idle_per_host(0)
+            .connect_timeout(CONNECT_TIMEOUT)
+            .timeout(CALL_TIMEOUT)
+            .build()?;
+        Ok(Self { http, resolver })
+    }
+
+    /// Sends a `POST` to one member. The lookup of its name precedes the timeouts.
+    pub(crate) async fn post_to<T: DeserializeOwned>(
+        &self,
+        address: &str,
+        path: &str,
+        token: &str,
+        body: &impl Serialize,
+    ) -> Result<T, CallError> {
+        let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
+        let found = self.resolver.resolve(host.trim_matches(['[', ']'])).await;
+        found.map_err(|error| CallError::Unavailable(error.to_string()))?;
+        let request = self.http.post(format!("https://{address}{path}"));
+        send(address, request.bearer_auth(token).json(body)).await
     }
 
     /// Sends a `POST` to one member after the other, until one answers or refuses it.
@@ -109,8 +136,7 @@ impl Caller {
     ) -> Result<T, CallError> {
         let mut errors = Vec::new();
         for address in addresses {
-            let request = self.0.post(format!("https://{address}{path}"));
-            match send(address, request.bearer_auth(token).json(body)).await {
+            match self.post_to(address, path, token, body).await {
                 Err(error @ (CallError::Foreign(_) | CallError::Unavailable(_))) => {
                     errors.push(error)
                 }
@@ -127,7 +153,7 @@ impl Caller {
     /// The newest secrets that one of these members has.
     pub(crate) async fn newest_secrets(&self, addresses: &[String]) -> Option<SealedSecrets> {
         let calls = addresses.iter().map(|address| {
-            let request = self.0.get(format!("https://{address}{SECRETS}"));
+            let request = self.http.get(format!("https://{address}{SECRETS}"));
             send::<SealedSecrets>(address, request.timeout(SECRETS_TIMEOUT))
         });
         join_all(calls).await.into_iter().flatten().max_by_key(|secrets| secrets.epoch)

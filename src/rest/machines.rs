@@ -97,6 +97,13 @@ impl JoinToken {
     }
 }
 
+/// The time by which joins and join tokens end. It is log time, so that the wrong clock of one
+/// member neither ends nor prolongs them.
+pub fn now_ms(node: &Node) -> Result<u64, ApiError> {
+    let detail = "This member has not compared its clock with the others yet. Retry.";
+    node.now_ms().ok_or_else(|| ApiError::new(Code::Recovering, detail))
+}
+
 /// The hash of the secret of a token.
 pub fn hash_of(secret: &str) -> String {
     blake3::hash(secret.as_bytes()).to_hex().to_string()
@@ -177,6 +184,12 @@ impl Machines {
             self.wants_rotation |= machine.role() == MachineRole::Member;
             self.retired_tokens.push(machine.token);
         }
+    }
+
+    /// Whether a member of this name was admitted, and has not completed its join.
+    pub(crate) fn awaits_member(&self, name: &str) -> bool {
+        let machine = self.machines.get(name);
+        machine.is_some_and(|m| m.role() == MachineRole::Member && m.joining_since_ms.is_some())
     }
 
     /// Adds a join token, unless it exists.

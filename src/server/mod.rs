@@ -2,6 +2,7 @@
 
 mod backups;
 mod facade_token;
+mod last_membership;
 pub(crate) mod machines;
 mod open_files;
 mod reload;
@@ -111,15 +112,15 @@ fn check_threads(count: usize, builder: fn() -> thread::Builder) -> anyhow::Resu
 }
 
 /// Opens the data directory and starts the node. This happens on a separate thread, because reading
-/// from disk blocks for a long time and health checks need replies in the meantime. Returns `None`
-/// if `cancelled` resolves while the node waits for other nodes, for example to join a cluster, or
+/// from disk blocks for a long time and health checks need replies in the meantime. Dropping the
+/// future cancels the start while the node waits for other nodes, for example to join a cluster, or
 /// for disk space.
 async fn start_node(
     config: NodeConfig,
     tls: Option<Arc<Tls>>,
-    cancelled: oneshot::Receiver<()>,
 ) -> anyhow::Result<Option<Arc<Node>>> {
     let runtime = Handle::current();
+    let (_cancel, cancelled) = oneshot::channel::<()>();
     let (started, result) = oneshot::channel();
     let start = async move {
         let cache_bytes = config.storage.cache_mb << 20;
@@ -159,7 +160,10 @@ pub fn serve_node(config: NodeConfig) -> BoxFuture<'static, anyhow::Result<()>> 
 }
 
 /// [`serve_node`]. SIGHUP reloads the configuration from `sources`.
-pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> anyhow::Result<()> {
+pub(crate) async fn run_node(
+    mut config: NodeConfig,
+    sources: Option<Sources>,
+) -> anyhow::Result<()> {
     let mut signals = StopSignals::catch()?;
     let credentials = sources.as_ref().and_then(Sources::credentials);
     let reloader = Reloader::new(sources, [&config.api.tls, &config.peer.tls])?;
@@ -205,19 +209,17 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
     let api = serve::serve_with(api_listener, api_tls, app, limits, stopped(stopping), DRAIN);
     let mut api = tokio::spawn(api);
 
-    let (cancel, cancelled) = oneshot::channel();
+    let start = |config| start_node(config, peer_tls.clone());
     let node = tokio::select! {
-        started = start_node(config.clone(), peer_tls.clone(), cancelled) => match started {
-            Err(error) if credentials.is_some() => return Err(machines::explain(error)),
-            started => started?,
-        },
+        started = machines::start_with_current_secret(credentials.as_ref(), &mut config, start) => {
+            started?
+        }
         signal = signals.next() => {
             tracing::info!(signal, "stopping during the start");
             None
         }
     };
     let Some(node) = node else {
-        drop(cancel);
         lifecycle.stop();
         stop.send_replace(true);
         // Only error replies are in flight. The data directory is in the same state as after a
@@ -225,6 +227,11 @@ pub(crate) async fn run_node(config: NodeConfig, sources: Option<Sources>) -> an
         let _ = tokio::time::timeout(START_DRAIN, api).await;
         return Ok(());
     };
+    if let Some(credentials) = &credentials {
+        last_membership::recall(&node, credentials);
+        let following = last_membership::follow(Arc::downgrade(&node), credentials.clone());
+        supervise(&node, "the record of the members", following);
+    }
     running.get_or_init(|| Arc::downgrade(&node));
     let mut reloading = reloader.with_node(node.clone(), &config.cluster).start();
     let (_reloading, returned) = oneshot::channel::<()>();

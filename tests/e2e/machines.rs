@@ -1,5 +1,8 @@
 //! A cluster of `pygmy cluster init`: joins, renewals, rotations and removals.
 
+mod old_copy;
+mod second_faults;
+
 use std::{cell::Cell, fs, io::Read, path::PathBuf, process::Output};
 
 use jiff::Timestamp;
@@ -12,6 +15,7 @@ use pygmy_harness::{
     cluster::CATALOG,
     launch,
     ports::free_port,
+    preload::Preload,
     process::{Process, if_successful, successful},
     until,
 };
@@ -85,8 +89,18 @@ impl Site {
     }
 
     async fn start(&self, machine: &str, arguments: &[String], text: &str) -> Process {
-        let from = self.log(machine).len();
-        let mut process = Process::start(arguments, &self.dir(machine).with_extension("log"));
+        self.start_with(machine, arguments, text, &Preload::default()).await
+    }
+
+    async fn start_with(
+        &self,
+        machine: &str,
+        arguments: &[String],
+        text: &str,
+        preload: &Preload,
+    ) -> Process {
+        let (from, log) = (self.log(machine).len(), self.dir(machine).with_extension("log"));
+        let mut process = Process::start_with(arguments, &log, preload);
         until(text, async || {
             assert_eq!(process.exit_status(), None);
             self.log(machine)[from..].contains(text).then_some(())

@@ -61,7 +61,7 @@ async fn secured_facade_metrics() -> String {
         let seconds = text.lines().find_map(|line| line.strip_prefix(&series)).expect(&text);
         ((seconds.parse::<f64>().unwrap() - Timestamp::now().as_second() as f64) / 86_400.0).round()
     };
-    assert_eq!((days("start", "tls_cert_file"), days("expiry", "tls_cert_file")), (0.0, 365.0));
+    assert_eq!((days("start", "tls_cert_file"), days("expiry", "tls_cert_file")), (-2.0, 365.0));
     assert!(days("expiry", "nodes_ca_file") > 365.0);
     text
 }

@@ -57,6 +57,9 @@ pub struct Machine {
     pub joined: bool,
     /// Whether it has the newest state of the cluster secret; null for a facade.
     pub has_secret: Option<bool>,
+    /// Its host names and IP addresses; missing for a member that has not started yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
 }
 
 /// A join token without its secret.

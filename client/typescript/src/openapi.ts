@@ -1601,6 +1601,8 @@ export interface components {
         Machine: {
             /** @description Whether it has the newest state of the cluster secret; null for a facade. */
             has_secret?: boolean | null;
+            /** @description Its host names and IP addresses; missing for a member that has not started yet. */
+            hosts?: string[];
             /** @description Whether it has completed its join. */
             joined: boolean;
             /** @description Its name. */

@@ -186,6 +186,7 @@ pub(super) async fn join<E: Environment, T: Transport>(
     let mut logged_at: Option<InstantOf<TypeConfig<E>>> = None;
     loop {
         let mut reasons = Vec::new();
+        let (mut refusal, mut is_accepted) = (None, false);
         // Every hint is followed: a member that lags may name a former leader or a former address.
         let configured = settings.bootstrap.iter().rev().map(|(_, member)| member.peer.clone());
         let mut next: Vec<String> = configured.collect();
@@ -195,7 +196,9 @@ pub(super) async fn join<E: Environment, T: Transport>(
                 continue;
             }
             let request = PeerRequest::<E>::Join(settings.member.clone());
-            match call(&transport, &anonymous, 0, address, &request, JOIN_TIMEOUT).await {
+            let reply = call(&transport, &anonymous, 0, address, &request, JOIN_TIMEOUT).await;
+            is_accepted |= reply.is_ok();
+            match reply {
                 Ok(PeerResponse::Join(Ok(ids))) => return Ok(ids),
                 Ok(PeerResponse::Join(Err(MembershipError::NotLeader(hint)))) => {
                     reasons.push(match &hint.leader {
@@ -212,10 +215,15 @@ pub(super) async fn join<E: Environment, T: Transport>(
                 }
                 Ok(_) => reasons.push(unexpected(address).to_string()),
                 Err(error @ CallError::Refused { refusal: Refusal::WrongSecret, .. }) => {
-                    return Err(StartError::Refused(error.to_string()));
+                    reasons.push(error.to_string());
+                    refusal = Some(error.to_string());
                 }
                 Err(error) => reasons.push(error.to_string()),
             }
+        }
+        // If another member accepts the secret, the refusing one has missed a rotation.
+        if let Some(refusal) = refusal.filter(|_| !is_accepted) {
+            return Err(StartError::Refused(refusal));
         }
         let now = TypeConfig::<E>::now();
         if logged_at.is_none_or(|at| now - at >= LOG_INTERVAL) {

@@ -7,11 +7,11 @@ use pygmy_http::{
     problem::{ApiError, Code},
     request_headers::idempotency_key,
 };
-use pygmy_raft::environment::{Environment, Tokio};
 
 use crate::{
+    Node,
     extract::{Json, Params, PathText, parse_write},
-    machines::{Machines, ROTATION_EPOCHS},
+    machines::{Kind, Machine, Machines, ROTATION_EPOCHS, now_ms},
     node_api::Api,
     openapi, registry,
     render::{json_reply, time},
@@ -41,7 +41,8 @@ pub(super) async fn get(
     params.finish()?;
     let reply = api.read(freshness).await?;
     let (all, _) = registry::get::<Machines>(reply.view.state.registry())?;
-    Ok(reply.json(&if all.is_of(&api.node) { shown(&all) } else { api::Machines::default() }))
+    let shown = all.is_of(&api.node).then(|| shown(&all, &api.node));
+    Ok(reply.json(&shown.unwrap_or_default()))
 }
 
 /// `POST /v1/cluster/join-tokens`
@@ -83,7 +84,7 @@ pub(super) async fn create_join_token(
         validator.finish()?;
         Ok(new)
     })?;
-    change(&api, &headers, |all| all.invite(&new, Tokio::clock_ms())).await
+    change(&api, &headers, |all| all.invite(&new, now_ms(&api.node)?)).await
 }
 
 /// `DELETE /v1/cluster/join-tokens/{name}`
@@ -157,12 +158,12 @@ async fn change(
     let changed = registry::update(&api.node, timeout, |all: &mut Machines| {
         all.require(&api.node)?;
         change(all)?;
-        Ok(shown(all))
+        Ok(shown(all, &api.node))
     });
     Ok(json_reply(StatusCode::OK, &changed.await?))
 }
 
-fn shown(all: &Machines) -> api::Machines {
+fn shown(all: &Machines, node: &Node) -> api::Machines {
     let mut shown = api::Machines::default();
     shown.authority.clone_from(&all.authority);
     (shown.rotations, shown.rotating) = (all.secrets.epoch / ROTATION_EPOCHS, all.is_rotating());
@@ -171,9 +172,10 @@ fn shown(all: &Machines) -> api::Machines {
         (row.name, row.role, row.token) = (name.clone(), machine.role(), machine.token.clone());
         row.joined = machine.joining_since_ms.is_none();
         row.has_secret = machine.epoch().map(|epoch| epoch >= all.secrets.epoch);
+        row.hosts = hosts(name, machine, node);
         shown.machines.push(row);
     }
-    let now_ms = Tokio::clock_ms();
+    let now_ms = node.now_ms().unwrap_or(0);
     for token in &all.join_tokens {
         if !token.is_revoked && token.uses_left > 0 && now_ms < token.expires_ms {
             let mut row = api::JoinToken::default();
@@ -183,4 +185,19 @@ fn shown(all: &Machines) -> api::Machines {
         }
     }
     shown
+}
+
+/// The hosts in the certificate of a facade, or in the addresses of a member.
+fn hosts(name: &str, machine: &Machine, node: &Node) -> Vec<String> {
+    let joined_after = match &machine.kind {
+        Kind::Facade { hosts, .. } => return hosts.clone(),
+        Kind::Member { joined_after, .. } => *joined_after,
+    };
+    let own = node.members().into_iter().rfind(|(id, m, _)| m.name == name && *id > joined_after);
+    let addresses = own.iter().flat_map(|(_, member, _)| [&member.api, &member.peer]);
+    let hosts = addresses.filter_map(|address| address.rsplit_once(':'));
+    let mut hosts: Vec<String> =
+        hosts.map(|(host, _)| host.trim_matches(['[', ']']).into()).collect();
+    hosts.dedup();
+    hosts
 }

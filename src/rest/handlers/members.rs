@@ -1,5 +1,7 @@
 //! `POST /v1/cluster/members`.
 
+use std::time::Duration;
+
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, MemberAction, WriteOutcome};
@@ -11,10 +13,12 @@ use pygmy_raft::member_change::{Action, ChangeError, Control, MemberChange};
 
 use super::cluster::cluster;
 use crate::{
+    Node,
     errors::{not_applied, write_error},
     extract::{Json, Params, parse_write},
+    machines::Machines,
     node_api::Api,
-    openapi,
+    openapi, registry,
     render::json_reply,
     validation::Validator,
 };
@@ -65,8 +69,38 @@ pub(super) async fn change(
         };
         Ok((MemberChange { action, member, force }, api.timeout(&headers)?))
     })?;
+    let before = api.node.members();
     api.node.change_member(&change, timeout).await.map_err(|error| problem(&error))?;
-    Ok(json_reply(StatusCode::OK, &cluster(&api, &api.node.cluster_status().await)))
+    let after = cluster(&api, &api.node.cluster_status().await);
+    if change.action == Action::Remove {
+        let named = before.iter().find(|(_, member, _)| member.name == change.member);
+        let removed =
+            named.or_else(|| before.iter().find(|(id, ..)| change.member.parse() == Ok(*id)));
+        if let Some((_, removed, _)) = removed
+            && !after.members.iter().any(|member| member.name == removed.name)
+        {
+            end_join(&api.node, &removed.name, timeout).await;
+        }
+    }
+    Ok(json_reply(StatusCode::OK, &after))
+}
+
+/// Ends the credentials of a machine that was admitted to replace a removed member. The leader
+/// cannot tell it from a new member that has yet to start.
+async fn end_join(node: &Node, name: &str, timeout: Duration) {
+    let applied = registry::get::<Machines>(&node.read_views().registry());
+    if !applied.is_ok_and(|(all, _)| all.awaits_member(name)) {
+        return;
+    }
+    let ended = registry::update(node, timeout, |all: &mut Machines| {
+        if all.awaits_member(name) {
+            all.retire(name);
+        }
+        Ok(())
+    });
+    if ended.await.is_err() {
+        tracing::warn!(name, "the join of a removed member was not ended; revoke its token");
+    }
 }
 
 fn problem(error: &ChangeError) -> ApiError {

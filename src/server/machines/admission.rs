@@ -4,27 +4,25 @@ use std::sync::Arc;
 
 use age::pq::Recipient;
 use axum::{
-    Json, Router,
+    Extension, Json, Router,
     extract::{DefaultBodyLimit, Request, State, rejection::JsonRejection},
-    response::Response,
+    response::{IntoResponse, Response},
     routing::{get, post},
 };
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures_util::{FutureExt, future::BoxFuture};
-use http::HeaderMap;
+use http::{HeaderMap, StatusCode, request::Parts};
 use pygmy_http::{
     access::bearer,
     app::{Answer, App},
+    audit::{Action, AuditRecord},
+    endpoints,
     problem::{ApiError, Code},
     request_id,
 };
-use pygmy_raft::{
-    environment::{Environment, Tokio},
-    network::wire::MemberStatus,
-    production::Node,
-};
+use pygmy_raft::{network::wire::MemberStatus, production::Node};
 use pygmy_rest::{
-    machines::{Kind, Machine, Machines, SealedSecrets, hash_of, id_of},
+    machines::{Kind, Machine, Machines, SealedSecrets, hash_of, id_of, now_ms},
     registry,
 };
 use pygmy_storage::tokens::TokenHash;
@@ -112,27 +110,48 @@ fn issue(files: &Credentials, name: &str, hosts: &[String], key: &str) -> anyhow
 }
 
 async fn join(
-    State(Member { node, credentials }): State<Member>,
-    headers: HeaderMap,
+    State(member): State<Member>,
+    parts: Parts,
     request: Result<Json<JoinRequest>, JsonRejection>,
-) -> Result<Json<Welcome>, ApiError> {
+) -> Result<Response, ApiError> {
     let request = request.ok().map(|Json(request)| request).filter(is_valid).ok_or_else(|| {
         ApiError::new(Code::Invalid, "The request is malformed. Use the same version of pygmy.")
     })?;
-    let secret = bearer(&headers).unwrap_or_default();
+    let (node, secret) = (&member.node, bearer(&parts.headers).unwrap_or_default());
     let members = node.cluster_status().await.members;
-    let admitted = registry::update(&node, WRITE_TIMEOUT, |all: &mut Machines| {
-        all.require(&node).map_err(|_| unavailable(anyhow::anyhow!("it is starting")))?;
-        let name = admit(all, &request, secret, &members)?;
+    let admitted = registry::update(node, WRITE_TIMEOUT, |all: &mut Machines| {
+        all.require(node).map_err(|_| unavailable(anyhow::anyhow!("it is starting")))?;
+        let name = admit(all, &request, secret, &members, now_ms(node)?)?;
         Ok((all.machines[&name].clone(), name, all.secrets.clone()))
     });
-    let admitted = admitted.await;
-    let (join_token, status) =
-        (hash_of(secret), admitted.as_ref().err().map(|e| e.code().status()));
-    let (join_token, status) = (id_of(&join_token), status.map_or(200, u16::from));
-    let name = admitted.as_ref().ok().map(|(_, name, _)| name.as_str());
-    tracing::info!(target: "audit", join_token, name, status, "join");
-    let (machine, name, sealed) = admitted?;
+    let token = format!("(join token {})", id_of(&hash_of(secret)));
+    let (record, response) = match admitted.await {
+        Ok((machine, name, sealed)) => {
+            let record = AuditRecord::new(Some(&token), &parts);
+            let action = Action(format!("admitted the {} {name}", machine.role().as_str()));
+            let welcome = welcome(member, (machine, name, sealed), &members).await;
+            (record, (Extension(action), welcome).into_response())
+        }
+        // Only the holder of a valid token gets this refusal.
+        Err(error) if error.code().status() == StatusCode::CONFLICT => {
+            (AuditRecord::new(Some(&token), &parts), error.into_response())
+        }
+        Err(error) => {
+            let endpoint = endpoints::find(&parts.method, parts.uri.path()).endpoint;
+            AuditRecord::refusal(&endpoint, None, &parts, error.code().status());
+            return Err(error);
+        }
+    };
+    record.end(&response);
+    Ok(response)
+}
+
+/// The credentials of an admitted machine.
+async fn welcome(
+    Member { node, credentials }: Member,
+    (machine, name, sealed): (Machine, String, SealedSecrets),
+    members: &[(MemberStatus, bool)],
+) -> Result<Json<Welcome>, ApiError> {
     // Not again after the join is complete: the operator may have revoked it.
     if machine.joining_since_ms.is_some() {
         create_token(&node, &machine).await.map_err(unavailable)?;
@@ -188,6 +207,7 @@ fn admit(
     request: &JoinRequest,
     secret: &str,
     members: &[(MemberStatus, bool)],
+    now_ms: u64,
 ) -> Result<String, ApiError> {
     let (role, stem, kind) = match &request.applicant {
         Applicant::Member { recipient, .. } => {
@@ -200,7 +220,7 @@ fn admit(
             (MachineRole::Facade, "facade", Kind::Facade { public_key, hosts })
         }
     };
-    let (hash, now_ms) = (TokenHash::of(&request.token), Tokio::clock_ms());
+    let hash = TokenHash::of(&request.token);
     let earlier = all.machines.iter().find(|(_, m)| m.token_hash == hash && m.role() == role);
     let earlier = earlier.map(|(name, machine)| (name.clone(), machine.joining_since_ms));
     all.redeem(secret, role, earlier.is_some(), now_ms)?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Result, bail};
 use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle};
 
 use super::with_files;
@@ -29,22 +29,37 @@ pub(in crate::server) async fn run(credentials: Credentials, seeds: Vec<String>)
     }
 }
 
-/// `seeds` lead to members that have all moved since the last call.
+/// Asks one member after the other, because a member with a wrong clock signs an unusable
+/// certificate. `seeds` lead to members that have all moved since the last call.
 pub(super) async fn renew(credentials: &Credentials, seeds: &[String]) -> Result<()> {
     let read = |files: &Credentials| {
         Ok((files.facts()?, files.read(machine::TOKEN)?, files.fingerprint()?))
     };
     let (facts, token, authority) = with_files(credentials, read).await?;
     let caller = Caller::new(&authority)?;
-    let members = [seeds, &facts.others()].concat();
-    let renewal = caller.post(&members, protocol::CERTIFICATE, &token, &()).await;
-    let Renewal { certificate, members } =
-        renewal.context("cannot renew the certificate of this facade")?;
-    let store = move |files: &Credentials| {
-        if files.needs_certificate(&facts) {
-            files.write(machine::CERTIFICATE, &certificate)?;
+    let mut failures = Vec::new();
+    for member in [seeds, &facts.others()].concat() {
+        let renewal = caller.post_to(&member, protocol::CERTIFICATE, &token, &()).await;
+        let Renewal { certificate, members } = match renewal {
+            Ok(renewal) => renewal,
+            Err(error) => {
+                failures.push(error.to_string());
+                continue;
+            }
+        };
+        let facts = facts.clone();
+        let store = move |files: &Credentials| {
+            files.set_members(members)?;
+            if files.needs_certificate(&facts) {
+                files.replace_certificate(&certificate)
+            } else {
+                Ok(())
+            }
+        };
+        match with_files(credentials, store).await {
+            Ok(()) => return Ok(()),
+            Err(error) => failures.push(format!("{member}: {error}")),
         }
-        files.set_members(members)
-    };
-    with_files(credentials, store).await
+    }
+    bail!("cannot renew the certificate of this facade: {}", failures.join("; "))
 }

@@ -10,13 +10,10 @@ use std::{
 };
 
 use anyhow::{Result, bail};
-use pygmy_raft::{
-    environment::{Environment, Tokio},
-    production::Node,
-};
+use pygmy_raft::production::Node;
 use pygmy_rest::{
     cluster_settings::ClusterSettings,
-    machines::{Kind, Machine, Machines, ROTATION_EPOCHS},
+    machines::{Kind, Machine, Machines, ROTATION_EPOCHS, now_ms},
     registry,
 };
 use pygmy_storage::{registry::REGISTRY, tokens::TokenChange};
@@ -64,9 +61,10 @@ impl Leader {
             change_token(node, TokenChange::Revoke(token.clone())).await?;
             tracing::info!(target: "audit", token, "revoked the token of a former machine");
         } else {
-            self.follow_membership(&mut next, node);
+            let now_ms = now_ms(node).map_err(failure)?;
+            self.follow_membership(&mut next, node, now_ms);
             if next == *all && all.is_rotating() {
-                rotate(&mut next, node, secrets).await?;
+                rotate(&mut next, node, secrets, now_ms).await?;
             }
         }
         if next == *all {
@@ -82,9 +80,8 @@ impl Leader {
         registry::update(node, WRITE_TIMEOUT, replace).await.map_err(failure)
     }
 
-    fn follow_membership(&mut self, all: &mut Machines, node: &Node) {
-        let (members, now_ms) = (node.members(), Tokio::clock_ms());
-        let mut absent = BTreeSet::new();
+    fn follow_membership(&mut self, all: &mut Machines, node: &Node, now_ms: u64) {
+        let (members, mut absent) = (node.members(), BTreeSet::new());
         for (name, machine) in &mut all.machines {
             let has_token = node.read_views().token(&machine.token_hash).is_some();
             let is_present = match machine.kind {
@@ -135,8 +132,12 @@ fn begin(all: &mut Machines, node: &Node, own: &Own, secrets: &Secrets) {
 }
 
 /// Begins the next epoch, if all running members and a majority of the voters have the current one.
-async fn rotate(all: &mut Machines, node: &Arc<Node>, secrets: &Secrets) -> Result<()> {
-    let now_ms = Tokio::clock_ms();
+async fn rotate(
+    all: &mut Machines,
+    node: &Arc<Node>,
+    secrets: &Secrets,
+    now_ms: u64,
+) -> Result<()> {
     let awaits = |machine: &Machine| {
         machine.role() == MachineRole::Member && is_joining(machine, JOIN_AWAITED_MS, now_ms)
     };

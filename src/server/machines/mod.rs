@@ -8,9 +8,12 @@ mod member;
 
 use std::{sync::Arc, time::Duration};
 
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Result, anyhow, bail, ensure};
 use pygmy_http::problem::ApiError;
-use pygmy_raft::{network::Refusal, node::StartError, production::Node};
+use pygmy_raft::{
+    environment::Tokio, log_throttle::LogThrottle, network::Refusal, node::StartError,
+    production::Node,
+};
 use pygmy_rest::machines::Machine;
 use pygmy_storage::{
     command::{Command, Outcome, Rejection},
@@ -23,12 +26,16 @@ pub(super) use self::{
 };
 use crate::{
     api::{MachineRole, Scope},
-    config::Sources,
+    config::{NodeConfig, Secret, Sources},
     machine::{Credentials, protocol::Caller},
 };
 
 /// For one change of the record or of a token.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A join fails after this many refusals of the newest secret. A member that has missed a rotation
+/// refuses it too, until it has caught up.
+const REFUSALS_MAX: u32 = 5;
+const REFUSAL_PAUSE: Duration = Duration::from_secs(1);
 
 /// Brings the credentials of a stopped server up to date, before its configuration is checked. The
 /// certificate of a facade may have expired, and a member may have missed a rotation.
@@ -49,18 +56,50 @@ pub(crate) async fn refresh(sources: &Sources) -> Result<()> {
     }
 }
 
-/// Corrects the advice for a refused secret, which is not in the file of such a member.
-pub(super) fn explain(error: anyhow::Error) -> anyhow::Error {
-    match error.downcast_ref() {
-        Some(StartError::Refused(reason)) if reason.contains(&Refusal::WrongSecret.to_string()) => {
-            anyhow!(
-                "cannot join the cluster: it has another secret, as after a restore on a member \
-                 that had missed a rotation; move the credentials and the configuration of this \
-                 node away, and run the line of `pygmy cluster join-token`"
-            )
+/// Starts a node. While it waits to join, the secret may be rotated, so after a refusal it fetches
+/// the current one into `config`, and starts again.
+pub(super) async fn start_with_current_secret<T, F: Future<Output = Result<T>>>(
+    credentials: Option<&Credentials>,
+    config: &mut NodeConfig,
+    start: impl Fn(NodeConfig) -> F,
+) -> Result<T> {
+    let Some(credentials) = credentials else { return start(config.clone()).await };
+    let caller = Caller::new(&credentials.fingerprint()?)?;
+    let (failures, mut refusals) = (LogThrottle::<Tokio>::default(), 0);
+    loop {
+        match start(config.clone()).await {
+            Err(error) if is_wrong_secret(&error) => {}
+            started => return started,
         }
-        _ => error,
+        if let Some(sealed) = caller.newest_secrets(&credentials.facts()?.others()).await {
+            let secrets =
+                with_files(credentials, move |files| member::adopt(files, &sealed)).await?;
+            if secrets.sent != config.cluster.secret.expose() {
+                tracing::info!(epoch = secrets.epoch(), "joining with the next cluster secret");
+                config.cluster.secret = Secret::new(secrets.sent);
+                config.cluster.accepted_secrets = Vec::from_iter(secrets.accepted.map(Secret::new));
+                refusals = 0;
+                continue;
+            }
+            refusals += 1;
+        } else if failures.due("secrets").is_some() {
+            tracing::warn!(
+                "the secret is refused, and no member's API port answers with a new one"
+            );
+        }
+        ensure!(
+            refusals < REFUSALS_MAX,
+            "cannot join the cluster: it has another secret, as after a restore on a member that \
+             had missed a rotation; move the credentials and the configuration of this node away, \
+             and run the line of `pygmy cluster join-token`"
+        );
+        tokio::time::sleep(REFUSAL_PAUSE).await;
     }
+}
+
+fn is_wrong_secret(error: &anyhow::Error) -> bool {
+    let refusal = Refusal::WrongSecret.to_string();
+    matches!(error.downcast_ref(), Some(StartError::Refused(reason)) if reason.contains(&refusal))
 }
 
 /// Runs work on the files of the credentials, which may be on a slow disk.

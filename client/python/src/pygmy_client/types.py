@@ -1464,6 +1464,8 @@ class Machine(TypedDict):
 
     has_secret: NotRequired[bool | None]
     """Whether it has the newest state of the cluster secret; null for a facade."""
+    hosts: NotRequired[list[str]]
+    """Its host names and IP addresses; missing for a member that has not started yet."""
     joined: bool
     """Whether it has completed its join."""
     name: str
