@@ -202,6 +202,7 @@ def now():
 
 def loses_all_machines_and_goes_back():
     run("mkdir /mnt/archive /mnt/backups")
+    run_block("age-keygen -o key.txt")
     run_block("archive_to=/mnt/archive")
     until("pygmy cluster status", lambda output: "restorable to" in output)
     sells()
@@ -210,10 +211,12 @@ def loses_all_machines_and_goes_back():
     archived = lambda output: int(re.search(r"restorable to .*?index (\d+)", output)[1]) >= mistake
     until("pygmy cluster status", archived)
     kill(*THREE, "facade")
+    assert run("find /mnt/archive -type f ! -name '*.age*' ! -name 'probe-*'") == ""
+    run(f"mv key.txt {ROOT[0]}")
     for name in [*THREE, "facade"]:
         with at(name):
             run("rm -r ./*")
-    run("pygmy cluster init --no-start")
+    run("pygmy cluster init --no-start", f"mv {ROOT[0]}/key.txt .")
     for command in commands_of(block("/mnt/archive --time")):
         run(re.sub(r"--time \S+", f"--time {time}", command))
         executed.add(command)
@@ -227,7 +230,6 @@ def loses_all_machines_and_goes_back():
 
 
 def encrypts_its_backups():
-    run_block("age-keygen -o key.txt")
     run_block("backup_to=/mnt/backups")
     until("pygmy backup --check --identity key.txt /mnt/backups/*.age")
     run("pygmy backup - | age -r $(age-keygen -y key.txt) > store.age")

@@ -1,5 +1,7 @@
 //! The archive of the log, and restores to a point in time.
 
+mod second_faults;
+
 use std::{
     collections::BTreeMap,
     fs,
@@ -41,7 +43,7 @@ fn text(path: &Path) -> &str {
 }
 
 /// Writes a private key to a file, and returns the setting with its public key.
-#[expect(deprecated, reason = "it is the kind of key that `age-keygen` makes by default")]
+#[expect(deprecated, reason = "older versions of the program age know no other kind")]
 fn new_key(file: &Path) -> String {
     let key = age::x25519::Identity::generate();
     fs::write(file, key.to_string().expose_secret()).unwrap();
@@ -104,22 +106,33 @@ impl Drill {
 
     /// The report and the verified store.
     async fn restore(&self, flags: &[&str]) -> (Value, View) {
+        self.restore_with_exit(flags, 0).await
+    }
+
+    async fn restore_with_exit(&self, flags: &[&str], code: i32) -> (Value, View) {
         let data = TempDir::new().unwrap();
-        let report = successful(flags, self.run(data.path(), flags).await);
+        let output = self.run(data.path(), flags).await;
+        assert_eq!(output.status.code(), Some(code), "{flags:?}: {output:?}");
         let volume = Arc::new(DirVolume::open(data.path(), 8 << 20).unwrap());
         let view = StateStore::open(volume).unwrap().1;
         let checks = verify(&view).unwrap();
         assert!(checks.iter().all(|check| check.mismatches.is_empty()), "{checks:?}");
-        (serde_json::from_str(&report).unwrap(), view)
+        (serde_json::from_slice(&output.stdout).unwrap(), view)
     }
 
     async fn expect_refused(&self, flags: &[&str], words: &[&str]) {
+        self.expect_failed(flags, 1, words).await;
+    }
+
+    /// Returns the error.
+    async fn expect_failed(&self, flags: &[&str], code: i32, words: &[&str]) -> String {
         let parent = TempDir::new().unwrap();
         let output = self.run(&parent.path().join("data"), flags).await;
         let error = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(1), "{error}");
+        assert_eq!(output.status.code(), Some(code), "{error}");
         assert!(words.iter().all(|word| error.contains(word)), "{words:?}: {error}");
         assert_eq!(parent.path().read_dir().unwrap().count(), 0, "nothing was changed");
+        error
     }
 }
 
@@ -251,7 +264,7 @@ async fn restore_to_time_repeats_erasures_and_refuses_bad_input() {
     drill.expect_refused(&[], &["truncated", good_time, &advice]).await;
     fs::remove_file(segment).unwrap();
     drill.expect_refused(&[], &["are missing", good_time, &advice]).await;
-    let (report, view) = drill.restore(&["--index", &index(&good).to_string()]).await;
+    let (report, view) = drill.restore_with_exit(&["--index", &index(&good).to_string()], 4).await;
     assert_eq!(
         (customers(&view)[0].clone(), report["unread"].as_array().unwrap().len()),
         (None, 1)

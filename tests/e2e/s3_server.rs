@@ -3,10 +3,15 @@
 
 use std::{net::TcpStream, path::PathBuf};
 
+use axum::{Router, body::Bytes, response::IntoResponse};
+use http::{HeaderMap, Method, StatusCode, Uri};
 use pygmy_harness::{cluster::Cluster, ports::free_port, preload::Preload, skipped, until};
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
-use tokio::process::{Child, Command};
+use tokio::{
+    net::TcpListener,
+    process::{Child, Command},
+};
 
 pub(crate) struct S3Server {
     process: Child,
@@ -46,6 +51,32 @@ impl S3Server {
         kill_process(pid, Signal::STOP).unwrap();
     }
 
+    /// Starts a server in front of this one, and returns its address. `intercept` can answer a
+    /// request in its place.
+    pub(crate) async fn proxy(
+        &self,
+        intercept: impl Fn(&Method, &Uri) -> Option<(StatusCode, &'static str)>
+        + Clone
+        + Send
+        + Sync
+        + 'static,
+    ) -> String {
+        let endpoint = self.endpoint.clone();
+        let client = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
+        let forward = async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
+            if let Some(reply) = intercept(&method, &uri) {
+                return reply.into_response();
+            }
+            let request = client.request(method, format!("{endpoint}{uri}")).headers(headers);
+            let reply = request.body(body).send().await.unwrap();
+            (reply.status(), reply.headers().clone(), reply.bytes().await.unwrap()).into_response()
+        };
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = format!("http://{}", listener.local_addr().unwrap());
+        drop(tokio::spawn(axum::serve(listener, Router::new().fallback(forward)).into_future()));
+        address
+    }
+
     /// The directory of a bucket, or of a folder in one.
     pub(crate) fn directory(&self, path: &str) -> PathBuf {
         self.root.path().join(path)
@@ -57,7 +88,7 @@ impl S3Server {
             ("AWS_ALLOW_HTTP", "true"),
             ("AWS_ACCESS_KEY_ID", "shopbackup"),
             ("AWS_SECRET_ACCESS_KEY", "only-for-tests"),
-            ("NO_PROXY", "127.0.0.1"),
+            ("NO_PROXY", "127.0.0.1,.test"),
         ]
     }
 

@@ -1,19 +1,14 @@
 //! Backups that a node writes to `backup_dir` or `backup_url`, and a cluster to `backup_to`.
 
-use std::{
-    fs,
-    path::Path,
-    time::{Duration, SystemTime},
-};
+use std::{fs, path::Path, time::SystemTime};
 
-use axum::{Router, body::Bytes, response::IntoResponse};
-use http::{HeaderMap, Method, StatusCode, Uri};
+use http::{Method, StatusCode};
+use jiff::{SignedDuration, Timestamp};
 use pygmy_harness::{
     cluster::{CATALOG, Cluster, Spec},
     process::{if_successful, pygmy, pygmy_ok, pygmy_with},
     until,
 };
-use tokio::net::TcpListener;
 
 use super::s3_server::S3Server;
 
@@ -55,24 +50,6 @@ async fn newest_backups_are_kept_in_s3() {
     check_retention(cluster, &s3.directory("shop/hourly")).await;
 }
 
-/// A server in front of the S3 server that refuses each deletion. Returns its address.
-async fn without_deletes(endpoint: String) -> String {
-    let client = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
-    let forward = async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
-        assert_ne!(uri.query(), Some("delete"), "some stores lack the bulk call");
-        if method == Method::DELETE {
-            return (StatusCode::FORBIDDEN, "<Code>AccessDenied</Code>").into_response();
-        }
-        let request = client.request(method, format!("{endpoint}{uri}")).headers(headers);
-        let reply = request.body(body).send().await.unwrap();
-        (reply.status(), reply.headers().clone(), reply.bytes().await.unwrap()).into_response()
-    };
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = format!("http://{}", listener.local_addr().unwrap());
-    drop(tokio::spawn(axum::serve(listener, Router::new().fallback(forward)).into_future()));
-    address
-}
-
 #[tokio::test]
 async fn refused_delete_is_no_failed_backup() {
     let Some(s3) = S3Server::start("refused_delete_is_no_failed_backup").await else { return };
@@ -80,7 +57,11 @@ async fn refused_delete_is_no_failed_backup() {
     let keys = "[storage]\nbackup_url = 's3://shop/hourly'\nbackup_interval_s = 1\nbackup_keep = 1";
     let mut cluster = Cluster::prepare(Spec::one().with_node_sections(keys));
     s3.configure(&mut cluster);
-    cluster.set_variable("AWS_ENDPOINT", &without_deletes(s3.endpoint.clone()).await);
+    let without_deletes = s3.proxy(|method, uri| {
+        assert_ne!(uri.query(), Some("delete"), "some stores lack the bulk call");
+        (method == Method::DELETE).then_some((StatusCode::FORBIDDEN, "<Code>AccessDenied</Code>"))
+    });
+    cluster.set_variable("AWS_ENDPOINT", &without_deletes.await);
     cluster.start_all();
     cluster.await_log("node1", 0, "wrote a backup").await;
     pygmy_ok(&["load", CATALOG, "--url", &cluster.facade("")]).await;
@@ -104,21 +85,23 @@ async fn backups_of_replaced_member_do_not_end_silently() {
 
     // The schedule of the cluster deletes its own backups by age, and outlives the leader.
     let id = cluster.status().await.cluster_id;
-    let backup = |name: String, days: u64| {
-        let file = target.path().join(format!("{name}.backup"));
-        let written = SystemTime::now() - Duration::from_secs(days * 24 * 3600);
-        fs::File::create(&file).unwrap().set_modified(written).unwrap();
+    let backup = |cluster: &str, index: u64, days: i64| {
+        let time = Timestamp::now() - SignedDuration::from_hours(24 * days);
+        let time = time.strftime("%Y%m%dT%H%M%S%.3fZ");
+        let file = target.path().join(format!("{cluster}-{index:020}-{time}-o0-r0.backup"));
+        // The age is that in the name, whatever a clock has said when the file was written.
+        fs::File::create(&file).unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
         file
     };
-    let old = backup(format!("{id}-{:020}", 1), 3);
-    let kept = [backup(format!("{id}-{:020}", 2), 1), backup(format!("{:032}-1", 0), 3)];
+    let old = backup(&id, 1, 3);
+    let kept = [backup(&id, 2, 1), backup(&format!("{:032}", 0), 1, 3)];
     set(&cluster, &[&format!("backup_to={path}"), "backup_interval_s=1", "keep_days=2"]).await;
     until("the old backup is deleted", async || (!old.exists()).then_some(())).await;
-    assert!(kept.iter().all(|file| file.exists()));
     let leader = cluster.leader().await;
     cluster.stop(&leader).await;
     let successor = cluster.leader().await;
     await_status(&cluster, &format!("ago, by {successor}")).await;
+    assert!(kept.iter().all(|file| file.exists()));
     let metrics = cluster.http.get(&cluster.node(&successor, "/metrics")).await.body;
     assert!(metrics.contains("\npygmy_last_backup_timestamp_seconds 1"), "{metrics}");
 }

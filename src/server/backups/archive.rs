@@ -13,7 +13,6 @@ use std::{
 use anyhow::ensure;
 use pygmy_raft::{
     archive::{Position, Progress},
-    environment::{Environment, Tokio},
     member::ClusterId,
     node::Freshness,
     production::Node,
@@ -44,7 +43,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The interval of segments while the log grows.
 const SEGMENT_INTERVAL: Duration = Duration::from_secs(1);
 /// The promise to the operator: a longer lag is a warning.
-const LAG_MAX: Duration = Duration::from_secs(5);
+pub(super) const LAG_MAX: Duration = Duration::from_secs(5);
 /// The interval at which the newest base and segment must still exist.
 const PRESENCE_INTERVAL: Duration = Duration::from_secs(5);
 /// The interval of the retention, and of the search for missing segments.
@@ -399,7 +398,9 @@ impl<'a> Writer<'a> {
     /// Deletes old files, and checks that no newer one is missing.
     async fn keep_up(&self, archive: &Archive) -> Break {
         loop {
-            let before_ms = Tokio::clock_ms().saturating_sub(self.plan.keep_days * DAY_MS);
+            // In log time, because the clock of this machine may be wrong.
+            let now_ms = self.node.view().state.log_time_ms();
+            let before_ms = now_ms.saturating_sub(self.plan.keep_days * DAY_MS);
             self.note("delete old files of", archive.expire(before_ms).await);
             sleep(UPKEEP_INTERVAL).await;
             let written = self.state().progress.restorable.map(|(index, _)| index);

@@ -4,6 +4,7 @@ mod archive;
 mod conditions;
 mod export;
 mod schedule;
+mod standby;
 mod writers;
 
 use std::{sync::Arc, time::Duration};
@@ -11,6 +12,7 @@ use std::{sync::Arc, time::Duration};
 use pygmy_raft::production::Node;
 use tokio::sync::watch;
 
+use self::standby::Duty;
 use super::supervise::supervise;
 use crate::config::NodeConfig;
 
@@ -32,6 +34,9 @@ impl Backups {
         }
         let task = schedule::run(node.clone(), None, data_dir.clone());
         supervise(node, "the backup schedule of the cluster", task);
+        let probe = |duty| standby::run(node.clone(), duty, data_dir.clone());
+        supervise(node, "the test of archive_to", probe(Duty::Archive));
+        supervise(node, "the test of backup_to", probe(Duty::Backups));
         let (stop, stopping) = watch::channel(false);
         supervise(node, "the archive", archive::run(node.clone(), data_dir.clone(), stopping));
         Self { stop }

@@ -167,13 +167,21 @@ impl Job {
         Ok(name)
     }
 
-    /// Deletes old backups, but never the newest one.
+    /// Deletes old backups, but never the newest one. Their age is the difference of the log times
+    /// in their names, because the clock of this machine or of the target may be wrong.
     async fn expire(&self, node: &Node, repository: &Repository) -> anyhow::Result<()> {
-        let files = self.list(node, repository).await?;
-        for (newer, (name, written)) in files.iter().rev().enumerate().skip(1).rev() {
+        let (files, prefix) = (self.list(node, repository).await?, self.prefix(node));
+        let log_time = |name: &str| {
+            let position = names::parse_position(names::stem(name, BACKUP)?.strip_prefix(&prefix)?);
+            Some(Duration::from_millis(position?.log_time_ms))
+        };
+        let newest = files.last().and_then(|(name, _)| log_time(name)).unwrap_or_default();
+        for (newer, (name, _)) in files.iter().rev().enumerate().skip(1).rev() {
             let is_old = match self.schedule.keep {
                 Keep::Newest(count) => newer >= count,
-                Keep::For(time) => written.elapsed().is_ok_and(|age| age > time),
+                Keep::For(kept) => {
+                    log_time(name).is_some_and(|at| newest.saturating_sub(at) > kept)
+                }
             };
             if is_old {
                 repository.delete(name).await?;
