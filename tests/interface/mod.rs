@@ -21,7 +21,7 @@ use std::{fs, io::Read, path::PathBuf};
 use flate2::read::GzDecoder;
 
 /// The released commits, oldest first.
-const RELEASES: [&str; 2] = ["e829025", "136c74c"];
+const RELEASES: [&str; 3] = ["e829025", "136c74c", "993a832"];
 
 /// A recorded file of each release that has it, with the commit. Names that end with `.gz` are
 /// decompressed.

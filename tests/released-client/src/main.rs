@@ -19,6 +19,7 @@
 //! paths, signatures, fields, variants and traits. `scripts/released-api.sh` writes such a module,
 //! and `assertions` explains its entries. The types of `pygmy-raft` and `pygmy-storage` may gain
 //! fields and variants, and items with a type of openraft are listed only by name.
+//! `commit_993a832` is the same list for that commit.
 
 // A later version may deprecate a name and must keep it.
 #![allow(deprecated)]
@@ -26,6 +27,9 @@
 #[macro_use]
 mod assertions;
 mod calls;
+#[rustfmt::skip]
+#[allow(unused, clippy::all, reason = "an entry that compiles is the test")]
+mod commit_993a832;
 mod errors;
 mod node;
 mod paths;
