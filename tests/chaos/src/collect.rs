@@ -12,6 +12,7 @@ use futures_util::future::join_all;
 use pygmy_client::api::{Item, ReservationPage, policy_range};
 use rand::{SeedableRng, seq::index};
 use rand_chacha::ChaCha8Rng;
+use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 pub use self::replicas::read_replicas;
@@ -19,11 +20,14 @@ use crate::{
     client::Client,
     cluster::Cluster,
     history::{
-        Attempt, FollowUp, InitialItem, ItemId, LogIndex, Moment, NodeIndex, Span, StockChange,
+        Attempt, CART_ITEM, CART_LIMIT, CART_STOCK, FollowUp, InitialItem, ItemId, LogIndex,
+        Moment, NodeIndex, Span, StockChange,
     },
     load::{Shared, buy_body, buy_path, repeat_until_known, send_follow_up},
 };
 
+/// The feature level of carts and of limits for each customer.
+const CARTS_LEVEL: u64 = 11;
 /// The timeout of a request without faults.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for the creation of all items, which may include an election.
@@ -70,6 +74,27 @@ pub async fn commit_until_shipped(cluster: &Cluster) -> Result<()> {
             Ok(reply) if reply.status == 200 => return Ok(()),
             _ if Instant::now() < deadline => sleep(Duration::from_millis(100)).await,
             failed => bail!("cannot set the stock policy: {failed:?}"),
+        }
+    }
+}
+
+/// Creates the item of the carts. Returns whether the cluster has the feature level for it.
+pub async fn load_cart_item(cluster: &Cluster) -> Result<bool> {
+    let mut client = cluster.client(REQUEST_TIMEOUT);
+    let status: Value = replicas::get(&mut client, 0, "/v1/cluster").await?;
+    if status["level"].as_u64() < Some(CARTS_LEVEL) {
+        return Ok(false);
+    }
+    let item = json!({
+        "title": "Limited", "topic": "Misc", "price_cents": 100, "stock": CART_STOCK,
+        "customer_limit": CART_LIMIT,
+    });
+    let (path, deadline) = (format!("/v1/items/{CART_ITEM}"), Instant::now() + LOAD_TIMEOUT);
+    loop {
+        match client.put(0, &path, "limited", item.to_string()).await {
+            Ok(reply) if reply.status == 201 => return Ok(true),
+            _ if Instant::now() < deadline => sleep(Duration::from_millis(100)).await,
+            failed => bail!("cannot create the item of the carts: {failed:?}"),
         }
     }
 }

@@ -3,6 +3,7 @@
 //! Records hold facts only: [`crate::check`] decides whether a reply was right. They are small and
 //! flat, because a long run keeps millions of them in memory.
 
+mod carts;
 mod changes;
 mod final_state;
 mod follow_up;
@@ -14,6 +15,7 @@ mod writes;
 use std::fmt;
 
 pub use self::{
+    carts::{CART_ITEM, CART_LIMIT, CART_STOCK, CartReply, CartRequest, CartWrite},
     changes::{Feed, ReservationEnd},
     final_state::{
         FinalItem, FinalOrder, FinalReservation, Movement, MovementKind, Payment, Replica,
@@ -80,6 +82,8 @@ pub struct History {
     pub attempts: Vec<Attempt>,
     /// All attempts of cancellations, shipments, refunds, confirmations and releases.
     pub follow_ups: Vec<FollowUp>,
+    /// All writes to carts with the limited item.
+    pub carts: Vec<CartWrite>,
     /// All changes of stock.
     pub stock_changes: Vec<StockChange>,
     /// All answered reads of items. Those of one reader are in the order of its requests.

@@ -17,7 +17,7 @@ use tokio::{
 
 use self::monitor::Monitor;
 use crate::{
-    check::{Check, check},
+    check::{Check, carts, check},
     cluster::{Cluster, ClusterSpec},
     collect,
     faults::{
@@ -153,11 +153,15 @@ async fn run_on(
         collect::commit_until_shipped(cluster).await?;
         println!("commit_until_shipped is on");
     }
+    let has_carts = spec.has_journal && collect::load_cart_item(cluster).await?;
     collect::await_same_index(cluster).await?;
 
     let mut load = Load::start(cluster.apis(), spec.load, &items, clock);
     if spec.has_journal {
         load.add_shippers(cluster.apis(), spec.commits(), spec.seed);
+    }
+    if has_carts {
+        load.add_shoppers(cluster.apis(), spec.seed);
     }
     if let Some(lossy) = cluster.lossy_facade() {
         load.add_facade(lossy.facade().address(), spec.seed);
@@ -203,6 +207,7 @@ async fn run_on(
         items,
         attempts: records.attempts,
         follow_ups: records.follow_ups,
+        carts: records.carts,
         stock_changes: records.stock_changes,
         reads: records.reads,
         order_reads: records.order_reads,
@@ -221,6 +226,7 @@ async fn run_on(
         history.reads.len(),
     );
     let mut checks = check(&history);
+    checks.extend(has_carts.then(|| carts(&history)));
     checks.push(from_list("after the faults every node serves and catches up", problems));
     checks.push(from_list("no node ends by itself", monitor.exits.take()));
     checks.push(from_list("nodes react to each fault as they must", injector.problems()));

@@ -10,6 +10,7 @@
 //! ledgers and the change history have the indexes of cancellations and ends of reservations.
 
 mod cancellations;
+mod carts;
 mod feeds;
 mod follow_ups;
 mod idempotency;
@@ -28,6 +29,7 @@ mod stock_balance;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use self::carts::check as carts;
 use crate::history::History;
 
 /// The most examples of one check's violations. Further ones are only counted.
@@ -86,7 +88,11 @@ pub fn check(history: &History) -> Vec<Check> {
     let shipped_at = history.shipments.iter().copied().collect();
     let (ended_at, ends_complete) = reservations::end_indexes(history, reservations);
     let (model, never_negative) = model::Model::new(history, orders, reservations);
-    let (once, contents) = orders::check(&purchases, orders, reservations, &history.items);
+    // The requests of carts have a check of their own.
+    let bought: Vec<_> = orders.iter().filter(|one| !one.lines.are_of_cart()).copied().collect();
+    let reserved: Vec<_> =
+        reservations.iter().filter(|one| !one.lines.are_of_cart()).copied().collect();
+    let (once, contents) = orders::check(&purchases, &bought, &reserved, &history.items);
     vec![
         orders::confirmed_exist(&purchases, orders, reservations),
         once,
@@ -97,7 +103,7 @@ pub fn check(history: &History) -> Vec<Check> {
         shipments::check(history, &actions, &cancelled_at, &shipped_at),
         shipments::committed(&history.replicas, &model),
         journal::check(history, &actions, orders, &cancelled_at),
-        reservations::ended_as_confirmed(&actions, reservations, &ended_at),
+        reservations::ended_as_confirmed(&actions, &reserved, &ended_at),
         follow_ups::missing(&history.follow_ups, orders, reservations),
         reservations::became_orders(reservations, orders),
         reservations::expire_on_time(reservations),
@@ -106,7 +112,7 @@ pub fn check(history: &History) -> Vec<Check> {
         feeds::complete(history),
         never_negative,
         stock_balance::check(history, orders, reservations),
-        ledger::check(history, orders),
+        ledger::check(history, &bought),
         replicas::same_contents(&history.replicas),
         replicas::same_hash(&history.replicas),
         reads::match_model(history, &model),

@@ -7,7 +7,7 @@ use super::{
     follow_ups::{Action, Outcome},
     model::Model,
 };
-use crate::history::{History, LogIndex, Replica, Series, Status};
+use crate::history::{CART_ITEM, History, LogIndex, Replica, Series, Status};
 
 /// Every confirmed shipment exists once, every shipment had a request, and no shipped order is
 /// cancelled. Each shipment of the load has all units of its order.
@@ -55,7 +55,7 @@ pub(super) fn check(
 pub(super) fn committed(replicas: &[Replica], model: &Model) -> Check {
     let mut check = Check::new("per item: committed = sold - shipped - cancelled");
     for replica in replicas {
-        for item in &replica.items {
+        for item in replica.items.iter().filter(|item| item.id != CART_ITEM) {
             let expected = model.at(item.id, LogIndex::MAX).map_or(0, |state| state.committed);
             check.expect(u64::try_from(expected) == Ok(item.committed), || {
                 format!("{}: {item:?}, but {expected} units are committed", replica.name)

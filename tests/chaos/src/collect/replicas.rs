@@ -244,7 +244,11 @@ async fn verify(cluster: &Cluster, node: usize) -> Result<Verification> {
     get(&mut client, node, "/v1/verify").await
 }
 
-async fn get<T: DeserializeOwned>(client: &mut Client, node: usize, path: &str) -> Result<T> {
+pub(super) async fn get<T: DeserializeOwned>(
+    client: &mut Client,
+    node: usize,
+    path: &str,
+) -> Result<T> {
     // An election may still be in progress.
     let mut last = String::new();
     for _ in 0..ATTEMPTS_MAX {

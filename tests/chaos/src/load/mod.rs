@@ -14,6 +14,7 @@ mod reader;
 mod reserver;
 mod retries;
 mod shipper;
+mod shopper;
 mod subscriber;
 mod supplier;
 
@@ -38,8 +39,8 @@ pub(crate) use self::{
 use crate::{
     client::Client,
     history::{
-        Attempt, Clock, Feed, FollowUp, InitialItem, ItemId, Key, Lines, LogIndex, OrderRead, Read,
-        Series, StockChange,
+        Attempt, CartWrite, Clock, Feed, FollowUp, InitialItem, ItemId, Key, Lines, LogIndex,
+        OrderRead, Read, Series, StockChange,
     },
     protocol::Inspector,
 };
@@ -57,6 +58,8 @@ const BUYERS_PER_BATCHER: u32 = 16;
 const FACADE_BUYERS: u32 = 8;
 /// The number of clients that ship and refund.
 const SHIPPERS: u32 = 4;
+/// The number of clients that fill carts.
+const SHOPPERS: u32 = 3;
 /// The number of subscribers of the change feed.
 const SUBSCRIBERS: usize = 2;
 
@@ -156,6 +159,8 @@ pub struct Records {
     pub attempts: Vec<Attempt>,
     /// Cancellations, shipments, refunds, confirmations and releases.
     pub follow_ups: Vec<FollowUp>,
+    /// Writes to carts.
+    pub carts: Vec<CartWrite>,
     /// Changes of stock.
     pub stock_changes: Vec<StockChange>,
     /// Reads of items.
@@ -174,6 +179,7 @@ pub struct Load {
     buyers: Vec<JoinHandle<Vec<Attempt>>>,
     reservers: Vec<JoinHandle<(Vec<Attempt>, Vec<FollowUp>)>>,
     cancellers: Vec<JoinHandle<Vec<FollowUp>>>,
+    shoppers: Vec<JoinHandle<Vec<CartWrite>>>,
     supplier: JoinHandle<Vec<StockChange>>,
     readers: Vec<JoinHandle<Vec<Read>>>,
     order_readers: Vec<JoinHandle<Vec<OrderRead>>>,
@@ -269,6 +275,7 @@ impl Load {
             buyers,
             reservers,
             cancellers,
+            shoppers: Vec::new(),
             supplier,
             readers,
             order_readers,
@@ -305,6 +312,17 @@ impl Load {
         }
     }
 
+    /// Adds clients that fill carts with the limited item, which must exist.
+    pub fn add_shoppers(&mut self, targets: &Arc<[SocketAddr]>, seed: u64) {
+        for id in 0..SHOPPERS {
+            let mut rng = ChaCha8Rng::seed_from_u64(seed);
+            rng.set_stream(u64::MAX / 4 - u64::from(id));
+            let client = Client::new(Arc::clone(targets), Duration::from_secs(2));
+            let shopper = shopper::Shopper::new(id, Rc::clone(&self.shared), client, rng);
+            self.shoppers.push(tokio::task::spawn_local(shopper.run()));
+        }
+    }
+
     /// Whether the load has reached its maximum number of operations, and so has ended.
     pub fn exhausted(&self) -> bool {
         self.shared.operations_left.get() == 0
@@ -324,6 +342,9 @@ impl Load {
         }
         for canceller in self.cancellers {
             records.follow_ups.append(&mut canceller.await?);
+        }
+        for shopper in self.shoppers {
+            records.carts.append(&mut shopper.await?);
         }
         records.stock_changes = self.supplier.await?;
         for reader in self.readers {

@@ -8,7 +8,7 @@ use rand_chacha::ChaCha8Rng;
 use super::{Shared, node_selector::NodeSelector, retries::Retries};
 use crate::{
     client::Client,
-    history::{Level, LogIndex, NodeIndex, OrderRead, Read, Span},
+    history::{CART_ITEM, Level, LogIndex, NodeIndex, OrderRead, Read, Span},
     protocol::{ItemSeen, Kind},
 };
 
@@ -140,7 +140,7 @@ impl Reader {
         let asked = reply.as_ref().map_err(|failure| *failure);
         let shown = self.shared.inspector.borrow_mut().list(asked, level);
         let (index, rows) = shown?;
-        for seen in rows {
+        for seen in rows.into_iter().filter(|seen| seen.id != CART_ITEM) {
             self.record(node, level, span, index, seen);
         }
         Some(index)

@@ -16,7 +16,7 @@ use tokio::task::LocalSet;
 
 use self::fleet::Fleet;
 use crate::{
-    check::{Check, check, interface},
+    check::{Check, carts, check, interface},
     cluster::{Cluster, ClusterSpec, Facade, Storage},
     collect, gaps,
     history::{Clock, History},
@@ -123,10 +123,12 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
         facade.await_serving(FACADE_TIMEOUT).await?;
     }
     let items = collect::load_items(cluster, ITEMS, STOCK).await?;
-    let load = {
-        let targets = facades.iter().map(Facade::address).collect();
-        Load::start(&targets, spec.load, &items, clock)
-    };
+    let has_carts = collect::load_cart_item(cluster).await?;
+    let targets = facades.iter().map(Facade::address).collect();
+    let mut load = Load::start(&targets, spec.load, &items, clock);
+    if has_carts {
+        load.add_shoppers(&targets, spec.load.seed);
+    }
 
     let fleet = Fleet::new(cluster, &facades, &spec.old, &spec.new, clock);
     let steps = steps::run(&fleet, spec.calm).await;
@@ -139,6 +141,7 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
         items,
         attempts: records.attempts,
         follow_ups: records.follow_ups,
+        carts: records.carts,
         stock_changes: records.stock_changes,
         reads: records.reads,
         order_reads: records.order_reads,
@@ -161,6 +164,7 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     history.violations = std::mem::take(&mut shared.inspector.borrow_mut().violations);
     if complete {
         checks.extend(check(&history));
+        checks.extend(has_carts.then(|| carts(&history)));
     } else {
         checks.push(interface(&history));
     }
