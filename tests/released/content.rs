@@ -26,6 +26,14 @@ pub(crate) async fn expect_content(cluster: &Cluster, release: &Release) {
         let found = read(cluster, path).await;
         expect_contains(&found, &release.expected(name), &format!("{}: {path}", release.name));
     }
+    if let Some(journal) = release.expected_if_any("journal") {
+        let found = read_list(cluster, "/v1/journal", "rows").await;
+        expect_contains(&found, &journal, &format!("{}: /v1/journal", release.name));
+    }
+    if let Some(settings) = release.expected_if_any("settings") {
+        let found = read(cluster, "/v1/cluster/settings").await;
+        expect_contains(&found, &settings, &format!("{}: /v1/cluster/settings", release.name));
+    }
     if let Some(tokens) = release.expected_if_any("tokens") {
         // The secret in a node's configuration has the scope `admin`.
         let (config, url) = (cluster.config("node1"), cluster.facade(""));
@@ -55,13 +63,34 @@ pub(crate) async fn expect_keys_replay(cluster: &Cluster, release: &Release) {
     }
 }
 
-/// An order without its later returns.
+/// An order without the fields that its later changes have set.
 fn as_placed(order: &Value) -> Value {
+    const CHANGED: [&str; 12] = [
+        "returns",
+        "returned",
+        "refunded_cents",
+        "version",
+        "status",
+        "fulfillment",
+        "backordered",
+        "shipments",
+        "shipped",
+        "cancelled_at",
+        "cancel_refund_cents",
+        "cancel_tax_cents",
+    ];
+    // Orders have a version from feature level 8 on. Earlier ones with keys have only returns.
+    let changed: &[&str] = match order.get("version") {
+        Some(version) if *version == order["index"] => &[],
+        Some(_) => &CHANGED[..],
+        None => &CHANGED[..3],
+    };
+    let remove = |value: &mut Value| {
+        value.as_object_mut().unwrap().retain(|name, _| !changed.contains(&name.as_str()));
+    };
     let mut order = order.clone();
-    order.as_object_mut().unwrap().retain(|name, _| name != "returns" && name != "refunded_cents");
-    for line in order["lines"].as_array_mut().unwrap() {
-        line.as_object_mut().unwrap().remove("returned");
-    }
+    remove(&mut order);
+    order["lines"].as_array_mut().unwrap().iter_mut().for_each(remove);
     order
 }
 

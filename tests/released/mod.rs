@@ -6,7 +6,8 @@
 //! - `expected/`: the replies to `GET` requests, with the pages of each list joined, and requests
 //!   with an idempotency key.
 //!
-//! The archives are packed by `tar --sort=name -cf - * | zstd --ultra -22 --long=27`, which stores
+//! Those of single feature levels have one node and no backup; `scripts/store-level.py` writes
+//! them. The others are packed by `tar --sort=name -cf - * | zstd -19 --long=27`, which stores
 //! data that the members have in common only once.
 //!
 //! The wall clock of the processes is set to the time at which the data was written, because
@@ -25,7 +26,7 @@ use pygmy_harness::{
     cluster::{Cluster, Spec},
     process::pygmy_ok,
 };
-use release::{Archive, RELEASES, Release};
+use release::{Archive, LEVELS, RELEASES, Release};
 use serde_json::{Value, json};
 
 /// Checks that a cluster shows all data of a release and accepts new writes.
@@ -54,7 +55,7 @@ async fn expect_new_writes(cluster: &Cluster, release: &Release) {
     assert_eq!(confirmed["id"], count + 2);
     let received =
         post("/v1/items/800/stock", json!({ "delta": 5, "reason": "received" }), 200).await;
-    assert_eq!(received["stock"], 6 - 1 + 5);
+    assert_eq!(received["available"], 6 - 1 + 5);
 }
 
 #[tokio::test]
@@ -62,20 +63,26 @@ async fn released_data_directories_open() {
     join_all(RELEASES.iter().map(open_data_directories)).await;
 }
 
+#[tokio::test]
+async fn data_directories_of_each_level_open() {
+    join_all(LEVELS.iter().map(open_data_directories)).await;
+}
+
 async fn open_data_directories(archive: &Archive) {
-    let mut cluster = Cluster::prepare(Spec::three());
+    let mut cluster = Cluster::prepare(archive.spec());
     let release = archive.unpack(cluster.directory());
-    cluster.redirect_ports(&release.ports);
+    cluster.redirect_ports(release.ports);
     cluster.set_clocks(release.time);
     cluster.start_all();
     cluster.await_serving().await;
     expect_release(&cluster, &release).await;
 
     // A member without a state database rebuilds it from the released snapshot and log.
-    assert!(cluster.stop("node3").await.success());
-    fs::remove_dir_all(cluster.data("node3").join("db/state-0000000001")).unwrap();
-    cluster.start_node("node3");
-    cluster.await_node("node3").await;
+    let last = cluster.names().pop().unwrap();
+    assert!(cluster.stop(&last).await.success());
+    fs::remove_dir_all(cluster.data(&last).join("db/state-0000000001")).unwrap();
+    cluster.start_node(&last);
+    cluster.await_serving().await;
     cluster.verify().await;
 }
 

@@ -6,31 +6,39 @@ use std::{
 };
 
 use jiff::Timestamp;
+use pygmy_harness::cluster::Spec;
 use serde_json::Value;
 
 /// The stored data of a release.
 pub(crate) struct Archive {
     file: &'static str,
-    /// The time directly after the last write.
+    /// A time soon after the last write.
     time: &'static str,
     /// The API and peer port of each member, as the data records them.
-    ports: [(u16, u16); 3],
+    ports: &'static [(u16, u16)],
 }
 
+const THREE_MEMBERS: &[(u16, u16)] = &[(27101, 27111), (27102, 27112), (27103, 27113)];
+
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Archive; 2] = [
+pub(crate) const RELEASES: [Archive; 3] = [
     // Written by commit e829025, with format version 1.
-    Archive {
-        file: "v0.1.0.tar.zst",
-        time: "2026-12-18T03:01:00Z",
-        ports: [(27101, 27111), (27102, 27112), (27103, 27113)],
-    },
+    Archive { file: "v0.1.0.tar.zst", time: "2026-12-18T03:01:00Z", ports: THREE_MEMBERS },
     // Written by commit 136c74c, at feature level 4.
-    Archive {
-        file: "v0.4.0.tar.zst",
-        time: "2026-12-25T13:18:00Z",
-        ports: [(27101, 27111), (27102, 27112), (27103, 27113)],
-    },
+    Archive { file: "v0.4.0.tar.zst", time: "2026-12-25T13:18:00Z", ports: THREE_MEMBERS },
+    // At feature level 11.
+    Archive { file: "993a832.tar.zst", time: "2026-12-28T23:24:00Z", ports: THREE_MEMBERS },
+];
+
+/// The data of a single node at each feature level between those of the releases.
+pub(crate) const LEVELS: [Archive; 6] = [
+    // Written by the commits bf11195, eed1fc1, db3bb89, bc05a69, dee84b5 and ee07e3e.
+    Archive::of_level("level-5.tar.zst"),
+    Archive::of_level("level-6.tar.zst"),
+    Archive::of_level("level-7.tar.zst"),
+    Archive::of_level("level-8.tar.zst"),
+    Archive::of_level("level-9.tar.zst"),
+    Archive::of_level("level-10.tar.zst"),
 ];
 
 /// An unpacked archive.
@@ -39,10 +47,19 @@ pub(crate) struct Release {
     pub(crate) name: &'static str,
     directory: PathBuf,
     pub(crate) time: Timestamp,
-    pub(crate) ports: [(u16, u16); 3],
+    pub(crate) ports: &'static [(u16, u16)],
 }
 
 impl Archive {
+    const fn of_level(file: &'static str) -> Self {
+        Self { file, time: "2026-12-29T03:00:00Z", ports: &[(27101, 27111)] }
+    }
+
+    /// A cluster with the members of the archive.
+    pub(crate) fn spec(&self) -> Spec {
+        if self.ports.len() == 1 { Spec::one() } else { Spec::three() }
+    }
+
     /// Unpacks all files into the directory of a cluster.
     pub(crate) fn unpack(&self, directory: &Path) -> Release {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(self.file);

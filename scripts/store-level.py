@@ -1,0 +1,192 @@
+#!/usr/bin/env python3
+"""Fills a single node of some build, and stores its data for tests/released.
+
+    scripts/store-level.py PROGRAM
+
+Writes tests/released/level-N.tar.zst, where N is the feature level of the program. The store has
+the kinds of records of that level. Needs tar and zstd.
+"""
+
+import json
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.error
+import urllib.request
+from pathlib import Path
+from typing import Any
+
+API, PEER = "127.0.0.1:27101", "127.0.0.1:27111"
+CONFIG = f"""
+[node]
+name = "node1"
+data_dir = "node1/data"
+[api]
+listen = "{API}"
+[peer]
+listen = "{PEER}"
+[cluster]
+name = "stored"
+secret = "only for tests on loopback"
+[[cluster.members]]
+name = "node1"
+id = 1
+api = "{API}"
+peer = "{PEER}"
+roles = ["catalog", "order"]
+[storage]
+checkpoint_interval_ms = 200
+snapshot_entries = 100
+keep_log_entries = 10
+"""
+# The files of `expected/`. Those with a field are lists, whose pages are joined.
+LISTS = {
+    "items": ("/v1/items", "items"),
+    "orders": ("/v1/orders", "orders"),
+    "reservations": ("/v1/reservations", "reservations"),
+    "ledger-4": ("/v1/items/4/ledger", "rows"),
+}
+DOCUMENTS = {
+    "policy": "/v1/policy",
+    "prices-1": "/v1/items/1/prices",
+    "changes": "/v1/changes?limit=1000&after=0",
+}
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def call(method: str, path: str, body: object = None, key: str | None = None) -> Any:
+    """The reply to a request that must succeed."""
+    headers = {"Content-Type": "application/json", **({"Idempotency-Key": key} if key else {})}
+    data = None if body is None else json.dumps(body).encode()
+    request = urllib.request.Request(f"http://{API}{path}", data, headers, method=method)
+    try:
+        with OPENER.open(request, timeout=60) as reply:
+            return json.loads(reply.read() or "null")
+    except urllib.error.HTTPError as error:
+        raise OSError(f"{method} {path}: {error.code} {error.read().decode()}") from error
+
+
+def await_level() -> int:
+    """Waits until the node serves at its highest feature level, and returns that."""
+    deadline = time.monotonic() + 60
+    while True:
+        try:
+            call("GET", "/v1/items")
+            return int(call("GET", "/v1/cluster")["level"])
+        except OSError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.1)
+
+
+def order(number: int) -> dict[str, object]:
+    lines = [{"item": number % 40 + 1, "quantity": 2}]
+    return {"lines": lines, "customer": f"c{number % 100}", "reference": f"web-{number}"}
+
+
+def fill(level: int) -> dict[str, object]:
+    """Writes the records. Returns some orders with their idempotency keys."""
+    call("PUT", "/v1/policy/currency", {"currency": "EUR"})
+    for item in [*range(1, 41), 800]:
+        title = f"Book {item} " + "über Größe " * (60 if item > 30 else 1)
+        fields = {"title": title, "topic": "T", "price_cents": 100 + item, "sku": f"S-{item}"}
+        call("PUT", f"/v1/items/{item}", {**fields, "stock": 6 if item == 800 else 1000})
+    call("PATCH", "/v1/items/1", {"price_cents": 111, "metadata": {"binding": "soft"}})
+    # Their pages have each title once from level 6 on.
+    for cart in range(40):
+        lines = [{"item": item, "quantity": 1} for item in range(31, 41)]
+        call("POST", "/v1/reservations", {"lines": lines, "ttl_seconds": 86400}, f"cart-{cart}")
+    call("POST", "/v1/reservations/2/confirm", {})
+    call("DELETE", "/v1/reservations/3")
+    keys: dict[str, object] = {}
+
+    def place(number: int) -> None:
+        placed = call("POST", "/v1/orders", order(number), f"key-{number}")
+        keys[f"key-{number}"] = {"body": order(number), "status": 201, "order": placed["id"]}
+
+    for number in range(1, 30):
+        place(number)
+    call("POST", "/v1/orders/3/cancel", {"reason": "late"})
+    returned = {"lines": [{"item": 4, "quantity": 1}], "restock": True, "reason": "torn"}
+    call("POST", "/v1/orders/4/return", returned)
+    del keys["key-2"]
+    if level >= 8:
+        call("POST", "/v1/orders/5/return", {"refund_cents": 10})
+    # So many that the first orders, their amendments and their keys leave memory.
+    for first in range(100, 5600, 500):
+        orders = [{**order(n), "idempotency_key": f"key-{n}"} for n in range(first, first + 500)]
+        call("POST", "/v1/orders/batch", {"atomic": True, "orders": orders})
+    call("POST", "/v1/customers/erase", {"customer": "c77", "reference": True})
+    if level >= 8:
+        call("PUT", "/v1/policy/stock", {"commit_until_shipped": True})
+        for units in (1, 2):
+            placed = call("POST", "/v1/orders", order(6000))
+            shipped = {"lines": [{"item": 1, "quantity": units}], "reference": "DE-4711"}
+            call("POST", f"/v1/orders/{placed['id']}/ship", shipped)
+        call("PUT", "/v1/policy/stock", {"commit_until_shipped": False})
+    if level >= 9:
+        lines = [{"sku": "OLD-1", "title": "Paxos in Verse", "quantity": 2, "unit_price_cents": 9}]
+        past = {"placed_at": "2019-05-02T09:30:00Z", "lines": lines}
+        orders = [{"number": f"2019-{n}", **past} for n in range(20)]
+        call("POST", "/v1/orders/import", {"orders": orders})
+    for number in range(7000, 7020):
+        place(number)
+    return keys
+
+
+def read_list(path: str, field: str) -> list[object]:
+    rows: list[object] = []
+    cursor = ""
+    while True:
+        page = call("GET", f"{path}?limit=1000{cursor}")
+        rows += page[field]
+        if not page["next_cursor"]:
+            return rows
+        cursor = f"&cursor={page['next_cursor']}"
+
+
+def record(program: Path, directory: Path) -> int:
+    """Fills the running node, and writes `expected/`. Returns its level."""
+    level = await_level()
+    expected = {"keys": fill(level)}
+    token = [program, "token", "create", "web", "--scope", "order", "--config", "node1.toml"]
+    subprocess.run(token, cwd=directory, check=True, stdout=subprocess.DEVNULL)
+    if level >= 10:
+        call("PATCH", "/v1/cluster/settings", {"keep_days": 7})
+        expected["settings"] = call("GET", "/v1/cluster/settings")
+    lists = {**LISTS, **({"journal": ("/v1/journal", "rows")} if level >= 8 else {})}
+    documents: dict[str, object] = {
+        **expected,
+        **{name: read_list(path, field) for name, (path, field) in lists.items()},
+        **{name: call("GET", path) for name, path in DOCUMENTS.items()},
+    }
+    (directory / "expected").mkdir()
+    for name, document in documents.items():
+        (directory / "expected" / f"{name}.json").write_text(json.dumps(document))
+    while not list(directory.glob("node1/data/files/snapshot-*[0-9]")):
+        time.sleep(0.1)
+    # The node is killed, so its last entries may be in the log only.
+    return level
+
+
+def main(program: Path) -> None:
+    with tempfile.TemporaryDirectory() as name:
+        directory = Path(name)
+        (directory / "node1.toml").write_text(CONFIG)
+        node = subprocess.Popen([program, "serve", "--config", "node1.toml"], cwd=directory)
+        try:
+            level = record(program, directory)
+        finally:
+            node.kill()
+            node.wait()
+        archive = Path(__file__).resolve().parents[1] / f"tests/released/level-{level}.tar.zst"
+        pack = ["tar", "--sort=name", "--use-compress-program=zstd -19 --long=27", "-cf", archive]
+        subprocess.run([*pack, "expected", "node1"], cwd=directory, check=True)
+        print(f"wrote {archive} at {time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())}")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    main(Path(sys.argv[1]).resolve())
