@@ -23,6 +23,10 @@ build() {
     rm -rf "$source" "$built"
     mkdir -p "$source" "$built"
     git archive "$1" | tar -x -C "$source"
+    # Cargo would take the crates of this checkout for those of a commit with the same version. It
+    # keeps the output of each wrapper apart.
+    printf '#!/bin/sh\nexec "$@"\n' >"$2/rustc.sh" && chmod +x "$2/rustc.sh"
+    local -x RUSTC_WORKSPACE_WRAPPER=$2/rustc.sh
     # Because of `-o`, Cargo does not link the program into target/debug. rustc appends a hash to
     # the name.
     (cd "$source" && CARGO_INCREMENTAL=0 cargo rustc --locked --quiet --target-dir "$target" \
