@@ -126,8 +126,8 @@ def fill(level: int) -> dict[str, object]:
             call("POST", f"/v1/orders/{placed['id']}/ship", shipped)
         call("PUT", "/v1/policy/stock", {"commit_until_shipped": False})
     if level >= 9:
-        lines = [{"sku": "OLD-1", "title": "Paxos in Verse", "quantity": 2, "unit_price_cents": 9}]
-        past = {"placed_at": "2019-05-02T09:30:00Z", "lines": lines}
+        line = {"sku": "OLD-1", "title": "Paxos in Verse", "quantity": 2, "unit_price_cents": 9}
+        past = {"placed_at": "2019-05-02T09:30:00Z", "lines": [line]}
         orders = [{"number": f"2019-{n}", **past} for n in range(20)]
         call("POST", "/v1/orders/import", {"orders": orders})
     for number in range(7000, 7020):
@@ -150,8 +150,8 @@ def record(program: Path, directory: Path) -> int:
     """Fills the running node, and writes `expected/`. Returns its level."""
     level = await_level()
     expected = {"keys": fill(level)}
-    token = [program, "token", "create", "web", "--scope", "order", "--config", "node1.toml"]
-    subprocess.run(token, cwd=directory, check=True, stdout=subprocess.DEVNULL)
+    token = ["token", "create", "web", "--scope", "order", "--config", "node1.toml"]
+    subprocess.run([program, *token], cwd=directory, check=True, stdout=subprocess.DEVNULL)
     if level >= 10:
         call("PATCH", "/v1/cluster/settings", {"keep_days": 7})
         expected["settings"] = call("GET", "/v1/cluster/settings")
@@ -181,8 +181,8 @@ def main(program: Path) -> None:
             node.kill()
             node.wait()
         archive = Path(__file__).resolve().parents[1] / f"tests/released/level-{level}.tar.zst"
-        pack = ["tar", "--sort=name", "--use-compress-program=zstd -19 --long=27", "-cf", archive]
-        subprocess.run([*pack, "expected", "node1"], cwd=directory, check=True)
+        pack = ["tar", "--sort=name", "--use-compress-program=zstd -19 --long=27", "-cf"]
+        subprocess.run([*pack, archive, "expected", "node1"], cwd=directory, check=True)
         print(f"wrote {archive} at {time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())}")
 
 
