@@ -38,7 +38,9 @@ impl S3Server {
     async fn serve(root: TempDir) -> Self {
         let address = format!("127.0.0.1:{}", free_port());
         let mut server = Command::new("rclone");
-        server.args(["serve", "s3", "-q", "--dir-cache-time=0", "--addr", &address]);
+        // Tests change its files. With a cache time of 0, a timer for each directory would fire
+        // without a pause, and requests would hang.
+        server.args(["serve", "s3", "-q", "--dir-cache-time=10ms", "--addr", &address]);
         server.arg("--auth-key=shopbackup,only-for-tests").arg(root.path()).kill_on_drop(true);
         let process = server.spawn().unwrap();
         until("rclone listens", async || TcpStream::connect(&address).ok()).await;
