@@ -65,7 +65,7 @@ fn each_kind_of_read_marks_damage() {
         let m = restart(&volume);
         assert_eq!(m.history.damage(), None, "a start reads only the newest orders");
         let error = read(&m).unwrap_err();
-        assert!(error.is_damage() && error.to_string().contains("next start"), "{error}");
+        assert!(error.is_damage() && error.to_string().contains("rebuilds it"), "{error}");
         assert!(restart(&volume).history.damage().is_some());
     }
 }
