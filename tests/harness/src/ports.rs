@@ -13,6 +13,8 @@ use anyhow::{Context, Result};
 const PORT_MIN: u16 = 10_000;
 /// A process reserves this many ports at a time.
 const BLOCK_PORTS: u16 = 32;
+/// The members in stored data have these ports, and tests redirect all connections to them.
+const STORED_PORTS: Range<u16> = 27_100..27_120;
 const ATTEMPTS_MAX: usize = 1_000;
 
 /// The reserved blocks of this process, and the ports that are left in the last one. A stopped node
@@ -26,7 +28,7 @@ pub fn free_ports(count: usize) -> Result<Vec<u16>> {
     let (blocks, left) = &mut *reserved;
     let mut ports = Vec::with_capacity(count);
     while ports.len() < count {
-        match left.find(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok()) {
+        match left.find(is_free) {
             Some(port) => ports.push(port),
             None => {
                 let (socket, first) = reserve_block().context("no port is free on 127.0.0.1")?;
@@ -41,6 +43,10 @@ pub fn free_ports(count: usize) -> Result<Vec<u16>> {
 /// One of [`free_ports`].
 pub fn free_port() -> u16 {
     free_ports(1).unwrap()[0]
+}
+
+fn is_free(port: &u16) -> bool {
+    !STORED_PORTS.contains(port) && TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok()
 }
 
 fn reserve_block() -> Option<(UdpSocket, u16)> {
@@ -61,6 +67,11 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+
+    #[test]
+    fn ports_of_stored_members_are_not_handed_out() {
+        assert!(![27_101, 27_103, 27_111, 27_113].iter().any(is_free));
+    }
 
     #[test]
     fn ports_are_distinct_and_reserved() {
