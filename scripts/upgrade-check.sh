@@ -27,6 +27,8 @@ build() {
     # keeps the output of each wrapper apart.
     printf '#!/bin/sh\nexec "$@"\n' >"$2/rustc.sh" && chmod +x "$2/rustc.sh"
     local -x RUSTC_WORKSPACE_WRAPPER=$2/rustc.sh
+    # As in this checkout, so that the compiled dependencies fit.
+    local -x CARGO_PROFILE_DEV_LTO=off
     # Because of `-o`, Cargo does not link the program into target/debug. rustc appends a hash to
     # the name.
     (cd "$source" && CARGO_INCREMENTAL=0 cargo rustc --locked --quiet --target-dir "$target" \

@@ -9,7 +9,11 @@
 
 use std::{
     collections::BTreeSet,
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicUsize, Ordering},
+    },
+    thread,
     time::Duration,
 };
 
@@ -258,28 +262,26 @@ fn with_fixture<T>(bug: Option<Bug>, test: impl AsyncFnOnce(Fixture) -> T) -> T 
     paused.block_on(async { test(Fixture::start(network).await).await })
 }
 
+/// Each write has a node of its own, so two threads share them.
 fn enumerate(writes: &[Write], sender: Sender, length: usize) {
-    let mut cases = 0;
-    for write in writes {
-        cases += with_fixture(None, async |mut fixture| {
-            fixture.enumerate(*write, sender, length).await.unwrap();
-            fixture.cases
-        });
-    }
-    println!("{cases} sequences");
-}
-
-/// The number of writes in the first of two tests that run in parallel.
-const HALF: usize = 14;
-
-#[test]
-fn client_tells_truth_for_first_routes() {
-    enumerate(&writes::ALL[..HALF], Sender::Client, ATTEMPTS_MAX);
+    let next = AtomicUsize::new(0);
+    let work = || {
+        while let Some(write) = writes.get(next.fetch_add(1, Ordering::Relaxed)) {
+            with_fixture(None, async |mut fixture| {
+                fixture.enumerate(*write, sender, length).await.unwrap();
+                println!("{} sequences", fixture.cases);
+            });
+        }
+    };
+    thread::scope(|scope| {
+        scope.spawn(work);
+        work();
+    });
 }
 
 #[test]
-fn client_tells_truth_for_last_routes() {
-    enumerate(&writes::ALL[HALF..], Sender::Client, ATTEMPTS_MAX);
+fn client_tells_truth() {
+    enumerate(&writes::ALL, Sender::Client, ATTEMPTS_MAX);
 }
 
 /// Generated keys do not depend on the route, so only orders get the longest sequences.
