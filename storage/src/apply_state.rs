@@ -13,6 +13,7 @@ use crate::{
     error::Result,
     history::History,
     idempotency::{KeyIndex, KeyRecord, Pool, Tag},
+    ids::LogTimeMs,
     overdue::OverdueIndex,
     state::{Packed, State},
 };
@@ -79,16 +80,35 @@ impl ApplyState {
         Self { state: self.state.clone(), index, ..Self::default() }
     }
 
-    /// Reads the records of the keys of an entry, before it has any effect. Only these keys can be
-    /// looked up afterwards.
-    pub(crate) fn fetch_keys(&mut self, keys: impl Iterator<Item = KeyHash>) -> Result<()> {
+    /// Whether a record has expired at a log time, and a claim has the same outcome with it as
+    /// without it. A batch can reuse a thousand such keys in as many chunks, so none is read.
+    fn is_spent(&self, number: u64, claim: &KeyClaim, now_ms: LogTimeMs) -> bool {
+        let State { keys, policy, log_time_ms, .. } = &self.state;
+        // Otherwise the record decides the pool of its successor.
+        let is_of_client = Pool::of(number) == Pool::Client && !claim.is_generated;
+        is_of_client
+            && keys[Pool::Client].end_of_chunk(number).is_some_and(|newest| {
+                newest.at_ms.saturating_add(policy.key_retention_ms) <= now_ms.max(*log_time_ms)
+                    && claim.since.is_none_or(|since| newest.index <= since)
+            })
+    }
+
+    /// Reads the records for the claims of an entry with this stamp, before it has any effect. Only
+    /// their keys can be looked up afterwards.
+    pub(crate) fn fetch_keys<'a>(
+        &mut self,
+        claims: impl Iterator<Item = &'a KeyClaim>,
+        stamp_ms: LogTimeMs,
+    ) -> Result<()> {
         if !self.fetched.is_empty() {
             self.fetched.clear();
         }
         let records = &self.state.keys;
         let mut found = Vec::new();
-        for key in keys {
-            found.extend(self.index.find(Tag::of(&key), records).map(|number| (number, key)));
+        for claim in claims {
+            let numbers = self.record_numbers(&claim.key);
+            let needed = numbers.filter(|number| !self.is_spent(*number, claim, stamp_ms));
+            found.extend(needed.map(|number| (number, claim.key)));
         }
         // Each chunk is read once, and the newest record of a key comes last.
         found.sort_unstable();

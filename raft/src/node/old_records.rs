@@ -107,6 +107,13 @@ pub(super) fn without_replays(writes: Vec<Proposed>, replays: &[Option<Reply>]) 
     new.map(|(write, _)| write).collect()
 }
 
+/// The refusal of a retry whose key has expired. It refuses a whole atomic batch.
+pub(super) fn late_retry(replays: &[Option<Reply>]) -> Option<&Reply> {
+    replays.iter().flatten().find(|reply| {
+        matches!(reply.applied.outcome, Outcome::Rejected(Rejection::KeyForgotten { .. }))
+    })
+}
+
 /// Adds the orders to their replies. Reads each chunk once.
 fn with_orders(view: &View, mut replays: Replays) -> pygmy_storage::Result<Replays> {
     let mut placed = Vec::new();

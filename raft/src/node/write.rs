@@ -24,7 +24,7 @@ use tokio::sync::mpsc;
 
 use super::{
     Node,
-    old_records::{DividedBatch, claim_of_order, without_replays},
+    old_records::{DividedBatch, claim_of_order, late_retry, without_replays},
     pacing::{BULK_RETRY, Cost},
 };
 use crate::{
@@ -90,6 +90,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
             {
                 let claims = batch.orders.iter().map(|one| one.key).collect();
                 let replays = self.find_replays(claims, end_of_wait).await?;
+                if let Some(refusal) = late_retry(&replays) {
+                    return Ok(refusal.clone());
+                }
                 divided = Some(DividedBatch::of(batch, replays));
             }
             _ => {}

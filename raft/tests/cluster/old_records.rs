@@ -8,7 +8,7 @@ use pygmy_storage::{
     apply::{BATCH_REFUSALS_MAX, CHUNKS_PER_ENTRY},
     command::{
         BatchOrder, BatchResult, ChangeOrder, Command, KeyClaim, OrderChange, Outcome, PastLine,
-        PastOrder, PlaceOrders, RefundAmounts, Rejection,
+        PastOrder, PlaceOrders, Policy, RefundAmounts, Rejection,
     },
     history::packed_chunks,
     key::Key,
@@ -170,4 +170,34 @@ async fn sale_passes_waiting_refunds() {
     assert!(applied.iter().all(|one| matches!(one.outcome, Outcome::OrderChanged(_))));
     let earlier = applied.iter().filter(|one| one.index < sale.index).count();
     assert!(earlier <= CHUNKS_PER_ENTRY, "the sale has waited for {earlier} refunds");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn expired_keys_read_no_chunk_in_apply() {
+    let atomic = |orders| Command::PlaceOrders(PlaceOrders { orders });
+    let cluster = old_store(|rows| atomic(rows.map(|row| keyed_order(row, row)).collect())).await;
+    let state = cluster.node(1).view().state.clone();
+    let policy = Policy { key_retention_ms: 0, ..state.policy().clone() };
+    cluster.write(1, None, Command::SetPolicy(policy), DEADLINE).await.unwrap();
+    // Each entry prunes a few records, so these keys are far from the oldest one.
+    let orders = |offset: u64, since| -> Vec<_> {
+        let orders = scattered().map(|row| keyed_order(row + offset, row + offset));
+        let dated = |claim| KeyClaim { since, ..claim };
+        orders.map(|one| BatchOrder { key: one.key.map(dated), ..one }).collect()
+    };
+
+    let too_late = Outcome::Rejected(Rejection::KeyForgotten { since: 1 });
+    let write = cluster.write(1, None, atomic(orders(900, Some(1))), DEADLINE);
+    let (reply, chunks) = counted(&cluster, write).await;
+    assert_eq!((&reply.unwrap().applied.outcome, chunks), (&too_late, 0));
+    let each = PlaceOrders { orders: orders(900, Some(1)) }.into_single_orders(None);
+    let write = cluster.ask(1, |node| async move { node.write_many(each, DEADLINE).await });
+    let (replies, chunks) = counted(&cluster, write).await;
+    assert!(replies.unwrap().iter().all(|reply| reply.applied.outcome == too_late));
+    assert_eq!(chunks, 0);
+
+    for new in [orders(900, None), orders(901, state.applied())] {
+        assert_eq!(counted(&cluster, cluster.write(1, None, atomic(new), DEADLINE)).await.1, 0);
+    }
+    assert_eq!(cluster.assert_equal().await.state.order_count(), state.order_count() + 2 * CHUNKS);
 }

@@ -15,12 +15,13 @@ const GENERATED_SHARE: u64 = 10;
 /// Reads the records of all keys that a proposal names.
 pub(super) fn fetch(target: &mut ApplyState, proposal: &Proposal) -> Result<()> {
     let (of_batch, orders) = match &proposal.command {
-        Command::PlaceOrderOfBatch(one) => (Some(one.batch), &[][..]),
+        Command::PlaceOrderOfBatch(one) => (Some(&one.batch), &[][..]),
         Command::PlaceOrders(batch) => (None, &batch.orders[..]),
         _ => (None, &[][..]),
     };
-    let claims = [proposal.key, of_batch].into_iter().chain(orders.iter().map(|one| one.key));
-    target.fetch_keys(claims.flatten().map(|claim| claim.key))
+    let of_orders = orders.iter().map(|one| one.key.as_ref());
+    let claims = [proposal.key.as_ref(), of_batch].into_iter().chain(of_orders);
+    target.fetch_keys(claims.flatten(), proposal.stamp_ms)
 }
 
 /// The outcome of a proposal that its key decides. `None` for a new request.
@@ -55,10 +56,16 @@ impl ApplyState {
         claims: &[KeyClaim],
         now_ms: LogTimeMs,
     ) -> Result<Vec<Option<Applied>>> {
-        self.fetch_keys(claims.iter().map(|claim| claim.key))?;
+        self.fetch_keys(claims.iter(), now_ms)?;
         self.state.log_time_ms = self.state.log_time_ms.max(now_ms);
         let index = self.state.applied.unwrap_or(0);
-        Ok(claims.iter().map(|claim| replay_claim(&self, index, claim)).collect())
+        let too_late = |claim: &KeyClaim| {
+            self.key(&claim.key)?;
+            let outcome = Outcome::Rejected(forgotten(&self, index + 1, claim)?);
+            Some(Applied { index, replayed: false, outcome })
+        };
+        let decide = |claim| replay_claim(&self, index, claim).or_else(|| too_late(claim));
+        Ok(claims.iter().map(decide).collect())
     }
 }
 

@@ -5,7 +5,7 @@ use super::KeyRecord;
 use crate::{
     command::KeyHash,
     ids::{LogIndex, LogTimeMs},
-    sequence::Sequence,
+    sequence::{CHUNK_ROWS, Sequence},
 };
 
 /// The first bytes of a key's hash. Among ten million records, one new key in 100,000 has the tag
@@ -88,6 +88,8 @@ pub(crate) struct Stubs {
     rows: Sequence<Row>,
     /// The dates that are too far from the one before. Only a pool that gets few keys has many.
     far: imbl::Vector<Date>,
+    /// The date of the last row of each full chunk.
+    chunk_ends: imbl::OrdMap<u64, Date>,
     /// The date of the first row, whose step is not used.
     oldest: Date,
     newest: Date,
@@ -95,8 +97,8 @@ pub(crate) struct Stubs {
 
 impl Stubs {
     pub(crate) fn starting_at(base: u64) -> Self {
-        let (oldest, newest) = Default::default();
-        Self { rows: Sequence::with_rows(base, []), far: imbl::Vector::new(), oldest, newest }
+        let (far, chunk_ends, oldest, newest) = Default::default();
+        Self { rows: Sequence::with_rows(base, []), far, chunk_ends, oldest, newest }
     }
 
     /// The number of the oldest record.
@@ -118,6 +120,11 @@ impl Stubs {
         (self.count() > 0).then_some(self.oldest)
     }
 
+    /// The date of the newest record in the chunk of a record, if that chunk is full.
+    pub(crate) fn end_of_chunk(&self, number: u64) -> Option<Date> {
+        self.chunk_ends.get(&(number / CHUNK_ROWS)).copied()
+    }
+
     pub(super) fn push(&mut self, Stub { hash, tag, date }: Stub) {
         if self.count() == 0 {
             (self.oldest, self.newest) = (date, date);
@@ -126,11 +133,17 @@ impl Stubs {
         if step == FAR {
             self.far.push_back(date);
         }
-        self.rows.push(Row { hash: hash.to_le_bytes(), tag, step });
+        let number = self.rows.push(Row { hash: hash.to_le_bytes(), tag, step });
+        if (number + 1).is_multiple_of(CHUNK_ROWS) {
+            self.chunk_ends.insert(number / CHUNK_ROWS, date);
+        }
     }
 
     pub(super) fn pop(&mut self) -> Option<Stub> {
         let (number, row) = self.rows.pop()?;
+        if (number + 1).is_multiple_of(CHUNK_ROWS) {
+            self.chunk_ends.remove(&(number / CHUNK_ROWS));
+        }
         let date = self.oldest;
         if let Some(next) = self.rows.get(number + 1) {
             self.oldest = date.after(next.step, || self.far.pop_front());
@@ -184,6 +197,7 @@ mod tests {
             assert_eq!(stubs.oldest(), model.front().map(|stub| stub.date));
             assert!(stubs.iter().eq((stubs.base()..).zip(model.iter().copied())));
             assert!(stubs.far.len() <= model.len());
+            assert!(stubs.chunk_ends.keys().all(|chunk| *chunk >= stubs.base() / CHUNK_ROWS));
         }
     }
 }
