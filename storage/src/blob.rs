@@ -11,9 +11,12 @@ use crate::{
     level::Level,
 };
 
-/// Bytes of a record in one part: the engine's limit without the headers.
-const PART_BYTES: usize = VALUE_BYTES_MAX - 64;
-/// The most parts of a record: about 2 GiB.
+/// Bytes of log entries in one part: the engine's limit without the headers.
+const LOG_PART_BYTES: usize = VALUE_BYTES_MAX - 64;
+/// The same for other records. Whatever its limit, sled's cache keeps about 10,000 values that were
+/// just written. Readers accept parts of any size.
+const PART_BYTES: usize = (8 << 10) - 64;
+/// The most parts of a record: about 500 MiB.
 const PARTS_MAX: usize = u16::MAX as usize;
 
 /// Adds the writes that store a record under `key` to a batch, and deletes leftover parts of the
@@ -34,16 +37,17 @@ pub fn put_new(batch: &mut Batch, key: Key, record: &Record) -> Result<()> {
 
 fn put_parts(batch: &mut Batch, key: Key, record: &Record) -> Result<usize> {
     let Record { level, bytes } = record;
-    let parts = bytes.len().div_ceil(PART_BYTES).max(1);
+    let part_bytes = if matches!(key, Key::LogEntries(_)) { LOG_PART_BYTES } else { PART_BYTES };
+    let parts = bytes.len().div_ceil(part_bytes).max(1);
     if parts > PARTS_MAX {
         return Err(Error::TooLarge {
             what: format!("{key:?}"),
             bytes: bytes.len(),
-            limit: PARTS_MAX * PART_BYTES,
+            limit: PARTS_MAX * part_bytes,
         });
     }
     for part in 0..parts {
-        let slice = &bytes[part * PART_BYTES..bytes.len().min((part + 1) * PART_BYTES)];
+        let slice = &bytes[part * part_bytes..bytes.len().min((part + 1) * part_bytes)];
         let mut body = Vec::with_capacity(slice.len() + 2);
         body.extend_from_slice(&part_number(parts).to_le_bytes());
         body.extend_from_slice(slice);

@@ -11,6 +11,11 @@ use pygmy_harness::{
     process::Process,
     until,
 };
+use rand::{
+    SeedableRng,
+    distr::{Alphanumeric, SampleString},
+    rngs::StdRng,
+};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::{
@@ -77,6 +82,34 @@ async fn small_workbooks_end_neither_node_nor_load() {
         assert_eq!(Process::start_limited(LIMIT, args, &log).wait().await.code(), Some(2));
         assert!(fs::read_to_string(log).unwrap().contains("item 1 is not unique"));
     }
+}
+
+/// Each checkpoint writes all items and the open chunk of orders, which has all titles.
+#[tokio::test]
+async fn long_titles_do_not_end_node() {
+    const ITEMS: usize = 10_000;
+    let mut cluster = Cluster::prepare(Spec::one());
+    cluster.start_node_limited("node1", LIMIT);
+    cluster.await_serving().await;
+    let mut random = StdRng::seed_from_u64(1);
+    let row = |id| format!("{id},{},t,1,1000\n", Alphanumeric.sample_string(&mut random, 1000));
+    let file =
+        format!("id,title,topic,price_cents,stock\n{}", String::from_iter((1..=ITEMS).map(row)));
+    let request = cluster.http.request(Method::POST, &cluster.node("node1", "/v1/import"));
+    let reply = request.header("content-type", "text/csv").body(file).send().await.unwrap();
+    assert_eq!(reply.json::<Value>().await.unwrap()["created"], ITEMS);
+
+    let mut lines = (1..=ITEMS).cycle().map(|id| json!({ "item": id, "quantity": 1 }));
+    let url = cluster.node("node1", "/v1/orders/batch");
+    for key in (0..30).map(|number| number.to_string()) {
+        let order = |_| json!({ "lines": Vec::from_iter(lines.by_ref().take(100)) });
+        let batch = json!({ "atomic": true, "orders": Vec::from_iter((0..80).map(order)) });
+        until("the batch has had its turn", async || {
+            (cluster.http.post(&url, &batch, Some(&key)).await.status == 200).then_some(())
+        })
+        .await;
+    }
+    assert_eq!(cluster.http.get(&cluster.node("node1", "/v1/orders/2400")).await.status, 200);
 }
 
 /// Sends a request on each of many connections, which read nothing.

@@ -22,6 +22,8 @@
 //! - **The cache evicts late.** Each of its 256 shards counts its leaves only after 64 accesses, so
 //!   a snapshot would leave hundreds of megabytes in it. So a read repeats its lookup in proportion
 //!   to its bytes.
+//! - **Replaced memory is freed late**, a little with each later operation. A batch replaces
+//!   several times its size in leaves and write buffers, so each write ends by freeing them.
 //! - **Opening a damaged database can panic.** So it runs under `catch_unwind`, and a panic is
 //!   reported as damage.
 //!
@@ -57,6 +59,11 @@ const ACCESSES_PER_EVICTION: usize = 64;
 /// A read counts as one access for each of these bytes. Sequential reads then exceed the limit of
 /// the cache by at most 256 × 64 × 512 bytes, or 8 MiB.
 const BYTES_PER_ACCESS: usize = 512;
+
+/// The writes of a batch whose garbage one collection frees, at least.
+const WRITES_PER_COLLECTION: usize = 16;
+/// The collections after which no thread can still use garbage, unless it is in an operation.
+const COLLECTIONS_MIN: usize = 4;
 
 /// An [`Engine`] on a sled database.
 #[derive(Debug)]
@@ -146,6 +153,7 @@ impl Engine for SledEngine {
 
     fn write(&self, batch: Batch) -> Result<()> {
         self.failed.check()?;
+        let collections = COLLECTIONS_MIN + batch.writes.len() / WRITES_PER_COLLECTION;
         let mut sled_batch = sled::Batch::default();
         for (key, value) in batch.writes {
             check_size(value.as_deref(), VALUE_BYTES_MAX)?;
@@ -154,7 +162,9 @@ impl Engine for SledEngine {
                 None => sled_batch.remove(key),
             }
         }
-        self.db.apply_batch(sled_batch).map_err(|e| self.failed.note(read_error(&self.path, e)))
+        self.db.apply_batch(sled_batch).map_err(|e| self.failed.note(read_error(&self.path, e)))?;
+        (0..collections).for_each(|_| sled::pin().flush());
+        Ok(())
     }
 
     fn sync(&self) -> Result<()> {

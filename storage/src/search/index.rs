@@ -2,12 +2,24 @@
 
 use std::sync::Arc;
 
-use super::{bits::Bits, listing::Words, lookup::Search, segment::Segment, sorted::SortedItems};
-use crate::{changed_items::Mark, state::State};
+use super::{
+    bits::Bits,
+    fold::{each_word, stem},
+    listing::Words,
+    lookup::Search,
+    segment::Segment,
+    sorted::SortedItems,
+};
+use crate::{catalog::Item, changed_items::Mark, ids::ItemId, state::State};
 
 /// Items of a segment that is built in one step. Limits the memory that a build needs besides the
 /// index.
 const SEGMENT_ITEMS: usize = 1 << 16;
+/// The most bytes of words that a segment takes from a title. The longest prose stays below it,
+/// while a code with a capital at every other place has 16,000.
+const TITLE_WORD_BYTES_MAX: usize = 3000;
+/// The words of a title up to this length are not counted.
+const SHORT_TITLE_BYTES: usize = 200;
 /// A new segment is merged with the one before it unless that one is at least this many times
 /// larger. So the number of segments, and the number of times that an item is written, are
 /// logarithmic.
@@ -19,6 +31,17 @@ pub struct Index {
     /// The position in the state's changed items up to which the index is complete.
     covers: Mark,
     layers: Vec<Layer>,
+    /// The items with too many words. The segments take them for deleted, and each search checks
+    /// them one by one.
+    left_out: imbl::OrdSet<ItemId>,
+}
+
+fn has_too_many_words(item: &Item) -> bool {
+    let mut bytes = 0;
+    if item.title.len() > SHORT_TITLE_BYTES {
+        each_word(&item.title, |word| bytes += stem(word).len());
+    }
+    bytes > TITLE_WORD_BYTES_MAX
 }
 
 #[derive(Debug, Clone)]
@@ -51,10 +74,10 @@ impl Index {
             before.and_then(|index| Some((index, state.changed_items.since(&index.covers)?)));
         let covers = state.changed_items.mark();
         let Some((before, changed_items)) = behind else {
-            let mut index = Self { covers, layers: Vec::new() };
+            let mut index = Self { covers, layers: Vec::new(), left_out: imbl::OrdSet::new() };
             let mut items = state.items.iter().map(|(id, item)| (*id, Some(&**item))).peekable();
             while items.peek().is_some() {
-                index.add(Segment::of(items.by_ref().take(SEGMENT_ITEMS)));
+                index.add(items.by_ref().take(SEGMENT_ITEMS));
             }
             index.merge_while(|_, _| true);
             index.sort(state);
@@ -63,16 +86,25 @@ impl Index {
         if changed_items.is_empty() {
             return None;
         }
-        let mut index = Self { covers, layers: before.layers.clone() };
+        let mut index = Self { covers, ..before.clone() };
         for ids in changed_items.chunks(SEGMENT_ITEMS) {
             let items = ids.iter().map(|id| (*id, state.items.get(id).map(|item| &**item)));
-            index.add(Segment::of(items));
+            index.add(items);
         }
         index.sort(state);
         Some(index)
     }
 
-    fn add(&mut self, segment: Segment) {
+    /// Adds a segment of items that are sorted by number; `None` for a deleted one.
+    fn add<'a>(&mut self, items: impl Iterator<Item = (ItemId, Option<&'a Item>)>) {
+        let segment = Segment::of(items.map(|(id, item)| {
+            if item.is_some_and(has_too_many_words) {
+                self.left_out.insert(id);
+                return (id, None);
+            }
+            self.left_out.remove(&id);
+            (id, item)
+        }));
         for layer in &mut self.layers {
             for ordinal in 0..segment.len() {
                 if let Some(hidden) = layer.segment.ordinal(segment.id(ordinal)) {
@@ -122,7 +154,10 @@ impl Index {
         state: &'a State,
         words: Option<&'a Words>,
     ) -> Option<Search<'a>> {
-        let uncovered = state.changed_items.since(&self.covers)?;
+        let mut uncovered = state.changed_items.since(&self.covers)?;
+        uncovered.extend(&self.left_out);
+        uncovered.sort();
+        uncovered.dedup();
         Some(Search::new(state, words, &self.layers, uncovered))
     }
 }

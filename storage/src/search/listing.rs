@@ -59,11 +59,26 @@ impl Words {
     }
 
     pub(super) fn are_in(&self, item: &Item) -> bool {
+        if !self.may_be_in(item) {
+            return false;
+        }
         let mut missing: Vec<&QueryWord> = self.0.iter().collect();
         for text in [&item.title, &item.topic] {
             each_word(text, |word| missing.retain(|wanted| !wanted.begins(word)));
         }
         missing.is_empty()
+    }
+
+    /// A quick test that splits no words: each word of an ASCII text is a part of its letters.
+    fn may_be_in(&self, item: &Item) -> bool {
+        let mut letters = [item.title.as_bytes(), item.topic.as_bytes()].concat();
+        if !letters.is_ascii() {
+            return true;
+        }
+        letters.make_ascii_lowercase();
+        letters.retain(u8::is_ascii_alphanumeric);
+        let letters = String::from_utf8(letters).expect("it is ASCII");
+        self.0.iter().all(|word| word.beginnings().any(|beginning| letters.contains(beginning)))
     }
 }
 

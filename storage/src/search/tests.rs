@@ -188,6 +188,33 @@ fn index_merges_segments_and_drops_deleted_items() {
 }
 
 #[test]
+fn long_codes_are_found_outside_index() {
+    let mut store = Store::new(5);
+    (0..100).for_each(|id| store.put(id));
+    store.advance();
+    let before = store.index.as_ref().unwrap().bytes();
+    for round in 0..60 {
+        let mut letter = |range| store.random.random_range::<char, _>(range);
+        let code: String = (0..400).flat_map(|_| [letter('a'..='z'), letter('A'..='Z')]).collect();
+        let id = store.random.random_range(0..100);
+        store.put(id);
+        let item = &store.state.items[&id];
+        let title = format!("{} {code}", item.title).into();
+        store.state.put_item(Arc::new(Item { title, ..Item::clone(item) }));
+        store.change(round);
+        if store.random.random_bool(0.7) {
+            store.advance();
+        }
+        let (listing, _) = store.listing();
+        let unindexed = store.view().listing(None, &listing, None, 1000).rows;
+        let seen = read_pages(&mut store, &listing, 7, |_| {});
+        assert!(unindexed.iter().map(|item| item.id).eq(seen), "{listing:?}");
+    }
+    let after = store.index.unwrap().bytes();
+    assert!(after < 4 * before, "{before} bytes, and then {after}");
+}
+
+#[test]
 fn page_after_last_number_is_empty() {
     let mut store = Store::new(2);
     for id in [0, 7, ItemId::MAX] {
