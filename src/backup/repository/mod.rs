@@ -133,7 +133,9 @@ pub(crate) fn cause(error: &anyhow::Error) -> String {
     match (element("<Code>"), element("<Message>")) {
         (Some(code), Some(message)) => format!("{code} ({})", message.trim_end_matches('.')),
         (Some(code), None) => code.to_owned(),
-        (None, _) => text.rsplit(": ").next().unwrap_or_default().to_owned(),
+        (None, _) => {
+            text.rsplit(": ").find(|part| !part.trim().is_empty()).unwrap_or_default().to_owned()
+        }
     }
 }
 
@@ -148,5 +150,11 @@ mod tests {
              </Message><RequestId>1</RequestId></Error>"
         );
         assert_eq!(cause(&reply), "InvalidRequest (A checksum is required)");
+    }
+
+    #[test]
+    fn cause_of_reply_without_body_is_its_status() {
+        let reply = anyhow::anyhow!("Server returned non-2xx status code: 403 Forbidden: ");
+        assert_eq!(cause(&reply), "403 Forbidden");
     }
 }
