@@ -51,7 +51,7 @@ impl Damage {
                 what,
                 format!(
                     "{detail}; the state database is marked, and this node rebuilds it from the \
-                     snapshot and the log"
+                     snapshot and the log if these are intact"
                 ),
             ),
             false => error,

@@ -330,8 +330,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let name = self.name();
         let remedy = match self.has_no_source() {
             true => format!(
-                "its snapshot is unusable, too. Stop {name}, move its directory away and start it \
-                 with `--join`; without other members, restore a backup"
+                "its snapshot is unusable, too, and it may not start again. If other members have \
+                 the data, stop {name}, move its directory away and start it with `--join`. \
+                 Otherwise export the items and the recent orders while it runs, copy its \
+                 directory, and restore a backup"
             ),
             false => format!(
                 "{name} rebuilds it from its snapshot and its log, which needs free disk space. \

@@ -65,7 +65,8 @@ pub enum StartError {
     #[error(
         "the state and every snapshot in {location} are lost ({damage}), and the log begins only \
          after index {purged}. Move the directory away and start this node again with `--join`: it \
-         then joins as a new member and gets all data from the others"
+         then joins as a new member and gets all data from the others. Without other members, \
+         restore a backup"
     )]
     StateLost {
         /// The data directory.

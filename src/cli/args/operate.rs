@@ -268,7 +268,8 @@ pub(in crate::cli) struct Verify {
 pub(in crate::cli) struct Backup {
     /// The backup file, or - for standard output
     pub(in crate::cli) file: PathBuf,
-    /// Read the data directory of a stopped node; needs no store
+    /// Read the data directory of a stopped node; needs no store. Like a start, this replaces a
+    /// damaged state database, so copy a damaged directory first
     #[arg(long, value_name = "DIR", conflicts_with_all = ["check", "stale"])]
     pub(in crate::cli) data: Option<PathBuf>,
     /// Take the state of one running node; needs no quorum, and may lack the newest writes
