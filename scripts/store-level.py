@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Fills a single node of some build, and stores its data for tests/released.
 
-    scripts/store-level.py PROGRAM
+    scripts/store-level.py PROGRAM [--draft]
 
 Writes tests/released/level-N.tar.zst, where N is the feature level of the program. The store has
-the kinds of records of that level. Needs tar and zstd.
+the kinds of records of that level. `--draft` is for the first builds of levels 9 and 10, and writes
+level-N-draft.tar.zst. Needs tar and zstd.
 """
 
 import json
@@ -85,7 +86,27 @@ def order(number: int) -> dict[str, object]:
     return {"lines": lines, "customer": f"c{number % 100}", "reference": f"web-{number}"}
 
 
-def fill(level: int) -> dict[str, object]:
+def past_orders(year: int, marks_credit_notes: bool) -> list[object]:
+    """Sales with up to two returns, and a credit note."""
+    at = f"{year}-05-02T09:30:00Z"
+    line = {"sku": "OLD-1", "title": "Paxos in Verse", "quantity": 2, "unit_price_cents": 9}
+    returned = {"at": at, "lines": [{"line": 0, "quantity": 1}]}
+    sale = {"placed_at": at, "lines": [line]}
+    sales = [
+        {**sale, "number": f"{year}-{n}", "customer": f"c{70 + n}", "refunds": [returned] * (n % 3)}
+        for n in range(21)
+    ]
+    note = {
+        "number": f"{year}-note",
+        "placed_at": at,
+        "lines": [{**line, "unit_price_cents": 0}],
+        "refunds": [{**returned, "refund_cents": 5}],
+        **({"credit_note": True} if marks_credit_notes else {}),
+    }
+    return [note, *sales]
+
+
+def fill(level: int, imports: list[list[object]]) -> dict[str, object]:
     """Writes the records. Returns some orders with their idempotency keys."""
     call("PUT", "/v1/policy/currency", {"currency": "EUR"})
     for item in [*range(1, 41), 800]:
@@ -113,6 +134,8 @@ def fill(level: int) -> dict[str, object]:
     del keys["key-2"]
     if level >= 8:
         call("POST", "/v1/orders/5/return", {"refund_cents": 10})
+    if imports:
+        call("POST", "/v1/orders/import", {"orders": imports[0]})
     # So many that the first orders, their amendments and their keys leave memory.
     for first in range(100, 5600, 500):
         orders = [{**order(n), "idempotency_key": f"key-{n}"} for n in range(first, first + 500)]
@@ -125,11 +148,8 @@ def fill(level: int) -> dict[str, object]:
             shipped = {"lines": [{"item": 1, "quantity": units}], "reference": "DE-4711"}
             call("POST", f"/v1/orders/{placed['id']}/ship", shipped)
         call("PUT", "/v1/policy/stock", {"commit_until_shipped": False})
-    if level >= 9:
-        line = {"sku": "OLD-1", "title": "Paxos in Verse", "quantity": 2, "unit_price_cents": 9}
-        past = {"placed_at": "2019-05-02T09:30:00Z", "lines": [line]}
-        orders = [{"number": f"2019-{n}", **past} for n in range(20)]
-        call("POST", "/v1/orders/import", {"orders": orders})
+    if imports:
+        call("POST", "/v1/orders/import", {"orders": imports[1]})
     for number in range(7000, 7020):
         place(number)
     return keys
@@ -146,13 +166,17 @@ def read_list(path: str, field: str) -> list[object]:
         cursor = f"&cursor={page['next_cursor']}"
 
 
-def record(program: Path, directory: Path) -> int:
+def record(program: Path, directory: Path, is_draft: bool) -> int:
     """Fills the running node, and writes `expected/`. Returns its level."""
     level = await_level()
-    expected = {"keys": fill(level)}
+    years = [2018, 2019] if level >= 9 else []
+    expected: dict[str, object] = {
+        "keys": fill(level, [past_orders(year, level > 9 or not is_draft) for year in years]),
+        "imports": [past_orders(year, True) for year in years],
+    }
     token = ["token", "create", "web", "--scope", "order", "--config", "node1.toml"]
     subprocess.run([program, *token], cwd=directory, check=True, stdout=subprocess.DEVNULL)
-    if level >= 10:
+    if level >= 10 and not is_draft:
         call("PATCH", "/v1/cluster/settings", {"keep_days": 7})
         expected["settings"] = call("GET", "/v1/cluster/settings")
     lists = {**LISTS, **({"journal": ("/v1/journal", "rows")} if level >= 8 else {})}
@@ -166,27 +190,31 @@ def record(program: Path, directory: Path) -> int:
         (directory / "expected" / f"{name}.json").write_text(json.dumps(document))
     while not list(directory.glob("node1/data/files/snapshot-*[0-9]")):
         time.sleep(0.1)
+    backup = ["backup", "store.backup", "--url", f"http://{API}"]
+    subprocess.run([program, *backup], cwd=directory, check=True)
     # The node is killed, so its last entries may be in the log only.
     return level
 
 
-def main(program: Path) -> None:
+def main(program: Path, is_draft: bool) -> None:
     with tempfile.TemporaryDirectory() as name:
         directory = Path(name)
         (directory / "node1.toml").write_text(CONFIG)
         node = subprocess.Popen([program, "serve", "--config", "node1.toml"], cwd=directory)
         try:
-            level = record(program, directory)
+            level = record(program, directory, is_draft)
         finally:
             node.kill()
             node.wait()
-        archive = Path(__file__).resolve().parents[1] / f"tests/released/level-{level}.tar.zst"
+        file = f"level-{level}{'-draft' if is_draft else ''}.tar.zst"
+        archive = Path(__file__).resolve().parents[1] / "tests/released" / file
         pack = ["tar", "--sort=name", "--use-compress-program=zstd -19 --long=27", "-cf"]
-        subprocess.run([*pack, archive, "expected", "node1"], cwd=directory, check=True)
+        content = ["expected", "node1", "store.backup"]
+        subprocess.run([*pack, archive, *content], cwd=directory, check=True)
         print(f"wrote {archive} at {time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())}")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
+    if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--draft"]):
         sys.exit(__doc__)
-    main(Path(sys.argv[1]).resolve())
+    main(Path(sys.argv[1]).resolve(), len(sys.argv) > 2)

@@ -10,7 +10,7 @@ use std::{
     sync::Arc,
 };
 
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 
 use crate::{
     amendments::Amendment,
@@ -23,6 +23,7 @@ use crate::{
     codec::{self, Record},
     command::Policy,
     customer_counts::Count,
+    draft::{self, Late},
     engine::{Batch, Engine},
     erasure::{Rewrite, unfinished},
     error::{Error, Result},
@@ -61,6 +62,7 @@ pub(crate) struct Meta {
     pub(crate) keys_base: u64,
     pub(crate) keys_next: u64,
     pub(crate) hash: StateHash,
+    #[serde(deserialize_with = "read_ring")]
     pub(crate) ring: Vec<(LogIndex, u128)>,
     pub(crate) next_item_id: ItemId,
     pub(crate) maintenance: bool,
@@ -85,8 +87,15 @@ pub(crate) struct Meta {
     pub(crate) refunds_next: u64,
     #[serde(with = "Since::<10>")]
     pub(crate) registry: Arc<Registry>,
-    #[serde(with = "Since::<10>")]
+    #[serde(with = "Late::<10>")]
     pub(crate) order_numbers: OrderNumbers,
+}
+
+/// The state hashes of the draft of level 10 cover one field less. They are dropped, because a
+/// replica that computes them again from its log would seem to differ.
+fn read_ring<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<(LogIndex, u128)>, D::Error> {
+    let ring = Vec::deserialize(from)?;
+    Ok(if draft::is_current::<10>() { Vec::new() } else { ring })
 }
 
 /// The highest count or log index that is accepted. No store reaches it, and sums with it do not

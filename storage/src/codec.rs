@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128_with_seed};
 
 use crate::{
+    draft,
     error::{Error, Result},
     level::{self, Level, Written},
     texts,
@@ -62,6 +63,10 @@ impl Record {
 
     /// Decodes a value that a [`Packer`] encoded.
     pub fn unpack<T: DeserializeOwned>(&self, what: &str) -> Result<T> {
+        draft::read(self.level, || self.unpack_once(what))
+    }
+
+    fn unpack_once<T: DeserializeOwned>(&self, what: &str) -> Result<T> {
         if let Ok(Some(length)) = zstd::zstd_safe::get_frame_content_size(&self.bytes)
             && length > BUFFERED_BYTES_MAX as u64
             && length <= RECORD_BYTES_MAX as u64
@@ -71,7 +76,7 @@ impl Record {
         // A frame with a larger content size is refused before memory is allocated.
         let bytes = zstd::bulk::decompress(&self.bytes, RECORD_BYTES_MAX)
             .map_err(|e| Error::corrupt(what, e.to_string()))?;
-        texts::unpacking(self.level, || decode_form(self.level, &bytes, what))
+        texts::unpacking(self.level, || decode_once(self.level, &bytes, what))
     }
 
     /// Decodes a long value while it is decompressed. Its equal [texts] share memory.
@@ -136,6 +141,10 @@ pub fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8], what: &str) -> Result<T> 
 /// Decodes a value in the form of a level. The value may borrow from the input. `what` names the
 /// record in errors.
 pub fn decode_form<'a, T: Deserialize<'a>>(level: Level, bytes: &'a [u8], what: &str) -> Result<T> {
+    draft::read(level, || decode_once(level, bytes, what))
+}
+
+fn decode_once<'a, T: Deserialize<'a>>(level: Level, bytes: &'a [u8], what: &str) -> Result<T> {
     if bytes.len() > RECORD_BYTES_MAX {
         return Err(Error::TooLarge {
             what: what.to_owned(),

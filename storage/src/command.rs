@@ -15,6 +15,7 @@ use crate::{
     charges::Charges,
     codec,
     currency::Currency,
+    draft,
     erasure::PersonalFields,
     error::Result,
     fulfillment::StockPolicy,
@@ -68,12 +69,18 @@ impl Proposal {
     /// Decodes the bytes of a log entry. They have no checksum: the log's records have one.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let what = "a log entry";
-        match bytes.split_first() {
-            Some((&version, body)) => {
-                codec::decode_form(Level::LATEST.allow(version, what)?, body, what)
-            }
-            None => Err(crate::Error::corrupt(what, "it is empty")),
+        let Some((&version, body)) = bytes.split_first() else {
+            return Err(crate::Error::corrupt(what, "it is empty"));
+        };
+        let level = Level::LATEST.allow(version, what)?;
+        let decoded: Result<Self> = codec::decode_form(level, body, what);
+        if version == 9
+            && let Ok(Self { command: Command::ImportOrders(orders), .. }) = &decoded
+            && orders.first().is_some_and(PastOrder::may_be_draft)
+        {
+            return draft::with(9, || codec::decode_form(level, body, what)).or(decoded);
         }
+        decoded
     }
 }
 
@@ -180,7 +187,7 @@ pub enum Command {
     /// Sets when the units of new orders leave the shelf.
     SetStockPolicy(#[serde(with = "Added::<8>")] StockPolicy),
     /// Adds orders from the time before the store, each one independently. Moves no stock.
-    ImportOrders(#[serde(with = "Added::<9>")] Vec<PastOrder>),
+    ImportOrders(#[serde(serialize_with = "past_orders::serialize")] Vec<PastOrder>),
     /// Replaces a record of the registry if it was not changed in the meantime.
     ChangeRegistry(#[serde(with = "Added::<10>")] RegistryChange),
     /// Skips the numbers of orders and reservations that a restore has lost.

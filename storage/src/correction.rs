@@ -190,7 +190,7 @@ impl Correction {
         if *row == before {
             return false;
         }
-        let change = record_hash(T::KIND, row).wrapping_sub(record_hash(T::KIND, &before));
+        let change = row.share().wrapping_sub(before.share());
         let sum = T::sum(&mut self.change);
         *sum = sum.wrapping_add(change);
         true
@@ -200,6 +200,11 @@ impl Correction {
 /// A record with times.
 trait Dated: Clone + PartialEq + Serialize {
     const KIND: RecordKind;
+
+    /// Its share of the state hash.
+    fn share(&self) -> u128 {
+        record_hash(Self::KIND, self)
+    }
 
     /// The sum over the records of this kind.
     fn sum(hash: &mut StateHash) -> &mut u128;
@@ -229,6 +234,10 @@ impl Dated for Item {
 
 impl Dated for Order {
     const KIND: RecordKind = RecordKind::Order;
+
+    fn share(&self) -> u128 {
+        self.hash()
+    }
 
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.orders

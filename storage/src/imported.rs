@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     codec,
     command::PastOrder,
+    draft::Late,
     error::{Error, Result},
     history::History,
     ids::{LogIndex, LogTimeMs, OrderId},
@@ -46,10 +47,38 @@ pub struct Imported {
     pub(crate) key: u64,
     /// The date of the sale. Not later than the log time of the import.
     pub(crate) placed_ms: LogTimeMs,
-    /// Whether it refunds a sale that the store does not have.
-    pub(crate) is_credit_note: bool,
+    #[serde(with = "Late::<9>")]
+    pub(crate) kind: ImportedKind,
     /// Its returns and its cancellation, oldest first.
     pub(crate) refunds: Vec<PastRefund>,
+}
+
+/// What an imported order stands for.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "u8", try_from = "u8")]
+pub(crate) enum ImportedKind {
+    Sale = 0,
+    /// The refund of a sale that the store does not have.
+    CreditNote = 1,
+    /// An order in the [draft](crate::draft) form, which is a credit note if it has refunds and no
+    /// payment. The draft has the length of a list at this place, and no length begins with 255.
+    #[default]
+    Draft = 255,
+}
+
+impl From<ImportedKind> for u8 {
+    fn from(kind: ImportedKind) -> Self {
+        kind as Self
+    }
+}
+
+impl TryFrom<u8> for ImportedKind {
+    type Error = &'static str;
+
+    fn try_from(byte: u8) -> Result<Self, Self::Error> {
+        let mut kinds = [Self::Sale, Self::CreditNote, Self::Draft].into_iter();
+        kinds.find(|kind| *kind as u8 == byte).ok_or("unknown kind of an imported order")
+    }
 }
 
 /// A row of the journal after the sale of an imported order.
@@ -62,10 +91,17 @@ pub(crate) struct PastRefund {
 
 impl Imported {
     /// The key of an order. Stores number their orders alike, so that of an exported one includes
-    /// the second of its sale.
-    pub(crate) fn key_of(order: &PastOrder) -> u64 {
+    /// the second of its sale. The draft has hashed the number alone.
+    pub(crate) fn key_of(order: &PastOrder, is_draft: bool) -> u64 {
+        if is_draft {
+            return codec::hash64(5, order.number.as_bytes());
+        }
         let second = order.exported_index.map(|_| order.placed_ms / 1000);
         codec::hash64(5, &codec::encode(&(&order.number, second)))
+    }
+
+    pub(crate) fn is_draft(&self) -> bool {
+        self.kind == ImportedKind::Draft
     }
 
     /// Its keys in the filter of a summary. With two, one chunk in a million is read in vain.
@@ -186,8 +222,8 @@ pub(crate) fn unsearched_from(orders: &[PastOrder]) -> u64 {
 /// The orders of a command, each with the order of the store that it is.
 pub(crate) struct Matches<'a> {
     orders: &'a [PastOrder],
-    /// The positions of the orders by their keys.
-    positions: BTreeMap<u64, Vec<usize>>,
+    /// The positions of the orders by their keys, with and without the draft form.
+    positions: BTreeMap<(u64, bool), Vec<usize>>,
     found: Vec<Known>,
 }
 
@@ -216,8 +252,11 @@ pub(crate) fn find(
             packed @ OrderLocation::InHistory { .. } => packed.load(history()?)?,
         };
         // A store that was restored gives numbers and indexes a second time.
-        let PastOrder { placed_ms, expected_total_cents, .. } = orders[position];
+        let PastOrder { placed_ms, expected_total_cents, is_draft, .. } = orders[position];
         let own = own.filter(|own| {
+            if is_draft {
+                return own.index == index && same_dates(placed_ms).contains(&own.date_ms());
+            }
             (own.index, own.date_ms() / 1000) == (index, placed_ms / 1000)
                 && expected_total_cents.is_none_or(|cents| cents == own.paid_cents())
         });
@@ -238,9 +277,12 @@ pub(crate) fn find(
 impl<'a> Matches<'a> {
     /// Begins with the result of [`find`].
     pub(crate) fn new(orders: &'a [PastOrder], known: &[Known]) -> Self {
-        let mut positions: BTreeMap<u64, Vec<usize>> = BTreeMap::new();
+        let mut positions: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for (position, order) in orders.iter().enumerate() {
-            positions.entry(Imported::key_of(order)).or_default().push(position);
+            for is_draft in [false, true] {
+                let key = (Imported::key_of(order, is_draft), is_draft);
+                positions.entry(key).or_default().push(position);
+            }
         }
         let mut found = known.to_vec();
         found.resize(orders.len(), None);
@@ -248,15 +290,13 @@ impl<'a> Matches<'a> {
     }
 
     fn search_packed(&mut self, history: &History, chunks: Range<u64>) -> Result<()> {
-        let wanted = self.orders.iter().flat_map(|order| {
-            let keys = Imported::filter_keys(Imported::key_of(order));
-            order
-                .misread_ms
-                .into_iter()
-                .chain([order.placed_ms])
-                .map(move |ms| (same_dates(ms), keys))
-        });
-        let wanted: Vec<_> = wanted.collect();
+        let mut wanted = Vec::new();
+        for ((key, _), positions) in &self.positions {
+            for order in positions.iter().map(|position| &self.orders[*position]) {
+                let dates = order.misread_ms.into_iter().chain([order.placed_ms]);
+                wanted.extend(dates.map(|ms| (same_dates(ms), Imported::filter_keys(*key))));
+            }
+        }
         let dates = || wanted.iter().map(|(dates, _)| dates);
         let start = dates().map(|dates| dates.start).min().unwrap_or(0);
         let all_dates = start..dates().map(|dates| dates.end).max().unwrap_or(0);
@@ -279,7 +319,8 @@ impl<'a> Matches<'a> {
     /// precedence, and then the first one with the misread date.
     pub(crate) fn offer(&mut self, order: &Order) {
         let Some(imported) = &order.imported else { return };
-        for &position in self.positions.get(&imported.key).into_iter().flatten() {
+        let key = (imported.key, imported.is_draft());
+        for &position in self.positions.get(&key).into_iter().flatten() {
             let (wanted, found) = (&self.orders[position], &mut self.found[position]);
             let is_at = |ms| same_dates(ms).contains(&order.date_ms());
             let is_better = match found {

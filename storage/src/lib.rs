@@ -23,6 +23,7 @@
 pub mod blob;
 pub mod codec;
 mod disk_space;
+mod draft;
 pub mod engine;
 pub mod error;
 pub mod key;

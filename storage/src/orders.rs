@@ -8,11 +8,13 @@ use crate::{
     amendments::Amendment,
     charges::Charged,
     currency::Currency,
+    draft,
     ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
-    imported::Imported,
+    imported::{Imported, ImportedKind},
     level::Since,
     metadata::Metadata,
     refunds::Money,
+    state_hash::{RecordKind, record_hash},
 };
 
 /// The status of an order. It is derived from the cancellations, because an order's record never
@@ -91,7 +93,20 @@ impl Order {
 
     /// Whether it is the imported refund of a sale that the store does not have.
     pub(crate) fn is_credit_note(&self) -> bool {
-        self.imported.as_ref().is_some_and(|imported| imported.is_credit_note)
+        self.imported.as_ref().is_some_and(|imported| match imported.kind {
+            ImportedKind::Sale => false,
+            ImportedKind::CreditNote => true,
+            ImportedKind::Draft => self.paid_cents() == 0 && !imported.refunds.is_empty(),
+        })
+    }
+
+    /// Its share of the state hash. An order keeps the hash with which it was stored.
+    pub(crate) fn hash(&self) -> u128 {
+        let hash = || record_hash(RecordKind::Order, self);
+        match &self.imported {
+            Some(imported) if imported.is_draft() => draft::with(9, hash),
+            _ => hash(),
+        }
     }
 
     /// The total that the customer pays, in cents.

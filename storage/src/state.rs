@@ -563,7 +563,7 @@ impl State {
 
     /// Adds an order under the next number.
     pub(crate) fn push_order(&mut self, order: Arc<Order>) {
-        self.hash.orders = self.hash.orders.wrapping_add(record_hash(RecordKind::Order, &order));
+        self.hash.orders = self.hash.orders.wrapping_add(order.hash());
         self.order_fields.add(&order);
         self.orders.push(order);
     }

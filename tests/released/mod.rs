@@ -6,9 +6,9 @@
 //! - `expected/`: the replies to `GET` requests, with the pages of each list joined, and requests
 //!   with an idempotency key.
 //!
-//! Those of single feature levels have one node and no backup; `scripts/store-level.py` writes
-//! them. The others are packed by `tar --sort=name -cf - * | zstd -19 --long=27`, which stores
-//! data that the members have in common only once.
+//! Those of single feature levels have one node, and some no backup; `scripts/store-level.py`
+//! writes them. The others are packed by `tar --sort=name -cf - * | zstd -19 --long=27`, which
+//! stores data that the members have in common only once.
 //!
 //! The wall clock of the processes is set to the time at which the data was written, because
 //! idempotency keys and reservations expire.
@@ -47,6 +47,14 @@ async fn expect_new_writes(cluster: &Cluster, release: &Release) {
         assert_eq!(reply.status, status, "POST {path}: {reply:?}");
         reply.json()
     };
+    if let Some(Value::Array(imports)) = release.expected_if_any("imports") {
+        for orders in imports {
+            let report = post("/v1/orders/import", json!({ "orders": orders }), 200).await;
+            assert_eq!(report["existing"], orders.as_array().unwrap().len(), "{report}");
+        }
+        // This customer has an order in each import, whose hash changes.
+        post("/v1/customers/erase", json!({ "customer": "c78" }), 200).await;
+    }
     let order = json!({ "lines": [{ "item": 800, "quantity": 1 }] });
     assert_eq!(post("/v1/orders", order, 201).await["id"], count + 1);
     let cancelled = post("/v1/orders/1/cancel", json!({}), 200).await;

@@ -18,16 +18,22 @@ pub(crate) struct Archive {
     ports: &'static [(u16, u16)],
 }
 
+const ONE_MEMBER: &[(u16, u16)] = &[(27101, 27111)];
 const THREE_MEMBERS: &[(u16, u16)] = &[(27101, 27111), (27102, 27112), (27103, 27113)];
 
-/// All releases, oldest first.
-pub(crate) const RELEASES: [Archive; 3] = [
+/// The archives that have a backup, oldest first.
+pub(crate) const RELEASES: [Archive; 6] = [
     // Written by commit e829025, with format version 1.
     Archive { file: "v0.1.0.tar.zst", time: "2026-12-18T03:01:00Z", ports: THREE_MEMBERS },
     // Written by commit 136c74c, at feature level 4.
     Archive { file: "v0.4.0.tar.zst", time: "2026-12-25T13:18:00Z", ports: THREE_MEMBERS },
+    // Written by the commits a799f28 and b0cd254, before the forms of their levels were complete.
+    Archive { file: "level-9-draft.tar.zst", time: "2026-12-29T06:00:00Z", ports: ONE_MEMBER },
+    Archive { file: "level-10-draft.tar.zst", time: "2026-12-29T06:00:00Z", ports: ONE_MEMBER },
     // At feature level 11.
     Archive { file: "993a832.tar.zst", time: "2026-12-28T23:24:00Z", ports: THREE_MEMBERS },
+    // Written by commit 5847949.
+    Archive { file: "level-12.tar.zst", time: "2026-12-29T06:00:00Z", ports: ONE_MEMBER },
 ];
 
 /// The data of a single node at each feature level between those of the releases.
@@ -52,7 +58,7 @@ pub(crate) struct Release {
 
 impl Archive {
     const fn of_level(file: &'static str) -> Self {
-        Self { file, time: "2026-12-29T03:00:00Z", ports: &[(27101, 27111)] }
+        Self { file, time: "2026-12-29T03:00:00Z", ports: ONE_MEMBER }
     }
 
     /// A cluster with the members of the archive.

@@ -188,7 +188,8 @@ fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
     let mut order = PastOrder::default();
     order.placed_ms = to_time(&given.placed_at, format_args!("/placed_at"), validator);
     let misread = given.misread_at.as_deref();
-    order.misread_ms = misread.map(|at| to_time(at, format_args!("/misread_at"), validator));
+    // In a log entry, 0 and 1 point to the draft form of its level.
+    order.misread_ms = misread.map(|at| to_time(at, format_args!("/misread_at"), validator).max(2));
     (order.charge, order.currency) = (to_charge(&given, validator), to_currency(&given, validator));
     order.lines = (0..).zip(given.lines).map(|(n, line)| to_line(line, n, validator)).collect();
     let refunds = (0..).zip(given.refunds);

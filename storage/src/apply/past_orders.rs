@@ -11,7 +11,7 @@ use crate::{
     command::{OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal, Rejection},
     error,
     ids::{LogIndex, LogTimeMs, OrderId},
-    imported::{self, Imported, Known, Matches, PastRefund, StoredOrder, same_dates},
+    imported::{self, Imported, ImportedKind, Known, Matches, PastRefund, StoredOrder, same_dates},
     journal::EntryKind,
     orders::{Cancellation, LineSku, Order, OrderLine},
     query::View,
@@ -136,7 +136,7 @@ fn plan_order(
         return Err(PastRefusal::InFuture);
     }
     let mut order = Arc::new(sale(state, stamp, id, past)?);
-    let is_credit_note = past.is_credit_note && order.paid_cents() == 0;
+    let is_credit_note = (past.is_credit_note || past.is_draft) && order.paid_cents() == 0;
     let label = past.label.as_deref().map(Arc::from);
     let mut amendment = Amendment { order: id, label, ..Amendment::default() };
     let (mut cancellation, mut refunds) = (None, Vec::new());
@@ -173,9 +173,13 @@ fn plan_order(
         };
         refunds.push(PastRefund { kind, money, at_ms });
     }
-    let (key, placed_ms) = (Imported::key_of(past), past.placed_ms);
-    Arc::make_mut(&mut order).imported =
-        Some(Box::new(Imported { key, placed_ms, is_credit_note, refunds }));
+    let (key, placed_ms) = (Imported::key_of(past, past.is_draft), past.placed_ms);
+    let kind = match is_credit_note {
+        _ if past.is_draft => ImportedKind::Draft,
+        true => ImportedKind::CreditNote,
+        false => ImportedKind::Sale,
+    };
+    Arc::make_mut(&mut order).imported = Some(Box::new(Imported { key, placed_ms, kind, refunds }));
     Ok(Planned { order, amendment, cancellation })
 }
 

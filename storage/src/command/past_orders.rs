@@ -1,15 +1,16 @@
 //! The command that imports orders from the time before the store, and its outcome.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::{RefundAmounts, Rejection};
 use crate::{
     amendments::{LISTED_LINES_MAX, RETURNS_MAX},
     charges::OrderCharge,
     currency::Currency,
+    draft::{self, Late},
     ids::{ItemId, LogIndex, LogTimeMs, OrderId},
     imported::Searched,
-    level::Since,
+    level::{Added, Since},
     metadata::Metadata,
 };
 
@@ -24,8 +25,10 @@ pub struct PastOrder {
     /// The date of the sale.
     pub placed_ms: LogTimeMs,
     /// The date with day and month exchanged, if the source can be read so.
+    #[serde(with = "Late::<9>")]
     pub misread_ms: Option<LogTimeMs>,
     /// Whether it refunds a sale that the store does not have. Its total must be 0.
+    #[serde(with = "Late::<9>")]
     pub is_credit_note: bool,
     /// The lines. They stay apart.
     pub lines: Vec<PastLine>,
@@ -48,9 +51,24 @@ pub struct PastOrder {
     /// The result of the proposer's search for it. `None`: `apply` searches all orders.
     #[serde(with = "Since::<12>")]
     pub(crate) searched: Option<Searched>,
+    /// Whether it is from a log entry in the [draft] form, whose effect must stay as it was.
+    #[serde(skip, default = "draft::is_current::<9>")]
+    pub(crate) is_draft: bool,
+}
+
+/// Writes the orders of a command in the form in which they were read.
+pub(super) fn serialize<S: Serializer>(orders: &[PastOrder], to: S) -> Result<S::Ok, S::Error> {
+    let write = || Added::<9>::serialize(&orders, to);
+    if orders.iter().any(|order| order.is_draft) { draft::with(9, write) } else { write() }
 }
 
 impl PastOrder {
+    /// Whether it may be the draft form, decoded as the other one by chance. Then its count of one
+    /// line was taken for `Some`, and the tag of that line's item for the misread date.
+    pub(super) fn may_be_draft(&self) -> bool {
+        matches!(self.misread_ms, Some(0 | 1))
+    }
+
     /// Its number and its log index in the store that has exported it.
     pub(crate) fn exported_as(&self) -> Option<(OrderId, LogIndex)> {
         let index = self.exported_index?;

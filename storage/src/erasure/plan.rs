@@ -12,10 +12,8 @@ use crate::{
     ids::{OrderId, ReservationId},
     level::STOCK_AND_MONEY,
     order_listing::OrderListing,
-    orders::Order,
     query::{OrderFilter, View},
     sequence::Chunk,
-    state_hash::{RecordKind, record_hash},
 };
 
 /// The most records of each kind that one command erases data from.
@@ -145,8 +143,7 @@ fn erased_order(row: &FullOrder, fields: PersonalFields, is_former: bool) -> Opt
     if amendment.clone().without(fields, is_former) == amendment {
         return None;
     }
-    let hash = |order: &Order| record_hash(RecordKind::Order, order);
     let erased = row.order.without(fields.for_order(is_former));
-    let hash_change = erased.map_or(0, |erased| hash(&erased).wrapping_sub(hash(&row.order)));
+    let hash_change = erased.map_or(0, |erased| erased.hash().wrapping_sub(row.order.hash()));
     Some(ErasedOrder { order: row.order.id, before: amendment.erased, hash_change, is_former })
 }

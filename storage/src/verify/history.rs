@@ -189,8 +189,7 @@ pub(super) fn check_orders(
                     derived.sold_as.insert(reservation, order.clone());
                 }
             }
-            derived.hash.orders =
-                derived.hash.orders.wrapping_add(record_hash(RecordKind::Order, order));
+            derived.hash.orders = derived.hash.orders.wrapping_add(order.hash());
             amended.check(order, derived)
         },
     )?;
