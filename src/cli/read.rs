@@ -6,7 +6,7 @@ use super::{
     CommandError, CommandOutput, Exit, amounts,
     args::{
         Item, ItemName, Items, Ledger, Orders, Page, ReadItem, ReadNumber, Reading, Reservations,
-        Search,
+        Search, parse_time,
     },
     named_items, show,
 };
@@ -140,12 +140,17 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
         Some(ItemName::Sku(sku)) => (None, Some(sku)),
         None => (None, args.sku),
     };
+    // Servers of the first release take no dates.
+    let time = |text: String| match args.time_zone {
+        Some(_) => text,
+        None => parse_time(&text).unwrap_or(text),
+    };
     let query = OrderQuery {
         item,
         customer: args.customer,
         status: args.status,
-        from: args.from,
-        to: args.to,
+        from: args.from.map(time),
+        to: args.to.map(time),
         limit: Some(limit.into()),
         cursor,
     };
@@ -154,7 +159,15 @@ pub(super) async fn orders(args: Orders) -> Result<CommandOutput, CommandError> 
     (filter.newest_first, filter.sku) = (args.newest, sku);
     let fulfillment = args.ready.then_some("ready").or(args.waiting.then_some("waiting"));
     filter.fulfillment = fulfillment.map(str::to_owned);
-    let page = args.reading.remote.client()?.execute(ListOrders::new(&filter)).await?;
+    (filter.customer_contains, filter.time_zone) = (args.customer_contains, args.time_zone);
+    let client = args.reading.remote.client()?;
+    let mut page = client.execute(ListOrders::new(&filter)).await?;
+    // An empty page would look as if the customer had no orders.
+    while filter.customer_contains.is_some() && page.orders.is_empty() && page.next_cursor.is_some()
+    {
+        filter.query.cursor = page.next_cursor;
+        page = client.execute(ListOrders::new(&filter)).await?;
+    }
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));
     }

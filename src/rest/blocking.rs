@@ -14,6 +14,13 @@ pub(super) async fn read_blocking<T: Send + 'static>(
     offload::DISK.run(move || read_in_place(read)).await.map_err(interrupted)?
 }
 
+/// Runs a search of the history that no index serves.
+pub(super) async fn scan<T: Send + 'static>(
+    read: impl FnOnce() -> pygmy_storage::Result<T> + Send + 'static,
+) -> Result<T, ApiError> {
+    offload::SCAN.run(move || read_in_place(read)).await.map_err(interrupted)?
+}
+
 /// Runs long work on data in memory.
 pub(super) async fn compute<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,

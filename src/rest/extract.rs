@@ -290,11 +290,6 @@ impl Params {
         cursor
     }
 
-    /// A time, rounded up to milliseconds. A date means its first moment in UTC.
-    pub(super) fn time(&mut self, name: &str) -> Option<LogTimeMs> {
-        self.time_in(name, &TimeZone::UTC)
-    }
-
     /// `time_zone`: the name of the zone in which dates begin.
     pub(super) fn time_zone(&mut self) -> TimeZone {
         let Some(name) = self.form_field("time_zone") else { return TimeZone::UTC };
@@ -314,7 +309,7 @@ impl Params {
         flag
     }
 
-    /// Like [`Params::time`]. A date means its first moment in this zone.
+    /// A time, rounded up to milliseconds. A date means its first moment in this zone.
     pub(super) fn time_in(&mut self, name: &str, zone: &TimeZone) -> Option<LogTimeMs> {
         let text = self.form_field(name)?;
         let Some(time) = timestamp::parse_in(&text, zone) else {

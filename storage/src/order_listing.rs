@@ -13,6 +13,7 @@ use crate::{
     ids::{LogTimeMs, OrderId},
     orders::Order,
     query::{OrderFilter, Page, View},
+    search::fold,
     sequence::CHUNK_ROWS,
 };
 
@@ -22,6 +23,9 @@ use crate::{
 pub struct OrderListing {
     /// Customer, reference and label are compared with the current ones.
     pub filter: OrderFilter,
+    /// The current customer contains each word of this text, whatever its case and accents. No
+    /// summary can exclude a chunk for it.
+    pub customer_contains: Option<String>,
     /// Open orders in this state.
     pub fulfillment: Option<Fulfillment>,
     /// Whether it begins with the highest number.
@@ -150,6 +154,12 @@ impl View {
                 && period_ms.contains(&order.date_ms())
                 && may_match(order.id, order.id, sold_with)
         };
+        let words = listing.customer_contains.as_deref().map(fold);
+        let has_words = |row: &FullOrder| {
+            let Some(words) = &words else { return true };
+            let name = row.customer().map(fold);
+            name.is_some_and(|name| words.split_whitespace().all(|word| name.contains(word)))
+        };
         let mut rows: Vec<FullOrder> = Vec::new();
         let mut budget = ChunkBudget::of_page(limit);
         let next_after = loop {
@@ -163,7 +173,7 @@ impl View {
             };
             let amendment = amendments.get(order.id)?;
             let row = FullOrder { order, amendment, cancellation: None };
-            match listing.matches_texts(&row) {
+            match listing.matches_texts(&row) && has_words(&row) {
                 true if rows.len() < limit => rows.push(row),
                 true => break rows.last().map(|row| row.order.id),
                 false => {}

@@ -170,7 +170,16 @@ impl Request for ListOrders<'_> {
     type Reply = OrderDetailsPage;
 
     fn into_parts(self) -> Parts {
-        let OrderFilter { query, reference, label, newest_first, sku, fulfillment } = self.filter;
+        let OrderFilter {
+            query,
+            reference,
+            label,
+            newest_first,
+            sku,
+            fulfillment,
+            customer_contains,
+            time_zone,
+        } = self.filter;
         Parts::new(Method::GET, &["orders"])
             .query("item", query.item)
             .query("customer", query.customer.as_ref())
@@ -183,6 +192,8 @@ impl Request for ListOrders<'_> {
             .query("label", label.as_ref())
             .query("sku", sku.as_ref())
             .query("fulfillment", fulfillment.as_ref())
+            .query("customer_contains", customer_contains.as_ref())
+            .query("time_zone", time_zone.as_ref())
             .query("sort", newest_first.then_some("-id"))
     }
 }

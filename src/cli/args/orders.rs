@@ -403,6 +403,9 @@ pub(in crate::cli) struct Orders {
     /// Only orders of this customer
     #[arg(long)]
     pub(in crate::cli) customer: Option<String>,
+    /// Only orders whose customer contains these words, in any case
+    #[arg(long, value_name = "TEXT")]
+    pub(in crate::cli) customer_contains: Option<String>,
     /// Only orders with this reference
     #[arg(long)]
     pub(in crate::cli) reference: Option<String>,
@@ -412,12 +415,15 @@ pub(in crate::cli) struct Orders {
     /// Only orders with this status
     #[arg(long, value_parser = OrderStatus::NAMES)]
     pub(in crate::cli) status: Option<String>,
-    /// Only orders placed at or after this time; a date means its first moment in UTC
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    /// Only orders placed at or after this time; a date means its first moment
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) from: Option<String>,
     /// Only orders placed before this time
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) to: Option<String>,
+    /// Time zone of the dates in --from and --to, for example Europe/Berlin [default: UTC]
+    #[arg(long, value_name = "ZONE")]
+    pub(in crate::cli) time_zone: Option<String>,
     /// Show the newest orders first
     #[arg(long)]
     pub(in crate::cli) newest: bool,

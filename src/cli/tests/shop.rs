@@ -564,3 +564,20 @@ async fn reservations_are_created_ended_and_listed() {
     assert!(ran.out.contains("RPCs for Dummies"), "{}", ran.out);
     assert_eq!(ran.error, "There are more rows: continue with --cursor r8");
 }
+
+#[tokio::test]
+async fn name_search_continues_after_empty_page() {
+    let mock = Mock::start(|seen| {
+        for part in ["from=2025-01-31&", "customer_contains=love", "time_zone=Japan"] {
+            assert!(seen.line.contains(part), "{}", seen.line);
+        }
+        match seen.line.contains("cursor=o1") {
+            true => MockReply::json(200, json!({"orders": [order(1, 2)], "next_cursor": null})),
+            false => MockReply::json(200, json!({"orders": [], "next_cursor": "o1"})),
+        }
+    })
+    .await;
+    let line = ["orders", "--customer-contains=love", "--from=2025-01-31", "--time-zone=Japan"];
+    let ran = pygmy(&mock.url, &line).await;
+    assert!(ran.out.contains("RPCs for Dummies"), "{} {}", ran.out, ran.error);
+}

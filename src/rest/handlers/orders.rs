@@ -18,10 +18,11 @@ use pygmy_storage::{
     order_listing::OrderListing,
     orders::OrderStatus,
     query::OrderFilter,
+    search::fold,
 };
 
 use crate::{
-    blocking::{read_blocking, read_in_place},
+    blocking::{read_blocking, read_in_place, scan},
     charges,
     checkout::{self, Customer},
     errors,
@@ -257,6 +258,8 @@ pub(super) async fn list(
     let mut listing = OrderListing::from(order_filter(&mut params));
     listing.newest_first = newest_first;
     listing.fulfillment = fulfillment(&mut params);
+    listing.customer_contains = customer_contains(&mut params);
+    let is_scan = listing.customer_contains.is_some();
     let sku = params.text("sku");
     if sku.is_some() && listing.filter.item.is_some() {
         params.refuse("sku", "cannot be combined with item");
@@ -285,7 +288,18 @@ pub(super) async fn list(
         let page = api::OrderDetailsPage::new(orders, extract::cursor(kind, page.next_after));
         Ok(render::sized_json_reply(StatusCode::OK, &page, size))
     };
-    Ok(reply.with_headers(read_blocking(read).await?))
+    let response = if is_scan { scan(read).await } else { read_blocking(read).await };
+    Ok(reply.with_headers(response?))
+}
+
+/// A blank text is refused, because it would find the orders of all customers.
+fn customer_contains(params: &mut Params) -> Option<String> {
+    let text = params.text("customer_contains")?;
+    if text.len() > REFERENCE_BYTES_MAX || fold(&text).trim().is_empty() {
+        let detail = format!("must be a part of a name, of 1 to {REFERENCE_BYTES_MAX} bytes");
+        params.refuse("customer_contains", detail);
+    }
+    Some(text)
 }
 
 fn fulfillment(params: &mut Params) -> Option<Fulfillment> {
@@ -306,13 +320,14 @@ fn order_filter(params: &mut Params) -> OrderFilter {
         }
         status
     });
+    let zone = params.time_zone();
     OrderFilter {
         item: params.number("item", 0..=u64::MAX),
         customer: params.text("customer"),
         reference: params.text("reference"),
         status,
         label: params.text("label"),
-        from_ms: params.time("from"),
-        to_ms: params.time("to"),
+        from_ms: params.time_in("from", &zone),
+        to_ms: params.time_in("to", &zone),
     }
 }

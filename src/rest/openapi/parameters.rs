@@ -89,6 +89,13 @@ parameters! {
             text().enum_values(Some(["ready", "waiting"])),
         ),
         query("customer", "Only orders with exactly this customer.", text()),
+        query(
+            "customer_contains",
+            "Only orders whose customer contains each word of this text. Case and accents are \
+             ignored. A request searches about 65,000 orders, so a page can be empty and still \
+             have a `next_cursor`.",
+            text().min_length(Some(1)),
+        ),
         query("reference", "Only orders with exactly this reference.", text()),
         query(
             "status",
@@ -98,6 +105,7 @@ parameters! {
         query("label", "Only orders with exactly this label.", text()),
         query("from", FROM, time()),
         query("to", TO, time()),
+        query("time_zone", TIME_ZONE, text()),
         query(
             "sort",
             "`id`: the oldest orders first; `-id`: the newest first.",
@@ -143,6 +151,12 @@ parameters! {
             "stock",
             "`new`: use the stock in the file for new items only; `set`: for every item.",
             text().enum_values(Some(["new", "set"])).default(Some(json!("new"))),
+        ),
+        query(
+            "unchanged_since",
+            "With `stock=set`: the `Pygmy-Index` of a dry run. An item that was sold or changed \
+             after it keeps its stock, and counts in `stock_kept`.",
+            number(0, None),
         ),
         query(
             "map",
@@ -259,9 +273,8 @@ const MAX_STALENESS: &str = "With `stale`: the maximum age of the state in milli
 const KINDS: &str = "^(item|order|reservation|policy)(,(item|order|reservation|policy))*$";
 /// `*`, or entity tags separated by commas.
 const TAGS: &str = r#"^(\*|(W/)?"[\x21\x23-\x7e]+"([ \t]*,[ \t]*(W/)?"[\x21\x23-\x7e]+")*)$"#;
-const FROM: &str =
-    "Only orders placed at this time or later. A date means its first moment in UTC.";
-const TO: &str = "Only orders placed before this time. A date means its first moment in UTC.";
+const FROM: &str = "Only orders placed at this time or later. A date means its first moment.";
+const TO: &str = "Only orders placed before this time. A date means its first moment.";
 const TIME_ZONE: &str = "The time zone of dates, such as `Europe/Berlin`. Default: UTC.";
 const HEADER_FORM: &str = "Alternative to the query parameter, which has precedence.";
 

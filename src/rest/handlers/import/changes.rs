@@ -1,8 +1,26 @@
 //! The changes of existing items that a dry run lists.
 
-use pygmy_client::api::{IMPORT_CHANGES_MAX, ImportChange};
-use pygmy_storage::{catalog::Item, command::PutItemsRow, metadata::Metadata};
+use std::sync::Arc;
+
+use pygmy_client::api::{IMPORT_CHANGES_MAX, ImportChange, PreviewRow};
+use pygmy_storage::{catalog::Item, command::PutItemsRow, metadata::Metadata, query::View};
 use serde_json::Value;
+
+/// The existing item that a row is for.
+pub(super) fn item_of<'a>(view: &'a View, row: &PutItemsRow) -> Option<&'a Arc<Item>> {
+    if row.by_sku { view.item_with_sku(row.sku.as_deref()?) } else { view.item(row.id) }
+}
+
+/// Gives the rows for existing items the stock that these items keep.
+pub(super) fn show_kept_stock(view: &View, preview: &mut [PreviewRow]) {
+    for row in preview.iter_mut().filter(|row| row.stock.is_some()) {
+        let item = match row.id {
+            Some(id) => view.item(id),
+            None => row.sku.as_deref().and_then(|sku| view.item_with_sku(sku)),
+        };
+        row.stock = item.map(|item| item.on_hand()).or(row.stock);
+    }
+}
 
 /// A field with its old and its new value.
 pub(super) type Difference = (&'static str, Value, Value);

@@ -10,6 +10,7 @@
 //! written, and all of it if its length is known and at most 8 MiB.
 
 mod changes;
+mod counts;
 mod parameters;
 mod read;
 mod repeats;
@@ -31,7 +32,11 @@ use pygmy_http::{
     request_headers::write_key,
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{command::PutItemsRow, currency::Currency, level::STOCK_AND_MONEY};
+use pygmy_storage::{
+    command::{ImportStock, PutItemsRow},
+    currency::Currency,
+    level::STOCK_AND_MONEY,
+};
 use pygmy_table::HeaderReport;
 use tokio::sync::mpsc;
 
@@ -172,6 +177,12 @@ async fn run(
     };
     // A stale replica could miss a change of the decimals, and would misread every price.
     let current = api.read_until(Freshness::Linearizable, began + timeout).await.map_err(refuse)?;
+    let unchanged_since = options.unchanged_since;
+    if unchanged_since.is_some_and(|index| index > current.view.index()) {
+        let detail = "The store has not reached the index in unchanged_since, as after a restore. \
+                      Repeat the dry run.";
+        return Err(refuse(ApiError::new(Code::Invalid, detail)));
+    }
     let currency = current.view.state.policy().currency;
     options.table.currency_decimals = Currency::decimals_of(currency);
     options.table.currency = currency.map(|currency| currency.as_str().to_owned());
@@ -179,7 +190,7 @@ async fn run(
     let dry_run = options.dry_run.then_some(current);
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);
-    let stock = options.stock;
+    let stock = if unchanged_since.is_some() { ImportStock::OnlyNew } else { options.stock };
     // Also if this node requires no token: a facade that does checks it only at the start.
     let has_token = api.requires_token() || recheck(api, headers).is_ok();
     let credentials = has_token.then_some(headers);
@@ -191,6 +202,7 @@ async fn run(
         terms,
         began,
         stock,
+        unchanged_since,
         timeout,
         dry_run_view,
         has_switches,
@@ -233,6 +245,9 @@ async fn run(
     report.source = Some(source.to_owned());
     (report.columns, report.fields_without_column) = (columns, fields_without_column);
     report.preview = file.preview;
+    if let Some(view) = dry_run_view.filter(|_| stock == ImportStock::OnlyNew) {
+        changes::show_kept_stock(view, &mut report.preview);
+    }
     report.currency_decimals = currency_decimals(currency);
     let mut response = json_reply(StatusCode::OK, &report);
     let (verb, created, replaced) =

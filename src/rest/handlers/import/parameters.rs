@@ -9,7 +9,7 @@ use pygmy_http::{
     gzip,
     problem::{ApiError, Code},
 };
-use pygmy_storage::command::ImportStock;
+use pygmy_storage::{command::ImportStock, ids::LogIndex};
 use pygmy_table::{ColumnMap, DecimalMark};
 
 use super::read::too_large;
@@ -34,6 +34,8 @@ pub(super) struct Options {
     pub(super) table: pygmy_table::Options,
     pub(super) stock: ImportStock,
     pub(super) dry_run: bool,
+    /// Items that have changed after this index keep their stock.
+    pub(super) unchanged_since: Option<LogIndex>,
 }
 
 pub(super) fn options(
@@ -46,6 +48,10 @@ pub(super) fn options(
         "set" => ImportStock::Set,
         _ => ImportStock::OnlyNew,
     };
+    let unchanged_since = params.number("unchanged_since", 0..=u64::MAX);
+    if unchanged_since.is_some() && (dry_run || stock != ImportStock::Set) {
+        params.refuse("unchanged_since", "needs stock=set, and cannot be combined with dry_run");
+    }
     let (map, encoding, decimal) = (map(&mut params), encoding(&mut params), decimal(&mut params));
     params.finish()?;
     let given = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
@@ -66,7 +72,7 @@ pub(super) fn options(
     }
     let plain = pygmy_table::Options::new(is_json, bytes_max, IMPORT_ROW_BYTES_MAX);
     let table = pygmy_table::Options { encoding, decimal, map, ..plain };
-    Ok(Options { table, stock, dry_run })
+    Ok(Options { table, stock, dry_run, unchanged_since })
 }
 
 /// `map`: the fields of columns with other names.

@@ -4,7 +4,10 @@
 //! Entries are written one at a time until one is new. Before that, the key may belong to another
 //! file or be forgotten, and entries in flight behind the refused one would be applied.
 
-use std::{collections::HashMap, time::Duration};
+use std::{
+    collections::{HashMap, HashSet},
+    time::Duration,
+};
 
 use http::HeaderMap;
 use pygmy_client::api::{RowProblem, WriteOutcome};
@@ -18,7 +21,7 @@ use pygmy_storage::{
     command::{
         Command, ImportOutcome, ImportStock, KeyClaim, Outcome, PutItems, PutItemsRow, Rejection,
     },
-    ids::LogIndex,
+    ids::{ItemId, LogIndex},
     level::STOCK_AND_MONEY,
     query::View,
 };
@@ -26,7 +29,8 @@ use tokio::{sync::mpsc, time::Instant};
 
 use super::{
     EntryRows, Problems,
-    changes::{Changes, Difference, differences},
+    changes::{Changes, Difference, differences, item_of},
+    counts::Count,
     repeats::{Occurrence, Repeats},
 };
 use crate::{
@@ -38,6 +42,8 @@ use crate::{
 
 /// The pause before a group is retried.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// The most counts in flight. Each is a log entry, and sales wait behind them.
+const COUNTS_MAX: usize = 100;
 
 /// The result of the rows written so far.
 #[derive(Default)]
@@ -71,6 +77,15 @@ struct Entry {
     lines: Vec<u64>,
 }
 
+impl Entry {
+    fn rows(&self) -> &[PutItemsRow] {
+        match &self.command {
+            Command::PutItems(import) => &import.rows,
+            _ => &[],
+        }
+    }
+}
+
 /// Writes the rows, or predicts their result in a dry run.
 pub(super) struct Writer<'a> {
     pub(super) api: &'a Api,
@@ -80,6 +95,8 @@ pub(super) struct Writer<'a> {
     pub(super) terms: KeyTerms,
     pub(super) began: std::time::Instant,
     pub(super) stock: ImportStock,
+    /// With it, [counts](super::counts) set the stock of existing items.
+    pub(super) unchanged_since: Option<LogIndex>,
     /// The timeout for each group.
     pub(super) timeout: Duration,
     /// The view that a dry run compares the rows with. `None` writes them.
@@ -169,10 +186,74 @@ impl Writer<'_> {
             }
         }
         drop(stored);
-        let mut rest = &entries[..];
+        let Some(since) = self.unchanged_since else {
+            return self.write_entries(&entries, progress).await;
+        };
+        let before = self.api.read(Freshness::Linearizable).await?.view;
+        let counts = Count::of_rows(&before, entries.iter().flat_map(Entry::rows), since);
+        drop(before);
+        self.write_entries(&entries, progress).await?;
+        let counted = self.write_counts(&counts, progress).await?;
+        let after = self.api.read(Freshness::Linearizable).await?.view;
+        for row in entries.iter().flat_map(Entry::rows).filter(|row| keeps_stock(&after, row)) {
+            if let Prediction::Stored(item, _) = prediction(&after, row, self.stock) {
+                progress.stock_kept += u64::from(!counted.contains(&item.id));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the items whose stock was set.
+    async fn write_counts(
+        &self,
+        counts: &[Count],
+        progress: &mut Progress,
+    ) -> Result<HashSet<ItemId>, ApiError> {
+        let mut counted = HashSet::new();
+        for counts in counts.chunks(COUNTS_MAX) {
+            let view = self.api.read(Freshness::Linearizable).await?.view;
+            let (counts, commands): (Vec<_>, Vec<_>) =
+                counts.iter().filter_map(|one| Some((one, (None, one.command(&view)?)))).unzip();
+            drop(view);
+            if commands.is_empty() {
+                continue;
+            }
+            let replies = self.write_until_known(|| commands.clone(), progress).await?;
+            for (count, reply) in counts.into_iter().zip(replies) {
+                match &reply.applied.outcome {
+                    Outcome::Item(item) => counted.insert(item.id),
+                    Outcome::Rejected(why @ Rejection::Maintenance) => {
+                        progress.is_in_doubt = true;
+                        return Err(rejection(why));
+                    }
+                    _ => continue,
+                };
+                progress.index = progress.index.max(reply.applied.index);
+                if count.is_only_change() && progress.unchanged > 0 {
+                    progress.unchanged -= 1;
+                    progress.replaced += 1;
+                }
+            }
+        }
+        Ok(counted)
+    }
+
+    async fn write_entries(
+        &self,
+        entries: &[Entry],
+        progress: &mut Progress,
+    ) -> Result<(), ApiError> {
+        let mut rest = entries;
         while !rest.is_empty() {
             let (next, later) = rest.split_at(if progress.has_new { rest.len() } else { 1 });
-            let replies = self.write_until_known(next, progress).await?;
+            let mut terms = self.terms;
+            // Earlier attempts have ended before the first new entry. A first attempt is not dated,
+            // because its sender could not send the file again with a newer date.
+            terms.since = terms.since.filter(|_| terms.is_retry && !progress.has_new);
+            let with_claim =
+                |one: &Entry| (Some(terms.applied_to(self.key, one.claim)), one.command.clone());
+            let commands = || next.iter().map(with_claim).collect();
+            let replies = self.write_until_known(commands, progress).await?;
             self.add_replies(next, &replies, progress)?;
             rest = later;
         }
@@ -197,7 +278,9 @@ impl Writer<'_> {
                 _ => return Err(unexpected_outcome(reply).outcome(WriteOutcome::Unknown)),
             };
             add_outcome(outcome, lines, progress);
-            progress.stock_kept += self.stock_kept(outcome, command);
+            if self.unchanged_since.is_none() {
+                progress.stock_kept += self.stock_kept(outcome, command);
+            }
             progress.index = progress.index.max(reply.applied.index);
             if result.is_ok() {
                 progress.line = lines.last().copied().unwrap_or(progress.line);
@@ -211,24 +294,17 @@ impl Writer<'_> {
     }
 
     /// Writes entries. Retries them until the timeout while their outcome is unknown, which is safe
-    /// because each has a key.
+    /// because each has a key or a precondition.
     async fn write_until_known(
         &self,
-        entries: &[Entry],
+        commands: impl Fn() -> Vec<(Option<KeyClaim>, Command)>,
         progress: &mut Progress,
     ) -> Result<Vec<Reply>, ApiError> {
-        let mut terms = self.terms;
-        // Earlier attempts have ended before the first new entry. A first attempt is not dated,
-        // because its sender could not send the file again with a newer date.
-        terms.since = terms.since.filter(|_| terms.is_retry && !progress.has_new);
         let deadline = Instant::now() + self.timeout;
         loop {
             pause::check(self.began)?;
             let left = deadline.saturating_duration_since(Instant::now());
-            let with_claim =
-                |one: &Entry| (Some(terms.applied_to(self.key, one.claim)), one.command.clone());
-            let commands = entries.iter().map(with_claim).collect();
-            let write = self.api.node.write_many(commands, left);
+            let write = self.api.node.write_many(commands(), left);
             let written = pause::unless_paused(self.began, write).await;
             let error = match written.inspect_err(|_| progress.is_in_doubt = true)? {
                 Ok(replies) => return Ok(replies),
@@ -331,10 +407,7 @@ fn is_other_item(view: &View, row: &PutItemsRow) -> bool {
 
 /// Whether the item of a row exists and has another stock.
 fn keeps_stock(view: &View, row: &PutItemsRow) -> bool {
-    let item = match &row.sku {
-        Some(sku) if row.by_sku => view.item_with_sku(sku),
-        Some(_) | None => view.item(row.id).filter(|_| !row.by_sku),
-    };
+    let item = item_of(view, row);
     row.stock.is_some_and(|stock| item.is_some_and(|item| item.on_hand() != stock))
 }
 
@@ -354,7 +427,7 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
         return Prediction::Refused("sku", format!("item {} has this SKU", other.id));
     }
     let Some(item) = item else {
-        return match (row.absent.any(), &row.sku) {
+        return match (!row.can_create(view.state.level()), &row.sku) {
             (false, _) => Prediction::Created,
             (true, Some(sku)) if row.by_sku => {
                 let sku = sku.as_str().into();

@@ -1,0 +1,87 @@
+//! The stock in the dry run of an import, and `unchanged_since`.
+
+use futures_util::future::join_all;
+use pygmy_client::api::WriteOutcome;
+use pygmy_http::problem::Code;
+
+use crate::fixtures::store::{Store, TestRequest, buy, request};
+
+fn import(query: &str, file: &str) -> TestRequest {
+    let request = request("POST", &format!("/v1/import?{query}"));
+    request.header("content-type", "text/csv").body(file.to_owned())
+}
+
+/// The parameters that bind an import to a dry run.
+async fn previewed(store: &Store, file: &str) -> String {
+    let index = store.send(import("stock=set&dry_run=true", file)).await.index();
+    format!("stock=set&unchanged_since={index}")
+}
+
+#[tokio::test]
+async fn preview_shows_resulting_stock() {
+    let store = Store::start().await;
+    let file = "id,title,topic,price_cents,stock\n1,Old,A,1,40\n7,New,A,1,5\n";
+    for (mode, stock) in [("new", [10, 5]), ("set", [40, 5])] {
+        let report = store.send(import(&format!("dry_run=true&stock={mode}"), file)).await.json();
+        assert_eq!([0, 1].map(|n| report["preview"][n]["stock"].clone()), stock);
+    }
+}
+
+#[tokio::test]
+async fn item_sold_after_preview_keeps_stock() {
+    let store = Store::start().await;
+    let file = "id,price_cents,stock\n1,100,9\n2,250,20\n3,300,30\n";
+    let query = previewed(&store, file).await;
+    store.send(buy(1, 5)).await;
+    let report = store.send(import(&query, file).key("k")).await.json();
+    let counts = ["replaced", "unchanged", "stock_kept"].map(|name| report[name].clone());
+    assert_eq!(counts, [2, 1, 1], "{report}");
+    store.send(buy(3, 1)).await;
+    assert!(store.send(import(&query, file).key("k")).await.replayed());
+    for (id, stock) in [(1, 5), (2, 20), (3, 29)] {
+        assert_eq!(store.item(id).await["stock"], stock);
+    }
+}
+
+/// The sales meet the import at each of its steps. A count after a sale would leave more units.
+#[tokio::test]
+async fn import_undoes_no_concurrent_sale() {
+    let store = Store::start().await;
+    for round in 0..40 {
+        store.send(import("stock=set", "id,stock\n1,100\n")).await;
+        let file = format!("id,price_cents,stock\n1,{round},50\n");
+        let query = previewed(&store, &file).await;
+        let sell = async {
+            for _ in 0..round % 8 {
+                store.item(1).await;
+            }
+            join_all([1, 2].map(|units| store.send(buy(1, units)))).await
+        };
+        let (reply, _) = tokio::join!(store.send(import(&query, &file)), sell);
+        let stock = if reply.json()["stock_kept"] == 1 { 97 } else { 47 };
+        assert_eq!(store.item(1).await["stock"], stock, "{reply:?}");
+    }
+}
+
+#[tokio::test]
+async fn refused_row_sets_no_stock() {
+    let store = Store::start().await;
+    let file = "id,sku,stock\n1,A,7\n2,A,8\n";
+    let report = store.send(import(&previewed(&store, file).await, file)).await.json();
+    assert_eq!(report["refused"], 1, "{report}");
+    assert_eq!(store.item(1).await["stock"], 7);
+    assert_eq!(store.item(2).await["stock"], 1);
+}
+
+#[tokio::test]
+async fn condition_without_effect_is_refused() {
+    let store = Store::start().await;
+    for (query, code) in [
+        ("unchanged_since=1", Code::Malformed),
+        ("unchanged_since=1&stock=set&dry_run=true", Code::Malformed),
+        ("unchanged_since=99999&stock=set", Code::Invalid),
+    ] {
+        let reply = store.send(import(query, "id,stock\n1,1\n")).await;
+        reply.problem(code, Some(WriteOutcome::NotApplied));
+    }
+}
