@@ -79,17 +79,16 @@ export const press = (scope, name) => scope.getByRole("button", { name }).first(
  * Waits for the expected result of a write. On a busy machine any write can time out or meet an
  * election; it is then retried with the page's own buttons.
  */
-export async function settle(page, expected) {
-  await until(expected, () =>
-    page.evaluate((expected) => {
-      const results = [...document.querySelectorAll(".notice, .note")];
-      if (results.some((result) => result.textContent.includes(expected))) return true;
-      const isRetry = (button) => /^(Retry safely|(Check|Import) again)$/.test(button.textContent);
-      [...document.querySelectorAll("button")].find(isRetry)?.click();
-      document.querySelector("[role=alert]:has(.note) + .row .primary")?.click();
-      return false;
-    }, expected),
-  );
+export async function settle(page, expected, selector = ".notice, .note") {
+  function isSettled([expected, selector]) {
+    const results = [...document.querySelectorAll(selector)];
+    if (results.some((result) => result.textContent.includes(expected))) return true;
+    const isRetry = (button) => /^(Retry safely|(Check|Import) again)$/.test(button.textContent);
+    [...document.querySelectorAll("button")].find(isRetry)?.click();
+    document.querySelector("[role=alert]:has(.note) + .row .primary")?.click();
+    return false;
+  }
+  await until(expected, () => page.evaluate(isSettled, [expected, selector]));
 }
 
 /** Fills in fields by their labels. */
@@ -97,24 +96,53 @@ export async function fill(scope, values) {
   for (const [label, value] of Object.entries(values)) await scope.getByLabel(label).fill(value);
 }
 
-/** Types a code and Enter as a scanner does. The keys have fixed times, also on a busy machine. */
-export async function scan(page, code) {
+const KEY_CODES = { Enter: 13, Tab: 9, ArrowLeft: 37, " ": 32 };
+/** The time of the last key of `type`. It is far from the clock, which all other keys carry. */
+let keyMs = Date.now() + 3_600_000;
+
+/**
+ * Presses keys, by default at the speed of a person. Each has the next of `gapsMs` before it. The
+ * events carry these times, so they are the same on a busy machine.
+ */
+export async function type(page, keys, gapsMs = [150]) {
   const session = await page.context().newCDPSession(page);
-  let timestamp = Date.now() / 1000;
-  for (const key of [...code, "Enter"]) {
-    const isEnter = key === "Enter";
-    const event = { key, windowsVirtualKeyCode: isEnter ? 13 : 0, timestamp: (timestamp += 0.001) };
-    const text = isEnter ? "\r" : key;
+  keyMs += 2000;
+  for (const [place, key] of [...keys].entries()) {
+    keyMs += gapsMs[place % gapsMs.length];
+    const event = { key, windowsVirtualKeyCode: KEY_CODES[key] ?? 0, timestamp: keyMs / 1000 };
+    const text = key.length === 1 ? key : { Enter: "\r" }[key];
     await session.send("Input.dispatchKeyEvent", { type: "keyDown", text, ...event });
     await session.send("Input.dispatchKeyEvent", { type: "keyUp", ...event });
   }
   await session.detach();
 }
 
+export const scan = (page, code) => type(page, [...code, "Enter"], [1]);
+
+/** Presses the button of a form, and again if the read for the form has timed out. */
+async function openForm(page, name) {
+  const dialog = page.locator("dialog[open]");
+  const failure = page.locator(".notice", { hasText: "Cannot open the form" });
+  await until(name, async () => {
+    await press(page, name);
+    await dialog.or(failure).waitFor();
+    return (await dialog.isVisible()) || press(failure, "Dismiss");
+  });
+  return dialog;
+}
+
+/** For steps that expect a refusal in an open form, which an unknown outcome would close. */
+export const hideTimeouts = (page) =>
+  page.route(/\/v1\/(orders|items|reservations)/, async (route) => {
+    let response;
+    const isAnswered = async () => (response = await route.fetch()).status() < 500;
+    await until(route.request().url(), isAnswered);
+    await route.fulfill({ response });
+  });
+
 /** Opens the form of a write, fills in fields by their labels, and sends it. */
 export async function act(page, name, values, expected) {
-  await press(page, name);
-  const dialog = page.locator("dialog[open]");
+  const dialog = await openForm(page, name);
   await fill(dialog, values);
   await dialog.locator(".primary").press("Enter");
   await settle(page, expected);

@@ -5,9 +5,11 @@ import assert from "node:assert/strict";
 import { browser, faults, page, phone, work } from "./browser.mjs";
 import * as cluster from "./steps/cluster.mjs";
 import * as files from "./steps/files.mjs";
+import * as forms from "./steps/forms.mjs";
 import * as items from "./steps/items.mjs";
 import * as orders from "./steps/orders.mjs";
 import * as sales from "./steps/sales.mjs";
+import * as scans from "./steps/scans.mjs";
 import * as serving from "./steps/serving.mjs";
 import * as shop from "./steps/shop.mjs";
 import * as tokens from "./steps/tokens.mjs";
@@ -43,6 +45,19 @@ const STEPS = [
   orders.importedOrderIsMarked,
   sales.salesAreChartedAndExported,
   orders.amountsFollowTheDecimals,
+  scans.scanEditsNoFieldOfDraft,
+  scans.scanMatchesSkusOnly,
+  scans.fastTypingIsKept,
+  scans.scanChangesNoDialog,
+  scans.scanChangesNoFilter,
+  forms.orderFormsSendTheirVersion,
+  forms.stockFormsSendTheirVersion,
+  forms.retryKeepsItsVersion,
+  forms.refusalsUseLabelsAndCurrency,
+  files.previewShowsResultingStock,
+  files.importUndoesNoSale,
+  files.importAsksAgainAfterNewPrice,
+  orders.customerIsFoundByPartOfName,
   serving.facadeServesPagesWithoutNodes,
 ];
 
@@ -50,6 +65,7 @@ try {
   for (const step of STEPS) {
     const began = Date.now();
     await step();
+    await page.unrouteAll({ behavior: "ignoreErrors" });
     assert.deepEqual(faults, []);
     console.log(`ok ${step.name} (${Date.now() - began} ms)`);
   }

@@ -11,6 +11,7 @@ import {
   page,
   picture,
   press,
+  scan,
   second,
   see,
   settle,
@@ -65,4 +66,61 @@ export async function columnsAreChosen() {
   await settle(page, "Choose the columns above");
   await press(page, "Use these columns");
   await settle(page, "This is a preview");
+}
+
+async function preview(table) {
+  await open(page, "/files");
+  await see(page, "h1", "Import and export");
+  await drop(page, "count.csv", Buffer.from(table));
+  await settle(page, "This is a preview");
+}
+
+export async function previewShowsResultingStock() {
+  await preview("SKU,Stock\nTEA-40,40\n");
+  await see(page, "[aria-label='First rows'] tbody tr", /TEA-40.*100$/);
+  await see(page, ".note.warn", "choose “For all items”");
+  await page.focus("select[name=Stock]");
+  await scan(page, "SKU-1");
+  await press(page, "Dismiss");
+  assert.equal(await page.inputValue("select[name=SKU]"), "sku", "a scan chooses no column");
+  await press(page, "Import 1 row");
+  await settle(page, "Imported 1 row. The stock in the file is not used for 1 existing item");
+}
+
+export async function importUndoesNoSale() {
+  const stock = async (id) => (await api("GET", `/v1/items/${id}`)).stock;
+  await preview("SKU,Stock\nTEA-41,99\nTEA-42,40\n");
+  await page.getByLabel("Stock in the file").selectOption("For all items");
+  await settle(page, "This is a preview");
+  await see(page, "[aria-label=Changes] tr", /TEA-41.*10099$/);
+  // The sale is after all that the page can check.
+  const isImport = (url) => url.pathname === "/v1/import" && !url.searchParams.has("dry_run");
+  async function sellFirst(route) {
+    const { id } = await api("POST", "/v1/orders", { lines: [{ item: 141, quantity: 5 }] });
+    await api("POST", `/v1/orders/${id}/ship`, {});
+    await route.continue();
+  }
+  await page.route(isImport, sellFirst, { times: 1 });
+  await press(page, "Import 2 rows");
+  await settle(page, "Stock after import", "th");
+  assert.deepEqual([await stock(141), await stock(142)], [95, 40]);
+  await see(page, ".note.warn", "not the stock of 1 item");
+  await see(page, "[aria-label=Changes] tbody tr:only-child", /TEA-41.*9599$/);
+  await audit(page);
+  await press(page, "Import 2 rows");
+  await settle(page, "Imported 2 rows.");
+  assert.equal(await stock(141), 99);
+}
+
+export async function importAsksAgainAfterNewPrice() {
+  await preview("SKU,Price\nTEA-43,6.00\n");
+  await api("PATCH", "/v1/items/143", { price_cents: 700 });
+  await press(page, "Import 1 row");
+  await settle(page, "Items have changed since the preview");
+  await see(page, "[aria-label=Changes] tr", /7\.006\.00$/);
+  // A sale does not delay a price list.
+  const order = await api("POST", "/v1/orders", { lines: [{ item: 143, quantity: 1 }] });
+  assert.equal(order.total_cents, 700);
+  await press(page, "Import 1 row");
+  await settle(page, "Imported 1 row.");
 }

@@ -105,7 +105,7 @@ export async function scannerOpensItems() {
   await see(page, "h1", "Iron teapot");
   await page.getByRole("button", { name: "Buy" }).focus();
   await scan(page, "TEA-404-X");
-  await see(page, ".notice.bad", "No item has the SKU or the number “TEA-404-X”");
+  await see(page, ".notice.bad", "“TEA-404-X” is ignored. No item has this SKU");
   assert.equal(await page.locator("dialog").count(), 0, "the code pressed no button");
   await press(page, "Dismiss");
   await scan(page, "TEA-7");
@@ -121,7 +121,7 @@ export async function countUndoesNoSale() {
   assert.equal(await page.textContent("dialog [role=alert]"), "");
   await fill(page, { "Counted units": "100" });
   await page.keyboard.press("Enter");
-  await settle(page, "has changed while you counted: now 95 in stock");
+  await settle(page, "It has 95 in stock, 0 reserved. Count it again");
   assert.equal((await api("GET", "/v1/items/107")).stock, 95);
   await fill(page, { "Counted units": "94" });
   await page.keyboard.press("Enter");

@@ -71,7 +71,7 @@ export async function orderIsEntered() {
   await api("POST", "/v1/items", postage);
   await openDraft(page);
   for (const code of ["TEA-1", "nothing", "4006381333931", "TEA-1"]) await scan(page, code);
-  await see(page, ".note.bad", "“nothing” is not added");
+  await see(page, ".notice.bad", "“nothing” is ignored");
   await press(page, "Dismiss");
   await total(page, "€35.92");
   await page.getByLabel("Add an item").fill("gift");
@@ -111,6 +111,8 @@ export async function readyOrdersAreShipped() {
   await see(phone, ".packing", /^Iron teapot · 4006381333931$/);
   await audit(phone);
   await scan(phone, "DE-4711");
+  await press(phone, "Use as “Tracking number”");
+  await phone.keyboard.press("Enter");
   await settle(phone, `Order ${entered.id} is shipped`);
   await see(phone, ".empty", "No order matches");
 }
@@ -164,7 +166,7 @@ export async function ordersAreFiltered() {
     [{ From: date(1) }, []],
     [{ From: date(0), To: date(0) }, [entered.id]],
     [{ From: "", To: date(-1) }, []],
-    [{ Label: "", To: "", "Find exactly": "TEA-1" }, [entered.id]],
+    [{ Label: "", To: "", Find: "TEA-1" }, [entered.id]],
   ]) {
     for (const [name, value] of Object.entries(values)) {
       await phone.getByLabel(name, { exact: true }).fill(value);
@@ -200,4 +202,33 @@ export async function amountsFollowTheDecimals() {
     assert.equal((await place(page, amount)).total_cents, cents);
     await page.unrouteAll();
   }
+}
+
+export async function customerIsFoundByPartOfName() {
+  const sell = async (customer) =>
+    (await api("POST", "/v1/orders", { lines: [{ item: 150, quantity: 1 }], customer })).id;
+  const [ada, zoe] = [await sell("Ada Lovelace"), await sell("Zoë Glover")];
+  await open(page, "/orders");
+  for (const [Find, ids] of [
+    ["Lovelace", [ada]],
+    ["LOVE", [zoe, ada]],
+    ["ada lovelace", [ada]],
+    ["zoe", [zoe]],
+  ]) {
+    await fill(page, { Find });
+    await expectOrders(page, ids);
+  }
+  // As in a long history, the first request ends before it has found an order.
+  const { next_cursor } = await api("GET", "/v1/orders?sort=-id&limit=1");
+  await page.route(
+    ({ searchParams }) => searchParams.has("customer_contains") && !searchParams.has("cursor"),
+    (route) => route.fulfill({ json: { orders: [], next_cursor } }),
+  );
+  await fill(page, { Find: "lace" });
+  await see(page, ".card", /No match so far.*Not all orders were searched/);
+  await audit(page);
+  await press(page, "Show more");
+  await expectOrders(page, [ada]);
+  assert.equal(await page.locator(".card .note").count(), 0);
+  await page.unrouteAll();
 }

@@ -13,6 +13,7 @@ import {
   see,
   settle,
   stat,
+  type,
   until,
 } from "../browser.mjs";
 
@@ -23,15 +24,12 @@ export async function keyboardSearchesAndBuys() {
   await open(second, "/orders");
   await see(second, ".empty", "No orders yet");
   await tabTo("[type=search]");
-  await page.keyboard.type("rpc");
+  await type(page, "rpc");
   await see(page, "[role=status]", "1 item shown");
   await tabTo(".tile button");
   await page.keyboard.press("Enter");
   await audit(page);
-  for (const text of ["3", "ada", "web-17"]) {
-    await page.keyboard.type(text);
-    await page.keyboard.press(text === "web-17" ? "Enter" : "Tab");
-  }
+  await type(page, ["3", "Tab", ..."ada", "Tab", ..."web-17", "Enter"]);
   await settle(page, "Order 1 is placed, for €59.85");
   await see(second, "tr", "3 × RPCs for Dummies");
   await page.focus(".tile button");

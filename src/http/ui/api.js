@@ -44,6 +44,7 @@ export function url(path, parameters = {}) {
 /** The highest log index in a reply. A page keeps reading, so it is recent. */
 let newestIndex = 0;
 
+const indexOf = (response) => Number(response.headers.get("Pygmy-Index"));
 const readJson = async (response) => parse(await response.text());
 
 async function request(path, { secret = token?.secret, read = readJson, ...options }) {
@@ -55,7 +56,7 @@ async function request(path, { secret = token?.secret, read = readJson, ...optio
   } catch {
     throw new Problem({});
   }
-  const index = Number(response.headers.get("Pygmy-Index"));
+  const index = indexOf(response);
   // After a restore, the index of this page may be higher than that of the store.
   newestIndex = body?.code === KEY_FORGOTTEN ? index : Math.max(newestIndex, index);
   if (response.status === 401 && secret === token?.secret) setToken(null);
@@ -141,8 +142,19 @@ function attempts(send) {
   return () => attempt(true);
 }
 
-/** Returns a function that sends a write, only for this `version` of its object if one is given. */
-export function prepare(method, path, body, version) {
+/** The fields of the catalog need no version, because each sale gives an item a new one. */
+function needsVersion(method, path, body) {
+  const [, kind] = /^\/v1\/(items|skus|orders|reservations)\//.exec(path) ?? [];
+  const isPatch = kind === "items" && method === "PATCH";
+  return isPatch ? "stock" in body || "on_hand" in body : Boolean(kind);
+}
+
+/** Returns a function that sends a write, only for the version of the object that was `shown`. */
+export function prepare(method, path, body, shown) {
+  if (!shown && needsVersion(method, path, body)) {
+    throw new Error(`${method} ${path} needs the version that its form showed; use askAbout.`);
+  }
+  const version = shown?.version;
   const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
   return attempts((headers) =>
     request(path, {
@@ -166,6 +178,7 @@ export function prepareImport(file, parameters) {
       method: "POST",
       headers: { ...headers, "Content-Type": type },
       body: file,
+      read: async (reply) => ({ ...(await readJson(reply)), index: indexOf(reply) }),
     }),
   );
 }

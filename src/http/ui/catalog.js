@@ -4,8 +4,7 @@ import { get, getMoney } from "./api.js";
 import { badge, empty, field, filters, h, patch, select, valuesOf } from "./dom.js";
 import { count, number, storeCurrency } from "./format.js";
 import { listing } from "./listing.js";
-import { openItem } from "./scanner.js";
-import { findItems } from "./search.js";
+import { findExactly, findItems } from "./search.js";
 
 const PAGE_ITEMS = 48;
 const LOW_STOCK = 10;
@@ -46,11 +45,12 @@ export function catalog(context, render) {
   const results = h("div.stack");
   const summary = h("p.muted", { role: "status" });
 
-  function onkeydown({ key, target }) {
+  /** Enter opens the item with exactly this SKU or number. The list shows a failure to read. */
+  async function onkeydown({ key, target }) {
     if (key !== "Enter") return;
-    // The next code of a scanner replaces this one.
-    target.select();
-    openItem(target.value.trim(), { isQuiet: true });
+    const text = target.value;
+    const [item] = await findExactly(text.trim(), context.signal).catch(() => []);
+    if (item && text === target.value) location.hash = `/items/${item.id}`;
   }
 
   const restart = listing(context, PAGE_ITEMS, async (wanted, more, signal) => {

@@ -92,6 +92,9 @@ export function select(label, name, options, chosen) {
   return h("label.field", label, h("select", { name }, entries.map(option)));
 }
 
+/** The label of an input, without a remark such as "(optional)". */
+export const labelOf = (input) => input.labels[0].textContent.replace(/ \([^(]*\)$/, "");
+
 export const valuesOf = (form) => Object.fromEntries(new FormData(form));
 
 /** A form whose values apply as they are typed. */

@@ -3,6 +3,7 @@
 import { KEY_FORGOTTEN, prepareImport } from "./api.js";
 import { button, card, field, h, patch, select, stats, table, valuesOf } from "./dom.js";
 import { count, money, number } from "./format.js";
+import { openItem, takeScans } from "./scanner.js";
 
 const rowColumns = (report) => [
   ["Number", (row) => row.id],
@@ -10,11 +11,11 @@ const rowColumns = (report) => [
   ["Title", (row) => row.title, "wide"],
   ["Topic", (row) => row.topic],
   ["Price", (row) => ("price_cents" in row ? money(row.price_cents, report) : null), "right"],
-  ["Stock", (row) => row.stock, "right"],
+  ["Stock after import", (row) => row.stock, "right"],
 ];
 const PROBLEM_COLUMNS = [
   ["Line", (row) => row.line],
-  ["Column", (row) => row.pointer],
+  ["Column", (row) => row.pointer && nameOf(row.pointer.replace(/^\/|_cents$/g, ""))],
   ["Problem", (row) => row.detail, "wide"],
 ];
 
@@ -40,6 +41,10 @@ const SOURCES = {
   shopify_inventory: "Shopify’s inventory",
   woocommerce: "WooCommerce",
   magento: "Magento",
+  square: "Square",
+  etsy: "Etsy",
+  wix: "Wix",
+  lightspeed: "Lightspeed",
 };
 const nameOf = (field) => FIELDS[field] ?? field;
 
@@ -67,7 +72,6 @@ function describe(report) {
   const notes = [
     SOURCES[report.source] && `The file is read as an export of ${SOURCES[report.source]}.`,
     ...(report.notes ?? []),
-    report.stock_kept && `The stock of ${count(report.stock_kept, "existing item")} is kept.`,
     report.repeated && `${count(report.repeated, "row")} for items that the file has already.`,
     report.fields_without_column?.length &&
       `No column for: ${report.fields_without_column.map(nameOf).join(", ")}.`,
@@ -87,6 +91,13 @@ function describe(report) {
     notes.filter(Boolean).map((note) => h("p.muted", note)),
   ];
 }
+
+const unusedStock = ({ stock_kept }) =>
+  `The stock in the file is not used for ${count(stock_kept, "existing item")}.`;
+
+/** What a dry run promises besides the stock, which the store checks itself. */
+const promiseOf = ({ created, refused, changes = [] }) =>
+  JSON.stringify([created, refused, changes.filter(({ field }) => field !== "stock")]);
 
 /** A select for the field of each column. `map` has the choices, which `onchange` follows. */
 function columnChooser(onchange) {
@@ -170,7 +181,7 @@ export function importer(signal) {
   const details = h("div.stack");
   const options = h(
     "form.filters",
-    { onchange: check, onsubmit: () => false },
+    { onchange: () => check(), onsubmit: () => false },
     select("Stock in the file", "stock", { new: "For new items", set: "For all items" }),
     select("Decimal mark", "decimal", { "": "Detect", point: "Point", comma: "Comma" }),
     field("Encoding", "encoding", { placeholder: "Detect" }),
@@ -199,50 +210,95 @@ export function importer(signal) {
     check();
   }
 
-  async function check() {
+  const parameters = () => ({ ...valuesOf(options), map: columns.map() });
+  const dryRun = () => prepareImport(file, { ...parameters(), dry_run: true })();
+  const setsStock = () => parameters().stock === "set";
+
+  /** `warning` says why the page asks again. */
+  function offer(report, warning) {
+    columns.show(report.columns ?? []);
+    const rows = report.rows - report.refused;
+    const start =
+      rows > 0 && button(`Import ${count(rows, "row")}`, () => confirm(report), { primary: true });
+    const advice =
+      report.stock_kept &&
+      h("strong", ` ${unusedStock(report)} To use it, choose “For all items” above.`);
+    const message = [warning ?? "This is a preview. Nothing is stored yet.", advice];
+    show(warning || advice ? "warn" : "plain", message, report, start);
+  }
+
+  async function check(warning) {
     const own = ++checks;
-    const parameters = { ...valuesOf(options), map: columns.map() };
     show("plain", "Checking the file…");
     try {
-      const report = await prepareImport(file, { ...parameters, dry_run: true })();
-      if (own !== checks) return;
-      columns.show(report.columns ?? []);
-      const rows = report.rows - report.refused;
-      const send = prepareImport(file, parameters);
-      const start =
-        rows > 0 && button(`Import ${count(rows, "row")}`, () => store(send), { primary: true });
-      show("plain", "This is a preview. Nothing is stored yet.", report, start);
+      const report = await dryRun();
+      if (own === checks) offer(report, warning);
     } catch (problem) {
       if (own !== checks) return;
-      if (!problem.columns) return show("bad", problem.message, null, button("Check again", check));
+      if (!problem.columns) return offerCheck("bad", problem.message, warning);
       columns.show(problem.columns);
       const message = [h("strong", "Choose the columns above. "), problem.message];
       show("warn", message, null, button("Use these columns", columns.leaveOutOthers));
     }
   }
 
-  async function store(send) {
+  function offerCheck(tone, message, warning) {
+    const again = button("Check again", () => check(warning));
+    show(tone, [warning, " ", message], null, again);
+  }
+
+  async function whileImporting(work) {
     settings.inert = true;
     title.focus();
     show("plain", "Importing…");
+    await work();
+    settings.inert = preview.hidden = false;
+  }
+
+  const confirm = (shown) =>
+    whileImporting(async () => {
+      let now;
+      try {
+        now = await dryRun();
+      } catch (problem) {
+        const again = button("Import again", () => confirm(shown));
+        return show("warn", `${problem.message} Nothing is stored yet.`, null, again);
+      }
+      if (promiseOf(now) !== promiseOf(shown)) {
+        return offer(now, "Items have changed since the preview. Nothing is stored. Check again.");
+      }
+      const unchanged_since = setsStock() ? shown.index : null;
+      await store(prepareImport(file, { ...parameters(), unchanged_since }));
+    });
+
+  async function store(send) {
     try {
       const report = await send();
-      show("good", `Imported ${count(report.rows - report.refused, "row")}.`, report);
+      const imported = `Imported ${count(report.rows - report.refused, "row")}`;
+      if (!report.stock_kept) return show("good", `${imported}.`, report);
+      if (!setsStock()) return show("warn", `${imported}. ${unusedStock(report)}`, report);
+      await check(
+        `${imported}, but not the stock of ${count(report.stock_kept, "item")} sold or changed ` +
+          "since the preview. Count again, and import only if the new preview is right.",
+      );
     } catch (problem) {
       if (problem.code === KEY_FORGOTTEN) {
         const message = "The store no longer knows which rows it has stored. Check the file again.";
-        show("warn", message, null, button("Check again", check));
+        offerCheck("warn", message);
       } else {
         const outcome =
           problem.outcome === "not_applied"
             ? "Nothing was changed."
             : "Some or all rows may be stored. “Import again” repeats none of them.";
-        const again = button("Import again", () => store(send));
+        const again = button("Import again", () => whileImporting(() => store(send)));
         show("warn", `${problem.message} ${outcome}`, null, again);
       }
     }
-    settings.inert = preview.hidden = false;
   }
 
+  takeScans(signal, (item) => {
+    if (!preview.hidden) throw new Error("Close the import first.");
+    openItem(item);
+  });
   return { chooser: card("Import", dropZone(choose, signal)), preview };
 }

@@ -1,9 +1,9 @@
 // The forms that create, edit, deactivate and delete an item.
 
 import { get, getMoney, prepare } from "./api.js";
-import { amount, ask, askAfter, units } from "./dialog.js";
+import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
 import { button, checkbox, field, h, link } from "./dom.js";
-import { storeCurrency, toCents } from "./format.js";
+import { count, storeCurrency, toCents } from "./format.js";
 import { can } from "./token.js";
 
 const named = (item) => link(`/items/${item.id}`, item.title);
@@ -21,9 +21,12 @@ const fieldsOf = (item, currency, topics = []) => [
     "div.pair",
     amount("Price", "price", currency, { required: true, cents: item.price_cents }),
     item.id === undefined && units("Units in stock", "stock", { min: 0, value: 0 }),
-    units("Back-order limit", "limit", { min: 0, value: item.backorder_limit ?? 0 }),
+    units("Back-order limit", "backorder_limit", { min: 0, value: item.backorder_limit ?? 0 }),
   ),
-  units("Limit per customer (0 for none)", "each", { min: 0, value: item.customer_limit ?? 0 }),
+  units("Limit per customer (0 for none)", "customer_limit", {
+    min: 0,
+    value: item.customer_limit ?? 0,
+  }),
   checkbox("Orders take units from the stock", "tracks", item.track_stock !== false),
 ];
 
@@ -31,15 +34,15 @@ const fieldsOf = (item, currency, topics = []) => [
 const DEFAULTS = { sku: null, backorder_limit: 0, customer_limit: 0, track_stock: true };
 
 /** The fields that differ from `item`. Sending others would undo a concurrent change of them. */
-function changes(item, { title, topic, sku, price, limit, each, tracks }, currency) {
+function changes(item, { title, topic, sku, price, tracks, ...limits }, currency) {
   const before = { ...DEFAULTS, ...item };
   const after = {
     title,
     topic,
     sku: sku ?? null,
     price_cents: toCents(price, currency),
-    backorder_limit: Number(limit),
-    customer_limit: Number(each),
+    backorder_limit: Number(limits.backorder_limit),
+    customer_limit: Number(limits.customer_limit),
     track_stock: Boolean(tracks),
   };
   const isChanged = ([name, value]) => value !== before[name];
@@ -87,15 +90,16 @@ function setActive(item, action, active) {
   });
 }
 
-function remove(item) {
-  ask({
-    action: "Delete",
-    subject: item.title,
-    hint: "Its orders keep their copy of title, SKU and price. This cannot be undone.",
-    request: () => prepare("DELETE", `/v1/items/${item.id}`),
-    done: () => `“${item.title}” is deleted.`,
-  });
-}
+const deletionForm = (item, change) => ({
+  action: "Delete",
+  subject: item.title,
+  hint:
+    `It has ${count(item.stock, "unit")} in stock. ` +
+    "Its orders keep their copy of title, SKU and price. This cannot be undone.",
+  obstacle: item.active !== false && "The item is for sale again.",
+  request: () => change("DELETE", ""),
+  done: () => `“${item.title}” is deleted.`,
+});
 
 export function itemActions(item, currency) {
   if (!can("stock")) return null;
@@ -104,6 +108,6 @@ export function itemActions(item, currency) {
   return [
     button("Edit", () => edit(item, currency)),
     button(action, () => setActive(item, action, isInactive)),
-    isInactive && button("Delete", () => remove(item)),
+    isInactive && button("Delete", () => askAbout("item", item.id, deletionForm)),
   ];
 }

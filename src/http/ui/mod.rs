@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 35] = files![
+static FILES: [File; 39] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -58,6 +58,7 @@ static FILES: [File; 35] = files![
     "format.js",
     "live.js",
     "write.js",
+    "refusal.js",
     "token.js",
     "sign-in.js",
     "download.js",
@@ -65,13 +66,16 @@ static FILES: [File; 35] = files![
     "listing.js",
     "search.js",
     "scanner.js",
+    "scan-keys.js",
     "catalog.js",
     "shop.js",
     "item.js",
     "item-actions.js",
     "reservations.js",
     "orders.js",
+    "order-search.js",
     "order.js",
+    "order-timeline.js",
     "order-actions.js",
     "new-order.js",
     "sales.js",

@@ -6,10 +6,11 @@ import { amount, units } from "./dialog.js";
 import { button, card, checkbox, empty, facts, field, h, heading, patch, valuesOf } from "./dom.js";
 import { fromCents, money, storeCurrency, toCents } from "./format.js";
 import { poll } from "./live.js";
+import { reword } from "./refusal.js";
 import { takeScans } from "./scanner.js";
 import { findExactly, findItems } from "./search.js";
 import { placed } from "./shop.js";
-import { write } from "./write.js";
+import { notify, write } from "./write.js";
 
 const MATCHES_MAX = 6;
 const POLL_MS = 5000;
@@ -22,7 +23,7 @@ function createLine(item, currency, remove) {
     { "aria-label": item.title, onsubmit: () => false },
     h("div", h("p", item.title), h("p.muted", item.sku)),
     units("Quantity", "quantity", { max: 1_000_000 }),
-    amount("Price", "price", currency, { required: true, cents: item.price_cents }),
+    amount("Price", "unit_price", currency, { required: true, cents: item.price_cents }),
     amount("Discount", "discount", currency),
     h("div.row.end", total, button("Remove", remove, { about: item.title })),
   );
@@ -30,7 +31,7 @@ function createLine(item, currency, remove) {
 }
 
 function lineBody({ item, element }, currency) {
-  const { quantity, price, discount } = valuesOf(element);
+  const { quantity, unit_price: price, discount } = valuesOf(element);
   return {
     item: BigInt(item.id),
     quantity: Number(quantity),
@@ -104,7 +105,10 @@ function createDraft(currency, status) {
   function setLines(kept) {
     lines = kept;
     const none = empty("No lines yet. Scan or search for an item.");
-    list.replaceChildren(...(lines.length ? lines.map((line) => line.element) : [none]));
+    const wanted = lines.length ? lines.map((line) => line.element) : [none];
+    // The other lines stay in place, because one of them may have the focus.
+    for (const child of [...list.children]) if (!wanted.includes(child)) child.remove();
+    list.append(...wanted.filter((child) => !child.parentNode));
     update();
   }
 
@@ -125,7 +129,7 @@ function createDraft(currency, status) {
         return `This customer may have ${available} more of “${item.title}”.`;
       }
       if (code !== "price_changed") return null;
-      const { price } = element.elements;
+      const price = element.elements.unit_price;
       const isOwn = toCents(price.value, currency) !== item.price_cents;
       if (!isOwn) price.value = fromCents(price_cents, currency);
       item.price_cents = price_cents;
@@ -150,7 +154,7 @@ function createDraft(currency, status) {
       send,
       done: placed,
       // The refusal of a later retry is not about the next draft.
-      explain: (problem) => lines === sent && explain(problem),
+      explain: (problem) => (lines === sent && explain(problem)) || reword(problem, details, sent),
     });
     element.inert = false;
     if (refusal) {
@@ -169,7 +173,7 @@ function createDraft(currency, status) {
 
 export function page({ signal }) {
   let draft;
-  /** Codes are added one after the other, because a scanner is faster than the store. */
+  /** Items are added in the order in which they were entered. */
   let queue = Promise.resolve();
   const view = h("div");
   const matches = h("ul.matches");
@@ -191,11 +195,12 @@ export function page({ signal }) {
   }
 
   function add(item) {
+    if (!draft) throw new Error("The form is not loaded yet.");
     if (draft.element.inert) throw new Error("An order is being sent. Add it to the next one.");
     draft.add(item);
   }
 
-  /** Adds the item with this SKU or number, or else the only one with these words. */
+  /** Adds the item with a typed SKU or number, or else the only one with these words. */
   function addCode(code) {
     const step = async () => {
       const [exact] = await findExactly(code, signal);
@@ -203,6 +208,7 @@ export function page({ signal }) {
       if (!rows.length) throw new Error("No item matches.");
       if (rows.length > 1) throw new Error("Several items match. Choose one from the list.");
       add(rows[0]);
+      if (rows[0].sku !== code) notify("good", `“${rows[0].title}” is added for “${code}”.`);
     };
     enqueue(code, step);
   }
@@ -235,13 +241,13 @@ export function page({ signal }) {
       ),
     );
 
+  takeScans(signal, add);
   const refresh = poll(signal, POLL_MS, async (step) => {
     if (!draft) {
       draft = createDraft(storeCurrency(await getMoney(step)), status);
       view.append(draft.element);
       input.disabled = false;
       input.focus();
-      takeScans(signal, addCode);
     }
     const q = input.value.trim();
     const { rows } = q ? await findItems({ q }, MATCHES_MAX, step) : { rows: [] };

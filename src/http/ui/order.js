@@ -2,9 +2,10 @@
 
 import { find, hasShipments } from "./api.js";
 import { badge, card, facts, h, heading, link, patch, table } from "./dom.js";
-import { money, number, time } from "./format.js";
+import { money, number } from "./format.js";
 import { follow } from "./live.js";
 import { orderActions, returnButton } from "./order-actions.js";
+import { timeline } from "./order-timeline.js";
 
 const kept = (line) => line.quantity - (line.returned ?? 0);
 
@@ -25,44 +26,6 @@ const name = ({ item, title, sku }) => [
   item === 0 ? title : link(`/items/${item}`, title),
   sku && h("p.muted", sku),
 ];
-
-function timeline(order) {
-  const event = (at, title, ...details) =>
-    h(
-      "li",
-      h("strong", title),
-      " ",
-      h("span.muted", time(at)),
-      h("p", details.filter(Boolean).join(" · ")),
-    );
-  const describe = ({ line, item, quantity }) =>
-    `${quantity} × ${(order.lines[line] ?? order.lines.find((one) => one.item === item)).title}`;
-  const refund = (cents) => cents !== undefined && `refund ${money(cents, order)}`;
-  const shipments = (order.shipments ?? []).map((one) => [
-    one.shipped_at,
-    "Shipped",
-    ...one.lines.map(describe),
-    one.reference,
-  ]);
-  const returns = (order.returns ?? []).map((one) => [
-    one.returned_at,
-    one.lines.length ? "Returned" : "Refunded",
-    ...one.lines.map(describe),
-    one.lines.length > 0 && (one.restock ? "restocked" : "written off"),
-    refund(one.refund_cents),
-    one.reason,
-  ]);
-  const cancellation = order.cancelled_at
-    ? [[order.cancelled_at, "Cancelled", refund(order.cancel_refund_cents), order.cancel_reason]]
-    : [];
-  const later = [...shipments, ...returns, ...cancellation];
-  later.sort(([a], [b]) => Date.parse(a) - Date.parse(b));
-  return h(
-    "ol.timeline",
-    event(order.placed_at, "Placed", order.reservation && `From reservation ${order.reservation}`),
-    later.map((parts) => event(...parts)),
-  );
-}
 
 function render(order, hasShipments) {
   const amount = (cents) => money(cents, order);

@@ -1,6 +1,6 @@
 // The list of orders with its filters, and the orders that are ready to ship.
 
-import { find, hasShipments, list } from "./api.js";
+import { hasShipments } from "./api.js";
 import { startOf } from "./calendar.js";
 import {
   empty,
@@ -18,11 +18,10 @@ import {
 import { count, money, time } from "./format.js";
 import { listing } from "./listing.js";
 import { shipButton } from "./order-actions.js";
+import { PAGE_ORDERS, orderSearch } from "./order-search.js";
 import { status } from "./order.js";
-import { distinct, isNumber } from "./search.js";
 import { can } from "./token.js";
 
-const PAGE_ORDERS = 50;
 const STATES = {
   "": "Any",
   ready: "Ready to ship",
@@ -30,6 +29,9 @@ const STATES = {
   placed: "Not cancelled",
   cancelled: "Cancelled",
 };
+const PARTIAL =
+  "Not all orders were searched for this part of a name. “Show more” searches further. " +
+  "The exact name, or dates, find old orders faster.";
 const NO_SHIPMENTS =
   "Orders do not wait for a shipment in this store. To work through them here, run: " +
   "pygmy policy set commit_until_shipped=true";
@@ -43,24 +45,6 @@ function parametersOf({ state, label, from, to }) {
     label: label.trim(),
     from: from && startOf(from).toISOString(),
     to: to && startOf(to, 1).toISOString(),
-  };
-}
-
-async function search(values, wanted, signal) {
-  const text = values.q.trim();
-  const parameters = parametersOf(values);
-  const read = (filter) =>
-    list("/v1/orders", "orders", { ...parameters, ...filter }, wanted, signal);
-  if (!text) return read({});
-  const [numbered, ...lists] = await Promise.all([
-    isNumber(text) && find(`/v1/orders/${text}`, signal),
-    ...["reference", "customer", "sku"].map((name) => read({ [name]: text })),
-  ]);
-  const found = lists.flatMap(({ rows }) => rows).sort((a, b) => a.id - b.id);
-  if (parameters.sort === "-id") found.reverse();
-  return {
-    rows: distinct([numbered, ...found].filter(Boolean)),
-    hasMore: lists.some(({ hasMore }) => hasMore),
   };
 }
 
@@ -92,12 +76,13 @@ export function page(context) {
     field(label, name, { value: query.get(name), ...attributes });
   const form = filters(
     () => restart(valuesOf(form)),
-    input("Find exactly", "q", { type: "search", placeholder: "Number, reference, customer, SKU" }),
+    input("Find", "q", { type: "search", placeholder: "Part of a name, number, reference, SKU" }),
     select("State", "state", STATES, query.get("state")),
     input("Label", "label"),
     input("From", "from", { type: "date", max: "9998-12-31" }),
     input("To", "to", { type: "date", max: "9998-12-31" }),
   );
+  const search = orderSearch(context.signal);
   const results = h("div.card");
   const summary = h("p.muted", { role: "status" });
 
@@ -108,10 +93,13 @@ export function page(context) {
 
   const restart = listing(context, PAGE_ORDERS, async (wanted, more, signal) => {
     const values = valuesOf(form);
-    const { rows, hasMore } = await search(values, wanted, signal);
+    const found = await search(values.q.trim(), parametersOf(values), wanted, signal);
+    const { rows, hasMore, isPartial } = found;
+    const none = !rows.length && (isPartial ? "No match so far." : await whyEmpty(values, signal));
     patch(
       results,
-      rows.length ? table("Orders", rows, columnsOf(rows)) : empty(await whyEmpty(values, signal)),
+      none ? empty(none) : table("Orders", rows, columnsOf(rows)),
+      isPartial && h("p.note.plain", PARTIAL),
       hasMore && more,
     );
     patch(summary, `${count(rows.length, "order")} shown`);

@@ -1,7 +1,7 @@
 // Reserving units, and the table of held reservations.
 
 import { list, prepare } from "./api.js";
-import { ask, units } from "./dialog.js";
+import { ask, askAbout, units } from "./dialog.js";
 import { button, card, h, table } from "./dom.js";
 import { money, number, time } from "./format.js";
 import { placed, sale, saleFields } from "./shop.js";
@@ -17,38 +17,34 @@ export function reserve(item, currency) {
     action: "Reserve",
     subject: item.title,
     hint: [hint, ". The units are held until they are sold or released, or the time is over."],
-    fields: [saleFields(), units("Minutes", "minutes", { value: 15 })],
+    fields: [saleFields(), units("Minutes", "minutes", { value: 15, max: 525_600 })],
     request: (values) =>
       prepare("POST", "/v1/reservations", {
         ...body(values),
         ttl_seconds: values.minutes * 60,
       }),
-    explain,
+    explain: (problem) => {
+      const [, seconds] = /may last (\d+) seconds/.exec(problem.message) ?? [];
+      if (!seconds) return explain(problem);
+      return `“Minutes” must be at most ${number(Math.floor(seconds / 60))}.`;
+    },
     done: ({ id, expires_at }) => `Reservation ${id} is held until ${time(expires_at)}.`,
   });
 }
 
-function actions(reservation) {
-  const { id, lines, total_cents } = reservation;
+function actions({ id }) {
   if (!can("order")) return null;
   const subject = `reservation ${id}`;
-  const contents = lines.map((line) => `${line.quantity} × ${line.title}`).join(", ");
-  const sell = () =>
-    ask({
-      action: "Sell",
-      subject,
-      hint: `${contents}, for ${money(total_cents, reservation)}`,
-      request: () => prepare("POST", `/v1/reservations/${id}/confirm`),
-      done: placed,
+  const open = (action, method, below, done) =>
+    askAbout("reservation", id, (reservation, change) => {
+      const { lines, status, total_cents } = reservation;
+      const contents = lines.map((line) => `${line.quantity} × ${line.title}`).join(", ");
+      const hint = `${contents}, for ${money(total_cents, reservation)}`;
+      const obstacle = status !== "held" && `The reservation is ${status}.`;
+      return { action, subject, hint, obstacle, request: () => change(method, below), done };
     });
-  const release = () =>
-    ask({
-      action: "Release",
-      subject,
-      hint: contents,
-      request: () => prepare("DELETE", `/v1/reservations/${id}`),
-      done: () => `Reservation ${id} is released.`,
-    });
+  const sell = () => open("Sell", "POST", "/confirm", placed);
+  const release = () => open("Release", "DELETE", "", () => `Reservation ${id} is released.`);
   return h(
     "div.row.end",
     button("Sell", sell, { about: subject }),

@@ -1,51 +1,54 @@
-// Barcode scanners, which type a code faster than a person can, and then Enter.
+// What a scanned code does: it names an item by its SKU, or a note says why it had no effect.
 
-import { findExactly } from "./search.js";
+import { get } from "./api.js";
+import { button, h, labelOf } from "./dom.js";
+import { watchKeys } from "./scan-keys.js";
 import { notify } from "./write.js";
 
-const KEY_GAP_MS = 50;
-const CODE_LENGTH_MIN = 3;
+/** A longer code is a barcode, and not a quantity or an amount that was typed fast. */
+const NUMBER_LENGTH_MAX = 6;
 
-let code = "";
-let lastKeyMs = 0;
+export const openItem = (item) => (location.hash = `/items/${item.id}`);
+const openDialog = () => document.querySelector("dialog[open]");
+
 let handle = openItem;
-/** The newest code. The reply to an earlier one is dropped. */
-let wanted;
+/** Codes are handled one after the other, because a scanner is faster than the store. */
+let queue = Promise.resolve();
 
-/** Opens the page of the item with this SKU or number. */
-export async function openItem(code, { isQuiet } = {}) {
-  wanted = code;
-  try {
-    const [item] = await findExactly(code);
-    if (wanted !== code) return;
-    if (item) location.hash = `/items/${item.id}`;
-    else if (!isQuiet) notify("bad", `No item has the SKU or the number “${code}”.`);
-  } catch (problem) {
-    notify("bad", `Cannot look up “${code}”: ${problem.message}`);
-  }
-}
-
-/** Gives the codes to `handler` in place of `openItem`, until the page is left. */
+/** Gives scanned items to `handler` until the page is left. It throws the reason to ignore one. */
 export function takeScans(signal, handler) {
   handle = handler;
   signal.addEventListener("abort", () => (handle = openItem));
 }
 
-addEventListener("keydown", (event) => {
-  if (event.repeat || (event.key.length > 1 && event.key !== "Enter")) return;
-  if (event.timeStamp - lastKeyMs > KEY_GAP_MS) code = "";
-  lastKeyMs = event.timeStamp;
-  const isText = event.target.matches("input:not([type=number], [type=checkbox], [inputmode])");
-  if (event.key !== "Enter") {
-    // A space would press the button that has the focus.
-    if (event.key === " " && code && !isText) event.preventDefault();
-    code += event.key;
-    return;
+/** The note offers the code to its field: it may be a tracking number, or very fast typing. */
+function ignore(code, typed, reason) {
+  const text = `The scan “${code}” is ignored. ${reason}`;
+  const accept = () => {
+    note.remove();
+    typed.field.focus();
+    typed.putBack();
+  };
+  const isNumeric = typed?.field.matches("[type=number], [inputmode]");
+  const fits = typed && !(isNumeric && code.length > NUMBER_LENGTH_MAX);
+  const offer = fits && button(`Use as “${labelOf(typed.field)}”`, accept);
+  // The offer would replace what is typed later.
+  if (offer) typed.field.addEventListener("input", () => offer.remove(), { once: true });
+  // A dialog covers the notices.
+  const place = openDialog()?.querySelector(".scans");
+  const note = place ? h("p.note.warn.row", text, offer) : notify("bad", text, offer);
+  place?.replaceChildren(note);
+  note.scrollIntoView({ block: "nearest" });
+}
+
+watchKeys((code, typed) => {
+  if (openDialog()) return ignore(code, typed, "This form is unchanged.");
+  const handler = handle;
+  async function lookUp() {
+    const [item] = (await get("/v1/items", { sku: code })).items;
+    if (!item) throw new Error("No item has this SKU.");
+    if (handler !== handle || openDialog()) throw new Error("The page has changed meanwhile.");
+    handler(item);
   }
-  const scanned = code;
-  code = "";
-  if (isText || scanned.length < CODE_LENGTH_MIN) return;
-  // A code must neither press a button, nor be sent as a quantity or an amount.
-  event.preventDefault();
-  if (!event.target.matches("input") && !document.querySelector("dialog[open]")) handle(scanned);
+  queue = queue.then(lookUp).catch(({ message }) => ignore(code, typed, message));
 });

@@ -2,9 +2,9 @@
 
 import { get, hasShipments, prepare } from "./api.js";
 import { availability, catalog } from "./catalog.js";
-import { amount, ask, askAfter, units } from "./dialog.js";
+import { amount, ask, askAbout, units } from "./dialog.js";
 import { badge, button, field, h, heading, link, linkButton, table } from "./dom.js";
-import { count, money, number, toCents } from "./format.js";
+import { count, money, number, signed, time, toCents } from "./format.js";
 import { createItem } from "./item-actions.js";
 import { can } from "./token.js";
 
@@ -26,46 +26,42 @@ function describeStock({ stock, reserved, committed, backordered }) {
 const referenceField = () => field("Reference (optional)", "reference");
 const inStock = ({ title, stock }) => `“${title}” has ${count(stock, "unit")} in stock.`;
 
-function move(item, { action, label, sign, reason }) {
-  ask({
+const MOVEMENTS_SHOWN = 3;
+
+/** The newest rows of the ledger, in which a clerk sees a delivery that a colleague has booked. */
+async function lastMovements(item) {
+  const { rows } = await get(`/v1/items/${item.id}/ledger`, { limit: MOVEMENTS_SHOWN });
+  const movement = ({ at, delta, reason, reference }) =>
+    h("li", `${signed(delta)} ${reason} `, h("span.muted", time(at)), h("p", reference));
+  return rows.length > 0 && h("ol.timeline", rows.reverse().map(movement));
+}
+
+const move = ({ id }, { action, label, sign, reason }) =>
+  askAbout("item", id, async (item, change) => ({
     action,
     subject: item.title,
     hint: describeStock(item),
-    fields: [units(label, "quantity", { value: null }), referenceField()],
-    request: ({ quantity, reference }) =>
-      prepare("POST", `/v1/items/${item.id}/stock`, { delta: sign * quantity, reason, reference }),
+    state: await lastMovements(item),
+    fields: [units(label, "delta", { value: null }), referenceField()],
+    request: ({ delta, reference }) =>
+      change("POST", "/stock", { delta: sign * delta, reason, reference }),
+    explain: ({ code, available }) =>
+      code === "out_of_stock" &&
+      `“${label}” must be at most ${number(available)}. If more are missing, use “Count”.`,
     done: inStock,
-  });
-}
+  }));
 
-/** A count holds for one version of the item: on a later one it would undo a sale. */
-async function countForm({ id }) {
-  const path = `/v1/items/${id}`;
-  // The page may lag behind, so the item is read again.
-  let [item, includesSold] = await Promise.all([get(path), hasShipments()]);
-  const state = h("span", describeStock(item));
-  const counted = units("Counted units", "quantity", { min: 0, value: null });
-  const rule = includesSold ? "Include" : "Leave out";
-
-  async function explain({ code }) {
-    if (code !== "version_mismatch") return null;
-    item = await get(path).catch(() => item);
-    state.textContent = describeStock(item);
-    counted.control.value = "";
-    counted.control.focus();
-    return `The item has changed while you counted: now ${state.textContent}. Count it again.`;
-  }
-
+async function countForm(item, change) {
+  const rule = (await hasShipments()) ? "Include" : "Leave out";
+  const counted = units("Counted units", "set", { min: 0, value: null, "data-ask-again": true });
   return {
     action: "Count",
     subject: item.title,
-    hint: [state, `. ${rule} sold units that are still on the shelf.`],
+    hint: `${describeStock(item)}. ${rule} sold units that are still on the shelf.`,
+    advice: `It has ${describeStock(item)}. Count it again.`,
     fields: [counted, referenceField()],
-    request: ({ quantity, reference }) => {
-      const body = { set: Number(quantity), reason: "count", reference };
-      return prepare("POST", `${path}/stock`, body, item.version);
-    },
-    explain,
+    request: ({ set, reference }) =>
+      change("POST", "/stock", { set: Number(set), reason: "count", reference }),
     done: inStock,
   };
 }
@@ -87,7 +83,7 @@ export function stockActions(item, currency) {
   const about = item.title;
   return [
     MOVEMENTS.map((movement) => button(movement.action, () => move(item, movement), { about })),
-    button("Count", () => askAfter(countForm(item)), { about }),
+    button("Count", () => askAbout("item", item.id, countForm), { about }),
     button("Set price", () => setPrice(item, currency), { about }),
   ];
 }

@@ -29,7 +29,10 @@ export async function write(attempt) {
       notify("good", `${attempt.name}: done. ${problem.message}`);
     } else if (problem.outcome === "not_applied") {
       unsettled.delete(attempt);
-      return `${(await attempt.explain?.(problem)) || problem.message} Nothing was changed.`;
+      const reason = (await attempt.explain?.(problem)) || problem.message;
+      // After "The order has changed", the usual sentence would read as a contradiction.
+      const isConflict = problem.code === "version_mismatch";
+      return `${reason} ${isConflict ? "Your entry was not stored." : "Nothing was changed."}`;
     } else if (problem.code === KEY_FORGOTTEN) {
       const advice = "Check whether it has happened before you enter it again.";
       notify("warn", `${attempt.name}: the store no longer knows the outcome. ${advice}`);
@@ -70,14 +73,16 @@ function offerRetry(attempt, problem) {
 }
 
 /** Replaces the last success. Other notices stay until they are dismissed. */
-export function notify(tone, message) {
+export function notify(tone, message, action) {
   clearSuccess();
   const notice = h(
     `div.notice.${tone}`,
     h("p", message),
+    action,
     button("Dismiss", () => notice.remove()),
   );
   notices.append(notice);
+  return notice;
 }
 
 addEventListener("hashchange", clearSuccess);
