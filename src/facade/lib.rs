@@ -53,6 +53,7 @@ use pygmy_client::api::{WriteOutcome, header};
 use pygmy_http::{
     app::{Answer, App},
     around,
+    echo::{Echo, FACADE_VIA},
     endpoints::route_of,
     is_write,
     metrics::RequestMetrics,
@@ -158,7 +159,7 @@ pub fn start_with(settings: Settings, tls: Option<Arc<Tls>>) -> Arc<Facade> {
     let semaphore = |permits: usize| Arc::new(Semaphore::new(permits.min(Semaphore::MAX_PERMITS)));
     let longest_bodies = settings.body_limit.saturating_mul(LONGEST_BODIES_MIN);
     let body_budget = settings.body_budget.max(longest_bodies);
-    let via = format!("1.1 pygmy-facade-{:016x}", rand::random::<u64>());
+    let via = format!("{FACADE_VIA}{:016x}", rand::random::<u64>());
     let (read_index, pending_reads) = ReadIndex::new();
     let names = resolver::NameService::default();
     let core = Arc::new(Core {
@@ -205,17 +206,19 @@ pub fn replace_token(facade: &Facade, authorization: HeaderValue) {
 struct Interface(Arc<Facade>);
 
 impl Answer for Interface {
-    fn answer(&self, request: Request) -> BoxFuture<'static, Response> {
+    fn answer(&self, mut request: Request) -> BoxFuture<'static, Response> {
         let facade = Arc::clone(&self.0);
         async move {
             let core = &facade.core;
             let keys = (Some(KeyMaker::Facade), core.members.newest_known().unwrap_or(0));
             let is_write = is_write(request.method(), request.uri().path());
-            let response =
+            let echo = Echo::take(&mut request, || core.members.view().cluster_header());
+            let mut response =
                 around(&core.settings.origins, &core.metrics, keys, request, |request| {
                     answer(core, request, is_write)
                 })
                 .await;
+            echo.add_to(&mut response);
             if is_write { response } else { core.replies.evictable(response) }
         }
         .boxed()

@@ -9,6 +9,7 @@
 pub mod access;
 pub mod app;
 pub mod audit;
+pub mod echo;
 pub mod endpoints;
 pub mod event_stream;
 pub mod frames;

@@ -8,11 +8,12 @@ use http::{HeaderValue, Method, header::ACCEPT};
 use pygmy_client::api::header;
 use pygmy_http::{
     app::{Answer, App},
+    echo::Echo,
     endpoints::{self, HEALTH, Mark, route_of},
     event_stream, is_write,
     metrics::RequestMetrics,
     outcome::KeyMaker,
-    problem::{ApiError, Code},
+    problem::{self, AddedCode, ApiError, Code},
     rate_limit::Counted,
     refuse, stale_reserve,
 };
@@ -51,8 +52,9 @@ impl Answer for Interface {
 
 /// Answers a request: [`pygmy_http::around`], the node's name in the reply, the client's rate
 /// limit, and [`admit`].
-async fn around(api: Api, router: Router, request: Request) -> Response {
+async fn around(api: Api, router: Router, mut request: Request) -> Response {
     let api = &api;
+    let echo = Echo::take(&mut request, || cluster_header(api));
     let answer = async move |request: Request| {
         let counted = api.settings.rate_limit.as_ref().and_then(|limit| {
             limit.count(request.uri().path(), request.headers(), request.extensions())
@@ -72,7 +74,12 @@ async fn around(api: Api, router: Router, request: Request) -> Response {
     let mut response =
         pygmy_http::around(&api.settings.origins, &api.metrics, keys, request, answer).await;
     response.headers_mut().insert(header::NODE, api.name.clone());
+    echo.add_to(&mut response);
     response
+}
+
+fn cluster_header(api: &Api) -> Option<HeaderValue> {
+    HeaderValue::try_from(api.node.cluster()?.to_string()).ok()
 }
 
 /// Passes a request to its handler if the client accepts JSON, the request is for this cluster, and
@@ -83,6 +90,11 @@ async fn admit(api: &Api, router: Router, mut request: Request) -> Response {
     }
     if let Some(error) = other_cluster(api, &request) {
         return refuse(error, &request);
+    }
+    if let Some(error) = dated_elsewhere(api, &request) {
+        let mut response = refuse(error, &request);
+        response.headers_mut().extend(cluster_header(api).map(|id| (header::CLUSTER_ID, id)));
+        return response;
     }
     if let Some(error) = conditions::unversioned(&request) {
         return refuse(error, &request);
@@ -197,4 +209,26 @@ fn other_cluster(api: &Api, request: &Request) -> Option<ApiError> {
          cluster that Pygmy-Cluster-Id names."
     );
     Some(ApiError::new(Code::NoLeader, detail))
+}
+
+/// The error for a write that was begun in another cluster. After a restore, its numbers and even
+/// its key may belong to another customer.
+fn dated_elsewhere(api: &Api, request: &Request) -> Option<ApiError> {
+    let named = request.headers().get(header::SINCE_CLUSTER)?;
+    if !is_write(request.method(), request.uri().path()) {
+        return None;
+    }
+    let Some(own) = api.node.cluster() else {
+        let detail = "This node belongs to no cluster yet. Try again shortly.";
+        return Some(ApiError::new(Code::NoLeader, detail));
+    };
+    (named.to_str().ok().and_then(ClusterId::parse) != Some(own)).then(|| {
+        let detail = format!(
+            "The write was begun in another cluster than {own}: the store was restored or \
+             replaced, and its numbers may belong to other customers now. Look for the order by \
+             its reference before you make a new write."
+        );
+        let index = api.node.read_views().applied().unwrap_or(0);
+        problem::added(AddedCode::KEY_FORGOTTEN, detail).index(index)
+    })
 }

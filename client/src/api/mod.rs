@@ -94,7 +94,7 @@ pub mod header {
     /// Name of the member that sent the reply.
     pub const NODE: HeaderName = HeaderName::from_static("pygmy-node");
     /// Id of the cluster that a request is meant for. Members of another cluster refuse it. In a
-    /// reply with changes, the cluster in which their positions are valid.
+    /// reply, the cluster in which its log indexes are valid.
     pub const CLUSTER_ID: HeaderName = HeaderName::from_static("pygmy-cluster-id");
     /// On `stale` replies, the age of the state in milliseconds: it includes every write that was
     /// confirmed earlier than that.
@@ -121,6 +121,11 @@ pub mod header {
     /// On a retry: a log index from before the first attempt. If the store has forgotten later keys
     /// and lacks this one, the retry is refused. A reply with the outcome `unknown` has the value.
     pub const RETRY_SINCE: HeaderName = HeaderName::from_static("pygmy-retry-since");
+    /// The cluster whose log has the index in [`SINCE`] or [`RETRY_SINCE`]. Any other cluster
+    /// refuses the write with `idempotency_key_forgotten`.
+    pub const SINCE_CLUSTER: HeaderName = HeaderName::from_static("pygmy-since-cluster");
+    /// Any value. The reply repeats it after the method of the request, and has [`CLUSTER_ID`].
+    pub const ECHO: HeaderName = HeaderName::from_static("pygmy-echo");
     /// `true` on a refusal that the record of the idempotency key decides: it holds for all
     /// attempts.
     pub const RECORDED: HeaderName = HeaderName::from_static("pygmy-recorded");
