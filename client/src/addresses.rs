@@ -36,10 +36,10 @@ pub(super) struct Addresses {
 }
 
 impl Addresses {
-    /// Parses addresses that are separated by commas. Each may leave out `http://`.
-    pub(super) fn parse(text: &str) -> Result<Self, ClientError> {
+    /// Parses addresses that are separated by commas. `scheme` is for those without one.
+    pub(super) fn parse(text: &str, scheme: &str) -> Result<Self, ClientError> {
         let all: Vec<Url> =
-            text.split(',').map(|one| parse_one(one.trim())).collect::<Result<_, _>>()?;
+            text.split(',').map(|one| parse_one(one.trim(), scheme)).collect::<Result<_, _>>()?;
         if all.iter().any(|url| url.scheme() != all[0].scheme()) {
             let reason = "all addresses or none must begin with https://".to_owned();
             return Err(ClientError::Address { url: text.into(), reason });
@@ -130,16 +130,16 @@ impl Addresses {
         let name = cluster.leader.as_ref();
         let member = name.and_then(|name| cluster.members.iter().find(|m| m.name == *name));
         let address = member.and_then(|member| {
-            let leader = parse_one(&format!("{}://{}", self.scheme(), member.api)).ok()?;
+            let leader = parse_one(&member.api, self.scheme()).ok()?;
             self.all.iter().position(|url| url.origin() == leader.origin())
         });
         self.leader.store(address.unwrap_or(NONE), Ordering::Relaxed);
     }
 }
 
-fn parse_one(text: &str) -> Result<Url, ClientError> {
+fn parse_one(text: &str, scheme: &str) -> Result<Url, ClientError> {
     let refuse = |reason: String| ClientError::Address { url: text.into(), reason };
-    let full = if text.contains("://") { text.to_owned() } else { format!("http://{text}") };
+    let full = if text.contains("://") { text.to_owned() } else { format!("{scheme}://{text}") };
     let url = Url::parse(&full).map_err(|error| refuse(error.to_string()))?;
     if !matches!(url.scheme(), "http" | "https") || !url.has_host() {
         return Err(refuse("a store speaks http:// or https://".into()));
@@ -178,11 +178,11 @@ mod tests {
 
     #[test]
     fn addresses_are_separated_by_commas() {
-        let parsed = Addresses::parse("a:1, http://b:2").expect("two");
+        let parsed = Addresses::parse("a:1, http://b:2", "http").expect("two");
         assert_eq!(parsed.text(), "http://a:1");
         assert_eq!((parsed.url(1).host_str(), parsed.url(1).port()), (Some("b"), Some(2)));
         for wrong in ["", "a:1,", "a:1,https://b:2"] {
-            assert!(Addresses::parse(wrong).is_err(), "{wrong}");
+            assert!(Addresses::parse(wrong, "http").is_err(), "{wrong}");
         }
     }
 

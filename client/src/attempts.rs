@@ -22,6 +22,8 @@ pub struct WriteAttempts {
     is_dated: bool,
     /// The attempts that may have reached a log.
     open: u32,
+    /// Whether another process may have used the key.
+    is_shared: bool,
     /// The outcome that the store has recorded.
     settled: Option<WriteOutcome>,
 }
@@ -42,12 +44,22 @@ pub enum Answered {
 impl WriteAttempts {
     /// A new write. `since` is any log index that a reply has shown.
     pub fn first(since: u64) -> Self {
-        Self { since, is_dated: true, open: 0, settled: None }
+        Self { since, is_dated: true, open: 0, is_shared: false, settled: None }
     }
 
     /// A write of which an attempt may have been applied after this log index.
     pub fn retry(since: u64) -> Self {
         Self { open: 1, ..Self::first(since) }
+    }
+
+    /// A write with the caller's key, which another process may have sent before.
+    pub(crate) fn shared(since: u64) -> Self {
+        Self { is_shared: true, ..Self::first(since) }
+    }
+
+    /// Whether one of the known attempts may have been applied.
+    pub(crate) fn is_open(&self) -> bool {
+        self.open > 0 && self.settled.is_none()
     }
 
     /// Begins an attempt, and dates its request.
@@ -66,8 +78,11 @@ impl WriteAttempts {
 
     /// The outcome of the write.
     pub fn outcome(&self) -> WriteOutcome {
-        let unsettled =
-            if self.open > 0 { WriteOutcome::Unknown } else { WriteOutcome::NotApplied };
+        let unsettled = if self.open > 0 || self.is_shared {
+            WriteOutcome::Unknown
+        } else {
+            WriteOutcome::NotApplied
+        };
         self.settled.unwrap_or(unsettled)
     }
 
@@ -83,7 +98,7 @@ impl Attempt<'_> {
         self.0.open -= 1;
     }
 
-    /// The attempt got this reply. The body of a success is not read.
+    /// The attempt got this reply from a store. The body of a success is not read.
     pub fn answered(self, status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Answered {
         let write = self.0;
         if status.is_success() {
@@ -95,13 +110,16 @@ impl Attempt<'_> {
         let is_recorded = [header::RECORDED, header::IDEMPOTENT_REPLAYED]
             .into_iter()
             .any(|name| text(headers, name) == Some("true"));
-        // A proxy that refuses a request does not forward it.
+        // The refusal of an unknown route states no outcome.
         match outcome.or(status.is_client_error().then_some(WriteOutcome::NotApplied)) {
             Some(WriteOutcome::Applied) => write.settled = Some(WriteOutcome::Applied),
             Some(WriteOutcome::NotApplied) if is_recorded => {
                 write.settled = Some(WriteOutcome::NotApplied);
             }
-            Some(WriteOutcome::NotApplied) => write.open -= 1,
+            Some(WriteOutcome::NotApplied) => {
+                write.open -= 1;
+                write.is_shared &= !is_about_request(status, code.as_deref());
+            }
             Some(WriteOutcome::Unknown) | None => {}
         }
         let index = |name| text(headers, name).and_then(|text| text.parse().ok());
@@ -118,6 +136,14 @@ impl Attempt<'_> {
             Some(_) | None => Answered::Write,
         }
     }
+}
+
+/// Whether a refusal is about the request itself, so that any process would have got it. The others
+/// depend on the token or the moment.
+fn is_about_request(status: StatusCode, code: Option<&str>) -> bool {
+    status.is_client_error()
+        && !matches!(status.as_u16(), 401 | 403 | 408 | 429)
+        && code != Some(KEY_FORGOTTEN)
 }
 
 /// The code and the outcome that an error states, as far as it has them.

@@ -41,7 +41,7 @@ impl Client {
     /// Raises the feature level of the cluster, by default to the highest that the replying node
     /// supports, and returns the level in force. Idempotent.
     pub async fn raise_level(&self, level: Option<u8>) -> Result<u8, ClientError> {
-        let (url, key) = (self.path(&["v1", "cluster", "level"]), Self::new_key());
+        let (url, key) = (self.path(&["v1", "cluster", "level"]), self.unused_key());
         let wanted = FeatureLevel::new(level);
         let raised: FeatureLevel =
             self.write(Method::POST, url, &wanted, Precondition::None, &key).await?;
@@ -51,7 +51,7 @@ impl Client {
     /// Changes a member, and returns the cluster afterwards. A repeated change has no effect; a
     /// repeated removal is refused with `not_found`.
     pub async fn change_member(&self, change: &MemberChange) -> Result<ClusterStatus, ClientError> {
-        let (url, key) = (self.path(&["v1", "cluster", "members"]), Self::new_key());
+        let (url, key) = (self.path(&["v1", "cluster", "members"]), self.unused_key());
         self.write(Method::POST, url, change, Precondition::None, &key).await
     }
 
@@ -80,7 +80,7 @@ impl Client {
         policy: &Policy,
         condition: Precondition,
     ) -> Result<PolicyInForce, ClientError> {
-        self.set_policy_with_key(policy, condition, &Self::new_key()).await
+        self.set_policy_with_key(policy, condition, &self.unused_key()).await
     }
 
     /// [`Client::set_policy`] with the caller's own idempotency key.
@@ -118,7 +118,7 @@ impl Client {
     /// # }
     /// ```
     pub async fn set_currency(&self, code: Option<&str>) -> Result<Option<String>, ClientError> {
-        let (url, key) = (self.path(&["v1", "policy", "currency"]), Self::new_key());
+        let (url, key) = (self.path(&["v1", "policy", "currency"]), self.unused_key());
         let wanted = StoreCurrency::new(code.map(str::to_owned));
         let set: StoreCurrency =
             self.write(Method::PUT, url, &wanted, Precondition::None, &key).await?;
@@ -135,7 +135,7 @@ impl Client {
     /// # }
     /// ```
     pub async fn set_maintenance(&self, on: bool) -> Result<Maintenance, ClientError> {
-        self.set_maintenance_with_key(on, &Self::new_key()).await
+        self.set_maintenance_with_key(on, &self.unused_key()).await
     }
 
     /// [`Client::set_maintenance`] with the caller's own idempotency key.

@@ -8,7 +8,10 @@ use crate::{api::Problem, attempts::KEY_FORGOTTEN};
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
     /// The address cannot be used; nothing was sent.
-    #[error("{url:?} is not the address of a store: {reason}; use one like http://127.0.0.1:8080")]
+    #[error(
+        "{url:?} is not the address of a store: {reason}; use one like http://127.0.0.1:8080, \
+         or https://127.0.0.1:8080 for TLS"
+    )]
     Address {
         /// The given address.
         url: String,
@@ -89,6 +92,10 @@ fn unexpected_advice(last: &Failure) -> &'static str {
 fn advice(key: &str, last: &Failure) -> String {
     match last {
         Failure::Problem(problem) if problem.code == KEY_FORGOTTEN => String::new(),
+        Failure::Status { status: ..500, .. } => format!(
+            "; this reply is not from a store: {}, and retry with the idempotency key {key}",
+            unexpected_advice(last)
+        ),
         _ => format!("; retry with the idempotency key {key}, which cannot apply it twice"),
     }
 }

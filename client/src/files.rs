@@ -195,16 +195,19 @@ impl Client {
         if !is_key(key) {
             return Err(ClientError::Key);
         }
-        self.check_cluster().await?;
+        let written_key = (!options.dry_run).then_some(key);
+        self.check_cluster().await.map_err(|error| self.not_sent(error, written_key))?;
         let mut url = self.path(&["v1", "import"]);
         add_query(&mut url, "dry_run", options.dry_run.then_some(true));
         add_query(&mut url, "stock", options.set_stock.then_some("set"));
         add_query(&mut url, "map", file_options.map.as_ref());
         add_query(&mut url, "encoding", file_options.encoding.as_ref());
         add_query(&mut url, "decimal", file_options.decimal.as_ref());
-        let mut write = self.begin_write(key).await;
+        // The file cannot be sent a second time if the known date is from before a restore.
+        self.request_index().await;
+        let mut write = self.unsettled.begin(key);
         let mut headers = self.credentials();
-        let attempt = write.attempts.begin(&mut headers);
+        let attempt = write.begin_attempt(&mut headers);
         let chunks = Arc::new(AtomicU64::new(0));
         let counted = Arc::clone(&chunks);
         let file = file.inspect_ok(move |_| {

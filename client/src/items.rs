@@ -185,7 +185,7 @@ impl Client {
     /// # }
     /// ```
     pub async fn delete_item(&self, id: u64, condition: Precondition) -> Result<(), ClientError> {
-        self.delete_item_with_key(id, condition, &Self::new_key()).await
+        self.delete_item_with_key(id, condition, &self.unused_key()).await
     }
 
     /// [`Client::delete_item`] with the caller's own idempotency key.

@@ -70,7 +70,7 @@ impl Client {
 
     /// Buys one unit of an item. Retries are safe, because the request has an idempotency key.
     pub async fn buy(&self, id: u64) -> Result<Purchase, ClientError> {
-        let key = Self::new_key();
+        let key = self.unused_key();
         let url = self.path(&["buy", &id.to_string(), ""]);
         let call = Call {
             method: Method::GET,

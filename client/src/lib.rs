@@ -42,6 +42,7 @@ pub mod tls;
 mod addresses;
 mod cluster;
 mod compat;
+mod echo;
 mod error;
 mod events;
 mod files;
@@ -51,6 +52,7 @@ mod legacy;
 mod liveness;
 mod lookups;
 mod orders;
+mod pending;
 mod reservations;
 mod send;
 #[cfg(test)]
@@ -78,7 +80,6 @@ use serde::{Serialize, de::DeserializeOwned};
 use self::{
     addresses::Addresses,
     api::{Cluster, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, Problem, WriteOutcome, header},
-    attempts::WriteAttempts,
     lookups::Lookups,
     request::RequestError,
     send::{Call, Reply},
@@ -92,6 +93,7 @@ pub use self::{
     items::{ItemFilter, ItemQuery, LedgerQuery},
     legacy::{Lookup, Purchase, SearchReply},
     orders::{OrderFilter, OrderQuery},
+    pending::Pending,
     reservations::{ReservationFilter, ReservationQuery},
     send::Timeouts,
     tls::Trust,
@@ -145,10 +147,15 @@ impl Client {
         Self::with_trust(url, timeouts, Trust::default())
     }
 
-    /// [`Client::with_timeouts`] with other certificate authorities for `https://`.
+    /// [`Client::with_timeouts`] with other certificate authorities. They mean TLS: an address
+    /// without a scheme gets `https://`, and one with `http://` is an error.
     pub fn with_trust(url: &str, timeouts: Timeouts, trust: Trust) -> Result<Self, ClientError> {
         let refuse = |reason: String| ClientError::Address { url: url.into(), reason };
-        let addresses = Arc::new(Addresses::parse(url)?);
+        let scheme = if trust.is_named() { "https" } else { "http" };
+        let addresses = Arc::new(Addresses::parse(url, scheme)?);
+        if trust.is_named() && addresses.scheme() != scheme {
+            return Err(refuse("a CA file is given, but http:// is not encrypted".to_owned()));
+        }
         // Loading the authorities of the system is slow, and fails if it has none.
         let used = if addresses.scheme() == "https" { &trust } else { &Trust::none() };
         let hosts = (0..addresses.count()).map(|address| addresses.url(address).domain());
@@ -186,6 +193,13 @@ impl Client {
         self
     }
 
+    /// Sets [`Client::trust`] for programs that connect to the members behind a plain facade.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_member_trust(self, trust: Trust) -> Self {
+        Self { trust, ..self }
+    }
+
     /// The store's address; the first of several.
     pub fn url(&self) -> &str {
         self.addresses.text()
@@ -208,7 +222,8 @@ impl Client {
 
     /// Generates a unique idempotency key: 128 random bits.
     pub fn new_key() -> String {
-        format!("{:032x}", rand::random::<u128>())
+        // Forked processes continue the same sequence of random numbers.
+        format!("{:032x}", rand::random::<u128>() ^ u128::from(std::process::id()))
     }
 
     fn path(&self, segments: &[&str]) -> Url {
@@ -267,11 +282,17 @@ impl Client {
     }
 
     async fn send(&self, mut call: Call) -> Result<Reply, RequestError> {
-        let checked = match call.key.as_deref() {
-            Some(key) if !is_key(key) => Err(ClientError::Key),
-            Some(_) | None => self.check_cluster().await,
-        };
-        checked.map_err(|error| self.not_sent(error, call.key.as_deref()))?;
+        if call.key.as_deref().is_some_and(|key| !is_key(key)) {
+            let write = call.key.as_deref().map(|key| (key, WriteOutcome::NotApplied));
+            return Err(RequestError::new(ClientError::Key, &[], write));
+        }
+        if let Some(key) = &call.key
+            && call.headers.contains_key(header::KEY_MADE)
+        {
+            // The orders of the batch have keys of the caller.
+            self.unsettled.take_unused(key);
+        }
+        self.check_cluster().await.map_err(|error| self.not_sent(error, call.key.as_deref()))?;
         if call.key.is_some() && self.addresses.begin_refresh() {
             self.find_leader().await;
         }
@@ -291,9 +312,18 @@ impl Client {
 
     /// The error of a call without an attempt. An earlier call with its key may have had one.
     fn not_sent(&self, error: ClientError, key: Option<&str>) -> RequestError {
-        let since = key.and_then(|key| self.retry_since(key));
-        let attempts = since.map_or(WriteAttempts::first(0), WriteAttempts::retry);
-        RequestError::new(error, &[], key.map(|key| (key, &attempts)))
+        let write = key.map(|key| (key, self.unsettled.begin(key).attempts.outcome()));
+        let error = match (error, write) {
+            (ClientError::Refused(mut problem), Some((key, WriteOutcome::Unknown))) => {
+                problem.outcome = Some(WriteOutcome::Unknown);
+                self.unknown(key, Failure::Problem(problem))
+            }
+            (ClientError::Unavailable { last, .. }, Some((key, WriteOutcome::Unknown))) => {
+                self.unknown(key, last)
+            }
+            (error, _) => error,
+        };
+        RequestError::new(error, &[], write)
     }
 
     /// Waits for the first lookup of the store's host names.
@@ -361,10 +391,15 @@ impl Client {
 
     /// Moves the session to the log index of a reply.
     fn update_session(&self, headers: &HeaderMap) {
-        if let Some(index) = log_index(headers) {
+        if let Some(index) = self.note_index(headers) {
             self.session.fetch_max(index, Ordering::Relaxed);
-            self.unsettled.note_index(index);
         }
+    }
+
+    /// Keeps the log index of a reply as the date of the next writes, and returns it.
+    fn note_index(&self, headers: &HeaderMap) -> Option<u64> {
+        let cluster = headers.get(header::CLUSTER_ID).and_then(|id| id.to_str().ok());
+        log_index(headers).inspect(|index| self.unsettled.note_index(*index, cluster))
     }
 }
 
@@ -414,8 +449,8 @@ fn decode<T: DeserializeOwned>(
             "status {} with a reply that cannot be decoded: {error}",
             reply.status.as_u16()
         ));
-        if let Some((write, key)) = reply.write.as_ref().zip(key) {
-            write.doubt(key);
+        if let Some(write) = &reply.write {
+            write.doubt();
         }
         match key {
             None => ClientError::Unexpected { url: url.to_string(), last },

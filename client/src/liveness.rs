@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use reqwest::Url;
 
-use crate::{Client, Failure, log_index};
+use crate::{Client, Failure};
 
 /// The interval and the timeout of the checks during a transfer that makes no progress.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -22,11 +22,12 @@ impl Client {
             let address = self.addresses.choose(true);
             let request = self.http.head(self.path_at(address, &["livez"]));
             match request.timeout(self.timeouts.connect).send().await {
-                // Nodes of earlier versions send none.
-                Ok(reply) => {
-                    return self.unsettled.note_index(log_index(reply.headers()).unwrap_or(0));
+                Ok(reply) if !reply.status().is_server_error() => {
+                    // Nodes of earlier versions send none.
+                    self.note_index(reply.headers());
+                    return;
                 }
-                Err(_) => self.addresses.leave(address),
+                Ok(_) | Err(_) => self.addresses.leave(address),
             }
         }
     }

@@ -103,7 +103,7 @@ impl MockReply {
     }
 
     fn into_response(self) -> Response<Full<Bytes>> {
-        let reply = Response::builder().status(self.status);
+        let reply = Response::builder().status(self.status).header(header::NODE, "mock");
         let reply =
             self.headers.iter().fold(reply, |reply, (name, value)| reply.header(*name, value));
         reply.body(Full::from(self.body)).expect("a response")

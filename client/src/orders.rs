@@ -48,9 +48,19 @@ pub struct OrderFilter {
     pub sku: Option<String>,
     /// Only open orders in this state: `ready` or `waiting`.
     pub fulfillment: Option<String>,
+    /// Only orders whose customer contains each word of this text, whatever its case and accents.
+    pub customer_contains: Option<String>,
+    /// The time zone of dates, such as `Europe/Berlin`. `None` means UTC.
+    pub time_zone: Option<String>,
 }
 
 impl OrderFilter {
+    /// The orders of one customer. Unlike the optional field, it cannot list those of all customers
+    /// by mistake, not even with an empty name.
+    pub fn of_customer(customer: impl Into<String>) -> Self {
+        OrderQuery { customer: Some(customer.into()), ..OrderQuery::default() }.into()
+    }
+
     /// The orders with a reference, newest first.
     pub fn of_reference(reference: impl Into<String>) -> Self {
         Self { reference: Some(reference.into()), newest_first: true, ..Self::default() }
@@ -110,7 +120,7 @@ impl Client {
         id: u64,
         patch: &PatchOrder,
     ) -> Result<OrderDetails, ClientError> {
-        self.patch_order_with_key(id, patch, &Self::new_key()).await
+        self.patch_order_with_key(id, patch, &self.unused_key()).await
     }
 
     /// [`Client::patch_order`] with the caller's own idempotency key.
@@ -129,7 +139,7 @@ impl Client {
         id: u64,
         returned: &ReturnOrder,
     ) -> Result<OrderDetails, ClientError> {
-        self.return_order_with_key(id, returned, &Self::new_key()).await
+        self.return_order_with_key(id, returned, &self.unused_key()).await
     }
 
     /// [`Client::return_order`] with the caller's own idempotency key.
@@ -151,7 +161,7 @@ impl Client {
         let (mut part, mut all) = (erase.clone(), ErasedCustomer::default());
         loop {
             let url = self.path(&["v1", "customers", "erase"]);
-            let key = Self::new_key();
+            let key = self.unused_key();
             let erased = self.write(Method::POST, url, &part, Precondition::None, &key).await;
             let erased: ErasedCustomer = erased.map_err(|error| match error {
                 // The earlier parts are applied.

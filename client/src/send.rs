@@ -15,6 +15,7 @@ use crate::{
     Client,
     api::{Problem, WriteOutcome, header},
     attempts::{Answered, Attempt, without_assurance},
+    echo::{Echo, is_of_store},
     error::{ClientError, Failure},
     request::RequestError,
     unsettled::{PendingWrite, Succeeded},
@@ -179,11 +180,11 @@ impl Client {
             let address = addresses.choose(write.is_some());
             addresses.redirect(address, &mut call.url);
             let left = timeouts.total.saturating_sub(begun.elapsed());
-            let attempt = write.as_mut().map(|write| write.attempts.begin(&mut call.headers));
+            let attempt = write.as_mut().map(|write| write.begin_attempt(&mut call.headers));
             let request = self.request(&call, key.as_deref()).timeout(timeouts.attempt.min(left));
             let Exchange { verdict, answered, error_body } = self.exchange(request, attempt).await;
-            if let (Answered::Outdated, Some(write)) = (answered, &write) {
-                self.unsettled.reset_index(write.attempts.since());
+            if let (Answered::Outdated, Some(write)) = (answered, &mut write) {
+                write.renew_date();
                 continue;
             }
             was_connected |= !matches!(
@@ -193,7 +194,9 @@ impl Client {
             if verdict.is_about_the_address() {
                 addresses.leave(address);
             }
-            let limit = if was_connected { timeouts.total } else { timeouts.nobody_there };
+            let has_untried = (attempts as usize) < addresses.count();
+            let limit =
+                if was_connected || has_untried { timeouts.total } else { timeouts.nobody_there };
             let left = limit.min(timeouts.total).saturating_sub(begun.elapsed());
             match verdict {
                 Verdict::Retry(_, after)
@@ -206,7 +209,7 @@ impl Client {
                 last => {
                     let effort = (attempts, begun.elapsed().as_millis());
                     let result = last.into_result(&call.url, write.as_ref(), effort);
-                    let write = write.as_ref().map(|write| (write.key, &write.attempts));
+                    let write = write.as_ref().map(|write| (write.key, write.attempts.outcome()));
                     return result.map_err(|error| RequestError::new(error, &error_body, write));
                 }
             }
@@ -236,8 +239,14 @@ impl Client {
         request: RequestBuilder,
         attempt: Option<Attempt<'_>>,
     ) -> Exchange {
-        let mut response = match request.send().await {
-            Ok(response) => response,
+        let is_write = attempt.is_some();
+        let sent = async {
+            let mut request = request.build()?;
+            let echo = Echo::mark(&mut request, is_write);
+            self.http.execute(request).await.map(|response| (response, echo))
+        };
+        let (mut response, echo) = match sent.await {
+            Ok(sent) => sent,
             Err(error) => {
                 if let Some(attempt) = attempt.filter(|_| error.is_connect() || error.is_builder())
                 {
@@ -251,14 +260,20 @@ impl Client {
             }
         };
         let (status, headers) = (response.status(), std::mem::take(response.headers_mut()));
+        if echo.is_misdirected(&headers) {
+            let failure = Failure::Body("the reply belongs to another request".to_owned());
+            return Exchange::without_reply(Verdict::Retry(failure, None));
+        }
         self.update_session(&headers);
         let body = match read_body(response).await {
             Ok(body) => body,
             Err(failure) => return Exchange::without_reply(Verdict::Retry(failure, None)),
         };
-        let answered =
-            attempt.map_or(Answered::Write, |attempt| attempt.answered(status, &headers, &body));
-        if status.is_success() {
+        let is_foreign = is_write && !is_of_store(status, &headers, &body);
+        let answered = attempt
+            .filter(|_| !is_foreign)
+            .map_or(Answered::Write, |attempt| attempt.answered(status, &headers, &body));
+        if status.is_success() && !is_foreign {
             let etag = headers.get(ETAG).and_then(version_from);
             let verdict = Verdict::Done(Reply { status, etag, body, write: None });
             return Exchange { verdict, answered, error_body: Vec::new() };
@@ -285,7 +300,7 @@ pub(super) async fn read_body(mut response: reqwest::Response) -> Result<Vec<u8>
     Ok(body)
 }
 
-/// Interprets a reply without a status of success.
+/// Interprets a reply that is not a store's success.
 pub(super) fn judge(status: StatusCode, after: Option<Duration>, body: &[u8]) -> Verdict {
     let problem = serde_json::from_slice::<Problem>(body).ok().map(Box::new);
     let may_pass = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
@@ -297,6 +312,10 @@ pub(super) fn judge(status: StatusCode, after: Option<Duration>, body: &[u8]) ->
         Some(problem) if may_pass || status.is_client_error() => Verdict::Refused(problem),
         Some(problem) => Verdict::Failed(Failure::Problem(problem)),
         None if may_pass => Verdict::Retry(foreign(), after),
+        None if status.is_success() => Verdict::Failed(Failure::Body(format!(
+            "a reply that is not from a store: {}",
+            foreign()
+        ))),
         None => Verdict::Failed(foreign()),
     }
 }

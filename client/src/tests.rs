@@ -223,8 +223,10 @@ async fn lost_connection_is_retried_with_same_key() {
             }
             requests.push(request);
             if let Some(body) = reply {
-                let head =
-                    format!("HTTP/1.1 201 Created\r\ncontent-length: {}\r\n\r\n", body.len());
+                let head = format!(
+                    "HTTP/1.1 201 Created\r\npygmy-node: n\r\ncontent-length: {}\r\n\r\n",
+                    body.len()
+                );
                 socket.write_all((head + &body).as_bytes()).await.expect("writes");
             }
         }
@@ -232,7 +234,7 @@ async fn lost_connection_is_retried_with_same_key() {
     });
     let store = Client::with_timeouts(&url, long()).expect("an address without http:// is fine");
     // Otherwise it would request an index first.
-    store.unsettled.note_index(1);
+    store.unsettled.note_index(1, None);
     assert_eq!(store.place_order(&one_unit(2)).await.expect("placed").id, 9);
     let requests = server.await.expect("the server ends");
     let key = |request: &str| {

@@ -28,6 +28,11 @@ impl Trust {
         Ok(Self(Some(authorities(pem)?)))
     }
 
+    /// Whether the caller has named the authorities.
+    pub(crate) fn is_named(&self) -> bool {
+        self.0.is_some()
+    }
+
     /// Trusts no authority, for plain HTTP.
     pub(crate) fn none() -> Self {
         Self(Some(Arc::new(RootCertStore::empty())))

@@ -84,12 +84,12 @@ impl Client {
     /// `wrong_state` and the outcome `applied`, and the token must be revoked.
     pub async fn create_token(&self, token: &CreateToken) -> Result<CreatedToken, ClientError> {
         let url = self.path(&["v1", "tokens"]);
-        self.write(Method::POST, url, token, Precondition::None, &Self::new_key()).await
+        self.write(Method::POST, url, token, Precondition::None, &self.unused_key()).await
     }
 
     /// Revokes a token.
     pub async fn revoke_token(&self, name: &str) -> Result<(), ClientError> {
-        let (url, key) = (self.path(&["v1", "tokens", name]), Some(Self::new_key()));
+        let (url, key) = (self.path(&["v1", "tokens", name]), Some(self.unused_key()));
         let call = Call { method: Method::DELETE, url, headers: HeaderMap::new(), body: None, key };
         self.send(call).await?;
         Ok(())

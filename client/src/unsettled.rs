@@ -2,14 +2,19 @@
 //! recent log index, and the keys of the writes whose outcome is unknown.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
+use reqwest::header::{HeaderMap, HeaderValue};
 use tokio::time::Instant;
 
-use crate::{Client, api::WriteOutcome, attempts::WriteAttempts};
+use crate::{
+    Client, Pending,
+    api::header,
+    attempts::{Attempt, WriteAttempts},
+};
 
 /// A log index is recent for this time. With an old one, the store may refuse a retry although it
 /// has all keys since the first attempt.
@@ -26,8 +31,12 @@ pub(super) struct Unsettled(Mutex<Remembered>);
 struct Remembered {
     /// The highest log index in a reply, and the time of the last reply that had one.
     index: Option<(u64, Instant)>,
-    /// For each key, a log index from before its first attempt.
-    keys: BTreeMap<String, u64>,
+    /// The cluster of that index.
+    cluster: Option<String>,
+    /// The writes whose outcome is unknown, by key.
+    keys: BTreeMap<String, Pending>,
+    /// Generated keys before their first call.
+    unused: BTreeSet<String>,
 }
 
 impl Unsettled {
@@ -36,27 +45,59 @@ impl Unsettled {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes the log index of a reply.
-    pub(super) fn note_index(&self, index: u64) {
-        let known = &mut self.lock().index;
-        *known = Some((known.map_or(index, |(known, _)| known.max(index)), Instant::now()));
-    }
-
-    /// Replaces the log index, which may be that of a store before its restore.
-    pub(super) fn reset_index(&self, index: u64) {
-        self.lock().index = Some((index, Instant::now()));
-    }
-
-    fn insert(&self, key: &str, since: u64) {
-        let keys = &mut self.lock().keys;
-        if keys.len() >= KEYS_MAX
-            && let Some((oldest, _)) = keys.iter().min_by_key(|(_, since)| **since)
-        {
-            keys.remove(&oldest.clone());
+    /// Notes the log index of a reply, and the cluster that it names.
+    pub(super) fn note_index(&self, index: u64, cluster: Option<&str>) {
+        let known = &mut *self.lock();
+        if cluster.is_some() && cluster != known.cluster.as_deref() {
+            (known.index, known.cluster) = (None, cluster.map(str::to_owned));
         }
+        let highest = known.index.map_or(index, |(known, _)| known.max(index));
+        known.index = Some((highest, Instant::now()));
+    }
+
+    /// A write that begins now; `None` before the first reply with a log index.
+    pub(super) fn dated(&self, key: &str) -> Option<Pending> {
+        let known = self.lock();
+        Some(Pending { key: key.to_owned(), since: known.index?.0, cluster: known.cluster.clone() })
+    }
+
+    pub(super) fn get(&self, key: &str) -> Option<Pending> {
+        self.lock().keys.get(key).cloned()
+    }
+
+    pub(super) fn insert(&self, mut pending: Pending) {
+        let keys = &mut self.lock().keys;
         // Calls with one key may be concurrent.
-        let known = keys.entry(key.to_owned()).or_insert(since);
-        *known = since.min(*known);
+        if let Some(known) = keys.remove(&pending.key) {
+            pending.since = pending.since.min(known.since);
+            pending.cluster = pending.cluster.or(known.cluster);
+        }
+        if keys.len() >= KEYS_MAX
+            && let Some(oldest) = keys.values().min_by_key(|pending| pending.since)
+        {
+            keys.remove(&oldest.key.clone());
+        }
+        keys.insert(pending.key.clone(), pending);
+    }
+
+    /// Whether a key is generated and unused. From now on it counts as used.
+    pub(super) fn take_unused(&self, key: &str) -> bool {
+        self.lock().unused.remove(key)
+    }
+
+    /// Begins a call that writes, with what is known about its key.
+    pub(super) fn begin<'a>(self: &'a Arc<Self>, key: &'a str) -> PendingWrite<'a> {
+        let is_unused = self.take_unused(key);
+        let earlier = self.get(key);
+        let is_retry = earlier.is_some();
+        let Pending { since, cluster, .. } =
+            earlier.or_else(|| self.dated(key)).unwrap_or_default();
+        let attempts = match (is_retry, is_unused) {
+            (true, _) => WriteAttempts::retry(since),
+            (false, true) => WriteAttempts::first(since),
+            (false, false) => WriteAttempts::shared(since),
+        };
+        PendingWrite { attempts, key, cluster, is_retry, unsettled: self }
     }
 }
 
@@ -65,33 +106,59 @@ impl Unsettled {
 pub(super) struct PendingWrite<'a> {
     pub(super) attempts: WriteAttempts,
     pub(super) key: &'a str,
+    cluster: Option<String>,
     is_retry: bool,
     unsettled: &'a Arc<Unsettled>,
 }
 
 impl PendingWrite<'_> {
+    /// Begins an attempt, and dates its request.
+    pub(super) fn begin_attempt(&mut self, request: &mut HeaderMap) -> Attempt<'_> {
+        if self.cluster.is_none() {
+            self.cluster.clone_from(&self.unsettled.lock().cluster);
+        }
+        if let Some(cluster) = &self.cluster {
+            // A damaged id must match no cluster.
+            let id = HeaderValue::try_from(cluster).unwrap_or(HeaderValue::from_static("invalid"));
+            request.insert(header::SINCE_CLUSTER, id);
+        }
+        self.attempts.begin(request)
+    }
+
+    /// Takes the date of the reply that has found the known one outdated, as after a restore.
+    pub(super) fn renew_date(&mut self) {
+        let mut known = self.unsettled.lock();
+        known.index = Some((self.attempts.since(), Instant::now()));
+        self.cluster.clone_from(&known.cluster);
+    }
+
     pub(super) fn succeeded(&self) -> Succeeded {
-        Succeeded { since: self.attempts.since(), unsettled: Arc::clone(self.unsettled) }
+        Succeeded { pending: self.pending(), unsettled: Arc::clone(self.unsettled) }
+    }
+
+    fn pending(&self) -> Pending {
+        let (key, cluster) = (self.key.to_owned(), self.cluster.clone());
+        Pending { key, since: self.attempts.since(), cluster }
     }
 }
 
 /// A write that got a status of success. Its reply may still prove to be from no store.
 pub(super) struct Succeeded {
-    since: u64,
+    pending: Pending,
     unsettled: Arc<Unsettled>,
 }
 
 impl Succeeded {
     /// Makes the outcome unknown again, so that the next call with the key is a retry.
-    pub(super) fn doubt(&self, key: &str) {
-        self.unsettled.insert(key, self.since);
+    pub(super) fn doubt(&self) {
+        self.unsettled.insert(self.pending.clone());
     }
 }
 
 impl Drop for PendingWrite<'_> {
     fn drop(&mut self) {
-        if self.attempts.outcome() == WriteOutcome::Unknown {
-            self.unsettled.insert(self.key, self.attempts.since());
+        if self.attempts.is_open() {
+            self.unsettled.insert(self.pending());
         } else if self.is_retry {
             self.unsettled.lock().keys.remove(self.key);
         }
@@ -99,31 +166,24 @@ impl Drop for PendingWrite<'_> {
 }
 
 impl Client {
-    /// A log index from before the first attempt of the write with this key, if its outcome is
-    /// unknown. The client and its clones send it with each retry. Store it with the key if another
-    /// process may retry the write: see [`Client::set_retry_since`].
-    pub fn retry_since(&self, key: &str) -> Option<u64> {
-        self.unsettled.lock().keys.get(key).copied()
-    }
-
-    /// Makes the next write with this key a retry of one whose outcome is unknown. `since` is the
-    /// [`Client::retry_since`] of the client that sent it. Then the write is not applied twice even
-    /// if the store has forgotten its key.
-    pub fn set_retry_since(&self, key: &str, since: u64) {
-        self.unsettled.insert(key, since);
+    /// Generates a key that no other process gets before its first call, which can therefore know
+    /// that the write was not applied.
+    #[doc(hidden)]
+    pub fn unused_key(&self) -> String {
+        let (key, unused) = (Self::new_key(), &mut self.unsettled.lock().unused);
+        if unused.len() >= KEYS_MAX {
+            unused.pop_first();
+        }
+        unused.insert(key.clone());
+        key
     }
 
     /// Begins a call that writes. Requests a log index first, unless a recent reply had one.
     pub(super) async fn begin_write<'a>(&'a self, key: &'a str) -> PendingWrite<'a> {
-        let unsettled = &self.unsettled;
-        if let Some(since) = self.retry_since(key) {
-            let attempts = WriteAttempts::retry(since);
-            return PendingWrite { attempts, key, is_retry: true, unsettled };
-        }
-        if unsettled.lock().index.is_none_or(|(_, at)| at.elapsed() >= RECENT) {
+        let is_old = self.unsettled.lock().index.is_none_or(|(_, at)| at.elapsed() >= RECENT);
+        if is_old && self.pending(key).is_none() {
             self.request_index().await;
         }
-        let since = unsettled.lock().index.map_or(0, |(index, _)| index);
-        PendingWrite { attempts: WriteAttempts::first(since), key, is_retry: false, unsettled }
+        self.unsettled.begin(key)
     }
 }

@@ -38,7 +38,7 @@ fn from_io(error: io::Error) -> CommandError {
 async fn measure(mut args: Bench) -> Result<CommandOutput, CommandError> {
     let plan = plan(&args);
     let timeout = Duration::from_secs(args.timeout);
-    let target = args::Target::find(&args.url, &args.given, &args.ca)?;
+    let target = args::Target::find(&args.url, &args.given, &args.ca)?.with_members(&args.scheme);
     args.url.clone_from(&target.url);
     let client = target.client(Timeouts::default(), args.token.read()?)?;
     let store = if args.direct {

@@ -153,7 +153,7 @@ async fn create(
     if is_stopped.load(Ordering::Relaxed) {
         return Ok(None);
     }
-    let key = Client::new_key();
+    let key = client.unused_key();
     match client.put_item_details(number, &item, Precondition::Absent, &key).await {
         Ok(_) => Ok(Some(true)),
         Err(ClientError::Refused(problem)) if problem.status == 412 => Ok(Some(false)),

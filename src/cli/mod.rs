@@ -73,6 +73,9 @@ use crate::{
     partial_file::{FileError, cannot},
 };
 
+/// The assurance in the message about an unreachable store.
+const NOTHING_CHANGED: &str = "; nothing was changed";
+
 /// The exit code of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exit {
@@ -175,8 +178,9 @@ impl From<ClientError> for CommandError {
         let mut message = error.to_string();
         match &error {
             ClientError::Unavailable { .. } => {
-                message += "; nothing was changed. Retry, check `pygmy cluster status`, or name \
-                            another store with --url";
+                message += NOTHING_CHANGED;
+                message +=
+                    ". Retry, check `pygmy cluster status`, or name another store with --url";
             }
             ClientError::OutcomeUnknown { .. } => message += ". Run the same command again",
             ClientError::Refused(problem) => {
@@ -263,6 +267,10 @@ fn execute_boxed(command: Command) -> BoxFuture<'static, Result<CommandOutput, C
 }
 
 async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
+    pending_write::around(Box::pin(dispatch(command))).await
+}
+
+async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
     match command {
         Command::Up(args) => local::up(args).await,
         Command::Down(args) => local::down(args).await,
@@ -294,6 +302,7 @@ async fn execute(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Extend(args) => write::extend(args).await,
         Command::Confirm(args) => write::confirm(args).await,
         Command::Release(args) => write::release(args).await,
+        Command::Prepare(args) => pending_write::prepare(args).await,
         Command::Reservation(args) => read::reservation(args).await,
         Command::Reservations(args) => read::reservations(args).await,
         Command::Ledger(args) => read::ledger(args).await,

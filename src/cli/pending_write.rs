@@ -1,11 +1,59 @@
 //! The key of a subcommand that writes, and the advice for its retry.
 
-use super::{CommandError, Exit, args::Writing};
+use std::cell::Cell;
+
+use super::{
+    CommandError, CommandOutput, Exit, NOTHING_CHANGED,
+    args::{Reading, Writing},
+};
 use crate::client::{
-    Client, ClientError,
+    Client, ClientError, Pending,
     attempts::KEY_FORGOTTEN,
     request::{Request, RequestError},
 };
+
+tokio::task_local! {
+    /// Whether the running command has `--key`.
+    static HAS_KEY: Cell<bool>;
+}
+
+/// Runs a command. Many commands read before they write. If such a read fails, an earlier run with
+/// the same `--key` may still have been applied.
+pub(super) async fn around<T>(
+    command: impl Future<Output = Result<T, CommandError>>,
+) -> Result<T, CommandError> {
+    let checked = async {
+        match command.await {
+            Err(CommandError { message, exit: Exit::Unavailable }) if HAS_KEY.with(Cell::get) => {
+                let cause = message.replace(NOTHING_CHANGED, "");
+                let message =
+                    format!("an earlier run with this key may have been applied: {cause}");
+                Err(CommandError { message, exit: Exit::Unknown })
+            }
+            result => result,
+        }
+    };
+    HAS_KEY.scope(Cell::new(false), checked).await
+}
+
+pub(super) async fn prepare(args: Reading) -> Result<CommandOutput, CommandError> {
+    let pending = args.remote.client()?.prepare(&Client::new_key()).await?;
+    Ok(match args.json {
+        true => CommandOutput::json(&pending, Exit::Ok),
+        false => CommandOutput::ok(flags(&pending)),
+    })
+}
+
+/// The flags that make a command a retry of this write.
+pub(super) fn flags(Pending { key, since, cluster, .. }: &Pending) -> String {
+    let cluster = cluster.as_ref().map(|id| format!("@{id}")).unwrap_or_default();
+    format!("--key {key} --since {since}{cluster}")
+}
+
+/// The flags for a retry after an unknown outcome.
+pub(super) fn retry_flags(client: &Client, key: &str) -> String {
+    client.pending(key).map_or_else(|| format!("--key {key}"), |pending| flags(&pending))
+}
 
 /// A client and the key of its write.
 pub(super) struct PendingWrite {
@@ -16,9 +64,13 @@ pub(super) struct PendingWrite {
 impl PendingWrite {
     pub(super) fn new(args: &Writing) -> Result<Self, CommandError> {
         let client = args.reading.remote.client()?;
-        let key = args.key.clone().unwrap_or_else(Client::new_key);
-        if let Some(since) = args.since {
-            client.set_retry_since(&key, since);
+        // Only tests run a command outside of `around`.
+        let _ = HAS_KEY.try_with(|has_key| has_key.set(args.key.is_some()));
+        let key = args.key.clone().unwrap_or_else(|| client.unused_key());
+        if let Some((since, cluster)) = args.since.clone() {
+            let mut pending = Pending::default();
+            (pending.key, pending.since, pending.cluster) = (key.clone(), since, cluster);
+            client.set_pending(pending);
         }
         Ok(Self { client, key })
     }
@@ -52,7 +104,7 @@ impl PendingWrite {
     ) -> Result<T, CommandError> {
         result.map_err(|error| {
             let error = error.into();
-            let since = self.client.retry_since(&self.key);
+            let flags = retry_flags(&self.client, &self.key);
             let is_forgotten = error.problem().is_some_and(|problem| problem.code == KEY_FORGOTTEN);
             let run = match error.problem().is_none_or(|problem| problem.retryable) {
                 true => "Run the same command",
@@ -60,14 +112,12 @@ impl PendingWrite {
             };
             let message = error.to_string();
             let error = CommandError::from(error);
-            let message = match since {
-                _ if error.exit != Exit::Unknown => return error,
-                _ if is_forgotten => message,
-                Some(since) => {
-                    let (message, key) = (message.trim_end_matches('.'), &self.key);
-                    format!("{message}. {run} again with --key {key} --since {since}")
+            let message = match error.exit {
+                Exit::Unknown if is_forgotten => message,
+                Exit::Unknown => {
+                    format!("{}. {run} again with {flags}", message.trim_end_matches('.'))
                 }
-                None => format!("{} with --key {}", error.message, self.key),
+                _ => return error,
             };
             CommandError { message, ..error }
         })

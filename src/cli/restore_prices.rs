@@ -191,7 +191,7 @@ async fn write(client: &Client, row: &mut Row) -> Result<(), ClientError> {
     let mut patch = PatchItemBody::default();
     patch.price_cents = row.earlier_price_cents;
     for _ in 0..ATTEMPTS_MAX {
-        let (condition, key) = (Precondition::Version(row.version), Client::new_key());
+        let (condition, key) = (Precondition::Version(row.version), client.unused_key());
         match client.patch_item_details(row.id, &patch, condition, &key).await {
             Ok(_) => return Ok(()),
             Err(ClientError::Refused(problem)) if matches!(problem.status, 404 | 412) => {}

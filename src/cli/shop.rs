@@ -253,7 +253,7 @@ impl<I: Input, W: Write> Shop<I, W> {
     fn buy(&mut self, input: &str) -> io::Result<Next> {
         let Some(number) = self.item_number(input)? else { return Ok(Next::Menu) };
         let order = NewOrderBody::new([NewOrderLineBody::of_item(number, 1)]);
-        let key = Client::new_key();
+        let key = self.client.unused_key();
         loop {
             let placed = self.client.execute(PlaceOrder::new(&order).with_key(&key));
             match self.runtime.block_on(placed).map_err(ClientError::from) {
@@ -282,10 +282,10 @@ impl<I: Input, W: Write> Shop<I, W> {
                     if reply.as_deref().map(str::trim) == Some("") {
                         continue;
                     }
-                    let since = self.client.retry_since(&key).unwrap_or(0);
+                    let flags = super::pending_write::retry_flags(&self.client, &key);
                     self.say(format_args!(
                         "It is unknown whether item {number} was bought. To find out later, and to \
-                         buy it if it was not: pygmy buy {number} --key {key} --since {since}"
+                         buy it if it was not: pygmy buy {number} {flags}"
                     ))?;
                     if reply.is_none() {
                         return Ok(Next::Leave);

@@ -53,7 +53,7 @@ struct MemberReport {
 }
 
 pub(super) async fn verify(args: Verify) -> Result<CommandOutput, CommandError> {
-    let store = args.reading.remote.client()?;
+    let store = args.reading.remote.client_with(&args.scheme)?;
     let cluster = store.cluster().await?;
     let (cluster_id, mut members) = (cluster.cluster_id, cluster.members);
     // A member that rejoined is also listed under its old id until it becomes a voter.
@@ -62,13 +62,10 @@ pub(super) async fn verify(args: Verify) -> Result<CommandOutput, CommandError> 
     let limit = Duration::from_secs(args.member_timeout);
     let timeouts = Timeouts { attempt: limit, total: limit, ..Timeouts::default() };
     let scheme = args.scheme.or(store.scheme());
+    let trust = if scheme == "https" { store.trust().clone() } else { Default::default() };
     let client_of = |member: &Member| {
-        Client::with_trust(
-            &format!("{scheme}://{}", member.api),
-            timeouts.clone(),
-            store.trust().clone(),
-        )
-        .map(|client| client.with_token(store.token().cloned()))
+        Client::with_trust(&format!("{scheme}://{}", member.api), timeouts.clone(), trust.clone())
+            .map(|client| client.with_token(store.token().cloned()))
     };
     let mut rounds = 1;
     let report = loop {

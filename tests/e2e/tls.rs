@@ -195,7 +195,8 @@ async fn clients_explain_failed_handshakes() {
     let (plain, own) = (cluster.facade(""), ca.file("ca.pem"));
     let url = https(&plain);
     for (url, ca, code, reason) in [
-        (&plain, &own, 2, "This port uses TLS"),
+        (&plain, &String::new(), 2, "This port uses TLS"),
+        (&plain, &own, 2, "http:// is not encrypted"),
         (&url, &foreign, 3, "not signed by a trusted authority"),
         (&url.replace("127.0.0.1", "localhost"), &own, 3, "not valid for localhost"),
         (&url, &ca.file("ca.key"), 2, "no complete certificate"),

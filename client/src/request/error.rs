@@ -5,7 +5,6 @@ use std::{error::Error, fmt};
 use crate::{
     ClientError,
     api::{Problem, ProblemDetails, WriteOutcome},
-    attempts::WriteAttempts,
 };
 
 /// The error of [`Client::execute`](crate::Client::execute).
@@ -26,15 +25,15 @@ struct Inner {
 
 impl RequestError {
     /// The end of a call. `body` is that of its last reply, and `write` has the key and the
-    /// attempts of a write.
+    /// outcome of a write.
     pub(crate) fn new(
         error: ClientError,
         body: &[u8],
-        write: Option<(&str, &WriteAttempts)>,
+        write: Option<(&str, WriteOutcome)>,
     ) -> Self {
         let problem = error.problem().map(|problem| with_all_fields(problem, body));
         let key = write.map(|(key, _)| key.to_owned());
-        let outcome = write.map_or(WriteOutcome::NotApplied, |(_, attempts)| attempts.outcome());
+        let outcome = write.map_or(WriteOutcome::NotApplied, |(_, outcome)| outcome);
         Self(Box::new(Inner { error, problem, key, outcome }))
     }
 
@@ -46,8 +45,7 @@ impl RequestError {
     }
 
     /// Whether the write took effect, over all its attempts. These include the attempts of earlier
-    /// calls with its key that the client [remembers](crate::Client::retry_since). For a read it is
-    /// `NotApplied`.
+    /// calls with its key, also in other processes. For a read it is `NotApplied`.
     pub fn outcome(&self) -> WriteOutcome {
         self.0.outcome
     }

@@ -47,6 +47,9 @@ pub trait Request: Sized {
 
     /// The same write with the caller's own idempotency key, under which it is applied at most
     /// once. Without one, each call of [`Client::execute`] generates a key. A read ignores it.
+    ///
+    /// An earlier process may have used the key, so the outcome is unknown unless the store decides
+    /// the write. [`Client::prepare`] also protects a retry after the store has forgotten the key.
     fn with_key(self, key: &str) -> WithKey<'_, Self> {
         WithKey { request: self, key }
     }
@@ -168,7 +171,7 @@ impl Client {
             headers.extend(self.read_headers());
             None
         } else {
-            Some(key.unwrap_or_else(Self::new_key))
+            Some(key.unwrap_or_else(|| self.unused_key()))
         };
         Call { method, url, headers, body, key }
     }

@@ -189,9 +189,9 @@ async fn unsent_retry_stays_unknown() {
     let old = Mock::script(vec![MockReply::json(200, cluster("old"))]).await;
     let new = Mock::script(vec![MockReply::json(200, cluster("new"))]).await;
     let store = Client::new(&format!("{},{}", old.url, new.url)).unwrap();
-    let request = Confirm::new(1).with_key("mine");
+    let request = Confirm::new(1);
     assert_eq!(store.execute(request).await.unwrap_err().refusal().unwrap().code, "wrong_state");
-    store.set_retry_since("mine", 5);
-    let error = store.execute(request).await.unwrap_err();
+    let error = store.execute(request.with_key("mine")).await.unwrap_err();
     assert_eq!((error.outcome(), error.refusal()), (WriteOutcome::Unknown, None));
+    assert!(matches!(error.into(), ClientError::OutcomeUnknown { .. }));
 }

@@ -259,6 +259,11 @@ Exits with 1 if a line is refused. The reservation then keeps its old lines.")]
     #[command(after_help = "Example:
   pygmy release 1")]
     Release(Release),
+    /// Print --key and --since for one write, to store before its first attempt
+    #[command(after_help = "Example:
+  pygmy prepare
+A command with these flags takes effect once, however often and however late it is repeated.")]
+    Prepare(Reading),
     /// Show a reservation
     #[command(after_help = "Example:
   pygmy reservation 1 --json")]
@@ -461,10 +466,18 @@ pub(super) struct Writing {
     /// each retry of your program
     #[arg(long, value_parser = parse_key)]
     pub(super) key: Option<String>,
-    /// Retry a command whose outcome is unknown, with the log index from its first message. Then
-    /// it takes effect only once even if the store has forgotten the key
-    #[arg(long, requires = "key", value_name = "INDEX")]
-    pub(super) since: Option<u64>,
+    /// Retry a command, with the value from its first message or from `pygmy prepare`. Then it
+    /// takes effect only once even if the store has forgotten the key, and not in a restored store
+    #[arg(long, requires = "key", value_name = "INDEX[@CLUSTER]", value_parser = parse_since)]
+    pub(super) since: Option<(u64, Option<String>)>,
+}
+
+fn parse_since(text: &str) -> Result<(u64, Option<String>), &'static str> {
+    let (index, cluster) = text.split_once('@').map_or((text, None), |(at, id)| (at, Some(id)));
+    match index.parse() {
+        Ok(index) if cluster.is_none_or(is_key) => Ok((index, cluster.map(str::to_owned))),
+        _ => Err("copy the value from the message of the command, or from `pygmy prepare`"),
+    }
 }
 
 fn parse_key(text: &str) -> Result<String, String> {

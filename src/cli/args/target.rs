@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::{ArgMatches, Args, FromArgMatches, parser::ValueSource};
 
-use super::{CaFile, TokenSource, seconds};
+use super::{CaFile, MemberScheme, TokenSource, seconds};
 use crate::{
     api::MachineRole,
     cli::CommandError,
@@ -36,11 +36,21 @@ pub(in crate::cli) struct Remote {
 
 impl Remote {
     pub(in crate::cli) fn client(&self) -> Result<Client, CommandError> {
+        self.client_with(&MemberScheme::default())
+    }
+
+    /// The client of a command that also sends requests directly to members.
+    pub(in crate::cli) fn client_with(
+        &self,
+        members: &MemberScheme,
+    ) -> Result<Client, CommandError> {
         let mut timeouts = Timeouts::within(Duration::from_secs(self.timeout));
         if self.given.timeout {
             timeouts.nobody_there = timeouts.total;
         }
-        Target::find(&self.url, &self.given, &self.ca)?.client(timeouts, self.token.read()?)
+        Target::find(&self.url, &self.given, &self.ca)?
+            .with_members(members)
+            .client(timeouts, self.token.read()?)
     }
 }
 
@@ -50,6 +60,8 @@ pub(in crate::cli) struct Target {
     trust: Trust,
     /// The token of this machine, if the store is its cluster.
     token: Option<Bearer>,
+    /// Whether the authorities are for the members only.
+    is_plain: bool,
 }
 
 impl Target {
@@ -65,15 +77,23 @@ impl Target {
             named.is_none_or(|url| url.split(',').all(|url| is_of_cluster(url, facts)))
         });
         let Some((credentials, facts)) = own else {
-            let url = named.unwrap_or(URL_DEFAULT).to_owned();
-            return Ok(Self { url, trust: ca.trust()?, token: None });
+            // Without a scheme, the client chooses TLS for a CA file.
+            let bare = URL_DEFAULT.strip_prefix("http://").filter(|_| ca.is_given());
+            let url = named.or(bare).unwrap_or(URL_DEFAULT).to_owned();
+            return Ok(Self { url, trust: ca.trust()?, token: None, is_plain: false });
         };
         let unusable = |error: anyhow::Error| CommandError::usage(format!("{error:#}"));
         let url = named.map_or_else(|| own_url(&facts), str::to_owned);
         let token = Bearer::new(&credentials.read(machine::TOKEN).map_err(unusable)?);
         let own_trust = || Ok(Trust::from_pem(credentials.read(machine::AUTHORITY)?.as_bytes())?);
         let trust = if ca.is_given() { ca.trust()? } else { own_trust().map_err(unusable)? };
-        Ok(Self { url, trust, token })
+        Ok(Self { url, trust, token, is_plain: false })
+    }
+
+    /// `--member-scheme https` beside `http://` says that only the members have TLS.
+    pub(in crate::cli) fn with_members(self, members: &MemberScheme) -> Self {
+        let is_plain = members.or("http") == "https" && self.url.starts_with("http://");
+        Self { is_plain, ..self }
     }
 
     /// Whether the store is the cluster of this machine, which has a token for it.
@@ -87,7 +107,11 @@ impl Target {
         timeouts: Timeouts,
         token: Option<Bearer>,
     ) -> Result<Client, CommandError> {
-        Ok(Client::with_trust(&self.url, timeouts, self.trust)?.with_token(token.or(self.token)))
+        let client = match self.is_plain {
+            true => Client::with_timeouts(&self.url, timeouts)?.with_member_trust(self.trust),
+            false => Client::with_trust(&self.url, timeouts, self.trust)?,
+        };
+        Ok(client.with_token(token.or(self.token)))
     }
 }
 

@@ -9,7 +9,7 @@ use crate::{cli::CommandError, client::Trust};
 
 #[derive(Debug, Default, Args)]
 pub(in crate::cli) struct CaFile {
-    /// Certificate authorities to trust for https://, as PEM [default: those of the system]
+    /// Certificate authorities to trust, as PEM; requires TLS [default: those of the system]
     #[arg(long, env = "PYGMY_CA_FILE", value_name = "FILE", value_hint = ValueHint::FilePath)]
     ca_file: Option<OsString>,
 }
@@ -31,7 +31,7 @@ impl CaFile {
     }
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(in crate::cli) struct MemberScheme {
     /// Scheme of requests that go directly to members [default: that of --url]
     #[arg(long, value_name = "SCHEME", value_parser = ["http", "https"])]

@@ -80,15 +80,16 @@ async fn place_parts(
     if !is_key(&key_of(parts.len())) {
         return Err(CommandError::usage("--key is too long for a file with parts; shorten it"));
     }
-    let given_since = client.retry_since(key);
+    let given = client.pending(key);
     // A retry needs a log index from before the first part, which any reply has.
     amounts::currency(client).await?;
-    let since = given_since.unwrap_or_else(|| client.session_index());
+    let flags = super::pending_write::flags(&client.prepare(key).await?);
     let mut reply = write.execute(PlaceOrders::new(&parts[0])).await?;
     for (place, part) in parts.iter().enumerate().skip(1) {
         let part_key = key_of(place);
-        if let Some(since) = given_since {
-            client.set_retry_since(&part_key, since);
+        if let Some(mut pending) = given.clone() {
+            pending.key.clone_from(&part_key);
+            client.set_pending(pending);
         }
         match client.execute(PlaceOrders::new(part).with_key(&part_key)).await {
             Ok(more) => reply.results.extend(more.results),
@@ -96,8 +97,7 @@ async fn place_parts(
                 let (done, error) = (reply.results.len(), error.to_string());
                 let message = format!(
                     "the first {done} orders are placed or refused, and the request with the next \
-                     {} failed: {}. To continue, run the command again with --key {key} --since \
-                     {since}",
+                     {} failed: {}. To continue, run the command again with {flags}",
                     part.orders.len(),
                     error.trim_end_matches('.'),
                 );

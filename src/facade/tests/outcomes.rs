@@ -55,7 +55,7 @@ const TICK: Duration = Duration::from_millis(50);
 /// The sender of the write.
 #[derive(Debug, Clone, Copy)]
 enum Sender {
-    /// The Rust client, with a key of its own.
+    /// The Rust client, with a key that it has generated.
     Client,
     /// A program that sends no key, and retries with nothing but that of the reply.
     Keyless,
@@ -127,16 +127,15 @@ impl Fixture {
     }
 
     /// The outcome that the client returns.
-    async fn call_client(&self, request: &UpstreamRequest) -> WriteOutcome {
+    async fn call_client(&self, request: &UpstreamRequest, key: &str) -> WriteOutcome {
         *self.call_began.lock().unwrap() = Instant::now();
         let UpstreamRequest { method, target, body, .. } = request.clone();
-        let key = format!("case-{}", self.cases);
         let result = match target.as_str() {
             "/v1/import" => {
                 let file = stream::iter([Ok(body)]);
-                self.client.import_file(file, &ImportFile::default(), &key).await.map(drop)
+                self.client.import_file(file, &ImportFile::default(), key).await.map(drop)
             }
-            _ => self.client.write_any(method, &target, &body, &key).await,
+            _ => self.client.write_any(method, &target, &body, key).await,
         };
         match result {
             Ok(()) => WriteOutcome::Applied,
@@ -179,10 +178,10 @@ impl Fixture {
         let mut request = write(&self.network, self.cases);
         *self.network.case() = Case::default();
         self.network.case().steps.extend(steps);
-        let before = self.observe();
+        let (before, key) = (self.observe(), self.client.unused_key());
         for _ in 0..ATTEMPTS_MAX + 2 {
             let outcome = match sender {
-                Sender::Client => self.call_client(&request).await,
+                Sender::Client => self.call_client(&request, &key).await,
                 Sender::Keyless => self.call_keyless(&mut request).await?,
             };
             self.network.deliver_late();

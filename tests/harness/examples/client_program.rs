@@ -5,7 +5,7 @@ use std::{path::Path, time::Duration};
 use anyhow::{Context, Result, bail};
 use futures_util::StreamExt;
 use pygmy_client::{
-    Bearer, Client, ClientError, FollowDetails, OrderFilter, Timeouts, Trust,
+    Bearer, Client, ClientError, FollowDetails, OrderFilter, Pending, Timeouts, Trust,
     api::{Consistency, NewOrderBody, NewReservationBody, ShipOrder, WriteOutcome},
     request::{
         Confirm, GetItems, GetOrder, ListOrders, PlaceOrder, Request, RequestError, Reserve, Ship,
@@ -16,10 +16,10 @@ use serde_json::{Value, from_value, json};
 fn connect(options: &Value) -> Result<Client> {
     let urls: Vec<String> = from_value(options["urls"].clone())?;
     let total = Duration::from_secs(number(&options["timeout_s"])?);
-    // A loaded machine must not make an address look unreachable.
-    let mut timeouts = Timeouts { connect: total / 2, ..Timeouts::within(total) };
-    if urls.len() > 1 {
-        timeouts.nobody_there = total;
+    let mut timeouts = Timeouts::within(total);
+    if urls.len() == 1 {
+        // A loaded machine must not make the only address look unreachable.
+        timeouts.connect = total / 2;
     }
     let trust = options["ca_file"].as_str().map(Path::new).map(Trust::from_file).transpose()?;
     let client = Client::with_trust(&urls.join(","), timeouts, trust.unwrap_or_default())?;
@@ -56,8 +56,7 @@ async fn checkout(store: &Client, items: Vec<u64>) -> Result<Value> {
 }
 
 async fn orders(store: &Client, command: &Value) -> Result<Value> {
-    let mut filter = OrderFilter::default();
-    filter.query.customer = from_value(command["customer"].clone())?;
+    let mut filter = OrderFilter::of_customer(command["customer"].as_str().unwrap_or_default());
     filter.query.limit = from_value(command["limit"].clone())?;
     let mut ids = Vec::new();
     loop {
@@ -88,10 +87,10 @@ async fn changes(
 async fn run(store: &Client, feed: &mut Option<FollowDetails>, command: &Value) -> Result<Value> {
     match command["do"].as_str().unwrap_or_default() {
         "order" => order(store, &command["body"], command["key"].as_str()).await,
+        "prepare" => Ok(with_request(&store.prepare(&Client::new_key()).await?, command)),
         "resume" => {
-            let key = command["key"].as_str().context("the key is missing")?;
-            store.set_retry_since(key, number(&command["since"])?);
-            order(store, &command["body"], Some(key)).await
+            let order: NewOrderBody = from_value(command["body"].clone())?;
+            Ok(json!(store.resume(&from_value(command.clone())?, PlaceOrder::new(&order)).await?))
         }
         "checkout" => checkout(store, from_value(command["items"].clone())?).await,
         "get_order" => Ok(json!(store.execute(GetOrder::new(number(&command["id"])?)).await?)),
@@ -101,13 +100,25 @@ async fn run(store: &Client, feed: &mut Option<FollowDetails>, command: &Value) 
     }
 }
 
+/// A pending order in the form of the other clients.
+fn with_request(pending: &Pending, command: &Value) -> Value {
+    json!({
+        "method": "POST", "path": "/v1/orders", "body": command["body"], "if_version": null,
+        "key": pending.key, "since": pending.since, "cluster": pending.cluster,
+    })
+}
+
 fn describe(store: &Client, command: &Value, error: anyhow::Error) -> Result<Value> {
     let message = error.to_string();
     let error = match error.downcast::<RequestError>() {
         Ok(error) => error,
         Err(error) => {
-            let ClientError::Refused(problem) = error.downcast()? else { bail!(message) };
-            return Ok(json!({"error": "refused", "code": problem.code, "message": message}));
+            let (kind, code) = match error.downcast()? {
+                ClientError::Refused(problem) => ("refused", Some(problem.code)),
+                ClientError::Unavailable { .. } => ("not_applied", None),
+                _ => bail!(message),
+            };
+            return Ok(json!({"error": kind, "code": code, "message": message}));
         }
     };
     let kind = match error.outcome() {
@@ -116,12 +127,7 @@ fn describe(store: &Client, command: &Value, error: anyhow::Error) -> Result<Val
         WriteOutcome::NotApplied if error.refusal().is_some() => "refused",
         WriteOutcome::NotApplied => "not_applied",
     };
-    let pending = error.key().and_then(|key| {
-        Some(json!({
-            "method": "POST", "path": "/v1/orders", "body": command["body"], "if_version": null,
-            "key": key, "since": store.retry_since(key)?,
-        }))
-    });
+    let pending = error.key().and_then(|key| Some(with_request(&store.pending(key)?, command)));
     let code = error.problem().map(|problem| &problem.code);
     Ok(json!({"error": kind, "code": code, "message": message, "pending": pending}))
 }

@@ -34,7 +34,7 @@ impl Client {
         item: &PutItem,
         condition: Precondition,
     ) -> Result<Item, ClientError> {
-        self.put_item_with_key(id, item, condition, &Self::new_key()).await
+        self.put_item_with_key(id, item, condition, &self.unused_key()).await
     }
 
     /// [`Client::put_item`] with the caller's own idempotency key.
@@ -55,7 +55,7 @@ impl Client {
         change: &ChangeStock,
         condition: Precondition,
     ) -> Result<Item, ClientError> {
-        self.change_stock_with_key(id, change, condition, &Self::new_key()).await
+        self.change_stock_with_key(id, change, condition, &self.unused_key()).await
     }
 
     /// [`Client::change_stock`] with the caller's own idempotency key.
@@ -82,7 +82,7 @@ impl Client {
     /// # }
     /// ```
     pub async fn create_item(&self, item: &NewItem) -> Result<Item, ClientError> {
-        self.create_item_with_key(item, &Self::new_key()).await
+        self.create_item_with_key(item, &self.unused_key()).await
     }
 
     /// [`Client::create_item`] with the caller's own idempotency key.
@@ -113,7 +113,7 @@ impl Client {
         patch: &PatchItem,
         condition: Precondition,
     ) -> Result<Item, ClientError> {
-        self.patch_item_with_key(id, patch, condition, &Self::new_key()).await
+        self.patch_item_with_key(id, patch, condition, &self.unused_key()).await
     }
 
     /// [`Client::patch_item`] with the caller's own idempotency key.

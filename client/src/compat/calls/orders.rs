@@ -8,7 +8,7 @@ use crate::{
 impl Client {
     /// Places an order. All attempts share one generated idempotency key.
     pub async fn place_order(&self, order: &NewOrder) -> Result<Order, ClientError> {
-        self.place_order_with_key(order, &Self::new_key()).await
+        self.place_order_with_key(order, &self.unused_key()).await
     }
 
     /// [`Client::place_order`] with the caller's own idempotency key, under which at most one order
@@ -24,7 +24,7 @@ impl Client {
     /// Places several orders with one request. `Ok` means that each order has a result, not that it
     /// was placed. The idempotency key is generated, unless the orders have their own.
     pub async fn place_orders(&self, batch: &NewOrderBatch) -> Result<OrderBatch, ClientError> {
-        self.place_orders_with_key(batch, &Self::new_key()).await
+        self.place_orders_with_key(batch, &self.unused_key()).await
     }
 
     /// [`Client::place_orders`] with the caller's own idempotency key for the batch. It is ignored
@@ -39,7 +39,7 @@ impl Client {
 
     /// Cancels an order, which returns its units to the stock.
     pub async fn cancel_order(&self, id: u64, cancel: &CancelOrder) -> Result<Order, ClientError> {
-        self.cancel_order_with_key(id, cancel, &Self::new_key()).await
+        self.cancel_order_with_key(id, cancel, &self.unused_key()).await
     }
 
     /// [`Client::cancel_order`] with the caller's own idempotency key.

@@ -25,7 +25,7 @@ impl Client {
     /// # }
     /// ```
     pub async fn reserve(&self, wanted: &NewReservation) -> Result<Reservation, ClientError> {
-        self.reserve_with_key(wanted, &Self::new_key()).await
+        self.reserve_with_key(wanted, &self.unused_key()).await
     }
 
     /// [`Client::reserve`] with the caller's own idempotency key.
@@ -40,12 +40,12 @@ impl Client {
     /// Prolongs a reservation: it expires after this time, but never earlier than before.
     pub async fn extend(&self, id: u64, ttl_seconds: u64) -> Result<Reservation, ClientError> {
         let extension = ExtendReservation::new(ttl_seconds);
-        self.extend_details(id, &extension, &Self::new_key()).await.map(Reservation::from)
+        self.extend_details(id, &extension, &self.unused_key()).await.map(Reservation::from)
     }
 
     /// Sells the reserved units: the reservation becomes an order.
     pub async fn confirm(&self, id: u64) -> Result<Order, ClientError> {
-        self.confirm_with_key(id, &Self::new_key()).await
+        self.confirm_with_key(id, &self.unused_key()).await
     }
 
     /// [`Client::confirm`] with the caller's own idempotency key.
@@ -55,7 +55,7 @@ impl Client {
 
     /// Releases a reservation, which makes its units available again.
     pub async fn release(&self, id: u64) -> Result<Reservation, ClientError> {
-        self.release_with_key(id, &Self::new_key()).await
+        self.release_with_key(id, &self.unused_key()).await
     }
 
     /// [`Client::release`] with the caller's own idempotency key.
