@@ -6,6 +6,15 @@
 import { KEY_FORGOTTEN } from "./errors.js";
 import type { Problem, WriteOutcome } from "./openapi.js";
 
+/** These refusals depend on the token or the moment. */
+const OF_MOMENT = [401, 403, 408, 429];
+
+/** A log index, and its cluster if a server has named it. */
+export interface LogDate {
+  since: number;
+  cluster: string | null;
+}
+
 /** A complete reply. */
 export class Reply {
   readonly status: number;
@@ -49,28 +58,40 @@ function parseObject(text: string): Record<string, unknown> | undefined {
 export class Attempts {
   /** A log index from before each attempt that may have been applied. */
   since: number;
+  /** The cluster of that index. */
+  cluster: string | null;
+  /** Whether another process may have used the key. */
+  #isShared: boolean;
   /** The attempts that may have reached a log. */
   #open: number;
   /** Whether a first attempt names `since`. */
   #isDated = true;
   #settled: WriteOutcome | undefined;
 
-  constructor(since: number, isRetry: boolean) {
+  constructor({ since, cluster }: LogDate, isRetry: boolean, isShared: boolean) {
     this.since = since;
+    this.cluster = cluster;
     this.#open = isRetry ? 1 : 0;
+    this.#isShared = isShared;
   }
 
   get outcome(): WriteOutcome {
-    return this.#settled ?? (this.#open > 0 ? "unknown" : "not_applied");
+    return this.#settled ?? (this.#open > 0 || this.#isShared ? "unknown" : "not_applied");
   }
 
-  /** Begins an attempt, and returns the header that dates it. */
+  /** Whether one of the known attempts may have been applied. */
+  get isOpen(): boolean {
+    return this.#open > 0 && !this.#settled;
+  }
+
+  /** Begins an attempt, and returns the headers that date it. */
   begin(): Record<string, string> {
     this.#open += 1;
-    if (this.#open > 1) {
-      return { "Pygmy-Retry-Since": String(this.since) };
-    }
-    return this.#isDated ? { "Pygmy-Since": String(this.since) } : {};
+    const name = this.#open > 1 ? "Pygmy-Retry-Since" : this.#isDated && "Pygmy-Since";
+    return {
+      ...(name && { [name]: String(this.since) }),
+      ...(this.cluster && { "Pygmy-Since-Cluster": this.cluster }),
+    };
   }
 
   /** Ends an attempt of which no byte was sent. */
@@ -84,23 +105,33 @@ export class Attempts {
       this.#settled = "applied";
       return false;
     }
-    const { status, headers, document } = reply;
-    // A proxy that refuses a request does not forward it.
-    const outcome = document?.outcome ?? (status >= 400 && status < 500 ? "not_applied" : "");
+    const { status, headers, problem } = reply;
+    // A proxy can send a page with any status after it has forwarded the write.
+    if (!problem) {
+      return false;
+    }
+    const cluster = headers.get("Pygmy-Cluster-Id");
+    this.cluster ??= cluster;
+    // The refusal of an unknown route states no outcome.
+    const outcome = problem.outcome ?? (status >= 400 && status < 500 ? "not_applied" : "");
     // Earlier versions mark a recorded refusal only when they repeat it.
     const marks = [headers.get("Pygmy-Recorded"), headers.get("Idempotent-Replayed")];
     if (outcome === "applied" || (outcome === "not_applied" && marks.includes("true"))) {
       this.#settled = outcome;
     } else if (outcome === "not_applied") {
       this.#open -= 1;
+      // Any process would have got a refusal that is about the request itself.
+      this.#isShared &&=
+        status >= 500 || OF_MOMENT.includes(status) || problem.code === KEY_FORGOTTEN;
     }
     this.since = Math.min(this.since, reply.number("Pygmy-Retry-Since") ?? Infinity);
     const index = reply.number("Pygmy-Index");
-    if (index === undefined || this.#open || !this.#isDated || document?.code !== KEY_FORGOTTEN) {
+    if (index === undefined || this.#open || !this.#isDated || problem.code !== KEY_FORGOTTEN) {
       return false;
     }
     // With few keys and many writes, the new index could be too old again.
     this.since = index;
+    this.cluster = cluster ?? this.cluster;
     this.#isDated = false;
     return true;
   }

@@ -1,9 +1,10 @@
 // The methods of the client.
 
-import { type ClientOptions, Core } from "./core.js";
+import { type Call, type ClientOptions, Core } from "./core.js";
 import { isRefused, ownProblem, type PendingWrite, Refused } from "./errors.js";
 import type * as t from "./openapi.js";
 import type { Input, Method, Output, PathOf, Query } from "./routes.js";
+import { required, toJson, toSegment, toText } from "./values.js";
 
 /** The store replies to a request for changes after this time if there is none. */
 const FEED_WAIT_MS = 5000;
@@ -69,19 +70,30 @@ export class Client {
     return this.#send(method, path, input);
   }
 
+  /** Returns a write of `request` without sending it. Store it, and pass it to `resume`. */
+  async prepare<M extends Exclude<Method, "GET">, P extends PathOf<M>>(
+    method: M,
+    path: P,
+    input: Input<M, P> & WriteOptions,
+  ): Promise<PendingWrite> {
+    return this.#core.prepare(this.#call(method, path, input));
+  }
+
   /**
-   * Retries the write of an `OutcomeUnknown`, also in another process, and returns its reply. The
-   * write is not applied twice, even if the store has forgotten its key.
+   * Sends the write of `prepare` or of an `OutcomeUnknown`, in any process, and returns its reply.
+   * The write is not applied twice even if the store has forgotten its key, and a store that was
+   * restored since then refuses it.
    */
   async resume<Reply = unknown>(pending: PendingWrite, options: ReadOptions = {}): Promise<Reply> {
-    const { method, path, key, since } = pending;
-    if (typeof key !== "string" || !Number.isInteger(since) || method === "GET") {
-      throw new TypeError("cannot resume the write: pass `pending` of an OutcomeUnknown");
+    const { method, path, key, since, cluster = null } = pending;
+    const isDated = Number.isSafeInteger(since) && (cluster === null || /^[!-~]+$/.test(cluster));
+    if (typeof key !== "string" || !isDated || method === "GET") {
+      throw new TypeError("cannot resume the write: pass `pending` of an error, or of `prepare`");
     }
-    const body = JSON.stringify(pending.body ?? undefined);
+    const body = toJson(pending.body ?? undefined);
     const ifVersion = pending.if_version ?? undefined;
     const call = { method, path, body, key, ifVersion, signal: options.signal };
-    return (await this.#core.call(call, since)).document as Reply;
+    return (await this.#core.call(call, { since, cluster })).document as Reply;
   }
 
   getItem(id: number, options?: ReadOptions): Promise<t.Item> {
@@ -95,8 +107,7 @@ export class Client {
 
   /** Does the same as `getItems` for SKUs. */
   getItemsBySku(skus: Iterable<string>, options?: ReadOptions): Promise<t.Item[]> {
-    const escaped = [...skus].map((sku) => sku.replace(/[%,]/g, encodeURIComponent));
-    return this.#readItems("skus", escaped, options);
+    return this.#readItems("skus", [...skus], options);
   }
 
   /** Iterates over the matching items. `limit` is the size of a page. */
@@ -187,6 +198,15 @@ export class Client {
     return this.#rows("/v1/orders", "orders", query, options);
   }
 
+  /** Iterates over the orders of one customer. A missing customer is an error. */
+  async *listOrdersOf(
+    customer: string,
+    query?: Omit<Query<"/v1/orders">, "customer">,
+    options?: ReadOptions,
+  ): Rows<t.Order> {
+    yield* this.listOrders({ ...query, customer: required("the customer", customer) }, options);
+  }
+
   /** Iterates over sales and refunds. */
   listJournal(query?: Query<"/v1/journal">, options?: ReadOptions): Rows<t.JournalRow> {
     return this.#rows("/v1/journal", "rows", query, options);
@@ -224,7 +244,8 @@ export class Client {
     query: Values & { wait_ms?: number },
     signal: AbortSignal | undefined,
   ): Promise<FeedPage> {
-    const path = withQuery("/v1/changes", { ...query, after: position?.after, limit: FEED_LIMIT });
+    const after = position && required("`after` of the position", position.after);
+    const path = withQuery("/v1/changes", { ...query, after, limit: FEED_LIMIT });
     const detail = "The store was restored or replaced, so the position of this feed is not valid.";
     const restored = ownProblem(410, "history_gone", "History gone", detail);
     const call = { method: "GET", path, signal, waitMs: query.wait_ms ?? 0 };
@@ -240,7 +261,8 @@ export class Client {
   }
 
   async #readItems(name: string, values: unknown[], options?: ReadOptions): Promise<t.Item[]> {
-    const listed = values.join(",");
+    const texts = values.map((value) => toText(`one of the ${name}`, value));
+    const listed = texts.map((text) => text.replace(/[%,]/g, encodeURIComponent)).join(",");
     // The store ignores an empty parameter, and would list all items.
     if (!listed) {
       return [];
@@ -259,11 +281,15 @@ export class Client {
     } while (cursor);
   }
 
-  async #send<Reply>(method: Method, route: string, parts: Parts = {}): Promise<Reply> {
+  async #send<Reply>(method: Method, route: string, parts?: Parts): Promise<Reply> {
+    return (await this.#core.call(this.#call(method, route, parts))).document as Reply;
+  }
+
+  #call(method: Method, route: string, parts: Parts = {}): Call {
     const { key, ifVersion, signal } = parts;
     const { consistency = this.#consistency, ...query } = parts.query ?? {};
     const filled = route.replace(/{(\w+)}/g, (_, name: string) =>
-      encodeURIComponent(String(parts.path?.[name])),
+      toSegment(name, parts.path?.[name]),
     );
     const headers: Record<string, string> = {};
     if (method === "GET" && consistency) {
@@ -273,8 +299,8 @@ export class Client {
       }
     }
     const call = { method, path: withQuery(filled, query), headers, signal };
-    const write = method !== "GET" && { body: JSON.stringify(parts.body), key, ifVersion };
-    return (await this.#core.call({ ...call, ...write })).document as Reply;
+    const write = method !== "GET" && { body: toJson(parts.body), key, ifVersion };
+    return { ...call, ...write };
   }
 }
 
@@ -282,7 +308,7 @@ function withQuery(path: string, query: Values): string {
   const given = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value != null) {
-      given.set(name, String(value));
+      given.set(name, toText(name, value));
     }
   }
   return given.size > 0 ? `${path}?${given.toString()}` : path;

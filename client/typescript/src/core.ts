@@ -1,16 +1,19 @@
 // A call with its retries, and the state that the calls of a client share.
 
-import { Attempts, Reply } from "./attempts.js";
+import { Attempts, type LogDate, Reply } from "./attempts.js";
+import { isMisdirected, mark } from "./echo.js";
 import {
   KEY_FORGOTTEN,
   OutcomeUnknown,
   ownProblem,
+  type PendingWrite,
   Refused,
   ResultLost,
   Unavailable,
   UnexpectedReply,
 } from "./errors.js";
 import type { Consistency, NewOrderBatch, Problem } from "./openapi.js";
+import { required } from "./values.js";
 
 /** Longer than the deadline of a facade, which can then wait for the end of an election. */
 const ATTEMPT_MS = 12_000;
@@ -21,6 +24,8 @@ const UNREACHABLE_MS = 2000;
 const PAUSE_MIN_MS = 50;
 const PAUSE_MAX_MS = 1000;
 const LIVENESS_MS = 2000;
+/** The wait for a reply before its server is checked, and then the time for the check. */
+const SILENCE_MS = 1000;
 const STATUS_MS = 500;
 /** Further time for a host name. A lookup takes 5 s if the first name server is silent. */
 const LOOKUP_MS = 6000;
@@ -78,6 +83,11 @@ interface NoReply {
   wasSent: boolean;
 }
 
+const TIMED_OUT: NoReply = { reason: "no reply in time", wasSent: true };
+const MISDIRECTED: NoReply = { reason: "the reply belongs to another request", wasSent: true };
+
+type Write = Call & { key: string };
+
 /** The result of one attempt. */
 type Result = Reply | NoReply;
 
@@ -90,14 +100,16 @@ export class Core {
   #current = 0;
   #hasMoved = true;
   #checkedAt = -Infinity;
-  #index = 0;
-  #indexAt = -Infinity;
-  /** For each key with an unknown outcome, a log index from before its first attempt. */
-  readonly #unsettled = new Map<string, number>();
+  #date: LogDate = { since: 0, cluster: null };
+  #datedAt = -Infinity;
+  /** For each key with an unknown outcome, a date from before its first attempt. */
+  readonly #unsettled = new Map<string, LogDate>();
 
   constructor(urls: string | readonly string[], options: ClientOptions) {
     const { token, timeoutMs = 15_000 } = options;
-    this.#urls = (typeof urls === "string" ? urls.split(",") : urls).map(parseAddress);
+    const needsTls = "needsTls" in (options.fetch ?? {});
+    const listed = typeof urls === "string" ? urls.split(",") : urls;
+    this.#urls = listed.map((url) => parseAddress(url, needsTls));
     if (new Set(this.#urls.map((url) => url.split(":")[0])).size !== 1) {
       throw new TypeError("name at least one address; all or none must begin with https://");
     }
@@ -115,29 +127,37 @@ export class Core {
   }
 
   /** Sends a call until it has a final reply or its time is over. `since` makes it a retry. */
-  async call(call: Call, since?: number): Promise<Reply> {
-    if (!/^\/v1\/[!-~]*$/.test(call.path)) {
-      throw new TypeError(`the path "${call.path}" must begin with /v1/ and be URL-encoded`);
-    }
+  async call(call: Call, since?: LogDate): Promise<Reply> {
     const deadline = performance.now() + this.#timeoutMs + (call.waitMs ?? 0);
     if (call.method === "GET") {
+      checkPath(call.path);
       const conflict = await this.#compareClusters(deadline, call.signal);
       if (conflict) {
         throw new Refused(conflict);
       }
       return this.#retry(call, undefined, deadline);
     }
-    if (WITHOUT_KEY.test(call.path)) {
-      throw new TypeError(`a retry could repeat ${call.path}; use \`pygmy cluster\` for it`);
+    const write = checkedWrite(call);
+    if (since) {
+      this.#remember(write.key, since);
     }
-    const key = call.key ?? crypto.randomUUID();
-    if (!/^[!-~]{1,255}$/.test(key)) {
-      throw new TypeError("the idempotency key must be 1 to 255 visible ASCII characters");
+    return this.#write(write, call.key != null || hasOrderKeys(call), deadline);
+  }
+
+  /** Dates a write without sending it. */
+  async prepare(call: Call): Promise<PendingWrite> {
+    const [write, deadline] = [checkedWrite(call), performance.now() + this.#timeoutMs];
+    const conflict = await this.#compareClusters(deadline, call.signal);
+    if (conflict) {
+      throw new Refused(conflict);
     }
-    if (since !== undefined) {
-      this.#remember(key, since);
+    // The known date may be from before a restore, and a retry cannot renew it.
+    await this.#requestDate(deadline, call.signal);
+    call.signal?.throwIfAborted();
+    if (this.#datedAt === -Infinity) {
+      throw new Unavailable(`the store at ${this.#urls[0]} did not answer with a log index`);
     }
-    return this.#write({ ...call, key }, deadline);
+    return pendingOf(write, this.#unsettled.get(write.key) ?? this.#date);
   }
 
   /** Moves to the next address unless the current one reaches a leader. */
@@ -159,20 +179,21 @@ export class Core {
     }
   }
 
-  async #write(call: Call & { key: string }, deadline: number): Promise<Reply> {
+  async #write(call: Write, isShared: boolean, deadline: number): Promise<Reply> {
     const conflict = await this.#compareClusters(deadline, call.signal);
     const since = this.#unsettled.get(call.key);
-    if (conflict) {
-      const earlier = new Attempts(since ?? 0, since !== undefined);
-      throw unsettled(call, earlier, conflict.detail, conflict) ?? new Refused(conflict);
+    if (!conflict && !since && performance.now() - this.#datedAt >= RECENT_MS) {
+      await this.#requestDate(deadline, call.signal);
     }
-    const index = since ?? (await this.#recentIndex(deadline, call.signal));
-    const attempts = new Attempts(index, since !== undefined);
+    const attempts = new Attempts(since ?? this.#date, since !== undefined, isShared);
+    if (conflict) {
+      throw unsettled(call, attempts, conflict.detail, conflict) ?? new Refused(conflict);
+    }
     try {
       return await this.#retry(call, attempts, deadline);
     } finally {
-      if (attempts.outcome === "unknown") {
-        this.#remember(call.key, attempts.since);
+      if (attempts.isOpen) {
+        this.#remember(call.key, attempts);
       } else if (since !== undefined) {
         this.#unsettled.delete(call.key);
       }
@@ -187,13 +208,13 @@ export class Core {
       const address = this.#current;
       const dated = { ...call, headers: { ...headers, ...attempts?.begin() } };
       const timeoutMs = within(deadline, ATTEMPT_MS + (call.waitMs ?? 0));
-      const last = await this.#send(address, dated, timeoutMs);
+      const last = await this.#attempt(address, untried, dated, timeoutMs);
       const reply = last instanceof Reply ? last : undefined;
       if (last instanceof Reply) {
-        this.#note(last.number("Pygmy-Index"));
+        this.#note(last);
         if (attempts?.answered(last)) {
           // The known index may be that of a store before its restore.
-          this.#index = attempts.since;
+          this.#date = { since: attempts.since, cluster: attempts.cluster };
           continue;
         }
         if (last.isSuccess) {
@@ -225,9 +246,35 @@ export class Core {
     throw (attempts && unsettled(call, attempts, "the call was aborted")) ?? call.signal.reason;
   }
 
-  async #send(address: number, call: Call, timeoutMs: number): Promise<Result> {
+  /**
+   * Sends one attempt. `fetch` has no timeout for the connection alone. So while other addresses
+   * are untried, a late reply leads to a check of its server, and a silent server ends the attempt.
+   */
+  async #attempt(address: number, untried: number, call: Call, timeoutMs: number): Promise<Result> {
+    const marks = mark(call.method, `${this.#urls[address]}${call.path}`);
+    const attempt = new AbortController();
+    const check = async (): Promise<void> => {
+      const ms = SILENCE_MS + this.#laterLookupMs(address, untried);
+      const livez = { method: "HEAD", path: "/livez", signal: attempt.signal };
+      if ((await this.#send(address, livez, ms)) === TIMED_OUT) {
+        attempt.abort();
+      }
+    };
+    const timer = untried > 0 ? setTimeout(() => void check(), SILENCE_MS) : undefined;
+    const marked = { ...call, headers: { ...call.headers, ...marks } };
+    const last = await this.#send(address, marked, timeoutMs, attempt);
+    clearTimeout(timer);
+    const isWrong = last instanceof Reply && isMisdirected(call.method, marks, last.headers);
+    return isWrong ? MISDIRECTED : last;
+  }
+
+  async #send(
+    address: number,
+    call: Call,
+    timeoutMs: number,
+    controller = new AbortController(),
+  ): Promise<Result> {
     const { method, path, headers = {}, body } = call;
-    const controller = new AbortController();
     const { signal } = controller;
     const abort = (): void => controller.abort();
     const timer = setTimeout(abort, timeoutMs);
@@ -238,7 +285,7 @@ export class Core {
       const response = await this.#fetch(`${this.#urls[address]}${path}`, init);
       return new Reply(response, await response.text());
     } catch (error) {
-      return signal.aborted ? { reason: "no reply in time", wasSent: true } : lost(error);
+      return signal.aborted ? TIMED_OUT : lost(error);
     } finally {
       clearTimeout(timer);
       call.signal?.removeEventListener("abort", abort);
@@ -267,42 +314,50 @@ export class Core {
     return new Refused(problem);
   }
 
-  #note(index: number | undefined): void {
+  #note(reply: Reply): void {
+    const index = reply.number("Pygmy-Index");
     if (index !== undefined) {
       this.sessionIndex = Math.max(this.sessionIndex, index);
-      this.#index = Math.max(this.#index, index);
-      this.#indexAt = performance.now();
+      const cluster = reply.headers.get("Pygmy-Cluster-Id") ?? this.#date.cluster;
+      const known = cluster === this.#date.cluster ? this.#date.since : 0;
+      this.#date = { since: Math.max(known, index), cluster };
+      this.#datedAt = performance.now();
     }
   }
 
-  #remember(key: string, since: number): void {
+  #remember(key: string, date: LogDate): void {
     const keys = this.#unsettled;
     if (keys.size >= KEYS_MAX && !keys.has(key)) {
-      keys.delete([...keys].reduce((oldest, other) => (other[1] < oldest[1] ? other : oldest))[0]);
+      const oldest = [...keys].reduce((one, next) => (next[1].since < one[1].since ? next : one));
+      keys.delete(oldest[0]);
     }
     // Calls with one key may be concurrent.
-    keys.set(key, Math.min(since, keys.get(key) ?? since));
+    const { since, cluster } = keys.get(key) ?? date;
+    keys.set(key, { since: Math.min(date.since, since), cluster: date.cluster ?? cluster });
   }
 
-  /** A log index. Requests one first, unless a recent reply had one. */
-  async #recentIndex(deadline: number, signal: AbortSignal | undefined): Promise<number> {
+  /** Requests a log index from the first address that is reachable. */
+  async #requestDate(deadline: number, signal: AbortSignal | undefined): Promise<void> {
     for (let untried = this.#urls.length - 1; untried >= 0 && !signal?.aborted; untried -= 1) {
       const [address, now] = [this.#current, performance.now()];
-      if (now - this.#indexAt < RECENT_MS || now >= deadline) {
+      if (now >= deadline) {
         break;
       }
       // Without an index, a retry may be refused. So the last address gets more time.
-      // The first one is left early if it hangs.
-      const lookupMs = untried < this.#urls.length - 1 ? this.#lookupMs(address) : 0;
+      const lookupMs = this.#laterLookupMs(address, untried);
       const ms = within(deadline, untried > 0 ? LIVENESS_MS + lookupMs : (deadline - now) / 2);
       const reply = await this.#send(address, { method: "HEAD", path: "/livez", signal }, ms);
-      if (reply instanceof Reply) {
-        this.#note(reply.number("Pygmy-Index") ?? 0);
-      } else {
-        this.#leave(address);
+      if (reply instanceof Reply && reply.status < 500) {
+        this.#note(reply);
+        break;
       }
+      this.#leave(address);
     }
-    return this.#index;
+  }
+
+  /** The first address of a call gets no time for a lookup, so it is left early if it hangs. */
+  #laterLookupMs(address: number, untried: number): number {
+    return untried < this.#urls.length - 1 ? this.#lookupMs(address) : 0;
   }
 
   #lookupMs(address: number): number {
@@ -348,11 +403,40 @@ export class Core {
   }
 }
 
-function parseAddress(text: string): string {
-  const full = text.includes("://") ? text.trim() : `http://${text.trim()}`;
+function checkPath(path: string): void {
+  if (!/^\/v1\/[!-~]*$/.test(path)) {
+    throw new TypeError(`the path "${path}" must begin with /v1/ and be URL-encoded`);
+  }
+}
+
+/** A write with its key. */
+function checkedWrite(call: Call): Write {
+  checkPath(call.path);
+  if (call.method === "GET") {
+    throw new TypeError("GET is not the method of a write");
+  }
+  if (WITHOUT_KEY.test(call.path)) {
+    throw new TypeError(`a retry could repeat ${call.path}; use \`pygmy cluster\` for it`);
+  }
+  if (call.ifVersion !== undefined) {
+    required("ifVersion", call.ifVersion);
+  }
+  const key = required("the idempotency key", call.key ?? crypto.randomUUID());
+  if (!/^[!-~]{1,255}$/.test(key)) {
+    throw new TypeError("the idempotency key must be 1 to 255 visible ASCII characters");
+  }
+  return { ...call, key };
+}
+
+function parseAddress(text: string, needsTls: boolean): string {
+  const scheme = needsTls ? "https" : "http";
+  const full = text.includes("://") ? text.trim() : `${scheme}://${text.trim()}`;
   if (!/^https?:\/\/[^@?#]+$/i.test(full) || !URL.canParse(full)) {
     // The text may have a password.
     throw new TypeError("an address is invalid; use one like http://127.0.0.1:8080");
+  }
+  if (needsTls && !/^https/i.test(full)) {
+    throw new TypeError("a CA file is given, but http:// is not encrypted; use https://");
   }
   return new URL(full).href.replace(/\/+$/, "");
 }
@@ -374,15 +458,20 @@ function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
   });
 }
 
-function headersOf({ path, body, key, ifVersion, headers }: Call): Record<string, string> {
+function hasOrderKeys({ path, body }: Call): boolean {
   const batch = path === "/v1/orders/batch" && body ? (JSON.parse(body) as NewOrderBatch) : null;
+  return batch?.orders?.some((order) => order.idempotency_key) ?? false;
+}
+
+function headersOf(call: Call): Record<string, string> {
+  const { body, key, ifVersion, headers } = call;
   return {
     ...headers,
     ...(key !== undefined && { "Idempotency-Key": key }),
     ...(ifVersion !== undefined && { "If-Match": `"${ifVersion}"` }),
     ...(body !== undefined && { "Content-Type": "application/json" }),
     // The keys of the orders have precedence over that of the request.
-    ...(batch?.orders?.some((order) => order.idempotency_key) && { "Pygmy-Key-Made": "true" }),
+    ...(hasOrderKeys(call) && { "Pygmy-Key-Made": "true" }),
   };
 }
 
@@ -410,11 +499,12 @@ function mayPass(last: Result): boolean {
 
 /** The error of a write that may have taken effect. */
 function unsettled(
-  { method, path, body, ifVersion, key }: Call,
-  { outcome, since }: Attempts,
+  call: Call,
+  attempts: Attempts,
   reason: string,
   problem?: Problem,
 ): Error | undefined {
+  const [{ key }, { outcome }] = [call, attempts];
   if (outcome === "applied") {
     return new ResultLost(reason, problem);
   }
@@ -426,9 +516,17 @@ function unsettled(
   const detail = sentences.filter((one) => !/^Nothing was |Retry-Since/.test(one)).join(" ");
   let message = `the write with the key ${key} may have been applied: ${detail}`;
   if (problem?.code !== KEY_FORGOTTEN) {
-    message = `${message.replace(/\.$/, "")}. Pass \`pending\` of this error to \`resume\``;
+    const advice = attempts.isOpen
+      ? "Pass `pending` of this error to `resume`"
+      : "Only an earlier call with this key can have applied it. Repeat the call";
+    message = `${message.replace(/\.$/, "")}. ${advice}`;
   }
-  const sent: unknown = JSON.parse(body ?? "null");
-  const pending = { method, path, body: sent, if_version: ifVersion ?? null, key, since };
+  const pending = pendingOf({ ...call, key }, attempts);
   return new OutcomeUnknown(message, problem && { ...problem, detail, outcome }, pending);
+}
+
+function pendingOf(write: Write, { since, cluster }: LogDate): PendingWrite {
+  const { method, path, ifVersion, key } = write;
+  const body: unknown = JSON.parse(write.body ?? "null");
+  return { method, path, body, if_version: ifVersion ?? null, key, since, cluster };
 }

@@ -4,7 +4,7 @@ import type { LineProblem, Problem, WriteOutcome } from "./openapi.js";
 
 export const KEY_FORGOTTEN = "idempotency_key_forgotten";
 
-/** A write whose outcome is unknown, as JSON. It has no address and no token. */
+/** A write that any process can send or retry, as JSON. It has no address and no token. */
 export interface PendingWrite {
   method: string;
   path: string;
@@ -13,6 +13,8 @@ export interface PendingWrite {
   key: string;
   /** A log index from before the first attempt. */
   since: number;
+  /** The only cluster that may apply the write. */
+  cluster?: string | null;
 }
 
 /** The codes that a shop handles. `Refused.code` may be another one. */
@@ -51,7 +53,7 @@ export class Unavailable extends PygmyError {
   override readonly name = "Unavailable";
 }
 
-/** The reply is not one of a store. Nothing was changed. */
+/** The reply to a read is not one of a store. */
 export class UnexpectedReply extends PygmyError {
   override readonly name = "UnexpectedReply";
 }
@@ -67,7 +69,7 @@ export class OutcomeUnknown extends PygmyError {
   override readonly name = "OutcomeUnknown";
   override readonly outcome = "unknown";
   readonly pending: PendingWrite;
-  /** Whether no retry can settle the write. Then look for the order by its reference. */
+  /** Whether no retry can settle the write, as after a restore. Look for its reference. */
   readonly isKeyForgotten: boolean;
 
   constructor(message: string, problem: Problem | undefined, pending: PendingWrite) {

@@ -2287,7 +2287,7 @@ export interface components {
             };
             /** @description Another reading of that time, with day and month exchanged. The order is refused if it was imported with this one. */
             misread_at?: string | null;
-            /** @description Its number in the source. The store has it already if it has imported one with this number and a `placed_at` within 26 hours. Only a hash is stored; use `reference` to find it. */
+            /** @description Its number in the source. The store recognizes its sale and each of its refunds by this number, their times and their contents. Only a hash is stored; use `reference` to find it. */
             number: string;
             /**
              * Format: date-time
@@ -2360,13 +2360,50 @@ export interface components {
              */
             position: number;
         };
+        /** @description The amounts of imported orders in one currency. */
+        PastOrderSums: {
+            /** @description An ISO 4217 code. Missing if neither the orders nor the store have one. */
+            currency?: string | null;
+            /**
+             * Format: int32
+             * @description The decimals of its amounts. Missing if they are 2.
+             */
+            currency_decimals?: number | null;
+            /**
+             * Format: int64
+             * @description What returns, refunds and cancellations gave back, in cents.
+             */
+            refunded_cents: number;
+            /**
+             * Format: int64
+             * @description The tax in that, in cents.
+             */
+            refunded_tax_cents: number;
+            /**
+             * Format: int64
+             * @description What the customers paid, in cents.
+             */
+            sales_cents: number;
+            /**
+             * Format: int64
+             * @description The tax in that, in cents.
+             */
+            sales_tax_cents: number;
+        };
         /** @description `POST /v1/orders/import`. */
         PastOrders: {
+            /** @description `true`: the source uses its numbers again, as a till that counts from 1 each day. Then an order is imported although the store has a similar one with its number at another time. */
+            numbers_repeat?: boolean;
             /** @description The orders. Each is imported or refused by itself. */
             orders: components["schemas"]["PastOrder"][];
         };
         /** @description The result of `POST /v1/orders/import`. */
         PastOrdersReport: {
+            /**
+             * Format: int64
+             * @description The new orders that are credit notes with further refunds of an order that the store had. Missing without any.
+             */
+            completed?: number;
             /**
              * Format: int64
              * @description New orders.
@@ -2391,6 +2428,8 @@ export interface components {
              * @description Refused orders.
              */
             refused: number;
+            /** @description What the new orders add to the journal, by currency. Missing below feature level 13. */
+            sums?: components["schemas"]["PastOrderSums"][] | null;
         };
         /** @description A return, a refund without goods, or the cancellation of a `PastOrder`. */
         PastRefund: {
@@ -3075,6 +3114,7 @@ export type OrderShipmentLine = components['schemas']['OrderShipmentLine'];
 export type PastOrder = components['schemas']['PastOrder'];
 export type PastOrderLine = components['schemas']['PastOrderLine'];
 export type PastOrderProblem = components['schemas']['PastOrderProblem'];
+export type PastOrderSums = components['schemas']['PastOrderSums'];
 export type PastOrders = components['schemas']['PastOrders'];
 export type PastOrdersReport = components['schemas']['PastOrdersReport'];
 export type PastRefund = components['schemas']['PastRefund'];
@@ -3547,6 +3587,8 @@ export interface operations {
                 dry_run?: boolean;
                 /** @description `new`: use the stock in the file for new items only; `set`: for every item. */
                 stock?: "new" | "set";
+                /** @description With `stock=set`: the `Pygmy-Index` of a dry run. An item that was sold or changed after it keeps its stock, and counts in `stock_kept`. */
+                unchanged_since?: number;
                 /** @description The fields of columns with names of their own, as `COLUMN=FIELD`, separated by commas. An empty field leaves the column out. Fields are `id`, `title`, `topic`, `price_cents`, `price`, `stock` and `sku`. */
                 map?: string;
                 /** @description The encoding of the text, such as `windows-1252`. Default: by its byte order mark or its content. */
@@ -4001,16 +4043,20 @@ export interface operations {
                 fulfillment?: "ready" | "waiting";
                 /** @description Only orders with exactly this customer. */
                 customer?: string;
+                /** @description Only orders whose customer contains each word of this text. Case and accents are ignored. A request searches about 65,000 orders, so a page can be empty and still have a `next_cursor`. */
+                customer_contains?: string;
                 /** @description Only orders with exactly this reference. */
                 reference?: string;
                 /** @description Only orders with this status. */
                 status?: "placed" | "cancelled";
                 /** @description Only orders with exactly this label. */
                 label?: string;
-                /** @description Only orders placed at this time or later. A date means its first moment in UTC. */
+                /** @description Only orders placed at this time or later. A date means its first moment. */
                 from?: string;
-                /** @description Only orders placed before this time. A date means its first moment in UTC. */
+                /** @description Only orders placed before this time. A date means its first moment. */
                 to?: string;
+                /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
+                time_zone?: string;
                 /** @description `id`: the oldest orders first; `-id`: the newest first. */
                 sort?: "id" | "-id";
                 /** @description The maximum number of rows on the page. */

@@ -13,6 +13,9 @@ from typing import Any, cast
 from ._errors import KEY_FORGOTTEN
 from .types import Problem, WriteOutcome
 
+# These refusals depend on the token or the moment.
+OF_MOMENT = (401, 403, 408, 429)
+
 
 @dataclass
 class Reply:
@@ -56,8 +59,12 @@ class Attempts:
 
     since: int
     """A log index from before each attempt that may have been applied."""
+    cluster: str | None
+    """The cluster of that index."""
     open: int = 0
     """The attempts that may have reached a log."""
+    is_shared: bool = False
+    """Whether another process may have used the key."""
     is_dated: bool = True
     """Whether a first attempt names `since`."""
     settled: WriteOutcome | None = None
@@ -65,14 +72,17 @@ class Attempts:
     @property
     def outcome(self) -> WriteOutcome:
         """The outcome of the write."""
-        return self.settled or ("unknown" if self.open > 0 else "not_applied")
+        return self.settled or ("unknown" if self.open > 0 or self.is_shared else "not_applied")
 
     def begin(self) -> dict[str, str]:
-        """Begins an attempt, and returns the header that dates it."""
+        """Begins an attempt, and returns the headers that date it."""
         self.open += 1
+        headers = {"Pygmy-Since-Cluster": self.cluster} if self.cluster else {}
         if self.open > 1:
-            return {"Pygmy-Retry-Since": str(self.since)}
-        return {"Pygmy-Since": str(self.since)} if self.is_dated else {}
+            headers["Pygmy-Retry-Since"] = str(self.since)
+        elif self.is_dated:
+            headers["Pygmy-Since"] = str(self.since)
+        return headers
 
     def not_sent(self) -> None:
         """Ends an attempt of which no byte was sent."""
@@ -83,8 +93,12 @@ class Attempts:
         if reply.is_success:
             self.settled = "applied"
             return False
-        stated = reply.document or {}
-        # A proxy that refuses a request does not forward it.
+        # A proxy can send a page with any status after it has forwarded the write.
+        if (stated := reply.problem) is None:
+            return False
+        cluster = reply.headers.get("pygmy-cluster-id")
+        self.cluster = self.cluster or cluster
+        # The refusal of an unknown route states no outcome.
         outcome = stated.get("outcome") or ("not_applied" if 400 <= reply.status < 500 else None)
         # Earlier versions mark a recorded refusal only when they repeat it.
         marks = [reply.headers.get(name) for name in ("pygmy-recorded", "idempotent-replayed")]
@@ -94,11 +108,15 @@ class Attempts:
             self.settled = "not_applied"
         elif outcome == "not_applied":
             self.open -= 1
+            # Any process would have got a refusal that is about the request itself.
+            self.is_shared &= (
+                reply.status >= 500 or reply.status in OF_MOMENT or stated["code"] == KEY_FORGOTTEN
+            )
         if (earlier := reply.number("pygmy-retry-since")) is not None:
             self.since = min(self.since, earlier)
         index = reply.number("pygmy-index")
         if index is None or self.open or not self.is_dated or stated.get("code") != KEY_FORGOTTEN:
             return False
         # With few keys and many writes, the new index could be too old again.
-        self.since, self.is_dated = index, False
+        self.since, self.cluster, self.is_dated = index, cluster or self.cluster, False
         return True

@@ -13,18 +13,17 @@ import httpx
 from ._attempts import Reply
 from ._core import Core, NoReply, Pause, Send, Steps
 from ._operations import Operations
+from ._pools import LoopPools, ProcessPools
 from .types import Consistency
 
 T = TypeVar("T")
-Http = TypeVar("Http", httpx.Client, httpx.AsyncClient)
+Pools = TypeVar("Pools", ProcessPools, LoopPools)
 
-# An idle connection is closed earlier than a server closes it.
-LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=64, keepalive_expiry=20)
 TIMED_OUT = NoReply("no reply in time", was_sent=True)
 
 
-class _Base(Operations, Generic[Http]):
-    _http_type: type[Http]
+class _Base(Operations, Generic[Pools]):
+    _pools_type: type[Pools]
 
     def __init__(
         self,
@@ -41,29 +40,27 @@ class _Base(Operations, Generic[Http]):
             urls: Facades or nodes of one store, as a list or separated by commas.
             token: The secret of an access token.
             ca_file: A PEM file with the authorities to trust, in place of those of the system.
+                It means TLS, so an address with `http://` is an error.
             timeout_s: The time for all attempts of a call together.
             consistency: The level of reads; by default `linearizable`.
         """
-        self._core = Core(urls, token, timeout_s, consistency)
+        self._core = Core(urls, token, timeout_s, consistency, needs_tls=bool(ca_file))
         # Loading the authorities of the system is slow, so plain HTTP gets none.
         if self._core.urls[0].startswith("https:"):
             trust = ssl.create_default_context(cafile=ca_file)
         else:
             trust = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        # Neither a redirect nor a proxy of the environment may get the token.
-        self._http: Http = self._http_type(
-            verify=trust, limits=LIMITS, follow_redirects=False, trust_env=False
-        )
+        self._pools: Pools = self._pools_type(trust)
 
 
-class Client(_Base[httpx.Client]):
-    """A blocking client of a store. Threads may share it."""
+class Client(_Base[ProcessPools]):
+    """A blocking client of a store. Threads and forked processes may share it."""
 
-    _http_type = httpx.Client
+    _pools_type = ProcessPools
 
     def close(self) -> None:
-        """Closes the connections."""
-        self._http.close()
+        """Closes the connections of this process."""
+        self._pools.close()
 
     def __enter__(self) -> Self:
         return self
@@ -89,7 +86,7 @@ class Client(_Base[httpx.Client]):
         # The timeouts of httpx limit each wait, but not a reply that arrives slowly.
         deadline, body = time.monotonic() + step.timeout_s, bytearray()
         try:
-            with self._http.stream(**_arguments(step)) as response:
+            with self._pools.current().stream(**_arguments(step)) as response:
                 for chunk in response.iter_bytes():
                     if body and time.monotonic() > deadline:
                         return TIMED_OUT
@@ -99,14 +96,14 @@ class Client(_Base[httpx.Client]):
         return Reply(response.status_code, response.headers, bytes(body))
 
 
-class AsyncClient(_Base[httpx.AsyncClient]):
-    """A client of a store for asyncio. The tasks of one event loop may share it."""
+class AsyncClient(_Base[LoopPools]):
+    """A client of a store for asyncio. Tasks, event loops and forked processes may share it."""
 
-    _http_type = httpx.AsyncClient
+    _pools_type = LoopPools
 
     async def aclose(self) -> None:
-        """Closes the connections."""
-        await self._http.aclose()
+        """Closes the connections of this event loop."""
+        await self._pools.close()
 
     async def __aenter__(self) -> Self:
         return self
@@ -129,9 +126,10 @@ class AsyncClient(_Base[httpx.AsyncClient]):
         if isinstance(step, Pause):
             await asyncio.sleep(step.seconds)
             return None
+        pool = await self._pools.current()
         try:
             async with asyncio.timeout(step.timeout_s):
-                response = await self._http.request(**_arguments(step))
+                response = await pool.request(**_arguments(step))
         except TimeoutError:
             return TIMED_OUT
         # With asyncio, httpx passes on the errors of TLS that follow the handshake.

@@ -7,6 +7,7 @@ send its result back, so both have the same rules.
 import ipaddress
 import json
 import math
+import os
 import random
 import re
 import secrets
@@ -14,10 +15,11 @@ import threading
 import time
 from collections.abc import Generator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, NoReturn, TypeAlias, TypeVar
 from urllib.parse import urlsplit
 
 from ._attempts import Attempts, Reply
+from ._echo import is_misdirected, mark
 from ._errors import (
     KEY_FORGOTTEN,
     OutcomeUnknown,
@@ -80,6 +82,8 @@ class NoReply:
 
 T = TypeVar("T")
 Steps: TypeAlias = Generator[Send | Pause, Any, T]
+# A log index, and its cluster if a server has named it.
+Date: TypeAlias = tuple[int, str | None]
 
 
 @dataclass(frozen=True)
@@ -105,8 +109,10 @@ class Core:
         token: str | None,
         timeout_s: float,
         consistency: Consistency | None,
+        needs_tls: bool,
     ) -> None:
-        self.urls = [_parse(url) for url in (urls.split(",") if isinstance(urls, str) else urls)]
+        listed = urls.split(",") if isinstance(urls, str) else urls
+        self.urls = [_parse(url, needs_tls) for url in listed]
         if len({url.split(":")[0] for url in self.urls}) != 1:
             raise ValueError("name at least one address; all or none must begin with https://")
         if not 0 < timeout_s < math.inf:
@@ -119,32 +125,44 @@ class Core:
         self._timeout_s = timeout_s
         self.consistency = consistency
         self.session_index = 0
-        self._lock = threading.Lock()
+        self._locks: dict[int, threading.Lock] = {}
         self._current = 0
         self._has_moved, self._checked_at = True, -math.inf
-        self._index, self._index_at = 0, -math.inf
-        # For each key with an unknown outcome, a log index from before its first attempt.
-        self._unsettled: dict[str, int] = {}
+        self._date: Date = (0, None)
+        self._dated_at = -math.inf
+        # For each key with an unknown outcome, a date from before its first attempt.
+        self._unsettled: dict[str, Date] = {}
 
-    def call(self, call: Call, since: int | None = None) -> Steps[Reply]:
+    @property
+    def _lock(self) -> threading.Lock:
+        """The lock of this process. A fork copies a held lock, but not the thread that holds it."""
+        return self._locks.setdefault(os.getpid(), threading.Lock())
+
+    def call(self, call: Call, since: Date | None = None) -> Steps[Reply]:
         """Sends a call until it has a final reply or its time is over. `since` makes it a retry."""
-        if not re.fullmatch("/v1/[!-~]*", call.path):
-            raise ValueError(f"the path {call.path!r} must begin with /v1/ and be URL-encoded")
         deadline = time.monotonic() + self._timeout_s + call.wait_s
         if call.method == "GET":
+            _check_path(call.path)
             if conflict := (yield from self._compare_clusters(deadline)):
                 raise refusal(conflict)
             return (yield from self._retry(call, None, deadline))
-        if WITHOUT_KEY.match(call.path):
-            raise ValueError(f"a retry could repeat {call.path}; use `pygmy cluster` for it")
-        key = secrets.token_hex(16) if call.key is None else call.key
-        if not re.fullmatch("[!-~]{1,255}", key):
-            raise ValueError("the idempotency key must be 1 to 255 visible ASCII characters")
-        # The copy keeps later changes by the caller out of the retries.
-        call = replace(call, key=key, body=json.loads(json.dumps(call.body, allow_nan=False)))
+        is_shared = call.key is not None or _has_order_keys(call)
+        call, key = _checked_write(call)
         if since is not None:
             self._remember(key, since)
-        return (yield from self._write(call, key, deadline))
+        return (yield from self._write(call, key, is_shared, deadline))
+
+    def prepare(self, call: Call) -> Steps[PendingWrite]:
+        """Dates a write without sending it."""
+        call, key = _checked_write(call)
+        deadline = time.monotonic() + self._timeout_s
+        if conflict := (yield from self._compare_clusters(deadline)):
+            raise refusal(conflict)
+        # The known date may be from before a restore, and a retry cannot renew it.
+        yield from self._request_date(deadline)
+        if self._dated_at == -math.inf:
+            raise Unavailable(f"the store at {self.urls[0]} did not answer with a log index")
+        return _pending(call, key, self._unsettled.get(key, self._date))
 
     def note_session(self, index: int) -> None:
         """Moves the session forward to a log index."""
@@ -172,22 +190,20 @@ class Core:
         has_lookup = _has_host_name(self.urls[address]) and not is_first_of_several
         return CONNECT_S + LOOKUP_S if has_lookup else CONNECT_S
 
-    def _write(self, call: Call, key: str, deadline: float) -> Steps[Reply]:
+    def _write(self, call: Call, key: str, is_shared: bool, deadline: float) -> Steps[Reply]:
         conflict = yield from self._compare_clusters(deadline)
         since = self._unsettled.get(key)
+        if not conflict and since is None and time.monotonic() - self._dated_at >= RECENT_S:
+            yield from self._request_date(deadline)
+        attempts = Attempts(*(since or self._date), open=1 if since else 0, is_shared=is_shared)
         if conflict:
-            attempts = Attempts(since or 0, open=int(since is not None))
             raise _unsettled(call, attempts, conflict["detail"], conflict) or refusal(conflict)
-        if since is None:
-            attempts = Attempts((yield from self._recent_index(deadline)))
-        else:
-            attempts = Attempts(since, open=1)
         try:
             return (yield from self._retry(call, attempts, deadline))
         finally:
             # This also runs if the call is cancelled.
-            if attempts.outcome == "unknown":
-                self._remember(key, attempts.since)
+            if attempts.open and not attempts.settled:
+                self._remember(key, (attempts.since, attempts.cluster))
             elif since is not None:
                 with self._lock:
                     self._unsettled.pop(key, None)
@@ -201,15 +217,18 @@ class Core:
             address, untried = self._current, untried - 1
             url = self.urls[address]
             timeout_s = _within(deadline, ATTEMPT_S + call.wait_s)
-            dated = {**headers, **attempts.begin()} if attempts else headers
+            marked = headers | mark(call.method, url + call.path)
+            dated = marked | attempts.begin() if attempts else marked
             connect_s = self._connect_s(address, untried)
             reply = yield Send(call.method, url + call.path, timeout_s, dated, body, connect_s)
+            if isinstance(reply, Reply) and is_misdirected(call.method, marked, reply.headers):
+                reply = NoReply("the reply belongs to another request", was_sent=True)
             if isinstance(reply, Reply):
-                self._note(reply.number("pygmy-index"))
+                self._note(reply)
                 if attempts and attempts.answered(reply):
                     # The known index may be that of a store before its restore.
                     with self._lock:
-                        self._index = attempts.since
+                        self._date = (attempts.since, attempts.cluster)
                     continue
                 if reply.is_success:
                     return reply
@@ -249,36 +268,39 @@ class Core:
                 self.session_index = 0
         return refusal(problem)
 
-    def _note(self, index: int | None) -> None:
-        if index is not None:
+    def _note(self, reply: Reply) -> None:
+        if (index := reply.number("pygmy-index")) is not None:
             self.note_session(index)
             with self._lock:
-                self._index, self._index_at = max(self._index, index), time.monotonic()
+                known, cluster = self._date
+                named = reply.headers.get("pygmy-cluster-id", cluster)
+                self._date = (max(known, index) if named == cluster else index, named)
+                self._dated_at = time.monotonic()
 
-    def _remember(self, key: str, since: int) -> None:
+    def _remember(self, key: str, since: Date) -> None:
         with self._lock:
             keys = self._unsettled
             if len(keys) >= KEYS_MAX and key not in keys:
-                del keys[min(keys, key=keys.__getitem__)]
+                del keys[min(keys, key=lambda one: keys[one][0])]
             # Calls with one key may be concurrent.
-            keys[key] = min(since, keys.get(key, since))
+            index, cluster = keys.get(key, since)
+            keys[key] = (min(since[0], index), since[1] or cluster)
 
-    def _recent_index(self, deadline: float) -> Steps[int]:
-        """Returns a log index. Requests one first, unless a recent reply had one."""
+    def _request_date(self, deadline: float) -> Steps[None]:
+        """Requests a log index from the first address that is reachable."""
         for untried in reversed(range(len(self.urls))):
             address, now = self._current, time.monotonic()
-            if now - self._index_at < RECENT_S or now >= deadline:
+            if now >= deadline:
                 break
             # Without an index, a retry may be refused. So the last address gets more time.
             connect_s = self._connect_s(address, untried)
             timeout_s = _within(deadline, connect_s if untried else (deadline - now) / 2)
             livez = f"{self.urls[address]}/livez"
             reply = yield Send("HEAD", livez, timeout_s, connect_s=connect_s)
-            if isinstance(reply, Reply):
-                self._note(reply.number("pygmy-index") or 0)
-            else:
-                self._leave(address)
-        return self._index
+            if isinstance(reply, Reply) and reply.status < 500:
+                self._note(reply)
+                break
+            self._leave(address)
 
     def _compare_clusters(self, deadline: float) -> Steps[Problem | None]:
         """Refuses addresses of different clusters, which may run side by side after a restore."""
@@ -303,12 +325,40 @@ class Core:
         return own_problem(409, "wrong_state", "Wrong state", detail)
 
 
-def _parse(text: str) -> str:
-    url = urlsplit(text.strip() if "://" in text else f"http://{text.strip()}")
+def _check_path(path: str) -> None:
+    if not re.fullmatch("/v1/[!-~]*", path):
+        raise ValueError(f"the path {path!r} must begin with /v1/ and be URL-encoded")
+
+
+def _checked_write(call: Call) -> tuple[Call, str]:
+    """Returns a write with its key, and with a copy of its body that the caller cannot change."""
+    _check_path(call.path)
+    if call.method not in ("POST", "PUT", "PATCH", "DELETE"):
+        raise ValueError(f"{call.method!r} is not the method of a write")
+    if WITHOUT_KEY.match(call.path):
+        raise ValueError(f"a retry could repeat {call.path}; use `pygmy cluster` for it")
+    if call.if_version is not None and not re.fullmatch("[0-9]+", str(call.if_version)):
+        raise ValueError(f"if_version is {call.if_version!r}; it must be an integer")
+    key = secrets.token_hex(16) if call.key is None else call.key
+    if not re.fullmatch("[!-~]{1,255}", key):
+        raise ValueError("the idempotency key must be 1 to 255 visible ASCII characters")
+    body = json.loads(json.dumps(call.body), parse_float=_no_float, parse_constant=_no_float)
+    return replace(call, key=key, body=body), key
+
+
+def _no_float(text: str) -> NoReturn:
+    raise ValueError(f"the body has the number {text}; use integers, and cents for amounts")
+
+
+def _parse(text: str, needs_tls: bool) -> str:
+    scheme = "https" if needs_tls else "http"
+    url = urlsplit(text.strip() if "://" in text else f"{scheme}://{text.strip()}")
     is_plain = not (url.query or url.fragment or "@" in url.netloc or url.port == 0)
     if url.scheme not in ("http", "https") or not url.hostname or not is_plain:
         # The text may have a password.
         raise ValueError("an address is invalid; use one like http://127.0.0.1:8080")
+    if needs_tls and url.scheme != "https":
+        raise ValueError("a CA file is given, but http:// is not encrypted; use https://")
     return url.geturl().rstrip("/")
 
 
@@ -324,16 +374,20 @@ def _within(deadline: float, seconds: float) -> float:
     return max(min(seconds, deadline - time.monotonic()), ATTEMPT_MIN_S)
 
 
+def _has_order_keys(call: Call) -> bool:
+    orders = (call.body or {}).get("orders", []) if call.path == "/v1/orders/batch" else []
+    return any(order.get("idempotency_key") for order in orders)
+
+
 def _headers_of(call: Call) -> dict[str, str]:
     headers = dict(call.headers)
     if call.key is not None:
         headers["Idempotency-Key"] = call.key
     if call.if_version is not None:
-        headers["If-Match"] = f'"{call.if_version:d}"'
+        headers["If-Match"] = f'"{call.if_version}"'
     if call.body is not None:
         headers["Content-Type"] = "application/json"
-    orders = (call.body or {}).get("orders", []) if call.path == "/v1/orders/batch" else []
-    if any(order.get("idempotency_key") for order in orders):
+    if _has_order_keys(call):
         # The keys of the orders have precedence over that of the request.
         headers["Pygmy-Key-Made"] = "true"
     return headers
@@ -362,13 +416,21 @@ def _unsettled(
         problem = {**problem, "detail": reason, "outcome": "unknown"}
     message = f"the write with the key {call.key} may have been applied: {reason}"
     if not problem or problem["code"] != KEY_FORGOTTEN:
-        message = f"{message.rstrip('.')}. Pass `pending` of this error to `resume`"
-    pending = PendingWrite(
+        advice = "Pass `pending` of this error to `resume`"
+        if not attempts.open:
+            advice = "Only an earlier call with this key can have applied it. Repeat the call"
+        message = f"{message.rstrip('.')}. {advice}"
+    pending = _pending(call, call.key, (attempts.since, attempts.cluster))
+    return OutcomeUnknown(message, problem, pending)
+
+
+def _pending(call: Call, key: str, date: Date) -> PendingWrite:
+    return PendingWrite(
         method=call.method,
         path=call.path,
         body=call.body,
         if_version=call.if_version,
-        key=call.key,
-        since=attempts.since,
+        key=key,
+        since=date[0],
+        cluster=date[1],
     )
-    return OutcomeUnknown(message, problem, pending)

@@ -1,6 +1,6 @@
 """The errors of a call, one for each thing that the caller can do next."""
 
-from typing import Any, ClassVar, TypedDict, cast
+from typing import Any, ClassVar, NotRequired, TypedDict, cast
 
 from .types import LineProblem, Problem, WriteOutcome
 
@@ -8,7 +8,7 @@ KEY_FORGOTTEN = "idempotency_key_forgotten"
 
 
 class PendingWrite(TypedDict):
-    """A write whose outcome is unknown, as JSON. It has no address and no token."""
+    """A write that any process can send or retry, as JSON. It has no address and no token."""
 
     method: str
     path: str
@@ -17,6 +17,8 @@ class PendingWrite(TypedDict):
     key: str
     since: int
     """A log index from before the first attempt."""
+    cluster: NotRequired[str | None]
+    """The only cluster that may apply the write."""
 
 
 class PygmyError(Exception):
@@ -45,7 +47,7 @@ class Unavailable(PygmyError):
 
 
 class UnexpectedReply(PygmyError):
-    """The reply is not one of a store. Nothing was changed."""
+    """The reply to a read is not one of a store."""
 
 
 class ResultLost(PygmyError):
@@ -66,7 +68,7 @@ class OutcomeUnknown(PygmyError):
 
     @property
     def is_key_forgotten(self) -> bool:
-        """Whether no retry can settle the write. Then look for the order by its reference."""
+        """Whether no retry can settle the write, as after a restore. Look for its reference."""
         return self.code == KEY_FORGOTTEN
 
 

@@ -1,5 +1,6 @@
 """The methods of both clients. The fields of a body or a query are keyword arguments."""
 
+import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Literal, TypedDict, Unpack
 from urllib.parse import quote, urlencode
@@ -59,16 +60,33 @@ class Operations:
         return self._write(method, _with_query(path, query or {}), body, key, if_version)
 
     @Operation
-    def resume(self, pending: PendingWrite) -> Steps[Any]:
-        """Retries the write of an `OutcomeUnknown`, also in another process, and returns its reply.
+    def prepare(
+        self,
+        method: Literal["POST", "PUT", "PATCH", "DELETE"],
+        path: str,
+        *,
+        query: Mapping[str, object] | None = None,
+        body: Mapping[str, object] | None = None,
+        key: str | None = None,
+        if_version: int | None = None,
+    ) -> Steps[PendingWrite]:
+        """Returns a write of `request` without sending it. Store it, and pass it to `resume`."""
+        call = Call(method, _with_query(path, query or {}), body, key, if_version)
+        return self._core.prepare(call)
 
-        The write is not applied twice, even if the store has forgotten its key.
+    @Operation
+    def resume(self, pending: PendingWrite) -> Steps[Any]:
+        """Sends the write of `prepare` or of an `OutcomeUnknown`, and returns its reply.
+
+        Any process may do so. The write is not applied twice even if the store has forgotten its
+        key, and a store that was restored since then refuses it.
         """
-        key, since = pending["key"], pending["since"]
-        if not isinstance(key, str) or not isinstance(since, int) or pending["method"] == "GET":
-            raise ValueError("cannot resume the write: pass `pending` of an OutcomeUnknown")
+        key, since, cluster = pending["key"], pending["since"], pending.get("cluster")
+        is_dated = isinstance(since, int) and (cluster is None or re.fullmatch("[!-~]+", cluster))
+        if not isinstance(key, str) or not is_dated or pending["method"] == "GET":
+            raise ValueError("cannot resume the write: pass `pending` of an error, or of `prepare`")
         call = Call(pending["method"], pending["path"], pending["body"], key, pending["if_version"])
-        return (yield from self._core.call(call, since)).document
+        return (yield from self._core.call(call, (since, cluster))).document
 
     @Operation
     def get_item(self, item: int, /) -> Steps[t.Item]:
@@ -78,12 +96,13 @@ class Operations:
     @Operation
     def get_items(self, ids: Iterable[int], /) -> Steps[list[t.Item]]:
         """Reads the items of a cart at one log index, in this order, without the unknown ones."""
-        return self._read_items("ids", ids)
+        return self._read_items("ids", (_text("an item", item) for item in ids))
 
     @Operation
     def get_items_by_sku(self, skus: Iterable[str], /) -> Steps[list[t.Item]]:
         """Does the same as `get_items` for SKUs."""
-        return self._read_items("skus", (s.replace("%", "%25").replace(",", "%2C") for s in skus))
+        escaped = (_text("a SKU", sku).replace("%", "%25").replace(",", "%2C") for sku in skus)
+        return self._read_items("skus", escaped)
 
     @Listing
     def list_items(self, **query: Unpack[t.ListItemsParametersQuery]) -> Pages[t.Item]:
@@ -246,6 +265,19 @@ class Operations:
         return self._pages("/v1/orders", "orders", {"from": from_, **query})
 
     @Listing
+    def list_orders_of(
+        self,
+        name: str,
+        /,
+        *,
+        from_: str | None = None,
+        **query: Unpack[t.ListOrdersParametersQuery],
+    ) -> Pages[t.Order]:
+        """Iterates over the orders of the customer with this name. A missing name is an error."""
+        customer = _required("the customer", name)
+        return self._pages("/v1/orders", "orders", {"from": from_, **query, "customer": customer})
+
+    @Listing
     def list_journal(
         self, *, from_: str | None = None, **query: Unpack[t.ListJournalParametersQuery]
     ) -> Pages[t.JournalRow]:
@@ -283,7 +315,7 @@ class Operations:
     def _read_changes(
         self, position: Position | None, kinds: Iterable[str], wait_ms: int
     ) -> Steps[FeedPage]:
-        after = position["after"] if position else None
+        after = _required("`after` of the position", position["after"]) if position else None
         query = {"after": after, "kinds": ",".join(kinds) or None, "limit": FEED_LIMIT}
         path = _with_query("/v1/changes", {**query, "wait_ms": wait_ms})
         detail = "The store was restored or replaced, so the position of this feed is not valid."
@@ -297,8 +329,8 @@ class Operations:
         cluster, page = reply.headers.get("pygmy-cluster-id", ""), reply.document or {}
         if position and position["cluster"] != cluster:
             raise refusal(restored)
-        after = page["next_after"]
-        return FeedPage(changes=page["changes"], position=Position(cluster=cluster, after=after))
+        reached = Position(cluster=cluster, after=page["next_after"])
+        return FeedPage(changes=page["changes"], position=reached)
 
     def _read(self, path: str, query: Mapping[str, object]) -> Steps[Any]:
         headers = {}
@@ -337,13 +369,29 @@ class Operations:
         return next_page
 
 
+def _text(what: str, value: object) -> str:
+    """Returns a value for a URL, which would otherwise have `None` or `nan` as a name."""
+    if value is None or isinstance(value, bool | float):
+        raise ValueError(f"{what} is {value!r}; it must be an integer or a string")
+    return str(value)
+
+
+def _required(what: str, value: object) -> str:
+    if not (text := _text(what, value)).strip():
+        raise ValueError(f"{what} is empty; it needs a value")
+    return text
+
+
 def _path(*segments: object) -> str:
-    return "/v1/" + "/".join(quote(str(segment), safe="") for segment in segments)
+    texts = [_required("a part of the path", segment) for segment in segments]
+    if {".", ".."}.intersection(texts):
+        raise ValueError("a part of the path has only dots, which would name another route")
+    return "/v1/" + "/".join(quote(text, safe="") for text in texts)
 
 
 def _with_query(path: str, query: Mapping[str, object]) -> str:
     given = {
-        name: str(value).lower() if isinstance(value, bool) else value
+        name: str(value).lower() if isinstance(value, bool) else _text(name, value)
         for name, value in query.items()
         if value is not None
     }

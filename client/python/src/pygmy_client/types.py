@@ -665,9 +665,28 @@ class PastOrderProblem(TypedDict):
     """The position of the order in the request, from 0."""
 
 
+class PastOrderSums(TypedDict):
+    """The amounts of imported orders in one currency."""
+
+    currency: NotRequired[str | None]
+    """An ISO 4217 code. Missing if neither the orders nor the store have one."""
+    currency_decimals: NotRequired[int | None]
+    """The decimals of its amounts. Missing if they are 2."""
+    refunded_cents: int
+    """What returns, refunds and cancellations gave back, in cents."""
+    refunded_tax_cents: int
+    """The tax in that, in cents."""
+    sales_cents: int
+    """What the customers paid, in cents."""
+    sales_tax_cents: int
+    """The tax in that, in cents."""
+
+
 class PastOrdersReport(TypedDict):
     """The result of `POST /v1/orders/import`."""
 
+    completed: NotRequired[int]
+    """The new orders that are credit notes with further refunds of an order that the store had. Missing without any."""
     created: int
     """New orders."""
     dry_run: bool
@@ -680,6 +699,8 @@ class PastOrdersReport(TypedDict):
     """The reasons of the first 100 of them, by position."""
     refused: int
     """Refused orders."""
+    sums: NotRequired[list[PastOrderSums] | None]
+    """What the new orders add to the journal, by currency. Missing below feature level 13."""
 
 
 class PastReturnLine(TypedDict):
@@ -1093,6 +1114,7 @@ ExportParametersQuery = TypedDict(
 class ImportItemsParametersQuery(TypedDict):
     dry_run: NotRequired[bool]
     stock: NotRequired[Literal['new', 'set']]
+    unchanged_since: NotRequired[int]
     map: NotRequired[str]
     """At most 4096 bytes in UTF-8."""
     encoding: NotRequired[str]
@@ -1178,11 +1200,13 @@ ListOrdersParametersQuery = TypedDict(
         'sku': NotRequired[str],
         'fulfillment': NotRequired[Literal['ready', 'waiting']],
         'customer': NotRequired[str],
+        'customer_contains': NotRequired[str],
         'reference': NotRequired[str],
         'status': NotRequired[Literal['placed', 'cancelled']],
         'label': NotRequired[str],
         'from': NotRequired[str],
         'to': NotRequired[str],
+        'time_zone': NotRequired[str],
         'sort': NotRequired[Literal['id', '-id']],
         'limit': NotRequired[int],
         'cursor': NotRequired[str],
@@ -1734,7 +1758,7 @@ class PastOrder(TypedDict):
     misread_at: NotRequired[str | None]
     """Another reading of that time, with day and month exchanged. The order is refused if it was imported with this one."""
     number: str
-    """Its number in the source. The store has it already if it has imported one with this number and a `placed_at` within 26 hours. Only a hash is stored; use `reference` to find it."""
+    """Its number in the source. The store recognizes its sale and each of its refunds by this number, their times and their contents. Only a hash is stored; use `reference` to find it."""
     placed_at: str
     """The time of the sale, RFC 3339."""
     reference: NotRequired[str | None]
@@ -1752,6 +1776,8 @@ class PastOrder(TypedDict):
 class PastOrders(TypedDict):
     """`POST /v1/orders/import`."""
 
+    numbers_repeat: NotRequired[bool]
+    """`true`: the source uses its numbers again, as a till that counts from 1 each day. Then an order is imported although the store has a similar one with its number at another time."""
     orders: list[PastOrder]
     """The orders. Each is imported or refused by itself."""
 
