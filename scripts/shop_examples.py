@@ -63,17 +63,17 @@ def start(command, log):
 
 
 class LossyProxy(BaseHTTPRequestHandler):
-    """Forwards writes to a store, and loses some of the replies."""
+    """Forwards requests to a store, and loses some of the replies."""
 
     replies = itertools.count()
 
     def do_POST(self):
-        """Forwards a write. A lost reply is a closed connection."""
+        """Forwards a request. A lost reply is a closed connection."""
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
         names = {"Content-Type", "Idempotency-Key", "Pygmy-Since", "Pygmy-Retry-Since"}
         headers = {name: self.headers[name] for name in names if name in self.headers}
         url = self.server.store + self.path
-        request = urllib.request.Request(url, body, headers, method="POST")
+        request = urllib.request.Request(url, body, headers, method=self.command)
         try:
             reply = urllib.request.urlopen(request, timeout=TIMEOUT_S)
         except urllib.error.HTTPError as error:
@@ -89,6 +89,8 @@ class LossyProxy(BaseHTTPRequestHandler):
                     self.send_header(name, value)
             self.end_headers()
             self.wfile.write(body)
+
+    do_GET = do_POST
 
     def do_HEAD(self):
         """Forwards the request for a log index, which dates the writes of a client."""

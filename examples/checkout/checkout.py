@@ -6,11 +6,11 @@ The arguments are the store, the customer, and the lines of the cart as ITEM:QUA
 price, in cents, is the one that the customer has seen. Needs the package of client/python.
 """
 
-import json
 import sys
 import time
+import uuid
 
-from pygmy_client import Client, OutcomeUnknown, Refused, WrongState
+from pygmy_client import Client, OutcomeUnknown, PendingWrite, PygmyError, Refused
 from pygmy_client.types import LineProblem, NewOrderLine, Order
 
 
@@ -34,11 +34,32 @@ def pay(cents: int) -> None:
     print(f"Paid {cents} cents.")
 
 
+def refund(cents: int) -> None:
+    """Takes the place of the payment provider."""
+    print(f"Refunded {cents} cents.")
+
+
+def settle(store: Client, pending: PendingWrite) -> Order | None:
+    """Returns the order of a paid cart, or None if there will be none. An error decides nothing."""
+    try:
+        order: Order = store.resume(pending)
+    except PygmyError as error:
+        if isinstance(error, OutcomeUnknown) and not error.is_key_forgotten:
+            raise
+        # No retry can change the result, as after a refusal or a restore.
+        return next(store.list_orders(reference=pending["key"]), None)
+    return order
+
+
 def checkout(store: Client, customer: str, cart: dict[int, NewOrderLine]) -> Order | None:
     """Returns the order, or None if nothing in the cart can be sold."""
     while cart:
+        # Each click on "Buy" has its own reference, which is also the key of its confirmation.
+        reference = uuid.uuid4().hex
         try:
-            held = store.reserve(lines=list(cart.values()), customer=customer, ttl_seconds=900)
+            held = store.reserve(
+                lines=list(cart.values()), customer=customer, reference=reference, ttl_seconds=900
+            )
         except Refused as error:
             if not error.lines:
                 raise
@@ -46,14 +67,20 @@ def checkout(store: Client, customer: str, cart: dict[int, NewOrderLine]) -> Ord
             for line in error.lines:
                 correct(cart, line)
             continue
+        # A shop stores this with the cart, and settles it after a restart.
+        pending = store.prepare("POST", f"/v1/reservations/{held['id']}/confirm", key=reference)
         pay(held["total_cents"])
-        try:
-            return store.confirm(held["id"])
-        except Refused as error:
-            print(f"Refunded {held['total_cents']} cents.")
-            if not isinstance(error, WrongState):
-                raise
-            print("The reservation has expired.")
+        # The customer has paid, so only the answer of the store ends the wait.
+        while True:
+            try:
+                if order := settle(store, pending):
+                    return order
+                break
+            except PygmyError as error:
+                print(f"Trying again: {error}", file=sys.stderr)
+                time.sleep(1)
+        refund(held["total_cents"])
+        print("The reservation has expired.")
     return None
 
 
@@ -63,7 +90,6 @@ for item, quantity, price in (map(int, line.split(":")) for line in lines):
     cart[item] = {"item": item, "quantity": quantity, "expected_price_cents": price}
 try:
     order = checkout(Client(url, timeout_s=60), customer, cart)
-except OutcomeUnknown as error:
-    # Refund nothing yet: a shop stores this with the cart, and passes it to `resume` later.
-    sys.exit(f"No result yet: {json.dumps(error.pending)}")
+except PygmyError as error:
+    sys.exit(f"The checkout failed before the payment: {error}")
 print(f"Order {order['id']} is placed." if order else "Nothing in the cart can be sold.")

@@ -8,8 +8,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Client, isRefused, OutcomeUnknown } from "pygmy-client";
-import type { LineProblem, NewOrderLine, Reservation } from "pygmy-client";
+import { Client, isRefused, OutcomeUnknown, PygmyError } from "pygmy-client";
+import type { LineProblem, NewOrderLine, Order, PendingWrite, Reservation } from "pygmy-client";
 
 type Cart = Map<number, NewOrderLine>;
 
@@ -34,26 +34,57 @@ async function pay(cents: number) {
   console.log(`Paid ${cents} cents.`);
 }
 
+/** Takes the place of the payment provider. */
+function refund(cents: number) {
+  console.log(`Refunded ${cents} cents.`);
+}
+
+/** Returns the order of a paid cart, or null if there will be none. An error decides nothing. */
+async function settle(store: Client, pending: PendingWrite): Promise<Order | null> {
+  try {
+    return await store.resume<Order>(pending);
+  } catch (error) {
+    if (error instanceof OutcomeUnknown && !error.isKeyForgotten) throw error;
+    // No retry can change the result, as after a refusal or a restore.
+    return (await store.listOrders({ reference: pending.key }).next()).value ?? null;
+  }
+}
+
 /** Returns the order, or undefined if nothing in the cart can be sold. */
 async function checkout(store: Client, customer: string, cart: Cart) {
   while (cart.size > 0) {
+    // Each click on "Buy" has its own reference, which is also the key of its confirmation.
+    const reference = crypto.randomUUID();
     let held: Reservation;
     try {
-      held = await store.reserve({ lines: [...cart.values()], customer, ttl_seconds: 900 });
+      const lines = [...cart.values()];
+      held = await store.reserve({ lines, customer, reference, ttl_seconds: 900 });
     } catch (error) {
       if (!isRefused(error) || error.lines.length === 0) throw error;
       // Here, the customer accepts the corrected cart and clicks again.
       error.lines.forEach((line) => correct(cart, line));
       continue;
     }
+    // A shop stores this with the cart, and settles it after a restart.
+    const pending = await store.prepare("POST", "/v1/reservations/{id}/confirm", {
+      path: { id: held.id },
+      key: reference,
+    });
     await pay(held.total_cents);
-    try {
-      return await store.confirm(held.id);
-    } catch (error) {
-      if (isRefused(error)) console.log(`Refunded ${held.total_cents} cents.`);
-      if (!isRefused(error, "wrong_state")) throw error;
-      console.log("The reservation has expired.");
+    // The customer has paid, so only the answer of the store ends the wait.
+    for (;;) {
+      try {
+        const order = await settle(store, pending);
+        if (order) return order;
+        break;
+      } catch (error) {
+        if (!(error instanceof PygmyError)) throw error;
+        console.error(`Trying again: ${error.message}`);
+        await sleep(1000);
+      }
     }
+    refund(held.total_cents);
+    console.log("The reservation has expired.");
   }
 }
 
@@ -67,8 +98,7 @@ try {
   const order = await checkout(new Client(url, { timeoutMs: 60_000 }), customer, cart);
   console.log(order ? `Order ${order.id} is placed.` : "Nothing in the cart can be sold.");
 } catch (error) {
-  if (!(error instanceof OutcomeUnknown)) throw error;
-  // Refund nothing yet: a shop stores this with the cart, and passes it to `resume` later.
-  console.error(`No result yet: ${JSON.stringify(error.pending)}`);
+  if (!(error instanceof PygmyError)) throw error;
+  console.error(`The checkout failed before the payment: ${error.message}`);
   process.exitCode = 1;
 }

@@ -5,52 +5,24 @@
 //! The arguments are the store, the customer, and the lines of the cart as `ITEM:QUANTITY:PRICE`.
 //! The price, in cents, is the one that the customer has seen.
 
-use std::{
-    collections::BTreeMap,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeMap, time::Duration};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, bail};
 use pygmy_client::{
-    Client,
-    api::{NewOrderLineBody, NewReservationBody, OrderDetails, ProblemDetails},
-    request::{Confirm, Request, Reserve},
+    Client, OrderFilter, Pending, Timeouts,
+    api::{NewOrderLineBody, NewReservationBody, OrderDetails, ProblemDetails, WriteOutcome},
+    request::{Confirm, ListOrders, Request, RequestError, Reserve},
 };
 use tokio::time::sleep;
 
 const RESERVATION_S: u64 = 900;
-/// All attempts to send a write. An election takes a few seconds at most.
-const WRITE: Duration = Duration::from_secs(60);
+/// All attempts of a call. An election takes a few seconds at most.
+const CALL: Duration = Duration::from_secs(60);
 /// Between two calls of the client, each of which has its own retries.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// The lines by item.
 type Cart = BTreeMap<u64, NewOrderLineBody>;
-
-/// Sends a write until its result is known: always with the same key, so it is applied once.
-async fn write<R: Request + Copy>(
-    store: &Client,
-    request: R,
-    key: &str,
-) -> anyhow::Result<Result<R::Reply, ProblemDetails>> {
-    let begun = Instant::now();
-    loop {
-        let error = match store.execute(request.with_key(key)).await {
-            Ok(reply) => return Ok(Ok(reply)),
-            Err(error) => error,
-        };
-        // Once an attempt may have been applied, only a recorded refusal holds for all. The client
-        // remembers such attempts across its calls.
-        if let Some(problem) = error.refusal() {
-            return Ok(Err(problem.clone()));
-        }
-        if begun.elapsed() > WRITE {
-            bail!("No result. Continue with the key {key}: {error}");
-        }
-        eprintln!("Trying again: {error}");
-        sleep(PAUSE).await;
-    }
-}
 
 /// Changes every line of the cart that the store refused.
 fn correct(cart: &mut Cart, problem: &ProblemDetails) {
@@ -82,6 +54,25 @@ fn refund(cents: u64) {
     println!("Refunded {cents} cents.");
 }
 
+/// Returns the order of a paid cart, or `None` if there will be none. An error decides nothing.
+async fn settle(
+    store: &Client,
+    pending: &Pending,
+    confirm: impl Request<Reply = OrderDetails>,
+) -> Result<Option<OrderDetails>, RequestError> {
+    let error = match store.resume(pending, confirm).await {
+        Ok(order) => return Ok(Some(order)),
+        Err(error) => error,
+    };
+    let is_forgotten = error.problem().is_some_and(|last| last.code == "idempotency_key_forgotten");
+    if error.outcome() == WriteOutcome::Unknown && !is_forgotten {
+        return Err(error);
+    }
+    // No retry can change the result, as after a refusal or a restore.
+    let own = OrderFilter::of_reference(&pending.key);
+    Ok(store.execute(ListOrders::new(&own)).await?.orders.pop())
+}
+
 /// Returns the order, or `None` if nothing in the cart can be sold.
 async fn checkout(
     store: &Client,
@@ -89,32 +80,37 @@ async fn checkout(
     mut cart: Cart,
 ) -> anyhow::Result<Option<OrderDetails>> {
     while !cart.is_empty() {
-        // A click on "Buy" is a new attempt, with new keys. Store the attempt with the cart, so
-        // that a restarted program can continue it.
-        let attempt = Client::new_key();
+        // Each click on "Buy" has its own reference, which is also the key of its confirmation.
+        let reference = Client::new_key();
         let wanted = NewReservationBody::new(cart.values().cloned())
             .customer(customer)
+            .reference(&reference)
             .ttl_seconds(RESERVATION_S);
-        let key = format!("{attempt}-reserve");
-        let reservation = match write(store, Reserve::new(&wanted), &key).await? {
-            Ok(reservation) => reservation,
-            Err(problem) if problem.item.is_some() => {
+        let held = match store.execute(Reserve::new(&wanted)).await {
+            Ok(held) => held,
+            Err(error) => match error.refusal().filter(|problem| problem.item.is_some()) {
                 // Here, the customer accepts the corrected cart and clicks again.
-                correct(&mut cart, &problem);
-                continue;
-            }
-            Err(problem) => bail!(problem.detail),
+                Some(problem) => {
+                    correct(&mut cart, problem);
+                    continue;
+                }
+                None => bail!("The checkout failed before the payment: {error}"),
+            },
         };
-        pay(reservation.total_cents).await;
-        let key = format!("{attempt}-confirm");
-        match write(store, Confirm::new(reservation.id), &key).await? {
-            Ok(order) => return Ok(Some(order)),
-            Err(problem) => {
-                refund(reservation.total_cents);
-                ensure!(problem.code == "wrong_state", problem.detail);
-                println!("The reservation has expired.");
+        // A shop stores this and the reservation with the cart, and settles it after a restart.
+        let pending = store.prepare(&reference).await?;
+        pay(held.total_cents).await;
+        // The customer has paid, so only the answer of the store ends the wait.
+        loop {
+            match settle(store, &pending, Confirm::new(held.id)).await {
+                Ok(Some(order)) => return Ok(Some(order)),
+                Ok(None) => break,
+                Err(error) => eprintln!("Trying again: {error}"),
             }
+            sleep(PAUSE).await;
         }
+        refund(held.total_cents);
+        println!("The reservation has expired.");
     }
     Ok(None)
 }
@@ -135,7 +131,8 @@ async fn main() -> anyhow::Result<()> {
             NewOrderLineBody::of_item(item, quantity).expected_price_cents(price_cents),
         );
     }
-    match checkout(&Client::new(&store)?, &customer, cart).await? {
+    let store = Client::with_timeouts(&store, Timeouts::within(CALL))?;
+    match checkout(&store, &customer, cart).await? {
         Some(order) => println!("Order {} is placed.", order.id),
         None => println!("Nothing in the cart can be sold."),
     }
