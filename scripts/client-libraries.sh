@@ -8,6 +8,7 @@
 #
 # Needs python3 3.11, node and npm. The tools are installed below target/, and the packages in a
 # temporary directory. The servers listen on free ports of loopback, and stop with this script.
+# The check also needs nginx, and without one unpacks the Debian package below target/.
 # PYGMY_BIN names another binary and skips its build.
 
 set -euo pipefail
@@ -65,6 +66,15 @@ lint() {
     (cd "$NODE_COPY" && "$NODE_TOOLS/eslint" --max-warnings 0)
 }
 
+# Installing the package would start a server.
+find_nginx() {
+    PATH+=:/usr/sbin:$(realpath -m "$TARGET/nginx/usr/sbin")
+    command -v nginx >/dev/null || (
+        cd "$DIR" && { apt-get download nginx || { apt-get update && apt-get download nginx; }; } &&
+            cd - >/dev/null && dpkg-deb --extract "$DIR"/nginx_*.deb "$TARGET/nginx"
+    ) || die "nginx is missing, and its Debian package cannot be unpacked; install nginx"
+}
+
 case $1 in
     packages)
         build_wheel
@@ -81,11 +91,12 @@ case $1 in
         diff -u "$PYTHON_TYPES" "$DIR/types.py" && diff -u "$TYPESCRIPT_TYPES" "$DIR/openapi.ts" ||
             die "the types differ from the OpenAPI document; run \`make client-types\`"
         lint
-        install_wheel "$DIR/python"
+        find_nginx
+        install_wheel "$DIR/python" gunicorn uvicorn
         install_npm_package "$DIR/typescript"
-        cp tests/clients/program.mjs "$DIR/typescript"
-        # With the features of `cargo test --workspace`, which has built it before in .ci/run.
-        cargo build --workspace --example client-program
+        cp tests/clients/*.mjs "$DIR/typescript"
+        # With the features of `cargo test --workspace`, which has built them before in .ci/run.
+        cargo build --workspace --example client-program --example checkout
         PYGMY_BIN=$BIN CLIENTS_DIR=$DIR RUST_PROGRAM=$TARGET/debug/examples/client-program \
             "$VENV/bin/pytest" -p no:cacheprovider --basetemp "$DIR/tests" --quiet tests/clients \
             "${@:2}"

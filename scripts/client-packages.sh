@@ -37,11 +37,11 @@ build_npm_package() {
         npm pack --silent --pack-destination "$PACKAGES")
 }
 
-# install_wheel DIRECTORY: into a new virtual environment there.
+# install_wheel DIRECTORY [PACKAGE]...: into a new virtual environment there.
 install_wheel() {
     build_wheel && python3 -m venv --without-pip "$1" &&
         "$VENV/bin/pip" --python "$1/bin/python" install --quiet --disable-pip-version-check \
-            --constraint scripts/requirements/clients.txt "$PACKAGES"/*.whl
+            --constraint scripts/requirements/clients.txt "$PACKAGES"/*.whl "${@:2}"
 }
 
 # install_npm_package DIRECTORY: into a new project there, and compiles the examples in it. Node.js

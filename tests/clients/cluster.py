@@ -18,6 +18,8 @@ POLL_S = 0.02
 NODES = ("node1", "node2", "node3")
 ROOT = Path(__file__).parents[2]
 BIN = os.path.abspath(os.environ["PYGMY_BIN"])
+INSTALLED = Path(os.environ["CLIENTS_DIR"])
+RUST_PROGRAM = Path(os.environ["RUST_PROGRAM"]).absolute()
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("PYGMY_")}
 _used_ports = set()
 
@@ -111,6 +113,19 @@ class Store:
         self.start("single", "serve", "--single", "--data", data, "--listen", address)
         self.url = f"http://{address}"
         self.call("GET", "/v1/policy")
+
+    def start_facade(self, name, seed):
+        """Starts a facade of the node at a URL, and returns its URL."""
+        address, file = free_address(), self.directory / f"{name}.toml"
+        file.write_text(f'[facade]\nlisten = "{address}"\nseeds = ["{urlsplit(seed).netloc}"]\n')
+        self.start(name, "facade", "--config", file)
+        self.call("GET", "/v1/policy", url=f"http://{address}")
+        return f"http://{address}"
+
+    def pass_index(self, index):
+        """Sells until the log is longer than an index."""
+        sale = {"lines": [{"item": 1, "quantity": 1}]}
+        until(lambda: self.call("POST", "/v1/orders", sale)["index"] > index, "the log is longer")
 
     def start_secured(self):
         """One member with TLS and tokens. Returns the options of a client."""

@@ -5,6 +5,7 @@ Each client has a thin program. Its last argument is a JSON object with `urls`, 
 
     do          with             `ok` is
     order       body, key        the order
+    prepare     body             the pending write of an order
     resume      a pending write  the order
     checkout    items            the shipped order
     get_order   id               the order
@@ -12,26 +13,26 @@ Each client has a thin program. Its last argument is a JSON object with `urls`, 
     changes     position, until  `ids` of changed orders up to `until`, and the `position` there
 
 A failure has `error`, `code`, `message` and `pending` in place of `ok`. `error` is `refused`, or
-else the outcome. The programs for Python and TypeScript also have `method`, `request` and `abort`.
+else the outcome. The programs for Python and TypeScript also have `method`, `request` and `abort`,
+and `evaluate` for an expression with values that JSON lacks.
 """
 
 import contextlib
 import json
-import os
 import select
+import socket
 import subprocess
 import uuid
 from pathlib import Path
 
 import pytest
 
-from cluster import TIMEOUT_S, Store, pygmy
+from cluster import INSTALLED, RUST_PROGRAM, TIMEOUT_S, Store, pygmy
 from proxy import Proxy
 
-INSTALLED = Path(os.environ["CLIENTS_DIR"])
 PYTHON = [INSTALLED / "python/bin/python", "-I", Path(__file__).with_name("program.py")]
 PROGRAMS = {
-    "rust": [os.path.abspath(os.environ["RUST_PROGRAM"])],
+    "rust": [RUST_PROGRAM],
     "python": [*PYTHON, "blocking"],
     "asyncio": [*PYTHON, "async"],
     "typescript": ["node", INSTALLED / "typescript/program.mjs"],
@@ -104,6 +105,14 @@ def restored(store, stack, tmp_path):
     restored = stack.enter_context(Store(tmp_path))
     restored.start_restored(tmp_path / "store.backup")
     return restored
+
+
+@pytest.fixture
+def unreachable():
+    """An address that refuses connections."""
+    with socket.socket() as held:
+        held.bind(("127.0.0.1", 0))
+        yield f"http://127.0.0.1:{held.getsockname()[1]}"
 
 
 @pytest.fixture(params=PROGRAMS)

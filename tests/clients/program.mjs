@@ -22,6 +22,8 @@ async function all(rows) {
 
 const commands = {
   order: ({ body, key }) => store.placeOrder(body, { key }),
+  prepare: ({ body }) => store.prepare("POST", "/v1/orders", { body }),
+  evaluate: ({ expression }) => eval(expression),
   resume: (pending) => store.resume(pending),
   async checkout({ items }) {
     const lines = (await store.getItems(items)).map(({ id, price_cents }) => {
@@ -32,7 +34,9 @@ const commands = {
     return store.ship(order.id);
   },
   get_order: ({ id }) => store.getOrder(id),
-  orders: async (query) => (await all(store.listOrders(query))).map(({ id }) => id),
+  async orders({ customer, ...query }) {
+    return (await all(store.listOrdersOf(customer, query))).map(({ id }) => id);
+  },
   async changes({ position, until }) {
     feed ??= store.follow(position, { kinds: ["order"] });
     for (const ids = []; ; ) {

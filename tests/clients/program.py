@@ -29,6 +29,12 @@ class Program:
     async def order(self, body, key=None):
         return await result(self.store.place_order(key=key, **body))
 
+    async def prepare(self, body):
+        return await result(self.store.prepare("POST", "/v1/orders", body=body))
+
+    async def evaluate(self, expression):
+        return await result(eval(expression, {"store": self.store}))
+
     async def resume(self, **pending):
         return await result(self.store.resume(pending))
 
@@ -44,8 +50,8 @@ class Program:
     async def get_order(self, id):
         return await result(self.store.get_order(id))
 
-    async def orders(self, **query):
-        return [order["id"] async for order in each(self.store.list_orders(**query))]
+    async def orders(self, customer, **query):
+        return [order["id"] async for order in each(self.store.list_orders_of(customer, **query))]
 
     async def changes(self, position, until):
         self.feed = self.feed or each(self.store.follow(position, kinds=["order"]))

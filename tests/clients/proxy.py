@@ -8,7 +8,7 @@ import socket
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from cluster import POLL_S, send, until
+from cluster import POLL_S, free_address, send, until
 
 
 def lose_reply(then=lambda: None):
@@ -46,6 +46,14 @@ def answer(status, body="", **headers):
         request.wfile.write(body.encode())
 
     return fault
+
+
+def replay(request, without=()):
+    """The client gets the store's reply to an earlier request, without some of its headers."""
+    with request.forward() as reply:
+        dropped = ("content-length", *without)
+        headers = {name: value for name, value in reply.getheaders() if name not in dropped}
+        return answer(reply.status, reply.read().decode(), **headers)
 
 
 def refuse(status, code, outcome="not_applied"):
@@ -89,8 +97,8 @@ class Request(BaseHTTPRequestHandler):
 class Proxy(ThreadingHTTPServer):
     """`script` has the faults of the next writes, and `routes` those of all requests to a path."""
 
-    def __init__(self, target, script, tls=None):
-        super().__init__(("127.0.0.1", 0), Request)
+    def __init__(self, target, script, tls=None, port=None):
+        super().__init__(("127.0.0.1", port or int(free_address().split(":")[1])), Request)
         self.target, self.script, self.routes, self.requests = target, iter(script), {}, []
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)

@@ -7,19 +7,11 @@ import socket
 import pytest
 
 from cluster import NODES, until
-from proxy import answer, lose_reply, lose_request, refuse
+from proxy import answer, lose_reply, lose_request, refuse, replay
 
 FORGOTTEN = "idempotency_key_forgotten"
 # The refusal ends the call at once, but says nothing about the first attempt.
 LEFT_UNKNOWN = (lose_reply(), refuse(403, "forbidden"))
-
-
-@pytest.fixture
-def unreachable():
-    """An address that refuses connections."""
-    with socket.socket() as held:
-        held.bind(("127.0.0.1", 0))
-        yield f"http://127.0.0.1:{held.getsockname()[1]}"
 
 
 def place(store, body, count):
@@ -88,13 +80,100 @@ def test_deadline_leaves_outcome_unknown(store, proxy, client, body):
 def test_foreign_replies_prove_nothing(proxy, client, body):
     other = proxy()
     faults = [answer(200, "<html>"), answer(307, Location=f"{other.url}/v1/orders"), answer(404)]
+    faults += [answer(200, "{}"), answer(204), answer(403, '{"outcome": "not_applied"}')]
     foreign = proxy([*faults, refuse(500, "internal", "applied")])
     shop = client(foreign.url, token="pygmy_secret")
-    for error in ("unknown", "unknown", "not_applied"):
-        assert "pygmy_secret" not in json.dumps(shop.fails(error, None, "order", body=body))
+    for _ in faults:
+        assert "pygmy_secret" not in json.dumps(shop.fails("unknown", None, "order", body=body))
     shop.fails("applied", "internal", "order", body=body)
     assert set(foreign.writes("Authorization")) == {"Bearer pygmy_secret"}
     assert other.requests == []
+
+
+def test_reply_to_another_request_is_discarded(store, proxy, client, body):
+    mixing, other = proxy(), {**body, "customer": f"other-{body['customer']}"}
+    shop = client(mixing.url)
+    foreign = shop.ok("order", body=other)["id"]
+    write = mixing.requests[-1]
+    orders = []
+    # A proxy may remove the request id, and earlier versions send no echo.
+    for without in ("x-request-id", "pygmy-echo"):
+        mixing.script = iter([replay(write, [without])])
+        orders.append(shop.ok("order", body=body)["id"])
+    assert store.orders(body["customer"]) == orders
+
+    shop.ok("get_order", id=foreign)
+    path, wrong = f"/v1/orders/{orders[0]}", replay(mixing.requests[-1])
+    mixing.routes[path] = lambda request: (mixing.routes.clear(), wrong(request))
+    assert shop.ok("get_order", id=orders[0])["id"] == orders[0]
+
+
+def test_cache_may_answer_equal_read(store, proxy, client, body):
+    cache, orders = proxy(), place(store, body, 1)
+    client(cache.url, language="rust").ok("get_order", id=orders[0])
+    cache.routes[f"/v1/orders/{orders[0]}"] = replay(cache.requests[-1])
+    assert client(cache.url).ok("get_order", id=orders[0])["id"] == orders[0]
+
+
+def test_own_key_may_have_earlier_attempts(store, proxy, client, body, unreachable):
+    key = body["customer"]
+    order = client(store.url).ok("order", body=body, key=key)
+    client(unreachable, timeout_s=1).fails("unknown", None, "order", body=body, key=key)
+    refusing = proxy([refuse(401, "unauthenticated")])
+    shop = client(refusing.url)
+    shop.fails("unknown", "unauthenticated", "order", body=body, key=key)
+    assert shop.ok("order", body=body, key=key) == order
+    # No process can have placed these.
+    assert shop.ask("order", body={"lines": []}, key=f"{key}-1")["error"] == "refused"
+    too_many = {"lines": [{"item": 1, "quantity": 1_000_000}]}
+    shop.fails("refused", "out_of_stock", "order", body=too_many, key=f"{key}-2")
+
+
+def test_prepared_write_is_booked_once(store, client, body, unreachable):
+    cut_off, shop = client(unreachable, timeout_s=1), client(store.url)
+    cut_off.fails("not_applied", None, "prepare", body=body)
+    pending = shop.ok("prepare", body=body)
+    assert store.orders(body["customer"]) == []
+    order = client(store.url).ok("resume", **pending)
+    assert cut_off.fails("unknown", None, "resume", **pending)["pending"] == pending
+    store.forget(pending["key"], body, pending["since"])
+    shop.fails("unknown", FORGOTTEN, "resume", **pending)
+    assert store.orders(body["customer"]) == [order["id"]]
+
+
+def test_restored_store_refuses_only_old_writes(store, restored, proxy, client, body):
+    address = proxy(LEFT_UNKNOWN)
+    shop, idle, preparing = (client(address.url) for _ in range(3))
+    pending = shop.fails("unknown", "forbidden", "order", body=body)["pending"]
+    prepared = preparing.ok("prepare", body=body)
+    restored.pass_index(idle.ok("order", body=body)["index"])
+    for url in (restored.url, restored.start_facade("facade", restored.url)):
+        address.switch(url)
+        shop.fails("unknown", FORGOTTEN, "order", body=body, key=pending["key"])
+        for old in (pending, prepared):
+            assert shop.fails("unknown", FORGOTTEN, "resume", **old)["pending"] == old
+    orders = [one.ok("order", body=body)["id"] for one in (idle, shop)]
+    orders.append(shop.ok("resume", **preparing.ok("prepare", body=body))["id"])
+    assert restored.orders(body["customer"]) == orders
+
+
+@pytest.mark.parametrize("language", ["all"])
+def test_machine_that_is_off_is_skipped(store, client, body, stack):
+    # With a full backlog, the kernel answers no further connection.
+    off = stack.enter_context(socket.create_server(("127.0.0.1", 0), backlog=0))
+    stack.enter_context(socket.create_connection(off.getsockname()))
+    urls, [order] = (f"127.0.0.1:{off.getsockname()[1]}", store.url), place(store, body, 1)
+    late = {"rust", "python", "asyncio", "typescript"}
+
+    # A loaded machine can miss the deadline, so a client may try again with a new process.
+    def are_in_time():
+        shops = {name: client(*urls, language=name, timeout_s=5) for name in late}
+        for shop in shops.values():
+            shop.tell("get_order", id=order)
+        late.difference_update(name for name, shop in shops.items() if "ok" in shop.reply())
+        return not late
+
+    assert any(are_in_time() for _ in range(5)), late
 
 
 def test_unreachable_address_is_skipped(store, client, body, unreachable):
@@ -195,6 +274,14 @@ def test_pages_have_each_row_once(store, client, body):
     assert client(store.url).ok("orders", customer=body["customer"], limit=2) == orders
 
 
+def test_guest_sees_no_orders(store, client, body, language):
+    place(store, body, 1)
+    shop = client(store.url)
+    for guest in (None, ""):
+        reply = shop.ask("orders", customer=guest, limit=9)
+        assert reply == {"ok": []} if language == "rust" else reply.get("error") == "usage"
+
+
 def test_feed_resumes_in_another_process(store, client, body):
     position, orders = feed_end(store), place(store, body, 2)
     first = client(store.url).ok("changes", position=position, until=orders[-1])
@@ -222,3 +309,13 @@ def test_tls_needs_authority_and_token(secured, client, body):
     reply = client(url, token=options["token"]).fails("not_applied", None, "order", body=body)
     assert "certificate" in reply["message"]
     assert options["token"].strip() not in reply["message"]
+
+
+def test_authority_means_tls(secured, proxy, client, body, capfd):
+    url, options = secured
+    client(url.removeprefix("https://"), **options).ok("order", body=body)
+    plain = proxy()
+    shop = client(plain.url, **options).process
+    shop.communicate(json.dumps({"do": "order", "body": body}) + "\n")
+    assert "http:// is not encrypted" in capfd.readouterr().err
+    assert plain.requests == []

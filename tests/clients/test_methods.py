@@ -166,7 +166,44 @@ def test_broken_tls_leaves_outcome_unknown(store, proxy, client, body, tmp_path)
     assert [shop.ok("resume", **pending)["id"]] == store.orders(body["customer"])
 
 
-def test_success_of_another_server_is_no_order(proxy, client, body):
-    shop = client(proxy([answer(200, '{"status": "ok"}'), answer(204)]).url)
-    for _ in range(2):
-        shop.fails("unknown", None, "order", body=body)
+BAD_PYTHON = [
+    "store.return_order(1, refund_cents=float('nan'))",
+    "store.return_order(1, refund_cents=4.9)",
+    "store.prepare('POST', '/v1/orders/1/return', body={'refund_cents': float('inf')})",
+    "store.cancel_order(1, if_version=float('nan'))",
+    "store.cancel_order(None)",
+    "store.get_order('')",
+    "store.get_order('.')",
+    "store.get_items([None])",
+    "store.get_items_by_sku([None])",
+    "store.request('GET', '/v1/orders', query={'reference': float('nan')})",
+]
+BAD_TYPESCRIPT = [
+    "store.returnOrder(1, { refund_cents: Number('4,90') })",
+    "store.returnOrder(1, { refund_cents: 4.9 })",
+    "store.returnOrder(1, { refund_cents: () => 490 })",
+    "store.placeOrder({ lines: [{ item: 1, quantity: 1, expected_price_cents: NaN }] })",
+    "store.placeOrder({ lines: [{ item: 2 ** 53, quantity: 1 }] })",
+    "store.patchItem(1, { customer_limit: Infinity })",
+    "store.patchItem(1, { metadata: new Map([['a', 'b']]) })",
+    "store.patchItem(1, { metadata: { due: new Date('soon') } })",
+    "store.confirm(1, Promise.resolve({ expected_total_cents: 5 }))",
+    "store.prepare('POST', '/v1/orders/1/return', { body: { refund_cents: NaN } })",
+    "store.cancelOrder(1, {}, { ifVersion: NaN })",
+    "store.cancelOrder(1, {}, { key: NaN })",
+    "store.cancelOrder(undefined)",
+    "store.getOrder('')",
+    "store.getOrder('.')",
+    "store.getItems([undefined])",
+    "store.listOrdersOf({}).next()",
+    "store.listOrders({ reference: NaN }).next()",
+]
+
+
+def test_bad_values_are_not_sent(proxy, client, language):
+    watched = proxy()
+    shop = client(watched.url)
+    for expression in BAD_TYPESCRIPT if language == "typescript" else BAD_PYTHON:
+        assert shop.ask("evaluate", expression=expression).get("error") == "usage", expression
+    shop.fails("usage", None, "changes", position={"cluster": "c", "after": None}, until=0)
+    assert watched.requests == []
