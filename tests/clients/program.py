@@ -33,7 +33,7 @@ class Program:
         return await result(self.store.prepare("POST", "/v1/orders", body=body))
 
     async def evaluate(self, expression):
-        return await result(eval(expression, {"store": self.store}))
+        return await result(eval(expression, {"store": self.store, "asyncio": asyncio}))
 
     async def resume(self, **pending):
         return await result(self.store.resume(pending))

@@ -8,7 +8,7 @@ import tomllib
 import pytest
 
 from cluster import ROOT, TIMEOUT_S, pygmy
-from proxy import answer, break_tls, lose_reply, refuse
+from proxy import answer, break_tls, lose_reply, refuse, replay
 
 
 @pytest.fixture(params=["python", "asyncio", "typescript"])
@@ -207,3 +207,30 @@ def test_bad_values_are_not_sent(proxy, client, language):
         assert shop.ask("evaluate", expression=expression).get("error") == "usage", expression
     shop.fails("usage", None, "changes", position={"cluster": "c", "after": None}, until=0)
     assert watched.requests == []
+
+
+@pytest.mark.parametrize("language", ["asyncio", "typescript"])
+def test_concurrent_resumes_keep_their_dates(store, proxy, client, body, language):
+    new, watched = client(store.url).ok("prepare", body=body), proxy()
+    old = {**new, "cluster": "1" * 32}
+    # The calls overlap while they compare the addresses.
+    shop = client(watched.url, watched.url)
+    if language == "typescript":
+        both = f"Promise.allSettled({json.dumps([old, new])}.map((one) => store.resume(one)))"
+    else:
+        both = f"asyncio.gather(*map(store.resume, {[old, new]}))"
+    shop.ask("evaluate", expression=both)
+    assert old["cluster"] in watched.writes("Pygmy-Since-Cluster")
+
+
+def test_error_page_of_earlier_server_proves_nothing(store, proxy, client, body):
+    def error_page(request):
+        """nginx requests its page from the store, and an earlier version sends no echo."""
+        lose_reply()(request)
+        request.command, request.path = "GET", "/missing.html"
+        replay(request, ["pygmy-echo"])(request)
+
+    shop = client(proxy([error_page]).url)
+    pending = shop.fails("unknown", "not_found", "order", body=body)["pending"]
+    assert [shop.ok("resume", **pending)["id"]] == store.orders(body["customer"])
+    shop.fails("refused", "not_found", "request", method="POST", path="/v1/missing")

@@ -112,8 +112,9 @@ export class Attempts {
     }
     const cluster = headers.get("Pygmy-Cluster-Id");
     this.cluster ??= cluster;
-    // The refusal of an unknown route states no outcome.
-    const outcome = problem.outcome ?? (status >= 400 && status < 500 ? "not_applied" : "");
+    // Without an outcome and an echo, it may answer a proxy's request for its error page.
+    const isRefusal = status >= 400 && status < 500 && headers.has("Pygmy-Echo");
+    const outcome = problem.outcome ?? (isRefusal ? "not_applied" : "");
     // Earlier versions mark a recorded refusal only when they repeat it.
     const marks = [headers.get("Pygmy-Recorded"), headers.get("Idempotent-Replayed")];
     if (outcome === "applied" || (outcome === "not_applied" && marks.includes("true"))) {

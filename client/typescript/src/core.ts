@@ -141,7 +141,7 @@ export class Core {
     if (since) {
       this.#remember(write.key, since);
     }
-    return this.#write(write, call.key != null || hasOrderKeys(call), deadline);
+    return this.#write(write, call.key != null || hasOrderKeys(call), deadline, since);
   }
 
   /** Dates a write without sending it. */
@@ -179,9 +179,10 @@ export class Core {
     }
   }
 
-  async #write(call: Write, isShared: boolean, deadline: number): Promise<Reply> {
+  async #write(call: Write, isShared: boolean, deadline: number, given?: LogDate): Promise<Reply> {
     const conflict = await this.#compareClusters(deadline, call.signal);
-    const since = this.#unsettled.get(call.key);
+    // Other calls may have removed or replaced the remembered date by now.
+    const since = given ? this.#earliest(call.key, given) : this.#unsettled.get(call.key);
     if (!conflict && !since && performance.now() - this.#datedAt >= RECENT_MS) {
       await this.#requestDate(deadline, call.signal);
     }
@@ -331,9 +332,13 @@ export class Core {
       const oldest = [...keys].reduce((one, next) => (next[1].since < one[1].since ? next : one));
       keys.delete(oldest[0]);
     }
-    // Calls with one key may be concurrent.
-    const { since, cluster } = keys.get(key) ?? date;
-    keys.set(key, { since: Math.min(date.since, since), cluster: date.cluster ?? cluster });
+    keys.set(key, this.#earliest(key, date));
+  }
+
+  /** Combines a date with the remembered one. Calls with one key may be concurrent. */
+  #earliest(key: string, date: LogDate): LogDate {
+    const { since, cluster } = this.#unsettled.get(key) ?? date;
+    return { since: Math.min(date.since, since), cluster: date.cluster ?? cluster };
   }
 
   /** Requests a log index from the first address that is reachable. */

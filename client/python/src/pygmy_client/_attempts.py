@@ -98,8 +98,9 @@ class Attempts:
             return False
         cluster = reply.headers.get("pygmy-cluster-id")
         self.cluster = self.cluster or cluster
-        # The refusal of an unknown route states no outcome.
-        outcome = stated.get("outcome") or ("not_applied" if 400 <= reply.status < 500 else None)
+        # Without an outcome and an echo, it may answer a proxy's request for its error page.
+        is_refusal = 400 <= reply.status < 500 and "pygmy-echo" in reply.headers
+        outcome = stated.get("outcome") or ("not_applied" if is_refusal else None)
         # Earlier versions mark a recorded refusal only when they repeat it.
         marks = [reply.headers.get(name) for name in ("pygmy-recorded", "idempotent-replayed")]
         if outcome == "applied":

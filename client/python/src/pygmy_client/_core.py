@@ -150,7 +150,7 @@ class Core:
         call, key = _checked_write(call)
         if since is not None:
             self._remember(key, since)
-        return (yield from self._write(call, key, is_shared, deadline))
+        return (yield from self._write(call, key, since, is_shared, deadline))
 
     def prepare(self, call: Call) -> Steps[PendingWrite]:
         """Dates a write without sending it."""
@@ -190,9 +190,12 @@ class Core:
         has_lookup = _has_host_name(self.urls[address]) and not is_first_of_several
         return CONNECT_S + LOOKUP_S if has_lookup else CONNECT_S
 
-    def _write(self, call: Call, key: str, is_shared: bool, deadline: float) -> Steps[Reply]:
+    def _write(
+        self, call: Call, key: str, since: Date | None, is_shared: bool, deadline: float
+    ) -> Steps[Reply]:
         conflict = yield from self._compare_clusters(deadline)
-        since = self._unsettled.get(key)
+        # Other calls may have removed or replaced the remembered date by now.
+        since = self._earliest(key, since) if since else self._unsettled.get(key)
         if not conflict and since is None and time.monotonic() - self._dated_at >= RECENT_S:
             yield from self._request_date(deadline)
         attempts = Attempts(*(since or self._date), open=1 if since else 0, is_shared=is_shared)
@@ -282,9 +285,12 @@ class Core:
             keys = self._unsettled
             if len(keys) >= KEYS_MAX and key not in keys:
                 del keys[min(keys, key=lambda one: keys[one][0])]
-            # Calls with one key may be concurrent.
-            index, cluster = keys.get(key, since)
-            keys[key] = (min(since[0], index), since[1] or cluster)
+            keys[key] = self._earliest(key, since)
+
+    def _earliest(self, key: str, since: Date) -> Date:
+        """Combines a date with the remembered one. Calls with one key may be concurrent."""
+        index, cluster = self._unsettled.get(key, since)
+        return min(since[0], index), since[1] or cluster
 
     def _request_date(self, deadline: float) -> Steps[None]:
         """Requests a log index from the first address that is reachable."""
