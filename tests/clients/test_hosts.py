@@ -64,6 +64,18 @@ if os.fork() == 0:
 assert os.wait()[1] == 0, "the child has used the connection of its parent"
 store.get_item(1)
 """
+ABANDONED_LOOPS = """
+import asyncio, gc, os, sys
+from pygmy_client import AsyncClient
+
+store, kept = AsyncClient(sys.argv[1], timeout_s=60), asyncio.new_event_loop()
+kept.run_until_complete(store.get_item(1))
+for _ in range(100):
+    asyncio.new_event_loop().run_until_complete(store.get_item(1))
+gc.collect()
+assert len(os.listdir("/proc/self/fd")) < 200, "the client keeps each loop"
+kept.run_until_complete(store.get_item(1))
+"""
 
 
 @pytest.fixture
@@ -129,6 +141,10 @@ def test_each_customer_gets_own_order(store, serve, body, host):
 
 def test_forked_child_opens_own_connection(store):
     subprocess.run([PYTHON, "-I", "-c", FORK, store.url], check=True, timeout=TIMEOUT_S)
+
+
+def test_abandoned_loops_are_freed(store):
+    subprocess.run([PYTHON, "-I", "-c", ABANDONED_LOOPS, store.url], check=True, timeout=TIMEOUT_S)
 
 
 def test_error_pages_prove_nothing(store, nginx, client, body):

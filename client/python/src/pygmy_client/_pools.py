@@ -17,6 +17,8 @@ import httpx
 LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=64, keepalive_expiry=20)
 # Neither a redirect nor a proxy of the environment may get the token.
 OPTIONS: dict[str, Any] = {"limits": LIMITS, "follow_redirects": False, "trust_env": False}
+# A program may drop its loops without closing them, and a pool keeps its loop alive.
+STOPPED_LOOPS_MAX = 32
 
 
 class ProcessPools:
@@ -46,25 +48,29 @@ class LoopPools:
 
     async def current(self) -> httpx.AsyncClient:
         owner = (os.getpid(), asyncio.get_running_loop())
-        if owner not in self._pools:
-            for pid, loop in self._pools.copy():
-                if loop.is_closed():
-                    self._pools.pop((pid, loop), None)
-            self._pools[owner] = self._hold(owner)
-        return await anext(self._pools[owner])
+        if (held := self._pools.get(owner)) and (pool := await anext(held, None)):
+            return pool
+        self._prune()
+        held = self._pools[owner] = self._hold()
+        return await anext(held)
 
     async def close(self) -> None:
-        if held := self._pools.get((os.getpid(), asyncio.get_running_loop())):
+        if held := self._pools.pop((os.getpid(), asyncio.get_running_loop()), None):
             await held.aclose()
 
-    async def _hold(
-        self, owner: tuple[int, asyncio.AbstractEventLoop]
-    ) -> AsyncGenerator[httpx.AsyncClient, None]:
+    def _prune(self) -> None:
+        stopped = 0
+        for pid, loop in reversed(self._pools.copy()):
+            is_stopped = pid == os.getpid() and not loop.is_running()
+            stopped += is_stopped
+            if loop.is_closed() or (is_stopped and stopped > STOPPED_LOOPS_MAX):
+                self._pools.pop((pid, loop), None)
+
+    async def _hold(self) -> AsyncGenerator[httpx.AsyncClient, None]:
         """Yields one pool. A loop has no hook for its end, but it closes its generators then."""
         pool = httpx.AsyncClient(verify=self._trust, **OPTIONS)
         try:
             while True:
                 yield pool
         finally:
-            self._pools.pop(owner, None)
             await pool.aclose()
