@@ -69,6 +69,9 @@ def checkout(store: Client, customer: str, cart: dict[int, NewOrderLine]) -> Ord
             continue
         # A shop stores this with the cart, and settles it after a restart.
         pending = store.prepare("POST", f"/v1/reservations/{held['id']}/confirm", key=reference)
+        # A restore before `prepare` may have given the number to another customer.
+        if store.get_reservation(held["id"]).get("reference") != reference:
+            continue
         pay(held["total_cents"])
         # The customer has paid, so only the answer of the store ends the wait.
         while True:

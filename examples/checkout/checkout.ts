@@ -70,6 +70,8 @@ async function checkout(store: Client, customer: string, cart: Cart) {
       path: { id: held.id },
       key: reference,
     });
+    // A restore before `prepare` may have given the number to another customer.
+    if ((await store.getReservation(held.id)).reference !== reference) continue;
     await pay(held.total_cents);
     // The customer has paid, so only the answer of the store ends the wait.
     for (;;) {

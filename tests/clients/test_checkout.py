@@ -6,7 +6,7 @@ import threading
 import pytest
 
 from cluster import INSTALLED, ROOT, RUST_PROGRAM, TIMEOUT_S, until
-from proxy import Proxy, answer, lose_reply, refuse
+from proxy import Proxy, answer, lose_reply, refuse, replay
 
 EXAMPLES = {
     "rust": [RUST_PROGRAM.with_name("checkout")],
@@ -62,13 +62,15 @@ def test_absent_store_ends_with_order(store, proxy, checkout, body, stack):
         address.shutdown()
         address.socket.close()
         has_left.set()
-        request.relay()
+        answer(405)(request)
 
-    # The reply with the reservation is the last one.
-    address.script = iter([leave])
+    def has_found_nobody():
+        return shop.log.read_text().count("Trying again") > 1 or shop.process.poll()
+
+    address.script = confirmations(leave)
     shop = checkout(address.url)
     assert has_left.wait(TIMEOUT_S)
-    until(lambda: "Trying again" in shop.log.read_text() or shop.process.poll(), "a call fails")
+    until(has_found_nobody, "the next call fails, too")
     stack.enter_context(Proxy(store.url, (), port=address.server_port))
     assert shop.result() == (1, 0)
     assert len(store.orders(body["customer"])) == 1
@@ -94,4 +96,18 @@ def test_restore_is_refunded(restored, proxy, checkout, body):
 
     assert checkout(proxy(confirmations(restore)).url).result() == (2, 1)
     assert (taken, restored.orders("bob")) == ([True], [])
+    assert len(restored.orders(body["customer"])) == 1
+
+
+@pytest.mark.parametrize("checkout", ["python", "typescript"], indirect=True)
+def test_restore_before_prepare_sells_own_cart(restored, proxy, checkout, body):
+    def restore(request):
+        """Another customer gets the number of the reservation."""
+        reserved = replay(request)
+        restored.call("POST", "/v1/reservations", {**body, "customer": "bob"})
+        request.server.target = restored.url
+        reserved(request)
+
+    assert checkout(proxy([restore]).url).result() == (1, 0)
+    assert restored.orders("bob") == []
     assert len(restored.orders(body["customer"])) == 1
