@@ -150,6 +150,12 @@ def fill(level: int, imports: list[list[object]]) -> dict[str, object]:
         call("PUT", "/v1/policy/stock", {"commit_until_shipped": False})
     if imports:
         call("POST", "/v1/orders/import", {"orders": imports[1]})
+    if level >= 13:
+        # A sale, and then its refund, which becomes a credit note.
+        sale: Any = past_orders(2020, True)[2]
+        for past in ({**sale, "refunds": []}, sale):
+            body = {"orders": [past], "numbers_repeat": True}
+            call("POST", "/v1/orders/import", body, f"past-{len(past['refunds'])}")
     for number in range(7000, 7020):
         place(number)
     return keys

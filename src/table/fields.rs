@@ -11,6 +11,9 @@ use crate::{
     short,
 };
 
+/// The topic of an item that has no category in a catalog of another program.
+pub const TOPIC_DEFAULT: &str = "Uncategorized";
+
 /// The values of a row. A column that the table does not have is `None`, as is an empty number.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ItemValues {
@@ -18,6 +21,8 @@ pub struct ItemValues {
     pub sku: Option<String>,
     pub title: Option<String>,
     pub topic: Option<String>,
+    /// Whether the table has no topics, and a new item gets [`TOPIC_DEFAULT`].
+    pub has_default_topic: bool,
     pub price_cents: Option<u64>,
     pub stock: Option<u64>,
     pub metadata: Option<Metadata>,
@@ -237,6 +242,7 @@ impl From<ItemFileRow> for ItemValues {
             sku: row.sku,
             title: Some(row.title),
             topic: Some(row.topic),
+            has_default_topic: false,
             price_cents: Some(row.price_cents),
             stock: row.stock,
             metadata: row.metadata,
@@ -262,6 +268,7 @@ impl From<ItemValues> for PreviewRow {
             active,
             track_stock,
             customer_limit,
+            has_default_topic: _,
         } = values;
         let mut row = Self::default();
         (row.id, row.sku, row.title, row.topic) = (id, sku, title, topic);
@@ -288,7 +295,9 @@ impl ItemValues {
             active,
             track_stock,
             customer_limit,
+            has_default_topic,
         } = self;
+        let topic = topic.or(has_default_topic.then(|| TOPIC_DEFAULT.to_owned()));
         let mut body = PutItemBody::new(title?, topic?, price_cents?);
         (body.stock, body.sku) = (stock, sku);
         (body.metadata, body.backorder_limit) = (metadata, backorder_limit);

@@ -6,8 +6,9 @@ use std::cmp::Reverse;
 use crate::{
     Refusal,
     cells::{self, Cell},
-    columns::{self, ColumnMap, Columns},
+    columns::{self, ColumnMap, Columns, FirstRows},
     lines::{LineSplitter, Record},
+    source::Source,
 };
 
 /// The separators of cells. Of two that fit equally, the first one is used.
@@ -51,9 +52,11 @@ pub(super) fn position<'a>(
         .max_by_key(|(position, known)| (*known, Reverse(*position)))
 }
 
-/// Finds the header in the beginning of a text. `None`: the text is empty.
+/// Finds the header in the beginning of a text. `is_whole`: the file ends with the text. `None`:
+/// the text is empty.
 pub(super) fn find(
     text: &[u8],
+    is_whole: bool,
     map: &ColumnMap,
     record_max: usize,
 ) -> Result<Option<Header>, Refusal> {
@@ -62,7 +65,14 @@ pub(super) fn find(
     let cells = cells::parse(&record, separator).map_err(|fault| {
         Refusal::malformed(format!("The header line cannot be parsed: it {}.", fault.detail))
     })?;
-    let columns = Columns::read(&cells, map)?;
+    let mut rows = FirstRows::new(is_whole);
+    let records = Source::of_table(separator, record_max).into_records(text, is_whole);
+    for record in records.skip(position + 1) {
+        if !rows.note(&cells::parse(&record, separator).unwrap_or_default()) {
+            break;
+        }
+    }
+    let columns = Columns::read(&cells, &rows, map)?;
     Ok(Some(Header { separator, position, line: record.line, columns }))
 }
 
@@ -120,7 +130,7 @@ mod tests {
     use super::*;
 
     fn header(text: &str) -> Result<Option<Header>, String> {
-        find(text.as_bytes(), &ColumnMap::default(), 1000).map_err(|refusal| refusal.detail)
+        find(text.as_bytes(), true, &ColumnMap::default(), 1000).map_err(|refusal| refusal.detail)
     }
 
     #[test]

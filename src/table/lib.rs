@@ -14,6 +14,8 @@
 // Most items are public for the other crates of Pygmy only.
 #![allow(missing_docs)]
 
+mod adjacent;
+mod advice;
 pub mod amount;
 mod cells;
 mod columns;
@@ -24,6 +26,7 @@ mod header;
 mod input;
 mod json;
 mod lines;
+mod map;
 mod marks;
 mod number;
 pub mod orders;
@@ -44,7 +47,7 @@ use pygmy_client::api::ImportColumn;
 
 pub use self::{
     columns::ColumnMap,
-    fields::{ItemColumns, ItemValues},
+    fields::{ItemColumns, ItemValues, TOPIC_DEFAULT},
     json::locate_error,
     number::DecimalMark,
     reader::{Reader, Step},

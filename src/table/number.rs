@@ -4,7 +4,7 @@
 //! A number has one value or is refused. `1.234` has two: the mark can group thousands or begin the
 //! decimals. The other numbers of the file decide, see [`DecimalMarks`].
 
-use std::borrow::Cow;
+use std::{borrow::Cow, ops::RangeInclusive};
 
 use crate::{amount::limited, currency};
 
@@ -124,6 +124,9 @@ impl<'a> Written<'a> {
         let (number, has_currency) = without_currency(plain);
         let (number, exponent) = match number.split_once(['e', 'E']) {
             None => (number, None),
+            Some((mantissa, power)) if power.starts_with('-') => {
+                (below_one(mantissa, &power[1..]).ok_or_else(invalid)?.into(), Some(0))
+            }
             Some((mantissa, power)) => {
                 let power = power.strip_prefix('+').unwrap_or(power).parse::<u32>().ok();
                 let power = power.filter(|power| *power <= 18).ok_or_else(invalid)?;
@@ -195,6 +198,14 @@ impl<'a> Written<'a> {
             false => Err(format!("{number:?} is not a number: its groups are not thousands")),
         }
     }
+}
+
+/// The digits of a number with a negative exponent: `5.0` and `01` give `0.50`.
+fn below_one(mantissa: &str, power: &str) -> Option<String> {
+    let zeros = power.parse::<usize>().ok().filter(|power| (1..=18).contains(power))? - 1;
+    let (first, rest) = mantissa.split_once(['.', ',']).unwrap_or((mantissa, ""));
+    let mark = if mantissa.contains(',') { ',' } else { '.' };
+    (first.len() == 1).then(|| format!("0{mark}{}{first}{rest}", "0".repeat(zeros)))
 }
 
 /// Full-width characters and the various spaces and apostrophes as ASCII.
@@ -272,18 +283,19 @@ fn significant(part: &str) -> &str {
     part.trim_end_matches('0')
 }
 
-/// The value of a number, times ten to the power of `places`.
+/// The value of a number, times ten to the power of the most `places`.
 ///
 /// A spreadsheet shows long numbers as `1.23E+12` and stores only that in a CSV file. Such a number
-/// is read only if it has all its digits.
+/// is read only if it has all its digits, up to the least `places`.
 fn scaled(
     written: &Written<'_>,
     decimal: Option<DecimalMark>,
-    places: usize,
+    places: RangeInclusive<u8>,
 ) -> Result<u64, String> {
+    let [needed, places] = [*places.start(), *places.end()].map(usize::from);
     let (whole, part) = written.parts(decimal)?;
     let power = exponent(written);
-    if written.exponent.is_some() && part.len() < power + places {
+    if written.exponent.is_some() && part.len() < power + needed {
         return Err(format!(
             "a spreadsheet has shortened the number to \"{}E+{power:02}\", so its last digits are \
              lost; format the column as text or as a number without exponent, and save again",
@@ -317,12 +329,27 @@ pub(super) fn amount(
     decimals: u8,
 ) -> Result<u64, String> {
     let written = Written::parse(text).map_err(|error| below_zero(text).unwrap_or(error))?;
-    limited(scaled(&written, decimal, decimals.into())?, decimals)
+    limited(scaled(&written, decimal, decimals..=decimals)?, decimals)
 }
 
-/// Parses a number or an amount, times ten to the power of `places`.
-pub(super) fn fixed(text: &str, decimal: Option<DecimalMark>, places: u8) -> Result<u64, String> {
-    scaled(&Written::parse(text)?, decimal, places.into())
+/// Parses a number or an amount, times ten to the power of the most `places`.
+pub(super) fn fixed(
+    text: &str,
+    decimal: Option<DecimalMark>,
+    places: RangeInclusive<u8>,
+) -> Result<u64, String> {
+    scaled(&Written::parse(text)?, decimal, places)
+}
+
+/// Parses a number that may have a sign.
+pub(super) fn signed(
+    text: &str,
+    unsigned: impl Fn(&str) -> Result<u64, String>,
+) -> Result<i128, String> {
+    match text.trim().strip_prefix(['-', '\u{2212}']) {
+        Some(rest) => unsigned(rest).map(|number| -i128::from(number)),
+        None => unsigned(text).map(i128::from),
+    }
 }
 
 /// Parses a whole number.
@@ -331,7 +358,7 @@ pub(super) fn whole(text: &str, decimal: Option<DecimalMark>) -> Result<u64, Str
         return text.parse().map_err(|_| format!("{text:?} is too large"));
     }
     match Written::parse(text) {
-        Ok(written) if !written.has_currency => scaled(&written, decimal, 0),
+        Ok(written) if !written.has_currency => scaled(&written, decimal, 0..=0),
         Ok(_) | Err(_) => {
             Err(below_zero(text).unwrap_or_else(|| format!("{text:?} is not a whole number")))
         }

@@ -6,7 +6,7 @@ use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
 
 use crate::{
     Content, Fault, HeaderReport, ItemValues, Options, Refusal, Row, cells,
-    columns::Columns,
+    columns::{Columns, FirstRows},
     encoding::{self, TextDecoder},
     header,
     input::Input,
@@ -118,7 +118,7 @@ impl Reader {
 
     /// Reads the header of a text table, and surveys its numbers.
     fn find_columns(&mut self, text: &[u8], options: &Options) -> Result<(), Refusal> {
-        let found = header::find(text, &options.map, options.row_bytes_max);
+        let found = header::find(text, self.is_ended, &options.map, options.row_bytes_max);
         let header = match found {
             Ok(Some(header)) => header,
             Ok(None) if options.is_json => {
@@ -200,7 +200,9 @@ impl Reader {
         let xlsx::Sheet { name, mut rows } = sheets.remove(index);
         let header = iter::from_fn(|| workbook.take_row(&mut rows)).nth(position);
         let (line, names) = header.unwrap_or_default();
-        let columns = Columns::read(&as_names(names), &options.map)?;
+        let mut first = FirstRows::new(true);
+        workbook.rows(rows.clone()).all(|(_, cells)| first.note(&cells));
+        let columns = Columns::read(&as_names(names), &first, &options.map)?;
         let mut notes = Vec::new();
         if !sheets.is_empty() {
             let others: Vec<_> = sheets.iter().map(|sheet| sheet.name.as_str()).collect();

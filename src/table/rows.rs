@@ -1,19 +1,19 @@
 //! Turns the cells of a row into the values of an item.
 
+use pygmy_client::api::TOPIC_BYTES_MAX;
+
 use crate::{
-    Content, Fault, ItemValues, Options, Refusal, Row,
+    Fault, ItemValues, Options, Refusal, Row,
+    adjacent::{Adjacent, Link},
     cells::{Cell, Kind},
     columns::Columns,
     currency,
-    fields::{Field, Form, Value},
+    fields::{Field, Form, TOPIC_DEFAULT, Value},
     marks::unmarked,
     number::{self, DecimalMark},
     profiles::{self, Origin, Products, Remark, Role, SourceRow},
     survey::Survey,
 };
-
-/// The topic of an item that has no category in a catalog of another program.
-const TOPIC_DEFAULT: &str = "Uncategorized";
 
 const WITHOUT_TOPIC: Remark =
     Remark { rows: "Rows without a category", effect: "They got the topic Uncategorized." };
@@ -24,10 +24,6 @@ const WITHOUT_PRICE: Remark = Remark {
 const WITHOUT_STOCK: Remark = Remark {
     rows: "Rows without a stock",
     effect: "A new item then has 0 units, and cannot be sold yet.",
-};
-const WITHOUT_KEY: Remark = Remark {
-    rows: "Rows without a number or a SKU",
-    effect: "Their titles became their SKUs, so a row with another title creates another item.",
 };
 const BELOW_ZERO: Remark =
     Remark { rows: "Rows with a stock below 0", effect: "Their stock was read as 0." };
@@ -47,7 +43,9 @@ pub(super) struct RowReader {
     /// The columns that have a role, in the order of the numbers in their names.
     roles: Vec<(usize, Role)>,
     is_catalog: bool,
+    /// Whether a row of the sample has a number or a SKU. An empty column counts as none.
     has_key: bool,
+    is_sampled: bool,
     /// The mark before decimals, if the client says it.
     decimal: Option<DecimalMark>,
     survey: Survey,
@@ -58,25 +56,9 @@ pub(super) struct RowReader {
     products: Products,
     /// Each remark with the number of its rows, and the line of the first.
     remarks: Vec<(Remark, u64, u64)>,
-    /// The variation of which the last row has a part of the stock.
-    part: Option<Part>,
-    /// The row to which the next one may add stock.
-    held: Option<(Row, Option<Part>)>,
-}
-
-/// The stock of a variation at some of its locations.
-struct Part {
-    variation: String,
-    /// The units by which locations are below 0.
-    deficit: u64,
-}
-
-/// A row with the stock of all locations.
-fn completed((mut row, part): (Row, Option<Part>)) -> Row {
-    if let (Ok(Content::Item(item)), Some(part)) = (&mut row.content, part) {
-        item.stock = item.stock.map(|stock| stock.saturating_sub(part.deficit));
-    }
-    row
+    /// How the last row depends on its neighbours.
+    link: Option<Link>,
+    adjacent: Adjacent,
 }
 
 impl RowReader {
@@ -97,7 +79,9 @@ impl RowReader {
         Ok(Self {
             roles,
             is_catalog: columns.is_catalog(),
-            has_key: columns.has_key(),
+            has_key: columns.has_key()
+                && (columns.profile.origin == Origin::Own || !columns.is_catalog()),
+            is_sampled: false,
             columns,
             decimal: options.decimal,
             survey: Survey::new(options.currency_decimals),
@@ -105,8 +89,8 @@ impl RowReader {
             currency,
             products: Products::default(),
             remarks: Vec::new(),
-            part: None,
-            held: None,
+            link: None,
+            adjacent: Adjacent::default(),
         })
     }
 
@@ -135,6 +119,7 @@ impl RowReader {
     pub(super) fn survey(&mut self, line: u64, cells: &[Cell<'_>]) -> Result<(), Refusal> {
         let was_known = self.decimal().is_some();
         self.survey.note(line, cells, &self.columns)?;
+        self.has_key = self.has_key || !self.is_sampled && has_key(&self.source_row(cells));
         if self.columns.profile.origin == Origin::Shop {
             (self.columns.profile.keep)(&self.source_row(cells), &mut self.products);
         }
@@ -156,6 +141,7 @@ impl RowReader {
         line: u64,
         cells: &[Cell<'_>],
     ) -> Option<Result<ItemValues, Fault>> {
+        self.is_sampled = true;
         if cells.iter().all(|cell| cell.text.is_empty()) {
             return None;
         }
@@ -164,7 +150,7 @@ impl RowReader {
         }
         let mut row = self.source_row(cells);
         let read = self.item(line, &mut row).transpose();
-        self.part = row.part_of.take().map(|variation| Part { variation, deficit: row.deficit });
+        self.link = row.link.take().filter(|_| read.is_some());
         if matches!(read, Some(Err(_))) {
             return read;
         }
@@ -177,37 +163,14 @@ impl RowReader {
         read
     }
 
-    /// Adds up the stock that adjacent rows have for one variation. A fault in one of them refuses
-    /// all. Takes each row that was read, and returns a complete one.
+    /// Takes each row that was read, and returns a complete one.
     pub(super) fn add_up(&mut self, row: Row) -> Option<Row> {
-        let part = self.part.take();
-        if let (Some((held, Some(sum))), Some(part)) = (&mut self.held, &part)
-            && sum.variation == part.variation
-        {
-            match (&mut held.content, &row.content) {
-                (Err(_), _) => return None,
-                (Ok(_), Err(_)) => {
-                    *held = row;
-                    return None;
-                }
-                (Ok(Content::Item(item)), Ok(Content::Item(more))) if item.sku == more.sku => {
-                    item.stock =
-                        item.stock.into_iter().chain(more.stock).reduce(u64::saturating_add);
-                    sum.deficit = sum.deficit.saturating_add(part.deficit);
-                    return None;
-                }
-                (Ok(_), Ok(_)) => {}
-            }
-        }
-        match (&self.held, &part) {
-            (None, None) => Some(row),
-            _ => self.held.replace((row, part)).map(completed),
-        }
+        self.adjacent.push(row, self.link.take())
     }
 
     /// The row that [`RowReader::add_up`] still has at the end of the file.
     pub(super) fn finish(&mut self) -> Option<Row> {
-        self.held.take().map(completed)
+        self.adjacent.finish()
     }
 
     fn source_row<'a>(&self, cells: &'a [Cell<'_>]) -> SourceRow<'a> {
@@ -235,6 +198,7 @@ impl RowReader {
             row.remarks = vec![WITHOUT_PRICE];
             return Ok(None);
         }
+        let counted = self.add_locations(row);
         self.adapt(row);
         let currency = self.check_currency(line, row);
         let fault = |field: Field, detail| Fault {
@@ -242,10 +206,13 @@ impl RowReader {
             detail,
         };
         currency.map_err(|detail| fault(Field::Price, detail))?;
-        let mut values = ItemValues::default();
+        counted.map_err(|detail| fault(Field::Stock, detail))?;
+        let has_default_topic = self.columns.has_default_topic;
+        let mut values = ItemValues { has_default_topic, ..ItemValues::default() };
         for (field, cell) in &row.fields {
             self.set(&mut values, *field, cell).map_err(|detail| fault(*field, detail))?;
         }
+        self.add_surcharge(row, &mut values).map_err(|detail| fault(Field::Price, detail))?;
         if self.decimal.is_none() && self.decided.is_none() {
             self.decided = ambiguous(row).map(|number| (line, number.to_owned()));
         }
@@ -255,11 +222,33 @@ impl RowReader {
         Ok(Some(values))
     }
 
+    /// Sets the stock of a row that has a column for each location.
+    fn add_locations(&self, row: &mut SourceRow<'_>) -> Result<(), String> {
+        let mut sum = None;
+        for text in row.all(Role::Count).filter(|text| !text.is_empty()) {
+            *sum.get_or_insert(0) +=
+                number::signed(text, |text| number::whole(text, self.decimal()))?;
+        }
+        if let Some(sum) = sum.filter(|_| row.field(Field::Stock).is_none()) {
+            row.set(Field::Stock, sum.to_string());
+        }
+        Ok(())
+    }
+
+    fn add_surcharge(&self, row: &SourceRow<'_>, values: &mut ItemValues) -> Result<(), String> {
+        let surcharge = row.role(Role::Surcharge).filter(|text| !text.is_empty());
+        let Some((text, cents)) = surcharge.zip(values.price_cents.as_mut()) else { return Ok(()) };
+        let amount =
+            |text: &str| number::amount(text, self.decimal(), self.survey.currency_decimals);
+        let sum = i128::from(*cents) + number::signed(text, amount)?;
+        *cents = sum.try_into().map_err(|_| format!("is less than 0 with the surcharge {text}"))?;
+        Ok(())
+    }
+
     /// Replaces the values that other programs allow and items cannot have.
     fn adapt(&self, row: &mut SourceRow<'_>) {
-        if !self.has_key {
-            row.set(Field::Sku, row.text(Field::Title).to_owned());
-            row.remarks.push(WITHOUT_KEY);
+        if !self.has_key && !has_key(row) {
+            row.use_title_as_sku();
         }
         // An export has numbers, and the SKUs as they are stored.
         let is_export = self.columns.is_exact && row.field(Field::Id).is_some();
@@ -270,13 +259,21 @@ impl RowReader {
         if self.columns.profile.origin == Origin::Own {
             return;
         }
-        if self.is_catalog && row.text(Field::Topic).is_empty() {
+        // Of a list of categories that is too long, the first one counts.
+        let topic = row.text(Field::Topic);
+        if self.columns.profile.origin == Origin::Shop && topic.len() > TOPIC_BYTES_MAX {
+            row.set(Field::Topic, topic.split([',', ';']).next().unwrap_or(topic).to_owned());
+        }
+        if self.is_catalog && !self.columns.has_default_topic && row.text(Field::Topic).is_empty() {
             row.set(Field::Topic, TOPIC_DEFAULT);
             row.remarks.push(WITHOUT_TOPIC);
         }
         if number::below_zero(row.text(Field::Stock)).is_some() {
             let units = row.text(Field::Stock).trim().trim_start_matches(['-', '\u{2212}']);
-            row.deficit = number::whole(units, self.decimal()).unwrap_or(u64::MAX);
+            let units = number::whole(units, self.decimal()).unwrap_or(u64::MAX);
+            if let Some(Link::Part { deficit, .. }) = &mut row.link {
+                *deficit = units;
+            }
             row.set(Field::Stock, "0");
             row.remarks.push(BELOW_ZERO);
         }
@@ -326,6 +323,10 @@ impl RowReader {
         let value = Value { text: &cell.text, decimal, currency_decimals, is_formatted };
         (field.column().read)(value, values)
     }
+}
+
+fn has_key(row: &SourceRow<'_>) -> bool {
+    !row.text(Field::Id).is_empty() || !row.text(Field::Sku).is_empty()
 }
 
 /// Whether a character has no width, as those that are copied from web pages with a text.

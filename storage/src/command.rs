@@ -36,7 +36,7 @@ pub use outcome::{
     Applied, BatchOutcome, BatchRefusal, BatchResult, ImportOutcome, ImportRefusal, Outcome,
     RefusedLine, Rejection, WrongState,
 };
-pub use past_orders::{OrdersImported, PastChange, PastLine, PastOrder, PastRefusal};
+pub use past_orders::{ImportedSums, OrdersImported, PastChange, PastLine, PastOrder, PastRefusal};
 
 /// A command as a log entry stores it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -497,8 +497,16 @@ pub struct PutItemsRow {
     pub customer_limit: Option<u64>,
 }
 
-/// The fields that a [`PutItemsRow`] does not have: the item keeps its own. With any of them, the
-/// row changes an existing item only.
+impl PutItemsRow {
+    /// Whether it has all that a new item needs. From feature level 13 on, a row whose topic is
+    /// absent can have one for a new item.
+    pub fn can_create(&self, level: Level) -> bool {
+        let has_default = !self.topic.is_empty() && level >= Level::new(13);
+        !AbsentFields { topic: self.absent.topic && !has_default, ..self.absent }.any()
+    }
+}
+
+/// The fields that a [`PutItemsRow`] does not have: an existing item keeps its own.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AbsentFields {
     /// The row has no title.

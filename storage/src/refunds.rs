@@ -33,6 +33,11 @@ pub struct Money {
 }
 
 impl Money {
+    pub(crate) fn plus(self, other: Self) -> Self {
+        let cents = self.cents.saturating_add(other.cents);
+        Self { cents, tax_cents: self.tax_cents.saturating_add(other.tax_cents) }
+    }
+
     fn minus(self, other: Self) -> Self {
         let cents = self.cents.saturating_sub(other.cents);
         Self { cents, tax_cents: self.tax_cents.saturating_sub(other.tax_cents) }

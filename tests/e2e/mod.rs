@@ -8,6 +8,7 @@ mod carts;
 mod change_feed;
 mod clocks;
 mod damage;
+mod foreign_files;
 mod foreign_nodes;
 mod full_restart;
 mod graceful_shutdown;

@@ -10,7 +10,7 @@ use pygmy_harness::{
 use serde_json::{Value, json};
 
 /// Runs a command against a store. Returns its exit code, its output and its error output.
-async fn pygmy(url: &str, arguments: &[&str]) -> (Option<i32>, String, String) {
+pub(super) async fn pygmy(url: &str, arguments: &[&str]) -> (Option<i32>, String, String) {
     let mut command = command(&program());
     command.args(arguments).args(["--url", url]);
     let output = tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap();
@@ -19,7 +19,7 @@ async fn pygmy(url: &str, arguments: &[&str]) -> (Option<i32>, String, String) {
 }
 
 /// The orders that an import has created, found and refused.
-async fn import(url: &str, file: &Path, flags: &[&str]) -> [u64; 3] {
+pub(super) async fn import(url: &str, file: &Path, flags: &[&str]) -> [u64; 3] {
     let arguments = [&["import-orders", "--json", file.to_str().unwrap()], flags].concat();
     let (code, out, error) = pygmy(url, &arguments).await;
     let report: Value = serde_json::from_str(&out).unwrap_or_else(|_| panic!("{error}"));

@@ -86,8 +86,8 @@ pub struct ImportReport {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency_decimals: Option<u8>,
     /// The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`,
-    /// `shopify_inventory`, `woocommerce`, `magento`, or `table` for any other. Later versions may
-    /// add names.
+    /// `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `wix`, `etsy`, or
+    /// `table` for any other. Later versions may add names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
     /// The columns of a table, in its order.

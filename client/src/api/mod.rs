@@ -58,8 +58,8 @@ pub use new_orders::{NewOrderBody, NewOrderLineBody};
 pub use object::Object;
 pub use orders::{OrderDetails, OrderDetailsPage, OrderLineDetails};
 pub use past_orders::{
-    PastOrder, PastOrderLine, PastOrderProblem, PastOrders, PastOrdersReport, PastRefund,
-    PastReturnLine,
+    PastNamesake, PastOrder, PastOrderLine, PastOrderProblem, PastOrderSums, PastOrders,
+    PastOrdersReport, PastRefund, PastReturnLine,
 };
 pub use prices::{Price, PricesDetails};
 pub use problem::{FieldError, LineProblem, ProblemDetails, WriteOutcome};

@@ -14,6 +14,10 @@ pub struct PastOrders {
     #[serde(deserialize_with = "object::list")]
     #[cfg_attr(feature = "openapi", schema(max_items = 1000))]
     pub orders: Vec<PastOrder>,
+    /// `true`: the source uses its numbers again, as a till that counts from 1 each day. Then an
+    /// order is imported although the store has a similar one with its number at another time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub numbers_repeat: bool,
 }
 
 /// An order from the time before the store. Its values have the limits and rules of a new order.
@@ -22,8 +26,8 @@ pub struct PastOrders {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct PastOrder {
-    /// Its number in the source. The store has it already if it has imported one with this number
-    /// and a `placed_at` within 26 hours. Only a hash is stored; use `reference` to find it.
+    /// Its number in the source. The store recognizes its sale and each of its refunds by this
+    /// number, their times and their contents. Only a hash is stored; use `reference` to find it.
     pub number: String,
     /// The time of the sale, RFC 3339.
     pub placed_at: String,
@@ -31,6 +35,14 @@ pub struct PastOrder {
     /// imported with this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub misread_at: Option<String>,
+    /// The start of its day, if an earlier import may have read the date without the time. An equal
+    /// order that was imported with this time is this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub date_alone: Option<String>,
+    /// Up to 8 other orders of the source with this number, and a time near `placed_at` or
+    /// `misread_at`. The store does not take this order for one of them.
+    #[serde(default, deserialize_with = "object::list", skip_serializing_if = "Vec::is_empty")]
+    pub namesakes: Vec<PastNamesake>,
     /// `true`: it refunds a sale that the store does not have. Its total must be 0, and its refunds
     /// may have any amount.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -81,6 +93,29 @@ pub struct PastOrder {
     /// store that has exported it recognizes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exported_index: Option<u64>,
+}
+
+/// Another sale with the number of a [`PastOrder`], or for a credit note another credit note.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PastNamesake {
+    /// Its time, RFC 3339.
+    pub at: String,
+    /// Its total, or the first refund of the credit note, in cents. If the store has another amount
+    /// at that time, it may have booked the two orders as one, and refuses both.
+    pub amount_cents: u64,
+}
+
+impl PastNamesake {
+    /// The most that an order can name.
+    pub const COUNT_MAX: usize = 8;
+
+    /// An order with this time and amount.
+    pub fn new(at: impl Into<String>, amount_cents: u64) -> Self {
+        Self { at: at.into(), amount_cents }
+    }
 }
 
 /// A line of a [`PastOrder`]. It needs one of `item`, `sku` and `title`. Its item need not exist.
@@ -176,6 +211,34 @@ pub struct PastOrdersReport {
     pub refused: u64,
     /// The reasons of the first 100 of them, by position.
     pub problems: Vec<PastOrderProblem>,
+    /// The new orders that are credit notes with further refunds of an order that the store had.
+    /// Missing without any.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub completed: u64,
+    /// What the new orders add to the journal, by currency. Missing below feature level 13.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sums: Option<Vec<PastOrderSums>>,
+}
+
+/// The amounts of imported orders in one currency.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct PastOrderSums {
+    /// An ISO 4217 code. Missing if neither the orders nor the store have one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
+    /// The decimals of its amounts. Missing if they are 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency_decimals: Option<u8>,
+    /// What the customers paid, in cents.
+    pub sales_cents: u64,
+    /// The tax in that, in cents.
+    pub sales_tax_cents: u64,
+    /// What returns, refunds and cancellations gave back, in cents.
+    pub refunded_cents: u64,
+    /// The tax in that, in cents.
+    pub refunded_tax_cents: u64,
 }
 
 /// The reason why an order was not imported.

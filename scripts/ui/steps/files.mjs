@@ -66,6 +66,10 @@ export async function columnsAreChosen() {
   await settle(page, "Choose the columns above");
   await press(page, "Use these columns");
   await settle(page, "This is a preview");
+
+  await drop(page, "new.csv", Buffer.from("SKU,Name,Price\nNEW-1,Tray,7\n"));
+  await press(page, "Create new items without a topic");
+  await see(page, "p.muted", "new items get Uncategorized");
 }
 
 async function preview(table) {

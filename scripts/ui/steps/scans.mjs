@@ -76,6 +76,7 @@ export async function scanChangesNoDialog() {
   await press(page, "Receive");
   await see(page, "dialog", "100 in stock");
   await scan(page, "96385074");
+  await type(page, [..."96385074", "Enter"], [5, 5, 5, 5, 250, 5, 5, 5, 5]);
   assert.equal(await valueOf("Received units"), "");
   await ignored("96385074");
   assert.equal(await page.locator(".scans button").count(), 0, "a barcode is no quantity");

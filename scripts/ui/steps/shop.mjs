@@ -58,13 +58,15 @@ export async function lostReplySellsOnce() {
   await page.unrouteAll();
   // Nor must one with the status of a recorded refusal.
   const level = { status: 409, code: "wrong_state", outcome: "not_applied", retryable: false };
-  let since;
+  let since, cluster;
   await page.route("**/v1/orders", (route) => {
     since = route.request().headers()["pygmy-retry-since"];
+    cluster = route.request().headers()["pygmy-since-cluster"];
     return route.fulfill({ status: 409, json: { ...level, title: "Wrong state" } });
   });
   await settle(page, "(Wrong state)");
   assert.ok(Number(since) > 0, `a retry names a log index, not ${since}`);
+  assert.match(cluster, /^[0-9a-f]{32}$/, "a retry names its cluster");
   await page.unrouteAll();
   await settle(page, "Order 2 is placed");
   assert.equal((await api("GET", "/v1/items/7")).stock, 4);

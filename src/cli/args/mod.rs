@@ -350,11 +350,11 @@ accepts are read. The whole file is checked first.")]
   pygmy import prices.xlsx --map 'Artikel=title,Gruppe=topic,Notiz='
 A table has a header line with the columns id,title,topic,price,stock,sku in any order. The price is
 an amount like 19.99; price_cents in its place has cents. Stock, and either id or sku, are optional.
-A table without titles or topics, such as sku,price, changes existing items only.
-The exports of Shopify, WooCommerce and Magento are recognized by their header. Other tables can
-have the usual names in English, German, French, Spanish and Dutch; about unclear ones it asks, with
-the --map to add. Files can be CSV as any spreadsheet saves it, xlsx, JSON with an object on each
-line or in an array, and packed with gzip.
+A table without titles or prices, such as sku,price, changes existing items only.
+The exports of Shopify, WooCommerce, Magento, Square, Lightspeed, Wix and Etsy are recognized by
+their header. Other tables can have the usual names in English, German, French, Spanish and Dutch;
+about unclear ones it asks, with the --map to add. Files can be CSV as any spreadsheet saves it,
+xlsx, JSON with an object on each line or in an array, and packed with gzip.
 Invalid rows are shown and skipped; then it exits with 1. To continue an interrupted import, repeat
 it with the flags from its message: then no row is stored twice.")]
     Import(Import),
@@ -363,8 +363,8 @@ it with the flags from its message: then no row is stored twice.")]
   pygmy import-orders orders.csv --dry-run
   pygmy import-orders sales.xlsx --map 'Discount=discount_rate' --time-zone Europe/Berlin
 A table has a row for each order line, with the columns order,date,sku,quantity,unit_price in any
-order. Exports of Pygmy and of Shopify need no flags. The orders move no stock, and their items need
-not exist. They cannot be removed again, so begin with --dry-run. A second run adds nothing, and
+order. Exports of Pygmy, Shopify and Etsy need no flags. The orders move no stock, and their items
+need not exist. They cannot be removed, so begin with --dry-run. A second run adds nothing, and
 continues an interrupted one. Invalid orders are shown and skipped; then it exits with 1.")]
     ImportOrders(ImportOrders),
     /// Give items the prices of an earlier time, as after a wrong import

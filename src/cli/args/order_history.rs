@@ -23,6 +23,10 @@ pub(in crate::cli) struct ImportOrders {
     /// Zone of times without an offset, for example Europe/Berlin
     #[arg(long, value_name = "ZONE", default_value = "UTC", value_parser = parse_zone)]
     pub(in crate::cli) time_zone: TimeZone,
+    /// Import an order although a similar one has its number at another time, as at a till that
+    /// counts from 1 each day
+    #[arg(long)]
+    pub(in crate::cli) numbers_repeat: bool,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
 }

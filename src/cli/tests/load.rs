@@ -72,10 +72,9 @@ async fn invalid_catalog_sends_no_write() {
         ),
         (
             "Number,Title,Topic,Cost,Stock\n1,A,Misc,9.99,4\n".to_owned(),
-            "no item was loaded:\nFILE: The column \"sku\" is missing. If it has another name \
-             here, add for example --map 'Number=sku'. To use the titles as SKUs, leave the \
-             unknown columns out: --map 'Number='. These columns are clear: Title as title, Topic \
-             as topic, Cost as price, Stock as stock.",
+            "no item was loaded:\nFILE: The column \"sku\" is missing, and may be \"Number\". \
+             Check and add --map 'Number=sku'; an empty field leaves a column out. These columns \
+             are clear: Title as title, Topic as topic, Cost as price, Stock as stock.",
         ),
         (
             "ItemNumber,Cost\n1,9.99\n".to_owned(),

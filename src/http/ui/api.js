@@ -43,12 +43,16 @@ export function url(path, parameters = {}) {
 
 /** The highest log index in a reply. A page keeps reading, so it is recent. */
 let newestIndex = 0;
+/** The cluster whose log has that index. A restore makes another one. */
+let cluster = null;
 
 const indexOf = (response) => Number(response.headers.get("Pygmy-Index"));
 const readJson = async (response) => parse(await response.text());
 
 async function request(path, { secret = token?.secret, read = readJson, ...options }) {
   const headers = { ...options.headers, ...(secret && { Authorization: `Bearer ${secret}` }) };
+  // The reply to a request with this header names its cluster.
+  headers["Pygmy-Echo"] = headers["Idempotency-Key"] ?? "ui";
   let response, body;
   try {
     response = await fetch(path, { cache: "no-store", ...options, headers });
@@ -58,7 +62,9 @@ async function request(path, { secret = token?.secret, read = readJson, ...optio
   }
   const index = indexOf(response);
   // After a restore, the index of this page may be higher than that of the store.
-  newestIndex = body?.code === KEY_FORGOTTEN ? index : Math.max(newestIndex, index);
+  const named = response.headers.get("Pygmy-Cluster-Id") ?? cluster;
+  const isStale = body?.code === KEY_FORGOTTEN || named !== cluster;
+  [cluster, newestIndex] = [named, isStale ? index : Math.max(newestIndex, index)];
   if (response.status === 401 && secret === token?.secret) setToken(null);
   const isRecorded = RECORDED.some((name) => response.headers.get(name) === "true");
   if (!response.ok) throw new Problem({ ...body, isRecorded });
@@ -122,13 +128,14 @@ export async function list(path, field, parameters, count, signal) {
 function attempts(send) {
   // `crypto.randomUUID` exists only with TLS and on loopback.
   const key = `ui-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
-  let since;
+  let since, sinceCluster;
   let isUnknown = false;
   async function attempt(isDated) {
-    if (!isUnknown) since = newestIndex;
+    if (!isUnknown) [since, sinceCluster] = [newestIndex, cluster];
     const date = isUnknown ? "Pygmy-Retry-Since" : isDated && "Pygmy-Since";
+    const place = date && sinceCluster && { "Pygmy-Since-Cluster": sinceCluster };
     try {
-      return await send({ "Idempotency-Key": key, ...(date && { [date]: since }) });
+      return await send({ "Idempotency-Key": key, ...(date && { [date]: since }), ...place });
     } catch (problem) {
       const isRefused = problem.outcome === "not_applied" && (!isUnknown || problem.isRecorded);
       // Only the index was too old.

@@ -66,12 +66,15 @@ function changeColumns(report) {
   ];
 }
 
+/** A button takes the place of this advice. */
+const isAboutNewItems = (note) => note.includes("(none)=topic");
+
 function describe(report) {
   const section = (title, rows, columns) =>
     rows?.length > 0 && [h("h3", title), table(title, rows, columns)];
   const notes = [
     SOURCES[report.source] && `The file is read as an export of ${SOURCES[report.source]}.`,
-    ...(report.notes ?? []),
+    ...(report.notes ?? []).filter((note) => !isAboutNewItems(note)),
     report.repeated && `${count(report.repeated, "row")} for items that the file has already.`,
     report.fields_without_column?.length &&
       `No column for: ${report.fields_without_column.map(nameOf).join(", ")}.`,
@@ -145,8 +148,14 @@ function columnChooser(onchange) {
     show([]);
   }
 
+  /** Lets a table without topics create items. */
+  function allowNewItems() {
+    chosen.set("(none)", "topic");
+    onchange();
+  }
+
   const map = () => [...chosen].map((pair) => pair.join("=")).join();
-  return { element, show, reset, map, leaveOutOthers };
+  return { element, show, reset, map, leaveOutOthers, allowNewItems };
 }
 
 /** Calls `choose` with a file that is dropped anywhere on the page. */
@@ -224,7 +233,11 @@ export function importer(signal) {
       report.stock_kept &&
       h("strong", ` ${unusedStock(report)} To use it, choose “For all items” above.`);
     const message = [warning ?? "This is a preview. Nothing is stored yet.", advice];
-    show(warning || advice ? "warn" : "plain", message, report, start);
+    const create =
+      report.refused > 0 &&
+      report.notes?.some(isAboutNewItems) &&
+      button("Create new items without a topic", columns.allowNewItems);
+    show(warning || advice ? "warn" : "plain", message, report, [create, start]);
   }
 
   async function check(warning) {

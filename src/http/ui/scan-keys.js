@@ -6,6 +6,10 @@
 
 /** A longer pause begins a new run of keys. */
 const PAUSE_MS = 100;
+/** After keys that no person can type, the radio of a scanner may stall for this long. */
+const STALL_MS = 400;
+const isMachine = ({ code, firstMs, lastMs }) =>
+  code.length >= 3 && lastMs - firstMs <= 15 * (code.length - 1);
 /** The longest mean time for a key of a scan. A person can hit two keys almost at once. */
 const keyMsMax = (code) => (code.length < 3 ? 10 : 50);
 const END_KEYS = ["Enter", "Tab"];
@@ -55,6 +59,10 @@ export function watchKeys(onScan) {
     const follows = (ms) => Math.abs(timeStamp - ms) <= PAUSE_MS;
     // A password manager types as a scanner does, and a secret must not be shown or looked up.
     if (MODIFIERS.test(key) || target.type === "password") return;
+    if (run && !follows(run.lastMs) && isMachine(run) && timeStamp - run.lastMs <= STALL_MS) {
+      run.firstMs += timeStamp - run.lastMs;
+      run.lastMs = timeStamp;
+    }
     if (event.repeat || !follows(run?.lastMs)) run = null;
     if (key.length === 1) {
       // A space would press a button. The effect of a choice on a form with `onchange` is not

@@ -17,7 +17,8 @@ use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     charges::OrderCharge,
     command::{
-        Command, OrdersImported, Outcome, PastChange, PastLine, PastOrder, Proposal, RefundAmounts,
+        Command, ImportedSums, OrdersImported, Outcome, PastChange, PastLine, PastOrder, Proposal,
+        RefundAmounts,
     },
     currency::Currency,
     ids::LogTimeMs,
@@ -31,7 +32,7 @@ use crate::{
     extract::{Json, Params, parse_write},
     node_api::Api,
     openapi,
-    render::{json_reply, with_write_headers},
+    render::{currency_decimals, json_reply, with_write_headers},
     timestamp,
     validation::Validator,
 };
@@ -46,9 +47,9 @@ const ENTRY_BYTES_MAX: usize = 2 << 20;
     operation_id = "import_orders",
     tag = "orders",
     summary = "Imports orders from the time before the store",
-    description = "They keep their dates and amounts, and move no stock. An order that the store \
-        has is skipped. An invalid one is reported, and the others are imported. Send them in the \
-        order of their dates.",
+    description = "They keep their dates and amounts, and move no stock. A sale or refund that the \
+        store has is skipped. An invalid order is reported, and the others are imported. Send them \
+        in the order of their dates.",
     params(openapi::DryRun, openapi::Write),
     request_body = api::PastOrders,
     responses(
@@ -75,7 +76,7 @@ pub(super) async fn import(
         for (n, order) in body.orders.iter().enumerate() {
             check_time_syntax(order, n, &mut validator);
         }
-        validator.finish().map(|()| Checked::of(body.orders))
+        validator.finish().map(|()| Checked::of(body))
     })?;
     if dry_run {
         // It refuses the headers that the write would refuse.
@@ -111,11 +112,13 @@ struct Checked {
 }
 
 impl Checked {
-    fn of(given: Vec<api::PastOrder>) -> (Vec<PastOrder>, Self) {
+    fn of(body: api::PastOrders) -> (Vec<PastOrder>, Self) {
+        let api::PastOrders { orders: given, numbers_repeat, .. } = body;
         let (mut orders, mut checked) = (Vec::with_capacity(given.len()), Self::default());
         for (position, order) in (0..).zip(given) {
             let mut validator = Validator::default();
-            let order = to_order(order, &mut validator);
+            let mut order = to_order(order, &mut validator);
+            order.numbers_repeat = numbers_repeat;
             match validator.first_error() {
                 Some(error) => {
                     checked.problems.push(problem(position, error.pointer, error.detail))
@@ -135,6 +138,8 @@ impl Checked {
         (report.created, report.existing) = (outcome.created.into(), outcome.existing.into());
         report.first_order = Some(outcome.first).filter(|_| outcome.created > 0);
         report.refused = u64::from(outcome.refused) + self.problems.len() as u64;
+        report.completed = outcome.completed.into();
+        report.sums = outcome.sums.as_ref().map(|all| all.iter().map(sums).collect());
         report.problems = self.problems;
         report.problems.extend(outcome.refusals.iter().filter_map(|(place, reason)| {
             Some(problem(*self.positions.get(*place as usize)?, String::new(), reason.to_string()))
@@ -143,6 +148,15 @@ impl Checked {
         report.problems.truncate(IMPORT_PROBLEMS_MAX);
         report
     }
+}
+
+fn sums(&ImportedSums { currency, sales, refunds, .. }: &ImportedSums) -> api::PastOrderSums {
+    let mut sums = api::PastOrderSums::default();
+    sums.currency = currency.map(|currency| currency.as_str().to_owned());
+    sums.currency_decimals = currency_decimals(currency);
+    (sums.sales_cents, sums.sales_tax_cents) = (sales.cents, sales.tax_cents);
+    (sums.refunded_cents, sums.refunded_tax_cents) = (refunds.cents, refunds.tax_cents);
+    sums
 }
 
 fn problem(position: u64, pointer: String, detail: String) -> api::PastOrderProblem {
@@ -159,8 +173,9 @@ fn millis(time: Timestamp) -> Option<LogTimeMs> {
 fn check_time_syntax(order: &api::PastOrder, n: usize, validator: &mut Validator) {
     let is_time = |text: &String| timestamp::parse(text).is_some();
     let refunds = order.refunds.iter().map(|refund| &refund.at);
+    let others = order.namesakes.iter().map(|other| &other.at).chain(&order.date_alone);
     validator.check(
-        order.misread_at.iter().chain([&order.placed_at]).chain(refunds).all(is_time),
+        order.misread_at.iter().chain([&order.placed_at]).chain(refunds).chain(others).all(is_time),
         format_args!("/orders/{n}"),
         "has a time that is not like 2025-01-31T09:30:00Z",
     );
@@ -190,6 +205,15 @@ fn to_order(given: api::PastOrder, validator: &mut Validator) -> PastOrder {
     let misread = given.misread_at.as_deref();
     // In a log entry, 0 and 1 point to the draft form of its level.
     order.misread_ms = misread.map(|at| to_time(at, format_args!("/misread_at"), validator).max(2));
+    let date_alone = given.date_alone.as_deref();
+    order.date_alone_ms = date_alone.map(|at| to_time(at, format_args!("/date_alone"), validator));
+    let most = api::PastNamesake::COUNT_MAX;
+    let limit = format_args!("must have at most {most} orders");
+    validator.check(given.namesakes.len() <= most, "/namesakes", limit);
+    for (n, other) in given.namesakes.iter().enumerate() {
+        let at_ms = to_time(&other.at, format_args!("/namesakes/{n}/at"), validator);
+        order.namesakes.push((at_ms, other.amount_cents));
+    }
     (order.charge, order.currency) = (to_charge(&given, validator), to_currency(&given, validator));
     order.lines = (0..).zip(given.lines).map(|(n, line)| to_line(line, n, validator)).collect();
     let refunds = (0..).zip(given.refunds);

@@ -3,26 +3,54 @@
 //! The client's `map` decides first, then the profile of the program that wrote the header, then
 //! the usual names. A header that leaves a field unclear is refused with the `map` that decides.
 
-mod map;
 mod names;
 mod questions;
 #[cfg(test)]
 mod tests;
+mod values;
 
 use pygmy_client::api::ImportColumn;
 
-pub use self::map::ColumnMap;
-pub(crate) use self::names::folded;
-use self::names::{NAMES, Names};
+pub(crate) use self::{names::folded, values::FirstRows};
+use self::{
+    names::{NAMES, Names},
+    values::Values,
+};
 use crate::{
     Refusal,
+    advice::{Advice, Question},
     cells::Cell,
-    fields::{COLUMNS, Field},
+    fields::{COLUMNS, Field, TOPIC_DEFAULT},
+    map::{Map, Target},
     profiles::{Origin, Profile, Role, is_in},
 };
 
 /// The most characters of a name in a report.
 const NAME_CHARS_MAX: usize = 200;
+
+/// In a map, `(none)=topic` says that a table without topics is a catalog.
+const NO_COLUMN: &str = "(none)";
+
+/// The fields that the client gives to columns.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ColumnMap(Map<Field>);
+
+impl ColumnMap {
+    /// Parses pairs such as `Artikel=title,Notes=`. A column without a field is left out.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        Map::parse(text).map(Self)
+    }
+}
+
+impl Target for Field {
+    fn parse(name: &str) -> Option<Self> {
+        Self::parse(name)
+    }
+
+    fn names() -> Vec<&'static str> {
+        COLUMNS.iter().map(|column| column.name).collect()
+    }
+}
 
 /// A column of a table.
 #[derive(Debug)]
@@ -39,10 +67,11 @@ pub(super) struct TableColumn {
     derived: Option<Field>,
     /// Whether the client has decided on it.
     pub(super) is_mapped: bool,
+    values: Values,
 }
 
 impl TableColumn {
-    fn new(name: &str, profile: &Profile, map: &ColumnMap) -> Self {
+    fn new(name: &str, values: Values, profile: &Profile, map: &Map<Field>) -> Self {
         let bare = names::bare(name);
         let word: String = bare.chars().filter(|c| !c.is_ascii_digit()).collect();
         let known = profile.roles.iter().find(|(.., names)| is_in(names, &word));
@@ -53,7 +82,8 @@ impl TableColumn {
             (field, derived) = (mapped, None);
             role = role.filter(|role| role.groups_rows());
         }
-        Self { name: name.to_owned(), bare, field, role, derived, is_mapped: mapped.is_some() }
+        let (name, is_mapped) = (name.to_owned(), mapped.is_some());
+        Self { name, bare, field, role, derived, is_mapped, values }
     }
 
     /// The field that it feeds in any way.
@@ -75,43 +105,83 @@ pub(super) struct Columns {
     pub(super) profile: &'static Profile,
     /// Whether a program wrote the names, which are exactly those of the interface.
     pub(super) is_exact: bool,
+    /// Whether it has no topics, and creates items nevertheless.
+    pub(super) has_default_topic: bool,
     /// The doubtful names that were taken for a field.
     assumed: Vec<(String, Field)>,
 }
 
 /// The number of known columns in a row. A header has at least two.
 pub(super) fn known(cells: &[Cell<'_>], map: &ColumnMap) -> usize {
-    let is_known = |name| map.get(name).map_or_else(|| names::is_known(name), |to| to.is_some());
+    let is_known = |name| map.0.get(name).map_or_else(|| names::is_known(name), |to| to.is_some());
     cells.iter().filter(|cell| is_known(cell.text.trim())).count()
 }
 
 impl Columns {
     /// Reads the header.
-    pub(super) fn read(cells: &[Cell<'_>], map: &ColumnMap) -> Result<Self, Refusal> {
+    pub(super) fn read(
+        cells: &[Cell<'_>],
+        rows: &FirstRows,
+        ColumnMap(map): &ColumnMap,
+    ) -> Result<Self, Refusal> {
         let names: Vec<&str> = cells.iter().map(|cell| cell.text.trim()).collect();
+        let (columns, questions) = Self::with_questions(&names, rows, map);
+        if questions.is_empty() {
+            return Ok(columns);
+        }
+        let advice = Advice::new(questions, map, |map| Self::with_questions(&names, rows, map).1);
+        let answered = Self::with_questions(&names, rows, &advice.map).0;
+        Err(columns.refusal(advice, &answered))
+    }
+
+    fn with_questions(names: &[&str], rows: &FirstRows, map: &Map<Field>) -> (Self, Vec<Question>) {
         let folded: Vec<String> = names.iter().map(|name| folded(name)).collect();
-        let profile = Profile::of(&names, &folded);
-        let all = names.iter().map(|name| TableColumn::new(name, profile, map)).collect();
+        let profile = Profile::of(names, &folded);
+        let column =
+            |(at, name): (usize, &&str)| TableColumn::new(name, rows.of_column(at), profile, map);
+        let all = names.iter().enumerate().map(column).collect();
         let is_exact =
             names.iter().all(|name| Field::parse(name).is_some_and(|field| field != Field::Price));
-        let mut columns = Self { all, profile, is_exact, assumed: Vec::new() };
-        let mut questions = columns.assign();
-        if let Some(name) = map.missing(&folded) {
-            questions =
-                vec![format!("The file does not have the column {name:?}, which map names.")];
+        let mut columns =
+            Self { all, profile, is_exact, has_default_topic: false, assumed: Vec::new() };
+        let missing = map.missing(&folded).filter(|name| *name != NO_COLUMN);
+        let mut questions: Vec<_> = missing.map(Question::not_in_file).collect();
+        questions.extend(columns.assign());
+        // An answer may supply a field that is missing now.
+        if !questions.iter().any(Question::has_guess) {
+            questions.extend(columns.misspellings());
         }
-        if questions.is_empty() {
-            questions.extend(columns.misspelling().or_else(|| columns.missing_field()));
+        if !questions.iter().any(Question::has_guess) {
+            questions.extend(columns.missing_fields());
         }
-        match questions.is_empty() {
-            true => Ok(columns),
-            false => Err(columns.refusal(&questions)),
-        }
+        // A list of changes has a key, and nothing but the fields that it changes.
+        let is_export =
+            profile.origin != Origin::Shop && columns.all.iter().any(TableColumn::is_open);
+        columns.has_default_topic = columns.lacks_only_topic()
+            && (is_export
+                || !columns.has_key()
+                || map.get_exact(NO_COLUMN) == Some(Some(Field::Topic)));
+        (columns, questions)
+    }
+
+    fn lacks_only_topic(&self) -> bool {
+        self.has("/title") && self.has("/price_cents") && !self.has("/topic")
     }
 
     /// Finds the column of each field, and returns the questions about the unclear ones.
-    fn assign(&mut self) -> Vec<String> {
+    fn assign(&mut self) -> Vec<Question> {
         let mut questions = Vec::new();
+        // The stock is that of all locations, unless the client names its columns.
+        if self.feeding("/stock").any(|column| column.is_mapped) {
+            let others =
+                self.all.iter_mut().filter(|it| it.role == Some(Role::Count) && !it.is_mapped);
+            others.for_each(|column| (column.role, column.derived) = (Some(Role::Unused), None));
+            // A single one is the stock as in any table, and says nothing about `track_stock`.
+            let mut mapped = self.all.iter_mut().filter(|it| it.role == Some(Role::Count));
+            if let (Some(only), None) = (mapped.next(), mapped.next()) {
+                (only.field, only.role) = (only.derived.take(), None);
+            }
+        }
         // The price in cents is found with the price.
         for field in COLUMNS.iter().map(|column| column.field) {
             if field != Field::PriceCents {
@@ -126,13 +196,13 @@ impl Columns {
     }
 
     /// Gives a field to the only column of the highest rank. Errors: the question.
-    fn assign_field(&mut self, field: Field) -> Result<(), String> {
+    fn assign_field(&mut self, field: Field) -> Result<(), Question> {
         let is_same = |other: &Field| other.column().pointer == field.column().pointer;
         let mapped = self.all.iter().filter(|column| column.field.as_ref().is_some_and(is_same));
         match &mapped.map(|column| column.name.as_str()).collect::<Vec<_>>()[..] {
             [] => {}
             [_] => return Ok(()),
-            several => return Err(questions::mapped_twice(several, field)),
+            [first, other, ..] => return Err(questions::mapped_twice(first, other, field)),
         }
         let usual: Vec<&Names> = NAMES.iter().filter(|names| is_same(&names.field)).collect();
         let own: Vec<_> = self.profile.fields.iter().filter(|(of, _)| is_same(of)).collect();
@@ -150,7 +220,8 @@ impl Columns {
         };
         // A name without letters is in every empty list.
         let open = || (0..).zip(&self.all).filter(|(_, it)| it.is_open() && !it.bare.is_empty());
-        let ranked: Vec<_> = open().filter_map(|(at, it)| Some((at, rank(it)?))).collect();
+        let named = open().filter(|(_, it)| field != Field::Id || it.values != Values::Uuids);
+        let ranked: Vec<_> = named.filter_map(|(at, it)| Some((at, rank(it)?))).collect();
         let best = ranked.iter().map(|(_, (rank, _))| *rank).min();
         let first = ranked.iter().filter(|(_, (rank, _))| Some(*rank) == best);
         let mut candidates: Vec<(usize, Field)> = first.map(|(at, (_, as_))| (*at, *as_)).collect();
@@ -165,6 +236,13 @@ impl Columns {
             // A list of a supplier has costs, too, but is no catalog.
             is_clear = candidates.iter().all(|(at, _)| is_doubtful(&self.all[*at].bare))
                 && (field != Field::Price || self.is_catalog());
+        }
+        // The values settle what the names leave unclear.
+        if candidates.len() > 1 || !is_clear {
+            let fit = |(at, field): &(usize, Field)| self.all[*at].values.fit(*field);
+            if best.is_none() || candidates.iter().any(fit) {
+                candidates.retain(fit);
+            }
         }
         match candidates[..] {
             [] => {}
@@ -187,7 +265,7 @@ impl Columns {
 
     /// Whether the table has titles and topics, so that it can create items.
     pub(super) fn is_catalog(&self) -> bool {
-        self.has("/title") && self.has("/topic")
+        self.has("/title") && (self.has("/topic") || self.has_default_topic)
     }
 
     /// Whether the table has numbers or SKUs. Otherwise the titles become SKUs.
@@ -221,7 +299,14 @@ impl Columns {
         let left_out = left_out.map(|names| crate::listed(&names));
         let assumed = self.assumed.iter().map(|(name, field)| questions::assumed(name, *field));
         let left_out = left_out.map(|names| format!("These columns were left out: {names}."));
-        left_out.into_iter().chain(assumed).collect()
+        let topic = self.lacks_only_topic().then(|| match self.has_default_topic {
+            true => format!("No column has the topic, so new items get {TOPIC_DEFAULT}."),
+            false => format!(
+                "No column has the topic, so only existing items are changed. To create the others \
+                 with the topic {TOPIC_DEFAULT}, add map='{NO_COLUMN}=topic'."
+            ),
+        });
+        left_out.into_iter().chain(assumed).chain(topic).collect()
     }
 
     /// The columns as a report has them.

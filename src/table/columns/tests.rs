@@ -1,10 +1,13 @@
 //! Headers, and the questions about them.
 
+use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
+
 use super::*;
 
 fn read(header: &str, map: &str) -> Result<Columns, String> {
     let cells: Vec<_> = header.split(';').map(Cell::text).collect();
-    Columns::read(&cells, &ColumnMap::parse(map).unwrap()).map_err(|refusal| refusal.detail)
+    Columns::read(&cells, &FirstRows::default(), &ColumnMap::parse(map).unwrap())
+        .map_err(|refusal| refusal.detail)
 }
 
 fn fields(header: &str, map: &str) -> Vec<Option<Field>> {
@@ -55,25 +58,25 @@ fn unclear_headers_are_refused_with_remedy() {
     for (header, word) in [
         ("1;a;b;2", "\"1\" is unknown"),
         ("id;title;topic", "\"price\" is missing"),
-        ("id;title;topic;price_cents;Preis", "map='price_cents=price_cents' or map='Preis=price'"),
-        ("id;Name;title;topic;price", "map='Name=title' or map='title=title'"),
+        ("id;title;topic;price_cents;Preis", "whether \"price_cents\" or \"Preis\" has"),
+        ("id;title;Name;title;topic;price", "Two columns are named \"title\""),
         ("id;title;topic;price;stcok", "map='stcok=stock'"),
-        ("id;title;topic;price;stok", "map='stok='"),
-        ("id;title;Rubrik;price", "map='Rubrik=topic'"),
-        ("id;title;Rubrik;price", "map='Rubrik='"),
-        (
-            "Nr;topic;title;price;Maker's",
-            "titles as SKUs, leave the unknown columns out: \
-                                          map='Nr=,Maker'\\''s='",
-        ),
-        ("title;price", "\"sku\" is missing"),
+        ("id;title;Notes;Rubrik;price", "map='Rubrik=topic'"),
+        ("Nr;topic;title;price;Maker's", "map='Nr=sku'"),
+        ("topic;title;price;Maker's", "titles become the SKUs. Check and add map='Maker'\\''s='"),
+        ("title;price;Notes", "map='Notes='"),
+        ("price;stock", "\"sku\" is missing"),
         ("id;Remarks", "only known column is \"id\""),
-        ("Art.-Nr.;Gruppe", "map='Gruppe=price'"),
-        ("SKU;Cost;Stock", "selling price. Add map='Cost=price'; if none has it, add map='Cost='"),
-        ("SKU;Name;Category;Cost;List price", "map='Cost=price' or map='List price=price'"),
-        ("SKU;Lager;Menge", "map='Lager=stock' or map='Menge=stock'"),
+        ("SKU;Cost;Stock", "map='Cost='"),
+        ("SKU;Name;Category;Cost;List price", "map='List price=price'"),
+        ("SKU;Lager;Menge", "whether \"Lager\" or \"Menge\" has the stock"),
         ("SKU;Price;Qty available", "map='Qty available=stock'"),
         ("Handle;Title;Option1 Name;Option1 Value;SKU;HS Code;COO;Berlin", "map='Berlin=stock'"),
+        (
+            "Token;Item Name;Barcode;Collection;Unit price;Stock alert;Current Quantity",
+            "map='Current Quantity=stock,Unit price=price,Item Name=title,Collection=topic,\
+             Barcode=sku'",
+        ),
     ] {
         let error = read(header, "").unwrap_err();
         assert!(error.contains(word), "{header}: {error}");
@@ -133,4 +136,29 @@ fn table_without_titles_changes_some_fields() {
         let columns = read(header, map).unwrap_or_else(|error| panic!("{header}: {error}"));
         assert!(!columns.has("/topic"), "{header}");
     }
+}
+
+/// With the printed map, a header is clear, or has only questions that the first run has asked.
+#[test]
+fn pasted_map_leaves_no_new_question() {
+    let names: Vec<_> = "id;Nr;SKU;Barcode;Name;Title;Item Name;Category;Collection;Price;Cost;\
+                         Unit price;Preis;Stock;stcok;Lager;Menge;Stock alert;Notes;Size, cm"
+        .split(';')
+        .collect();
+    let (mut random, mut solved) = (StdRng::seed_from_u64(1), 0);
+    for _ in 0..500 {
+        let count = random.random_range(2..10);
+        let header =
+            names.choose_multiple(&mut random, count).copied().collect::<Vec<_>>().join(";");
+        let Err(first) = read(&header, "") else { continue };
+        let Some(map) = first.split('\'').nth(1) else { continue };
+        match read(&header, map) {
+            Ok(_) => solved += 1,
+            Err(second) => {
+                let questions = second.split(" These columns").next().unwrap();
+                assert!(first.contains(questions), "{header}: {first}\n{second}");
+            }
+        }
+    }
+    assert!(solved > 200, "{solved}");
 }

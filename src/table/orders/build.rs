@@ -6,14 +6,14 @@ use jiff::Timestamp;
 use pygmy_client::api::{OrderDetails, PastOrder, PastReturnLine, RowProblem};
 
 use super::{
-    OrderRow,
+    Numbers, OrderRow,
     cells::{Form, Row, is_tax_included, json, of_order, text},
     columns::{Field, Source},
-    exported,
+    dates, exported, groups,
     line::{self, Line},
     refunds::{self, Status},
 };
-use crate::amount::DECIMALS_DEFAULT;
+use crate::{advice::quoted, amount::DECIMALS_DEFAULT};
 
 /// The most states that a note counts.
 const STATES_MAX: usize = 12;
@@ -35,6 +35,11 @@ struct Counts {
     undated: u64,
     credit_notes: u64,
     unshipped: u64,
+    reused_numbers: u64,
+    without_time: u64,
+    taxed: u64,
+    /// The sales whose rows are more than an hour apart.
+    spread: u64,
     /// The orders that count as sales, by their state.
     states: BTreeMap<String, u64>,
 }
@@ -51,14 +56,29 @@ impl OrderBuilder {
 
     /// How the orders so far were read, as far as that is no matter of course.
     pub fn notes(&self) -> Vec<String> {
-        let Counts { in_zone, undated, credit_notes, unshipped, states } = &self.counts;
+        let Counts { in_zone, undated, credit_notes, unshipped, states, .. } = &self.counts;
+        let Counts { reused_numbers, without_time, taxed, spread, .. } = &self.counts;
         let form = self.form.as_ref().filter(|form| form.columns.source != Source::Pygmy);
         let zone = form.and_then(|form| form.options.time_zone.iana_name());
         let zone = zone.filter(|_| *in_zone > 0);
         let states: Vec<_> =
             states.iter().map(|(state, count)| format!("{state} {count}")).collect();
         let counted = |count: &u64, text| (*count > 0).then(|| format!("{count} {text}"));
+        let tax = form.and_then(|form| form.columns.unsettled_tax()).filter(|_| *taxed > 0);
         let notes = [
+            tax.map(|(column, field)| {
+                format!(
+                    "The tax was added to the prices, because no column shows whether they include \
+                     it. If they do, add --map {}.",
+                    quoted(&format!("{column}={field}"))
+                )
+            }),
+            counted(reused_numbers, "numbers are used on several days, each day for an order."),
+            counted(spread, "orders have rows that are hours apart; see --numbers-repeat."),
+            counted(
+                without_time,
+                "orders have a time of day that is not like 09:30; it is unused.",
+            ),
             self.note.clone(),
             zone.map(|zone| {
                 format!("Times without an offset were read in {zone}; see --time-zone.")
@@ -72,8 +92,26 @@ impl OrderBuilder {
         notes.into_iter().flatten().collect()
     }
 
-    /// The order of the rows with one number, which are in the order of the file.
-    pub fn build(&mut self, rows: &[OrderRow]) -> Result<PastOrder, RowProblem> {
+    /// The orders of the rows with one number, which are in the order of the file. Each comes with
+    /// its first line.
+    pub fn orders(&mut self, rows: Vec<OrderRow>) -> Vec<(u64, Result<PastOrder, RowProblem>)> {
+        let groups = match &self.form {
+            Some(form) if rows.len() > 1 && form.options.numbers != Numbers::Unique => {
+                groups::split(form, rows, |rows| misses_total(form, rows))
+            }
+            _ => vec![rows],
+        };
+        let mut built: Vec<_> =
+            groups.iter().map(|rows| (rows[0].line, self.build(rows))).collect();
+        if built.len() > 1 {
+            self.counts.reused_numbers += 1;
+            let valid = built.iter_mut().filter_map(|(_, order)| order.as_mut().ok());
+            groups::add_namesakes(&mut valid.collect::<Vec<_>>());
+        }
+        built
+    }
+
+    fn build(&mut self, rows: &[OrderRow]) -> Result<PastOrder, RowProblem> {
         let (order, decimals) = match &self.form {
             Some(form) => of_table(&Row::all(form, rows)?, &mut self.counts)?,
             None => (of_json(rows, &mut self.counts)?, DECIMALS_DEFAULT),
@@ -94,6 +132,15 @@ impl OrderBuilder {
     }
 }
 
+fn misses_total(form: &Form, rows: &[OrderRow]) -> bool {
+    let built = Row::all(form, rows).and_then(|rows| of_table(&rows, &mut Counts::default()));
+    !built.is_ok_and(|(order, _)| {
+        order
+            .expected_total_cents
+            .is_none_or(|cents| i128::from(cents) == refunds::total_cents(&order))
+    })
+}
+
 /// An order, and the decimals of its amounts.
 fn of_table(rows: &[Row<'_>], counts: &mut Counts) -> Result<(PastOrder, u8), RowProblem> {
     let lines: Vec<Line<'_>> = rows.iter().map(line::read).collect::<Result<_, _>>()?;
@@ -103,16 +150,29 @@ fn of_table(rows: &[Row<'_>], counts: &mut Counts) -> Result<(PastOrder, u8), Ro
     order.placed_at = placed.to_string();
     order.misread_at = first.misread_time().filter(|at| *at != placed).map(|at| at.to_string());
     counts.in_zone += u64::from(first.time(Field::PlacedAt)?.is_some_and(|(_, is)| is));
+    let clock = first.text(Field::Time);
+    if clock.is_some() && first.form.options.numbers != Numbers::Unique {
+        order.date_alone = first.date_alone().filter(|at| *at < placed).map(|at| at.to_string());
+    }
+    counts.without_time += u64::from(clock.is_some_and(|text| dates::time_of_day(text).is_none()));
+    let has_tax = |row: &Row<'_>| {
+        [Field::Tax, Field::LineTax]
+            .iter()
+            .any(|tax| !matches!(row.amount(*tax, 0), Ok(None | Some(0))))
+    };
+    counts.taxed += u64::from(rows.iter().any(has_tax));
     if !is_sale {
         if status.is_cancelled {
             return Err(first.problem(Field::Status, "cancels a credit note; remove its rows"));
         }
-        refunds::add_credit_note(&mut order, lines, rows)?;
+        refunds::add_credit_note(&mut order, lines, rows, placed)?;
         counts.credit_notes += 1;
         return Ok((order, first.decimals));
     }
     add_amounts(&mut order, rows)?;
     let (credits, sold): (Vec<_>, Vec<_>) = lines.into_iter().partition(|line| line.is_credit);
+    let mut times = sold.iter().filter_map(|line| line.at);
+    counts.spread += u64::from(times.any(|at| at.duration_since(placed).as_mins() > 60));
     let mut returned = Vec::new();
     for (position, line) in (0..).zip(sold) {
         let units = line.row.whole(Field::Returned)?.unwrap_or(0);

@@ -38,14 +38,16 @@ pub(super) struct Row<'a> {
 }
 
 impl<'a> Row<'a> {
+    /// A row whose amounts cannot be read yet, because any row of its order may have the currency.
+    pub(super) fn new(form: &'a Form, row: &'a OrderRow) -> Self {
+        let mut parts = row.values.split(SEPARATOR);
+        let values = std::array::from_fn(|_| parts.next().unwrap_or_default());
+        Self { form, line: row.line, values, currency: None, decimals: 0 }
+    }
+
     /// The rows of one order.
     pub(super) fn all(form: &'a Form, rows: &'a [OrderRow]) -> Result<Vec<Self>, RowProblem> {
-        let rows = rows.iter().map(|row| {
-            let mut parts = row.values.split(SEPARATOR);
-            let values = std::array::from_fn(|_| parts.next().unwrap_or_default());
-            Self { form, line: row.line, values, currency: None, decimals: 0 }
-        });
-        let mut rows: Vec<Self> = rows.collect();
+        let mut rows: Vec<Self> = rows.iter().map(|row| Self::new(form, row)).collect();
         let currency = text(&rows, Field::Currency)?.map(|code| code.to_ascii_uppercase());
         let decimals = match (text(&rows, Field::CurrencyDecimals)?, &currency) {
             (Some(text), _) => {
@@ -87,6 +89,10 @@ impl<'a> Row<'a> {
         value.ok_or_else(|| self.problem(field, "is empty"))
     }
 
+    pub(super) fn is_negative(&self, field: Field) -> bool {
+        self.text(field).is_some_and(|text| text.starts_with(['-', '\u{2212}']))
+    }
+
     /// A number with a sign, times ten to the power of `places`.
     pub(super) fn number(&self, field: Field, places: u8) -> Result<Option<i128>, RowProblem> {
         let Some(text) = self.text(field) else { return Ok(None) };
@@ -94,7 +100,9 @@ impl<'a> Row<'a> {
             text.strip_prefix(['-', '\u{2212}']).map_or((1, text), |rest| (-1, rest));
         let text = if field == Field::DiscountPercent { text.trim_end_matches('%') } else { text };
         number::currency(text).map_or(Ok(()), |codes| self.check_currency(field, codes))?;
-        let value = number::fixed(text, self.form.options.decimal, places);
+        // Further decimals are allowed, but a number without them is not shortened.
+        let needed = if field.is_amount() { places.min(self.decimals) } else { 0 };
+        let value = number::fixed(text, self.form.options.decimal, needed..=places);
         Ok(Some(sign * i128::from(value.map_err(|detail| self.problem(field, detail))?)))
     }
 
@@ -124,17 +132,27 @@ impl<'a> Row<'a> {
 
     /// Its date with day and month exchanged, if that is one.
     pub(super) fn misread_time(&self) -> Option<Timestamp> {
-        let (text, zone) = (self.text(Field::PlacedAt)?, &self.form.options.time_zone);
         let [(one, _), (other, _)] = [DateOrder::DayFirst, DateOrder::MonthFirst]
-            .map(|order| dates::parse(text, order, zone).unzip());
+            .map(|order| self.read_time(Field::PlacedAt, order).unzip());
         let misread = if self.form.dates == DateOrder::DayFirst { other } else { one };
         misread.filter(|at| one != other && at.as_second() >= 0)
+    }
+
+    /// Its date without the column of the time.
+    pub(super) fn date_alone(&self) -> Option<Timestamp> {
+        let (text, zone) = (self.text(Field::PlacedAt)?, &self.form.options.time_zone);
+        Some(dates::parse(text, None, self.form.dates, zone)?.0)
+    }
+
+    fn read_time(&self, field: Field, order: DateOrder) -> Option<(Timestamp, bool)> {
+        let clock = self.text(Field::Time).filter(|_| field == Field::PlacedAt);
+        dates::parse(self.text(field)?, clock, order, &self.form.options.time_zone)
     }
 
     /// A time, and whether it was read in the zone of the options.
     pub(super) fn time(&self, field: Field) -> Result<Option<(Timestamp, bool)>, RowProblem> {
         let parse = |text| {
-            dates::parse(text, self.form.dates, &self.form.options.time_zone).ok_or_else(|| {
+            self.read_time(field, self.form.dates).ok_or_else(|| {
                 self.problem(field, format!("{text:?} is not a time like 2025-01-31 09:30:00"))
             })
         };
@@ -143,18 +161,25 @@ impl<'a> Row<'a> {
 }
 
 /// The value that the rows of an order have for the whole order. It may stand in one of them, or be
-/// repeated.
+/// repeated. The other rows may have 0 for an amount.
 pub(super) fn of_order<'a, T: PartialEq>(
     rows: &[Row<'a>],
     field: Field,
     read: impl Fn(&Row<'a>, Field) -> Result<Option<T>, RowProblem>,
 ) -> Result<Option<T>, RowProblem> {
-    let mut filled = rows.iter().filter(|row| row.text(field).is_some());
-    let Some(first) = filled.next() else { return Ok(None) };
+    let is_zero = |row: &&Row<'a>| field.is_amount() && row.amount(field, 0) == Ok(Some(0));
+    let given = || rows.iter().filter(|row| row.text(field).is_some());
+    let mut filled = given().filter(|row| !is_zero(row));
+    let Some(first) = filled.next().or_else(|| given().next()) else { return Ok(None) };
     let value = read(first, field)?;
-    for row in filled.filter(|row| row.text(field) != first.text(field)) {
-        if read(row, field)? != value {
-            let detail = format!("differs from line {} of the same order", first.line);
+    // An amount that is in some rows and 0 in others is that of their lines.
+    let has_zero = given().any(|row| is_zero(&row));
+    for row in filled.filter(|row| has_zero || row.text(field) != first.text(field)) {
+        if has_zero || read(row, field)? != value {
+            let mut detail = format!("differs from line {} of the same order", first.line);
+            if matches!(field, Field::Total | Field::Tax | Field::Discount) {
+                detail += &format!("; if it is that of a line, map it to line_{}", field.name());
+            }
             return Err(row.problem(field, detail));
         }
     }
@@ -179,6 +204,9 @@ pub(super) fn json<T: serde::de::DeserializeOwned>(
 }
 
 pub(super) fn is_tax_included(rows: &[Row<'_>]) -> Result<Option<bool>, RowProblem> {
+    if rows[0].form.columns.includes_tax() {
+        return Ok(Some(true));
+    }
     of_order(rows, Field::TaxIncluded, |row, field| {
         match row.text(field).unwrap_or_default().to_ascii_lowercase().as_str() {
             "true" | "yes" | "1" => Ok(Some(true)),

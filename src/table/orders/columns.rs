@@ -1,15 +1,21 @@
 //! The columns of a table of order lines.
 //!
-//! The exports of Pygmy and Shopify are recognized by their whole header. In another table a name
-//! is taken only if it has one meaning. For one with several, the user is asked.
+//! The exports of Pygmy, Shopify and Etsy are recognized by their whole header. In another table a
+//! name is taken only if it has one meaning. For one with several, the user is asked.
 
-use crate::{Refusal, columns::folded, currency::split_name, listed};
+use crate::{
+    columns::folded,
+    currency::split_name,
+    map::{Map, Target},
+};
 
 /// What a column holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Field {
     Order,
     PlacedAt,
+    /// The time of day, if `PlacedAt` has only the date.
+    Time,
     Status,
     Fulfillment,
     Customer,
@@ -47,7 +53,7 @@ pub(super) enum Field {
 
 /// Each field in the order of [`Field`]: its name, and the folded names with that meaning alone.
 #[rustfmt::skip]
-pub(super) const FIELDS: [(Field, &str, &[&str]); 35] = [
+pub(super) const FIELDS: [(Field, &str, &[&str]); 36] = [
     (Field::Order, "order", &[
         "orderid", "ordernumber", "orderno", "invoice", "invoiceno", "invoicenumber", "invoiceid",
         "bestellnummer", "auftragsnummer", "rechnungsnummer",
@@ -55,6 +61,7 @@ pub(super) const FIELDS: [(Field, &str, &[&str]); 35] = [
     (Field::PlacedAt, "placed_at", &[
         "date", "orderdate", "invoicedate", "createdat", "datum", "bestelldatum", "rechnungsdatum",
     ]),
+    (Field::Time, "time", &["uhrzeit"]),
     (Field::Status, "status", &["orderstatus"]),
     (Field::Fulfillment, "fulfillment", &[]),
     (Field::Customer, "customer", &["customerid", "customeremail", "kunde", "kundennummer"]),
@@ -137,6 +144,19 @@ const SHOPIFY: [(&str, Field); 15] = [
     ("refundedamount", Field::Refunded),
 ];
 
+/// The columns of Etsy's export of sold order items that have no certain name. Its shipping is what
+/// the customer paid, so `Shipping Discount` is left out.
+const ETSY: [(&str, Field); 8] = [
+    ("saledate", Field::PlacedAt),
+    ("buyer", Field::Customer),
+    ("price", Field::UnitPrice),
+    ("itemtotal", Field::LineTotal),
+    ("discountamount", Field::Discount),
+    ("ordershipping", Field::Shipping),
+    ("orderdelivery", Field::Shipping),
+    ("ordersalestax", Field::Tax),
+];
+
 impl Field {
     pub(super) fn name(self) -> &'static str {
         FIELDS[self as usize].1
@@ -163,20 +183,33 @@ pub(super) struct Use {
     pub(super) field: Field,
     /// Whether its amounts are integers of the minor unit.
     pub(super) in_cents: bool,
+    /// Whether it is a tax that the prices include.
+    pub(super) is_included: bool,
 }
 
-impl Use {
-    /// The meaning of a field's own name. That of an amount may end with `_cents`.
-    fn of_name(name: &str) -> Option<Self> {
+impl Target for Use {
+    /// The name of an amount may end with `_cents`, and that of a tax begin with `included_`.
+    fn parse(name: &str) -> Option<Self> {
         let name = folded(name);
         let (bare, in_cents) =
             name.strip_suffix("cents").map_or((&*name, false), |bare| (bare, true));
-        let (field, ..) = FIELDS.iter().find(|(_, own, _)| own.replace('_', "") == bare)?;
-        (!in_cents || field.is_amount()).then_some(Self { field: *field, in_cents })
+        let (bare, is_included) =
+            bare.strip_prefix("included").map_or((bare, false), |bare| (bare, true));
+        let &(field, ..) = FIELDS.iter().find(|(_, own, _)| own.replace('_', "") == bare)?;
+        let is_valid = (!in_cents || field.is_amount())
+            && (!is_included || matches!(field, Field::Tax | Field::LineTax));
+        is_valid.then_some(Self { field, in_cents, is_included })
     }
 
+    fn names() -> Vec<&'static str> {
+        let own = FIELDS.iter().map(|(_, name, _)| *name);
+        own.chain(["included_tax", "included_line_tax"]).collect()
+    }
+}
+
+impl Use {
     fn of(field: Field) -> Self {
-        Self { field, in_cents: false }
+        Self { field, in_cents: false, is_included: false }
     }
 
     /// The meaning of a name in a table of an unknown source, if it has only one.
@@ -184,17 +217,18 @@ impl Use {
         let folded = folded(name);
         let synonym = FIELDS.iter().find(|(.., names)| names.contains(&&*folded));
         let is_unclear = UNCLEAR.iter().any(|(names, _)| names.contains(&&*folded));
-        let own = || Self::of_name(name).filter(|_| !is_unclear);
+        let own = || Self::parse(name).filter(|_| !is_unclear);
         synonym.map(|(field, ..)| Self::of(*field)).or_else(own)
     }
 
     fn name(self) -> String {
-        format!("{}{}", self.field.name(), if self.in_cents { "_cents" } else { "" })
+        let start = if self.is_included { "included_" } else { "" };
+        format!("{start}{}{}", self.field.name(), if self.in_cents { "_cents" } else { "" })
     }
 }
 
 /// The meanings that a name can have, also as a part of one such as `Shipping Fee`.
-fn meanings(name: &str) -> Option<&'static [&'static str]> {
+pub(super) fn meanings(name: &str) -> Option<&'static [&'static str]> {
     let name = folded(name);
     let has_word = |word: &&str| {
         let mut rest = name.replacen(word, "", 1);
@@ -209,38 +243,19 @@ fn meanings(name: &str) -> Option<&'static [&'static str]> {
     whole.or_else(part).map(|(_, meanings)| *meanings)
 }
 
-/// The meanings that the user gives to columns, by their folded names.
+/// The meanings that the user gives to columns.
 #[derive(Debug, Clone, Default)]
-pub struct OrderColumnMap(Vec<(String, Option<Use>)>);
+pub struct OrderColumnMap(pub(super) Map<Use>);
 
 impl OrderColumnMap {
     /// Parses pairs such as `Invoice=order,Notes=`. A column without a field is left out.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let pairs = text.split(',').filter(|pair| !pair.trim().is_empty()).map(|pair| {
-            match pair.rsplit_once('=').map(|(column, field)| (folded(column), field.trim())) {
-                Some((column, "")) => Some((column, None)),
-                Some((column, field)) => Use::of_name(field).map(|found| (column, Some(found))),
-                None => None,
-            }
-            .ok_or_else(|| {
-                let names = FIELDS.map(|(_, name, _)| name).join(", ");
-                format!(
-                    "{pair:?} does not name a field; write COLUMN=FIELD, where FIELD is one of \
-                     {names}, or empty to leave the column out"
-                )
-            })
-        });
-        pairs.collect::<Result<_, _>>().map(Self)
-    }
-
-    fn get(&self, name: &str) -> Option<Option<Use>> {
-        let name = folded(name);
-        self.0.iter().find(|(column, _)| *column == name).map(|(_, given)| *given)
+        Map::parse(text).map(Self)
     }
 
     /// Whether a name may be that of a column.
     pub(super) fn knows(&self, name: &str) -> bool {
-        self.get(name).is_some() || Use::of_certain(name).is_some() || meanings(name).is_some()
+        self.0.get(name).is_some() || Use::of_certain(name).is_some() || meanings(name).is_some()
     }
 }
 
@@ -249,6 +264,7 @@ impl OrderColumnMap {
 pub(super) enum Source {
     Pygmy,
     Shopify,
+    Etsy,
     Other,
 }
 
@@ -259,18 +275,21 @@ impl Source {
             Self::Pygmy
         } else if ["name", "createdat", "lineitemquantity", "lineitemprice"].iter().all(has) {
             Self::Shopify
+        } else if ["saledate", "itemname", "itemtotal", "ordersalestax"].iter().all(has) {
+            Self::Etsy
         } else {
             Self::Other
         }
     }
 
     fn meaning(self, name: &str) -> Option<Use> {
+        let listed = |list: &[(&str, Field)]| {
+            list.iter().find(|(own, _)| *own == folded(name)).map(|(_, field)| Use::of(*field))
+        };
         match self {
-            Self::Pygmy => Use::of_name(name),
-            Self::Shopify => SHOPIFY
-                .iter()
-                .find(|(own, _)| *own == folded(name))
-                .map(|(_, field)| Use::of(*field)),
+            Self::Pygmy => Use::parse(name),
+            Self::Shopify => listed(&SHOPIFY),
+            Self::Etsy => listed(&ETSY).or_else(|| Use::of_certain(name)),
             Self::Other => Use::of_certain(name),
         }
     }
@@ -287,28 +306,19 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    /// Errors: a name is unclear, two columns have one meaning, or a needed one is missing.
-    pub(super) fn read(names: Vec<String>, map: &OrderColumnMap) -> Result<Self, Refusal> {
-        let source = Source::of(&names);
-        let is_missing = |column: &&String| !names.iter().any(|name| folded(name) == **column);
-        if let Some(column) = map.0.iter().map(|(column, _)| column).find(is_missing) {
-            return Err(Refusal::malformed(format!(
-                "--map names the column {column:?}, which the file does not have. It has: {}.",
-                listed(&names.iter().map(String::as_str).collect::<Vec<_>>())
-            )));
-        }
-        let all = names.into_iter().map(|name| {
-            let meaning = map.get(&name).unwrap_or_else(|| source.meaning(&name));
-            (name, meaning)
+    /// A column that the map names takes its field from the others.
+    pub(super) fn new(names: &[String], map: &Map<Use>) -> Self {
+        let source = Source::of(names);
+        let mapped: Vec<_> = names.iter().filter_map(|name| Some(map.get(name)??.field)).collect();
+        let all = names.iter().map(|name| {
+            let own = || source.meaning(name).filter(|one| !mapped.contains(&one.field));
+            (name.clone(), map.get(name).unwrap_or_else(own))
         });
         let all: Vec<_> = all.collect();
         let currencies = all.iter().filter_map(|(name, meaning)| {
             Some((meaning.filter(|one| one.field.is_amount())?.field, split_name(name)?.1))
         });
-        let columns = Self { source, currencies: currencies.collect(), all };
-        columns.ask(map)?;
-        columns.check_needed()?;
-        Ok(columns)
+        Self { source, currencies: currencies.collect(), all }
     }
 
     /// Whether it is the exact form of an export, whose texts have no marks for spreadsheets.
@@ -323,56 +333,30 @@ impl Columns {
         used.find(|(_, meaning)| meaning.field == field)
     }
 
-    fn ask(&self, map: &OrderColumnMap) -> Result<(), Refusal> {
-        let (mut questions, mut pairs) = (Vec::new(), Vec::new());
-        let is_taken =
-            |name: &&str| Use::of_name(name).is_some_and(|one| self.find(one.field).is_some());
-        for (place, (name, meaning)) in self.all.iter().enumerate() {
-            let is_same = |(_, other): &&(String, Option<Use>)| {
-                other.zip(*meaning).is_some_and(|(other, own)| other.field == own.field)
-            };
-            let is_open =
-                self.source == Source::Other && map.get(name).is_none() && meaning.is_none();
-            let unclear = meanings(name).filter(|_| is_open).unwrap_or_default();
-            if let (Some((first, _)), Some(meaning)) =
-                (self.all[..place].iter().find(is_same), meaning)
-            {
-                questions.push(format!("{first:?} and {name:?} are both {}", meaning.field.name()));
-                pairs.push(format!("{name}="));
-            } else if let Some(likeliest) = unclear.first().filter(|first| !is_taken(first)) {
-                questions.push(format!("{name:?} can be {}", unclear.join(" or ")));
-                pairs.push(format!("{name}={likeliest}"));
-            }
-        }
-        match questions.is_empty() {
-            true => Ok(()),
-            false => Err(Refusal::malformed(format!(
-                "Some columns are unclear: {}. Check and add --map '{}'; an empty field leaves a \
-                 column out.",
-                questions.join("; "),
-                pairs.join(",")
-            ))),
-        }
+    pub(super) fn has(&self, field: Field) -> bool {
+        self.find(field).is_some()
     }
 
-    fn check_needed(&self) -> Result<(), Refusal> {
-        let needed: [&[Field]; 5] = [
-            &[Field::Order],
-            &[Field::PlacedAt],
-            &[Field::Sku, Field::Item, Field::Title],
-            &[Field::Quantity],
-            &[Field::UnitPrice, Field::LineTotal],
-        ];
-        let missing =
-            needed.iter().filter(|any| any.iter().all(|field| self.find(*field).is_none()));
-        let missing: Vec<_> = missing.map(|any| any[0].name()).collect();
-        let Some(first) = missing.first() else { return Ok(()) };
-        let names: Vec<_> = self.all.iter().map(|(name, _)| name.as_str()).collect();
-        Err(Refusal::malformed(format!(
-            "No column is known for {}. The file has: {}. Name each like --map 'COLUMN={first}'.",
-            missing.join(", "),
-            listed(&names)
-        )))
+    /// Whether the field of a column says that the prices include its tax.
+    pub(super) fn includes_tax(&self) -> bool {
+        self.all.iter().any(|(_, meaning)| meaning.is_some_and(|one| one.is_included))
+    }
+
+    /// The column of the tax, if nothing shows whether the prices include it, and the field that
+    /// would say that they do.
+    pub(super) fn unsettled_tax(&self) -> Option<(&str, &'static str)> {
+        let is_settled = self.has(Field::Total) || self.has(Field::TaxIncluded);
+        if is_settled || self.includes_tax() || self.source != Source::Other {
+            return None;
+        }
+        let (column, tax) = self.find(Field::Tax).or_else(|| self.find(Field::LineTax))?;
+        let field = match (tax.field, tax.in_cents) {
+            (Field::Tax, false) => "included_tax",
+            (Field::Tax, true) => "included_tax_cents",
+            (_, false) => "included_line_tax",
+            (_, true) => "included_line_tax_cents",
+        };
+        Some((column, field))
     }
 
     /// Each name, with the name of its field.

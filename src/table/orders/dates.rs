@@ -3,8 +3,8 @@
 //! `1/12/2010` has two values. Other dates of the file decide, or the user does.
 
 use jiff::{
-    Timestamp,
-    civil::{Date, Time},
+    SignedDuration, Timestamp,
+    civil::{Date, DateTime, Time, date},
     tz::{Offset, TimeZone},
 };
 
@@ -25,16 +25,64 @@ impl DateOrder {
     }
 }
 
+/// The months in English and in German.
+const MONTHS: [&str; 12] = [
+    "january januar",
+    "february februar",
+    "march märz mrz",
+    "april",
+    "may mai",
+    "june juni",
+    "july juli",
+    "august",
+    "september",
+    "october oktober",
+    "november",
+    "december dezember",
+];
+/// A spreadsheet counts days from this one.
+const DAY_ZERO: Date = date(1899, 12, 30);
+/// The counts that are taken for dates: from 1980 to 2099.
+const SERIAL_DAYS: std::ops::Range<f64> = 29_221.0..73_051.0;
+
 /// A date as it is written.
 struct Written<'a> {
     numbers: [i16; 3],
-    /// `None`: it begins with its year.
+    /// `None`: the numbers are year, month and day.
     separator: Option<char>,
     rest: &'a str,
 }
 
 impl<'a> Written<'a> {
     fn parse(text: &'a str) -> Option<Self> {
+        Self::in_digits(text).or_else(|| Self::with_month_name(text))
+    }
+
+    /// `4 Mar 2025`, `04-Mar-25`, `4. März 2025` or `March 4, 2025`.
+    fn with_month_name(text: &'a str) -> Option<Self> {
+        const MARKS: [char; 5] = [' ', '-', '/', '.', ','];
+        let mut rest = text;
+        let [first, second, year] = [(); 3].map(|()| {
+            let (word, after) = rest.split_once(MARKS).unwrap_or((rest, ""));
+            rest = after.trim_start_matches([' ', ',']);
+            word
+        });
+        let month = |word: &str| {
+            let word = Some(word.to_lowercase()).filter(|word| word.len() >= 3)?;
+            let is_named = |names: &str| names.split(' ').any(|name| name.starts_with(&word));
+            (1..).zip(MONTHS).find(|(_, names)| is_named(names)).map(|(number, _)| number)
+        };
+        let (month, day) = month(second).zip(Some(first)).or(month(first).zip(Some(second)))?;
+        let (day, year) = if day.len() == 4 { (year, day) } else { (day, year) };
+        let year = match (year.len(), year.parse().ok()?) {
+            (4, year) => year,
+            (2, year) => with_century(year),
+            _ => return None,
+        };
+        Some(Self { numbers: [year, month, day.parse().ok()?], separator: None, rest })
+    }
+
+    fn in_digits(text: &'a str) -> Option<Self> {
         let (date, rest) = text.split_once([' ', 'T']).unwrap_or((text, ""));
         let separator = date.chars().find(|c| matches!(c, '-' | '/' | '.'))?;
         let parts: [&str; 3] = date.split(separator).collect::<Vec<_>>().try_into().ok()?;
@@ -45,13 +93,25 @@ impl<'a> Written<'a> {
             [_, _, 4] => Some(separator),
             // With hyphens the year could come first, too.
             [_, _, 2] if separator != '-' => {
-                numbers[2] += if numbers[2] < 70 { 2000 } else { 1900 };
+                numbers[2] = with_century(numbers[2]);
                 Some(separator)
             }
             _ => return None,
         };
         Some(Self { numbers, separator, rest: rest.trim() })
     }
+}
+
+fn with_century(year: i16) -> i16 {
+    year + if year < 70 { 2000 } else { 1900 }
+}
+
+/// A count of days as a spreadsheet writes it, such as `45720.75`, to the second.
+fn serial(text: &str, range: std::ops::Range<f64>) -> Option<DateTime> {
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_digit() || b".,".contains(&byte));
+    let days: f64 = is_plain.then(|| text.replace(',', "."))?.parse().ok()?;
+    let duration = SignedDuration::try_from_secs_f64((days * 86_400.0).round()).ok()?;
+    DateTime::from(DAY_ZERO).checked_add(duration).ok().filter(|_| range.contains(&days))
 }
 
 /// What the dates of a file show about their order.
@@ -84,9 +144,35 @@ impl DateSurvey {
     }
 }
 
-/// Parses a date with an optional time. Also returns whether it was read in `zone`, because it has
-/// no offset.
-pub(super) fn parse(text: &str, order: DateOrder, zone: &TimeZone) -> Option<(Timestamp, bool)> {
+/// Parses a date with an optional time, which `clock` replaces if it is midnight. Also returns
+/// whether it was read in `zone`, because it has no offset.
+pub(super) fn parse(
+    text: &str,
+    clock: Option<&str>,
+    order: DateOrder,
+    zone: &TimeZone,
+) -> Option<(Timestamp, bool)> {
+    let (mut local, mut offset) =
+        written(text, order).or_else(|| Some((serial(text, SERIAL_DAYS)?, None)))?;
+    if let Some((time, own)) = clock.and_then(time_of_day)
+        && local.time() == Time::midnight()
+    {
+        (local, offset) = (local.date().to_datetime(time), own.or(offset));
+    }
+    match offset {
+        Some(offset) => offset.to_timestamp(local).ok().map(|time| (time, false)),
+        None => zone.to_timestamp(local).ok().map(|time| (time, true)),
+    }
+}
+
+/// The value of a column with the time of day. A workbook has a date before it.
+pub(super) fn time_of_day(text: &str) -> Option<(Time, Option<Offset>)> {
+    clock(text)
+        .or_else(|| clock(Written::parse(text)?.rest))
+        .or_else(|| Some((serial(text, 0.0..1.0)?.time(), None)))
+}
+
+fn written(text: &str, order: DateOrder) -> Option<(DateTime, Option<Offset>)> {
     let written = Written::parse(text)?;
     let [year, month, day] = match (written.separator, order, written.numbers) {
         (None, _, numbers) => numbers,
@@ -94,8 +180,13 @@ pub(super) fn parse(text: &str, order: DateOrder, zone: &TimeZone) -> Option<(Ti
         | (_, DateOrder::MonthFirst, [month, day, year]) => [year, month, day],
     };
     let date = Date::new(year, month.try_into().ok()?, day.try_into().ok()?).ok()?;
-    let end = written.rest.find(|c: char| !c.is_ascii_digit() && !matches!(c, ':' | '.'));
-    let (clock, suffix) = written.rest.split_at(end.unwrap_or(written.rest.len()));
+    clock(written.rest).map(|(time, offset)| (date.to_datetime(time), offset))
+}
+
+/// Parses `9:30`, `9:30 AM` or `09:30:00+01:00`. An empty text is midnight.
+fn clock(text: &str) -> Option<(Time, Option<Offset>)> {
+    let end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, ':' | '.'));
+    let (clock, suffix) = text.split_at(end.unwrap_or(text.len()));
     let mut time = match clock.find(':') {
         None if clock.is_empty() => Time::midnight(),
         None => return None,
@@ -113,11 +204,7 @@ pub(super) fn parse(text: &str, order: DateOrder, zone: &TimeZone) -> Option<(Ti
         "Z" | "UTC" | "GMT" => Some(Offset::UTC),
         other => Some(parse_offset(other)?),
     };
-    let local = date.to_datetime(time);
-    match offset {
-        Some(offset) => offset.to_timestamp(local).ok().map(|time| (time, false)),
-        None => zone.to_timestamp(local).ok().map(|time| (time, true)),
-    }
+    Some((time, offset))
 }
 
 /// Parses `+01:00`, `-0500` or `+01`.
@@ -140,7 +227,7 @@ mod tests {
     #[test]
     fn usual_forms_are_read() {
         let zone = TimeZone::get("Europe/Berlin").unwrap();
-        let read = |text, order| parse(text, order, &zone).map(|(time, _)| time.to_string());
+        let read = |text, order| parse(text, None, order, &zone).map(|(time, _)| time.to_string());
         for (text, expected) in [
             ("2010-12-01", "2010-11-30T23:00:00Z"),
             ("2010-12-01 08:26:00.000", "2010-12-01T07:26:00Z"),
@@ -150,6 +237,12 @@ mod tests {
             ("2010-12-01T08:26:00+05:30", "2010-12-01T02:56:00Z"),
             ("1.12.2010 08:26", "2010-12-01T07:26:00Z"),
             ("1/12/10 12:05 AM", "2010-11-30T23:05:00Z"),
+            ("4 Mar 2025", "2025-03-03T23:00:00Z"),
+            ("04-OCT-25 9:30", "2025-10-04T07:30:00Z"),
+            ("4. März 2025, 09:30", "2025-03-04T08:30:00Z"),
+            ("Sept 4, 2025 9:30 PM", "2025-09-04T19:30:00Z"),
+            ("40513", "2010-11-30T23:00:00Z"),
+            ("40513,35138888889", "2010-12-01T07:26:00Z"),
             ("1/12/96 1:05:09 pm", "1996-12-01T12:05:09Z"),
         ] {
             assert_eq!(read(text, DateOrder::DayFirst).as_deref(), Some(expected), "{text}");
@@ -158,7 +251,16 @@ mod tests {
             read("12/1/2010", DateOrder::MonthFirst),
             read("2010-12-01", DateOrder::DayFirst)
         );
-        for text in ["", "40513", "2010-02-30", "10-12-01", "2010-12-01 8", "2010-12-01 8:26 EST"] {
+        for text in [
+            "",
+            "2010",
+            "4.05E+04",
+            "4 Ma 2025",
+            "2010-02-30",
+            "10-12-01",
+            "2010-12-01 8",
+            "2010-12-01 8:26 EST",
+        ] {
             assert_eq!(read(text, DateOrder::DayFirst), None, "{text}");
         }
     }

@@ -8,7 +8,7 @@ use super::{
     columns::Field,
 };
 
-/// The most that the dates of the lines of one sale differ. Beyond it, a number was used again.
+/// The most that the dates of the lines of one sale differ.
 pub(super) const SALE_DURATION_MAX: SignedDuration = SignedDuration::from_hours(26);
 const FINE: i128 = 10i128.pow(FINE_PLACES as u32);
 
@@ -34,7 +34,9 @@ pub(super) fn read<'a>(row: &'a Row<'a>) -> Result<Line<'a>, RowProblem> {
     let rate = row.number(Field::DiscountRate, FINE_PLACES)?.or(percent).unwrap_or(0);
     if !(0..=FINE).contains(&rate) {
         let field = if percent.is_some() { Field::DiscountPercent } else { Field::DiscountRate };
-        return Err(row.problem(field, "must be from 0 to 1 as a rate, or to 100 in percent"));
+        let detail = "must be from 0 to 1 as discount_rate, or to 100 as discount_percent; map an \
+                      amount to line_discount";
+        return Err(row.problem(field, detail));
     }
     let (units, given) = (quantity.abs(), row.amount(Field::LineTotal, 0)?);
     let discount = row.amount(Field::LineDiscount, 0)?.unwrap_or(0).abs();
@@ -91,7 +93,10 @@ pub(super) fn sale_time(lines: &[Line<'_>], is_sale: bool) -> Result<Timestamp, 
     let first = lines[0].row.needed(Field::PlacedAt, dated().map(|(at, _)| at).min())?;
     match dated().find(|(at, _)| at.duration_since(first) > SALE_DURATION_MAX) {
         Some((_, row)) => {
-            let detail = format!("is long after {first}, the date of the order with its number");
+            let detail = format!(
+                "is long after {first}, the date of the order with its number; if it is another \
+                 order, add --numbers-repeat"
+            );
             Err(row.problem(Field::PlacedAt, detail))
         }
         None => Ok(first),

@@ -4,14 +4,16 @@
 //! be read. So there are two passes, between which the caller sorts the rows:
 //!
 //! 1. [`read`] passes on each row with the number of its order, and surveys numbers and dates.
-//! 2. The [`OrderBuilder`] that it returns makes an order of the rows with one number.
+//! 2. The [`OrderBuilder`] that it returns makes the orders of the rows with one number.
 
 mod build;
 mod cells;
 mod columns;
 mod dates;
 mod exported;
+mod groups;
 mod line;
+mod questions;
 mod records;
 mod refunds;
 #[cfg(test)]
@@ -22,7 +24,12 @@ use std::io::Read;
 use encoding_rs::Encoding;
 use jiff::tz::TimeZone;
 
-pub use self::{build::OrderBuilder, columns::OrderColumnMap, dates::DateOrder};
+pub use self::{
+    build::OrderBuilder,
+    columns::OrderColumnMap,
+    dates::DateOrder,
+    refunds::{net_and_tax, total_cents},
+};
 use self::{
     cells::{Form, SEPARATOR},
     columns::{Columns, FIELDS, Field, Source},
@@ -44,11 +51,23 @@ pub struct OrderOptions {
     pub encoding: Option<&'static Encoding>,
     pub decimal: Option<DecimalMark>,
     pub dates: Option<DateOrder>,
+    pub numbers: Numbers,
     /// The zone of times without an offset.
     pub time_zone: TimeZone,
     /// The currency of the store, and its decimals.
     pub currency: Option<String>,
     pub currency_decimals: u8,
+}
+
+/// Whether several orders can have one number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Numbers {
+    /// The store is below feature level 13, and cannot tell such orders apart.
+    Unique,
+    /// The rows decide.
+    MayRepeat,
+    /// The user says so.
+    Repeat,
 }
 
 /// A row between the two passes.
@@ -77,8 +96,8 @@ pub fn read(
             (Record::Json(json), _) => Some(exported::row(json)),
             (Record::Cells(cells), Some(table)) => table.row(cells).transpose(),
             (Record::Cells(cells), None) => {
-                let names = cells.iter().map(|cell| short(&cell.text)).collect();
-                table = Some(Table::new(Columns::read(names, &options.map)?));
+                let names: Vec<_> = cells.iter().map(|cell| short(&cell.text)).collect();
+                table = Some(Table::new(questions::read(&names, &options.map.0)?));
                 None
             }
         };
@@ -160,6 +179,7 @@ impl Table {
         };
         values.extend(text.chars().map(|c| if c.is_control() { ' ' } else { c }));
         match cell.kind {
+            _ if field == Field::Time => {}
             Kind::Other(remedy) => return Err(format!("has {text} as {}; {remedy}", field.name())),
             // With four decimals, its point cannot group thousands.
             Kind::Number | Kind::FormattedNumber if field.is_number() => {
@@ -179,7 +199,8 @@ impl Table {
     }
 
     fn into_form(self, mut options: OrderOptions) -> Result<Form, Refusal> {
-        let dates = options.dates.or(self.dates.decided()).ok_or_else(|| {
+        let of_source = (self.columns.source == Source::Etsy).then_some(DateOrder::MonthFirst);
+        let dates = options.dates.or(self.dates.decided()).or(of_source).ok_or_else(|| {
             Refusal::malformed(
                 "The dates do not show whether the day or the month comes first. Add --dates \
                  day-first or --dates month-first.",

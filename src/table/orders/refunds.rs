@@ -56,6 +56,7 @@ pub(super) fn add_credit_note(
     order: &mut PastOrder,
     lines: Vec<Line<'_>>,
     rows: &[Row<'_>],
+    placed: Timestamp,
 ) -> Result<(), RowProblem> {
     let [shipping, discount, tax, total] =
         [Field::Shipping, Field::Discount, Field::Tax, Field::Total].map(|field| {
@@ -70,17 +71,27 @@ pub(super) fn add_credit_note(
     if total.is_some_and(|total| total != cents) {
         return Err(rows[0].problem(Field::Total, format!("differs from the lines: {cents} cents")));
     }
-    let mut refund = PastRefund::default();
-    refund.at.clone_from(&order.placed_at);
-    refund.refund_cents = Some(rows[0].unsigned(Field::Total, cents)?);
-    refund.tax_cents = Some(rows[0].unsigned(Field::Tax, tax)?);
-    for (position, Line { mut sold, .. }) in (0..).zip(lines) {
-        refund.lines.push(PastReturnLine::new(position, sold.quantity));
+    // As in a sale, the rows of each time are a refund, unless amounts of the order join them.
+    let is_joined = net != goods || tax != of_lines;
+    let mut refunds: BTreeMap<Timestamp, (PastRefund, i128, i128)> = BTreeMap::new();
+    refunds.insert(placed, (refund(placed, placed), net - goods, tax - of_lines));
+    for (position, Line { mut sold, total_cents, at, .. }) in (0..).zip(lines) {
+        let at = at.filter(|_| !is_joined).unwrap_or(placed);
+        let (one, net, tax) = refunds.entry(at).or_insert_with(|| (refund(at, placed), 0, 0));
+        one.lines.push(PastReturnLine::new(position, sold.quantity));
+        *net += i128::from(total_cents);
+        *tax += i128::from(sold.tax_cents.unwrap_or(0));
         sold.catalog_price_cents = Some(std::mem::take(&mut sold.unit_price_cents));
         (sold.discount_cents, sold.tax_cents) = (0, None);
         order.lines.push(sold);
     }
-    (order.refunds, order.credit_note) = (vec![refund], true);
+    for (mut one, net, tax) in refunds.into_values() {
+        let cents = if is_included { net } else { net + tax };
+        one.refund_cents = Some(rows[0].unsigned(Field::Total, cents)?);
+        one.tax_cents = Some(rows[0].unsigned(Field::Tax, tax)?);
+        order.refunds.push(one);
+    }
+    order.credit_note = true;
     Ok(())
 }
 
@@ -134,9 +145,8 @@ fn take_units(
     taken
 }
 
-/// The total shows whether the prices include the tax. If they do not, neither do the negative
-/// rows: each gets its own tax, or else that of the order in proportion.
-pub(super) fn settle_tax(order: &mut PastOrder) {
+/// The amounts of an order, in cents: its lines with discount and shipping, and its tax.
+pub fn net_and_tax(order: &PastOrder) -> (i128, i128) {
     let lines = order.lines.iter().map(|line| {
         i128::from(line.quantity).saturating_mul(line.unit_price_cents.into())
             - i128::from(line.discount_cents)
@@ -146,7 +156,19 @@ pub(super) fn settle_tax(order: &mut PastOrder) {
     let net = lines.fold(shipping - discount, i128::saturating_add);
     let of_lines =
         order.lines.iter().filter_map(|line| line.tax_cents).fold(0, u64::saturating_add);
-    let tax = i128::from(order.tax_cents.unwrap_or(of_lines));
+    (net, order.tax_cents.unwrap_or(of_lines).into())
+}
+
+/// What the customer pays for an order, in cents.
+pub fn total_cents(order: &PastOrder) -> i128 {
+    let (net, tax) = net_and_tax(order);
+    net.saturating_add(if order.tax_included == Some(true) { 0 } else { tax })
+}
+
+/// The total shows whether the prices include the tax. If they do not, neither do the negative
+/// rows: each gets its own tax, or else that of the order in proportion.
+pub(super) fn settle_tax(order: &mut PastOrder) {
+    let (net, tax) = net_and_tax(order);
     if tax > 0 && order.expected_total_cents.map(i128::from) == Some(net) {
         order.tax_included.get_or_insert(true);
     }

@@ -16,6 +16,7 @@ fn options(map: &str) -> OrderOptions {
         encoding: None,
         decimal: None,
         dates: None,
+        numbers: Numbers::MayRepeat,
         time_zone: TimeZone::UTC,
         currency: Some("EUR".to_owned()),
         currency_decimals: 2,
@@ -27,7 +28,8 @@ fn read_all(file: &[u8], options: OrderOptions) -> Result<(Vec<Value>, String), 
     let mut rows: BTreeMap<String, Vec<OrderRow>> = BTreeMap::new();
     let read = read(file, options, |number, row| rows.entry(number.into()).or_default().push(row));
     let mut builder = read.map_err(|refusal| refusal.detail)?;
-    let orders = rows.values().map(|rows| match builder.build(rows) {
+    let built = rows.into_values().flat_map(|rows| builder.orders(rows));
+    let orders = built.map(|(_, order)| match order {
         Ok(order) => json!(order),
         Err(problem) => json!(format!("{} {}: {}", problem.line, problem.pointer, problem.detail)),
     });
@@ -144,7 +146,6 @@ fn bad_row_refuses_its_whole_order() {
         ("2020-01-01,A,1,,,", "3 unit_price: is empty"),
         ("2020-01-01,A,1,$1,,", "3 unit_price: is in USD"),
         ("2020-13-01,A,1,1,,", "3 date: \"2020-13-01\" is not a time"),
-        ("2021-01-01,A,1,1,,", "3 date: is long after"),
         ("2020-01-01,A,1,1,4.90,", "3 shipping: differs from line 2"),
         ("2020-01-01,A,2,1,,1", "3 line_total: does not follow"),
     ] {
@@ -285,6 +286,96 @@ fn no_usual_amount_is_left_out_unasked() {
     let map = "Discount Amount=line_discount,Tax Amount=tax,Shipping Fee=shipping,\
                Total Amount=total,Refund Amount=refunded";
     assert!(asked.contains(&format!("--map '{map}'")), "{asked}");
+}
+
+/// One run names all problems, and its map leaves none.
+#[test]
+fn pasted_map_reads_the_file() {
+    for (header, row, expected) in [
+        (
+            "Sale Date;Item Name;Quantity;Price;Discount Amount;Shipping Discount;Item Total;\
+             Order ID",
+            "03/14/25;Pin;2;6;1;0;11;9",
+            "Price=unit_price,Discount Amount=line_discount,Shipping Discount=,\
+             Item Total=line_total,Sale Date=placed_at",
+        ),
+        (
+            "Receipt, no.;Sold time;Maker's product;Units;Total;Tax Rate;Discount %",
+            "7;2025-03-14;Pin;2;12;19;0",
+            "Total=line_total,Tax Rate=,Discount %=discount_percent,Sold time=placed_at,\
+             Units=quantity,Maker'\\''s product=title,Receipt, no.=order",
+        ),
+        (
+            "Order;Invoice;Date;SKU;Qty;Unit price;VAT",
+            "7;8;2025-03-14;A;1;12;2",
+            "Invoice=,VAT=included_tax",
+        ),
+    ] {
+        let file = format!("{header}\n{row}");
+        let asked = refusal(&file, "");
+        assert!(asked.contains(&format!("--map '{expected}'")), "{asked}");
+        let order = &orders(&file, &expected.replace("'\\''", "'"))[0];
+        assert!(order.is_object(), "{order}");
+    }
+}
+
+#[test]
+fn number_of_another_day_is_another_order() {
+    let file = format!(
+        "{HEAD}\n17,2025-03-03 23:50,A,1,20\n17,2025-03-05 11:00,B,2,10\n17,,C,1,1\n\
+         17,2025-03-04 00:10,B,1,10\n17,2025-03-09 09:00,B,-1,10\n17,2025-03-01 09:00,A,-1,20"
+    );
+    let (orders, notes) = read_all(file.as_bytes(), options("")).unwrap();
+    let count = |list: &Value| list.as_array().map_or(0, Vec::len);
+    let shapes: Vec<_> =
+        orders.iter().map(|one| [&one["lines"], &one["refunds"]].map(count)).collect();
+    assert_eq!(shapes, [[1, 1], [2, 0], [2, 1]]);
+    assert!(notes.contains("1 numbers are used on several days"), "{notes}");
+}
+
+#[test]
+fn amounts_and_items_show_order_of_row() {
+    for (column, rows, expected) in [
+        ("shipping", "03,A,1,10,5 / 04,B,1,20,5", [1, 2]),
+        ("total", "03,A,1,10,30 / 04,B,1,20,30", [1, 2]),
+        ("total", "03,A,1,10,10 / 04,A,1,10,10", [2, 2]),
+        ("label", "03,A,1,10, / 04,B,-1,2,", [1, 2]),
+    ] {
+        let rows = rows.replace(" / ", "\n1,2020-01-");
+        let file = format!("{HEAD},{column}\n1,2020-01-{rows}");
+        let found = [Numbers::MayRepeat, Numbers::Repeat, Numbers::Unique].map(|numbers| {
+            let options = OrderOptions { numbers, ..options(&format!("{column}={column}")) };
+            read_all(file.as_bytes(), options).unwrap().0.len()
+        });
+        assert_eq!(found, [expected[0], expected[1], 1], "{rows}");
+    }
+    let exchange = "01,CAP,1,15, / 10,CAP,-1,15, / 10,HAT,1,20,";
+    assert_eq!(refunds("label", exchange), "10T00 1500 [1]");
+}
+
+#[test]
+fn zero_in_other_rows_is_no_contradiction() {
+    let read = |amounts: &[u8]| {
+        let rows: Vec<_> = amounts.iter().map(|one| format!("1,2020-01-01,A,1,9,{one}")).collect();
+        orders(&format!("{HEAD},shipping\n{}", rows.join("\n")), "")[0]["shipping_cents"].as_u64()
+    };
+    assert_eq!(
+        [&[2, 0][..], &[0, 2], &[0, 0], &[2, 0, 2]].map(read),
+        [Some(200), Some(200), Some(0), None]
+    );
+}
+
+#[test]
+fn values_of_spreadsheets_are_read() {
+    for (time, price, expected) in [
+        ("9:30 PM", "1.250E+01", json!(["2025-03-04T21:30:00Z", 1250])),
+        ("0.75", "5.000E-01", json!(["2025-03-04T18:00:00Z", 50])),
+        ("1899-12-30T08:26:00", "1", json!(["2025-03-04T08:26:00Z", 100])),
+        ("", "1.2E+03", json!([null, null])),
+    ] {
+        let order = &orders(&format!("{HEAD},Time\n1,45720,A,2.000E+00,{price},{time}"), "")[0];
+        assert_eq!(json!([order["placed_at"], order["lines"][0]["unit_price_cents"]]), expected);
+    }
 }
 
 #[test]

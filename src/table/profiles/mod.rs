@@ -2,13 +2,17 @@
 //! what its columns, marks, variations and drafts mean.
 //!
 //! Names are written as [`folded`](crate::columns::folded) returns them, separated by spaces.
+//! One that ends with `*` is the beginning of a name.
 
+mod etsy;
 mod magento;
 mod products;
 mod row;
 mod shopify;
 #[cfg(test)]
 mod tests;
+mod tills;
+mod wix;
 mod woocommerce;
 
 pub(crate) use self::{
@@ -86,6 +90,10 @@ pub(crate) enum Role {
     /// Whether a setting of the whole shop replaces `Tracked`.
     TrackedByDefault,
     InStock,
+    /// The units at one location.
+    Count,
+    /// What a variation costs more than its product.
+    Surcharge,
     /// A count that replaces the exported one.
     NewCount,
     /// Whether the shop sells beyond its stock.
@@ -125,8 +133,16 @@ const LEGACY: Profile =
     Profile { name: "legacy", origin: Origin::Own, fields: &[(Field::Price, "cost")], ..TABLE };
 
 /// The shops, in the order in which they are tried.
-pub(crate) const SHOPS: [&Profile; 4] =
-    [&shopify::INVENTORY, &shopify::PRODUCTS, &woocommerce::PRODUCTS, &magento::PRODUCTS];
+pub(crate) const SHOPS: [&Profile; 8] = [
+    &shopify::INVENTORY,
+    &shopify::PRODUCTS,
+    &woocommerce::PRODUCTS,
+    &magento::PRODUCTS,
+    &tills::SQUARE,
+    &tills::LIGHTSPEED,
+    &wix::PRODUCTS,
+    &etsy::LISTINGS,
+];
 
 impl Profile {
     /// The profile of a header, given as it is written and folded.
@@ -146,5 +162,7 @@ impl Profile {
 
 /// Whether a list of words, separated by spaces, has this one.
 pub(crate) fn is_in(list: &str, word: &str) -> bool {
-    list.split(' ').any(|listed| listed == word)
+    list.split(' ').any(|listed| {
+        listed.strip_suffix('*').map_or(listed == word, |start| word.starts_with(start))
+    })
 }

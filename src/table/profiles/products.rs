@@ -8,9 +8,10 @@ use std::{
 use pygmy_client::api::{TITLE_BYTES_MAX, TOPIC_BYTES_MAX};
 
 /// The memory for products. It holds about 80,000 usual ones.
-const BYTES_MAX: usize = 16 << 20;
-/// An upper bound for an entry, with the spare capacity of the map and without its texts.
-const ENTRY_BYTES: usize = 160;
+const BYTES_MAX: usize = 20 << 20;
+/// An upper bound for an entry, with the spare capacity of the map and without title and topic.
+const ENTRY_BYTES: usize = 192 + PRICE_BYTES_MAX;
+const PRICE_BYTES_MAX: usize = 32;
 
 /// What a variation takes from its product.
 #[derive(Debug)]
@@ -19,6 +20,15 @@ pub(super) struct Product {
     pub(super) topic: Box<str>,
     /// Whether it is for sale, if the file says it.
     pub(super) is_active: Option<bool>,
+    /// As it is written, if its variations lack one.
+    pub(super) price: Box<str>,
+    pub(super) has_variations: bool,
+}
+
+impl Product {
+    pub(super) fn set_price(&mut self, text: &str) {
+        self.price = if text.len() <= PRICE_BYTES_MAX { text } else { "too long" }.into();
+    }
 }
 
 /// The products by the hashes of their keys, which can be as long as a row.
@@ -46,7 +56,12 @@ impl Products {
             self.bytes = 0;
         }
         self.bytes += bytes;
-        self.by_key.insert(hash, Product { title, topic, is_active });
+        let product = Product { title, topic, is_active, price: "".into(), has_variations: false };
+        self.by_key.insert(hash, product);
+    }
+
+    pub(super) fn get_mut(&mut self, key: &str) -> Option<&mut Product> {
+        self.by_key.get_mut(&self.hasher.hash_one(key))
     }
 
     pub(super) fn get(&self, key: &str) -> Option<&Product> {

@@ -2,8 +2,10 @@
 
 use std::borrow::Cow;
 
+use pygmy_client::api::SKU_BYTES_MAX;
+
 use super::Role;
-use crate::{cells::Cell, fields::Field};
+use crate::{adjacent::Link, cells::Cell, fields::Field};
 
 /// Something that the report says about a kind of row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -17,6 +19,14 @@ impl Remark {
     pub(super) const GROUP: Self = Self {
         rows: "Products that consist of other ones",
         effect: "They were left out, because only their variations or parts are sold.",
+    };
+    const WITHOUT_SKU: Self = Self {
+        rows: "Rows without a SKU",
+        effect: "They got one from their handle and options, such as shirt/M/Red.",
+    };
+    const WITHOUT_KEY: Self = Self {
+        rows: "Rows without a number or a SKU",
+        effect: "Their titles became their SKUs, so a row with another title creates another item.",
     };
     const DRAFT: Self = Self {
         rows: "Rows that the other shop does not sell",
@@ -36,10 +46,7 @@ pub(crate) struct SourceRow<'a> {
     /// The cells with a role, in the order of the numbers in their names.
     pub(crate) roles: Vec<(Role, &'a str)>,
     pub(crate) remarks: Vec<Remark>,
-    /// If the row has a part of the stock: the variation, which the next row may be for, too.
-    pub(crate) part_of: Option<String>,
-    /// The units by which its stock is below 0.
-    pub(crate) deficit: u64,
+    pub(crate) link: Option<Link>,
 }
 
 impl<'a> SourceRow<'a> {
@@ -74,7 +81,12 @@ impl<'a> SourceRow<'a> {
 
     /// The cell with a role. `None` if the table lacks it.
     pub(crate) fn role(&self, role: Role) -> Option<&'a str> {
-        self.roles.iter().find(|(other, _)| *other == role).map(|(_, text)| *text)
+        self.all(role).next()
+    }
+
+    /// The cells with a role.
+    pub(crate) fn all(&self, role: Role) -> impl Iterator<Item = &'a str> {
+        self.roles.iter().filter(move |(other, _)| *other == role).map(|(_, text)| *text)
     }
 
     /// Whether the cell with a role has one of these words, in any case. `None` if it is empty.
@@ -85,12 +97,39 @@ impl<'a> SourceRow<'a> {
 
     /// The values that distinguish a variation.
     pub(super) fn choices(&self) -> Vec<&'a str> {
-        let choices = self.roles.iter().filter(|(role, _)| *role == Role::Choice);
         // Shopify writes `Default Title` for a product without options.
-        choices
-            .map(|(_, text)| *text)
-            .filter(|text| !["", "Default Title"].contains(text))
-            .collect()
+        self.all(Role::Choice).filter(|text| !["", "Default Title"].contains(text)).collect()
+    }
+
+    /// The handle with the options, which identifies a variation in all exports.
+    pub(super) fn variant(&self) -> String {
+        let parts = self.role(Role::Handle).into_iter().chain(self.choices());
+        parts.collect::<Vec<_>>().join("/")
+    }
+
+    /// Gives a row without a SKU one from its handle.
+    pub(super) fn complete_sku(&mut self) {
+        let has_handle = self.role(Role::Handle).is_some_and(|handle| !handle.is_empty());
+        if has_handle && self.text(Field::Sku).trim().is_empty() {
+            self.set_sku(self.variant(), Remark::WITHOUT_SKU);
+        }
+    }
+
+    pub(crate) fn use_title_as_sku(&mut self) {
+        self.set_sku(self.text(Field::Title).to_owned(), Remark::WITHOUT_KEY);
+    }
+
+    /// A text that is too long is cut, and ends with its checksum, so that it stays unique.
+    fn set_sku(&mut self, mut text: String, remark: Remark) {
+        if text.len() > SKU_BYTES_MAX {
+            let mut checksum = flate2::Crc::new();
+            checksum.update(text.as_bytes());
+            let end = format!("~{:08x}", checksum.sum());
+            let kept = (0..=SKU_BYTES_MAX - end.len()).rfind(|at| text.is_char_boundary(*at));
+            text.replace_range(kept.unwrap_or(0).., &end);
+        }
+        self.set(Field::Sku, text);
+        self.remarks.push(remark);
     }
 
     /// Appends the choices of a variation to its title.

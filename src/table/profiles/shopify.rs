@@ -1,7 +1,7 @@
 //! The exports of Shopify. The rows of a product share a handle, and only the first has its texts.
 
-use super::{Content, Origin, Products, Profile, Remark, Role, SourceRow, products::both};
-use crate::fields::Field;
+use super::{Content, Origin, Products, Profile, Role, SourceRow, products::both};
+use crate::{adjacent::Link, fields::Field};
 
 /// The products, with the names before and since 2024.
 pub(super) const PRODUCTS: Profile = Profile {
@@ -47,11 +47,6 @@ pub(super) const INVENTORY: Profile = Profile {
     complete: complete_inventory,
 };
 
-const WITHOUT_SKU: Remark = Remark {
-    rows: "Rows without a SKU",
-    effect: "They got one from their handle and options, such as shirt/M/Red.",
-};
-
 fn keep(row: &SourceRow<'_>, products: &mut Products) {
     let (title, topic, is_active) = (row.text(Field::Title), topic(row), is_active(row));
     if !title.is_empty() || !topic.is_empty() || is_active.is_some() {
@@ -89,7 +84,8 @@ fn complete_inventory(row: &mut SourceRow<'_>, _: &Products) -> Result<Content, 
         return Ok(Content::NoItem);
     }
     complete_sku(row);
-    row.part_of = row.role(Role::Location).map(|_| variant(row));
+    row.link =
+        row.role(Role::Location).map(|_| Link::Part { variation: row.variant(), deficit: 0 });
     Ok(Content::Item)
 }
 
@@ -103,20 +99,10 @@ fn is_active(row: &SourceRow<'_>) -> Option<bool> {
     both(published, row.says(Role::Status, "active unlisted"))
 }
 
-/// The handle with the options, which identifies a variant in all exports.
-fn variant(row: &SourceRow<'_>) -> String {
-    let parts = row.role(Role::Handle).into_iter().chain(row.choices());
-    parts.collect::<Vec<_>>().join("/")
-}
-
 fn complete_sku(row: &mut SourceRow<'_>) {
     // Shopify marks each SKU that begins like a number, not only those that a spreadsheet changes.
     if let Some(sku) = row.text(Field::Sku).strip_prefix('\'') {
         row.set(Field::Sku, sku.to_owned());
     }
-    let has_handle = row.role(Role::Handle).is_some_and(|handle| !handle.is_empty());
-    if has_handle && row.text(Field::Sku).trim().is_empty() {
-        row.set(Field::Sku, variant(row));
-        row.remarks.push(WITHOUT_SKU);
-    }
+    row.complete_sku();
 }

@@ -184,3 +184,44 @@ fn magento_sells_simple_products() {
         "{notes}"
     );
 }
+
+#[test]
+fn stock_is_that_of_all_or_mapped_locations() {
+    let file = "Token,Item Name,Variation Name,SKU,Category,Price,Archived,Current Quantity Shop,\
+                Current Quantity Van 2\n\
+                A,Tea,Regular,T-1,Drinks,2.50,N,8,-3\nB,Cake,Slice,,Food,3.00,Y,,No\n\
+                C,Tip,Regular,,,variable,N,,\n";
+    let cake = "3 -|Cake - Slice|Food|300|-|Cake - Slice inactive untracked";
+    assert_eq!(items(file, "").0, ["2 -|Tea|Drinks|250|5|T-1", cake]);
+    let cake = cake.trim_end_matches(" untracked");
+    assert_eq!(items(file, "Current Quantity Shop=stock").0, ["2 -|Tea|Drinks|250|8|T-1", cake]);
+}
+
+/// The last products are beyond the sample, so only the next row shows their variants.
+#[test]
+fn wix_product_with_variants_is_no_item() {
+    let mut file = "handleId,fieldType,name,collection,sku,price,surcharge,visible,inventory,\
+                    productOptionDescription1\n"
+        .to_owned();
+    for n in 0..400 {
+        file += &format!(
+            "p{n},Product,Cap,Hats,,10.0,,true,InStock,#f00:Red;Blue\n\
+             p{n},Variant,,,,,-1.5,true,3,#f00:Red\n\
+             q{n},Product,Mug,Home,M{n},8.0,,false,OutOfStock,S;L\n"
+        );
+    }
+    let rows = items(&file, "").0;
+    let last = ["1200 -|Cap - Red|Hats|850|3|p399/Red", "1201 -|Mug|Home|800|0|M399 inactive"];
+    assert_eq!(rows[798..], last);
+}
+
+#[test]
+fn values_settle_columns_of_any_table() {
+    let head = "ID,SKU,Name,Title,Category,Price,Stockable\n";
+    let row = |title: &str| format!("0a1b2c3d-0000-4000-8000-000000000001,,{title},,Home,2,Y\n");
+    assert_eq!(items(&(head.to_owned() + &row("Mug")), "").0, ["2 -|Mug|Home|200|-|Mug"]);
+    let long = ["a", "b"].map(|end| row(&("ä".repeat(150) + end))).concat();
+    let rows = items(&(head.to_owned() + &long), "").0;
+    let [one, other] = [0, 1].map(|at| rows[at].rsplit('|').next().unwrap());
+    assert!(one != other && one.len() <= 200, "{one}");
+}

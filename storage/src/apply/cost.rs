@@ -27,7 +27,9 @@ impl ApplyState {
             Command::PlaceOrders(batch) => {
                 batch.orders.iter().filter_map(|one| one.key.as_ref()).map(of_key).sum()
             }
-            Command::ImportOrders(orders) if unsearched_from(orders) < state.orders.base() => {
+            Command::ImportOrders(orders)
+                if unsearched_from(orders, state.level) < state.orders.base() =>
+            {
                 CHUNKS_PER_ENTRY
             }
             Command::Erase(_) => CHUNKS_PER_ENTRY,

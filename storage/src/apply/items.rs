@@ -296,7 +296,7 @@ fn put_row(
         (true, None) => free_id(state)?,
     };
     let before = state.items.get(&id).cloned();
-    if before.is_none() && row.absent.any() {
+    if before.is_none() && !row.can_create(state.level) {
         return Err(match &row.sku {
             Some(sku) if row.by_sku => Rejection::UnknownSku { line: 0, sku: sku.as_str().into() },
             Some(_) | None => Rejection::UnknownItem { line: 0, item: id },
@@ -304,7 +304,7 @@ fn put_row(
     }
     let attributes = NewAttributes {
         title: Some(&*row.title).filter(|_| !row.absent.title),
-        topic: Some(&*row.topic).filter(|_| !row.absent.topic),
+        topic: Some(&*row.topic).filter(|_| !row.absent.topic || before.is_none()),
         price_cents: Some(row.price_cents).filter(|_| !row.absent.price),
         sku: row.sku.as_deref().map(Some),
         metadata: row.metadata.clone(),

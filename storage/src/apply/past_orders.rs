@@ -8,10 +8,17 @@ use crate::{
     amendments::{Amendment, LISTED_LINES_MAX, RETURNS_MAX, Return},
     changes::{ChangeKind, Event},
     charges::{ChargedLine, check_total},
-    command::{OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal, Rejection},
+    command::{
+        ImportedSums, OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal,
+        Rejection,
+    },
     error,
     ids::{LogIndex, LogTimeMs, OrderId},
-    imported::{self, Imported, ImportedKind, Known, Matches, PastRefund, StoredOrder, same_dates},
+    imported::{
+        self, Imported, ImportedKind, Known, Matches, OVERLAPPING_IMPORTS, PastRefund, StoredOrder,
+        overlap::{self, Missing, ZoneShifts},
+        same_dates,
+    },
     journal::EntryKind,
     orders::{Cancellation, LineSku, Order, OrderLine},
     query::View,
@@ -64,7 +71,7 @@ impl View {
         orders: &[PastOrder],
         now_ms: LogTimeMs,
     ) -> error::Result<OrdersImported> {
-        let known = imported::find(&self.state, Some(&self.history), orders)?;
+        let known = imported::find_in_view(self, orders)?;
         let stamp = Stamp { index: self.index() + 1, at_ms: self.state.log_time_ms.max(now_ms) };
         Ok(plan(&self.state, stamp, orders, &known).1)
     }
@@ -76,37 +83,72 @@ fn plan(
     orders: &[PastOrder],
     known: &[Known],
 ) -> (Vec<Planned>, OrdersImported) {
-    let mut matches = Matches::new(orders, known);
+    let rows = known.iter().map(|known| known.rows.as_deref().unwrap_or_default());
+    let shifts = ZoneShifts::of(orders.iter().zip(rows));
+    let mut matches = Matches::new(orders, known.to_vec());
     let mut outcome = OrdersImported { first: state.next_order_number(), ..Default::default() };
+    outcome.sums = (state.level >= OVERLAPPING_IMPORTS).then(Vec::new);
     let mut planned = Vec::with_capacity(orders.len());
     for (position, past) in (0u32..).zip(orders) {
         let id = outcome.first + u64::from(outcome.created);
-        let new = plan_order(state, stamp, id, past);
-        let refusal = match (new, matches.get(position as usize)) {
-            (Ok(_), Some(known)) if !same_dates(past.placed_ms).contains(&known.date_ms) => {
-                PastRefusal::Misread(known.id)
+        let new = plan_order(state, stamp, id, past).and_then(|whole| {
+            match missing(past, &whole.order, matches.get(position as usize), &shifts)? {
+                Missing::Nothing => Ok(None),
+                Missing::All => Ok(Some(whole)),
+                Missing::Sale(sale) => plan_order(state, stamp, id, &sale).map(Some),
+                Missing::Refunds(note) => {
+                    let note = plan_order(state, stamp, id, &note)?;
+                    outcome.completed += 1;
+                    Ok(Some(note))
+                }
             }
-            (Ok(new), Some(known)) if differs(past, &new.order, known) => {
-                PastRefusal::Differs(known.id)
-            }
-            (Ok(_), Some(_)) => {
-                outcome.existing += 1;
-                continue;
-            }
-            (Ok(new), None) => {
+        });
+        match new {
+            Ok(None) => outcome.existing += 1,
+            Ok(Some(new)) => {
                 outcome.created += 1;
+                outcome.sums.iter_mut().for_each(|sums| add_to_sums(sums, &new.order));
                 matches.offer(&new.order);
                 planned.push(new);
-                continue;
             }
-            (Err(refusal), _) => refusal,
-        };
-        outcome.refused += 1;
-        if outcome.refusals.len() < IMPORT_REFUSALS_MAX {
-            outcome.refusals.push((position, refusal));
+            Err(refusal) => {
+                outcome.refused += 1;
+                if outcome.refusals.len() < IMPORT_REFUSALS_MAX {
+                    outcome.refusals.push((position, refusal));
+                }
+            }
         }
     }
     (planned, outcome)
+}
+
+/// Below [`OVERLAPPING_IMPORTS`], only whole orders are recognized.
+fn missing(
+    past: &PastOrder,
+    whole: &Order,
+    known: &Known,
+    shifts: &ZoneShifts,
+) -> Result<Missing, PastRefusal> {
+    match (&known.order, &known.rows) {
+        (Some(known), _) if !same_dates(past.placed_ms).contains(&known.date_ms) => {
+            Err(PastRefusal::Misread(known.id))
+        }
+        (Some(known), _) if differs(past, whole, known) => Err(PastRefusal::Differs(known.id)),
+        (Some(_), _) => Ok(Missing::Nothing),
+        (None, Some(rows)) if !rows.is_empty() => overlap::missing(past, whole, rows, shifts),
+        (None, _) => Ok(Missing::All),
+    }
+}
+
+fn add_to_sums(all: &mut Vec<ImportedSums>, order: &Order) {
+    let place = all.iter().position(|sums| sums.currency == order.currency).unwrap_or_else(|| {
+        all.push(ImportedSums { currency: order.currency, ..ImportedSums::default() });
+        all.len() - 1
+    });
+    let sums = &mut all[place];
+    sums.sales = sums.sales.plus(order.paid());
+    let refunds = order.imported.iter().flat_map(|imported| &imported.refunds);
+    sums.refunds = refunds.fold(sums.refunds, |sum, refund| sum.plus(refund.money));
 }
 
 /// Whether an order has other payments than at its first import. The store's own export shows later
@@ -122,8 +164,7 @@ fn plan_order(
     id: OrderId,
     past: &PastOrder,
 ) -> Result<Planned, PastRefusal> {
-    let mut changes: Vec<&PastChange> = past.refunds.iter().collect();
-    changes.sort_by_key(|change| (change.at_ms, change.is_cancellation));
+    let changes = past.sorted_refunds();
     let returns = changes.iter().filter(|change| !change.is_cancellation);
     let listed: usize = changes.iter().map(|change| change.lines.len()).sum();
     if returns.count() > RETURNS_MAX || listed > LISTED_LINES_MAX {

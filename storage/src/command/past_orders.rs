@@ -12,6 +12,7 @@ use crate::{
     imported::Searched,
     level::{Added, Since},
     metadata::Metadata,
+    refunds::Money,
 };
 
 /// An order of [`Command::ImportOrders`](super::Command::ImportOrders).
@@ -51,6 +52,15 @@ pub struct PastOrder {
     /// The result of the proposer's search for it. `None`: `apply` searches all orders.
     #[serde(with = "Since::<12>")]
     pub(crate) searched: Option<Searched>,
+    /// Whether the source gives a number to several orders within a day or two.
+    #[serde(with = "Since::<13>")]
+    pub numbers_repeat: bool,
+    /// The start of its day, if an earlier import may have read the date without the time.
+    #[serde(with = "Since::<13>")]
+    pub date_alone_ms: Option<LogTimeMs>,
+    /// The dates and amounts of other orders of its kind that have its number in the source.
+    #[serde(with = "Since::<13>")]
+    pub namesakes: Vec<(LogTimeMs, u64)>,
     /// Whether it is from a log entry in the [draft] form, whose effect must stay as it was.
     #[serde(skip, default = "draft::is_current::<9>")]
     pub(crate) is_draft: bool,
@@ -67,6 +77,13 @@ impl PastOrder {
     /// line was taken for `Some`, and the tag of that line's item for the misread date.
     pub(super) fn may_be_draft(&self) -> bool {
         matches!(self.misread_ms, Some(0 | 1))
+    }
+
+    /// Its returns and its cancellation in the order in which they are booked.
+    pub(crate) fn sorted_refunds(&self) -> Vec<&PastChange> {
+        let mut changes: Vec<&PastChange> = self.refunds.iter().collect();
+        changes.sort_by_key(|change| (change.at_ms, change.is_cancellation));
+        changes
     }
 
     /// Its number and its log index in the store that has exported it.
@@ -129,6 +146,24 @@ pub struct OrdersImported {
     /// The positions of the first refused orders, each with the reason: at most
     /// [`IMPORT_REFUSALS_MAX`](crate::apply::IMPORT_REFUSALS_MAX).
     pub refusals: Vec<(u32, PastRefusal)>,
+    /// Number of the new orders that are credit notes with further refunds of a stored order.
+    #[serde(with = "Since::<13>")]
+    pub completed: u32,
+    /// The amounts of the new orders. `None` below feature level 13.
+    #[serde(with = "Since::<13>")]
+    pub sums: Option<Vec<ImportedSums>>,
+}
+
+/// What an import adds to the journal in one currency.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ImportedSums {
+    /// The currency.
+    pub currency: Option<Currency>,
+    /// The sales.
+    pub sales: Money,
+    /// The returns, refunds and cancellations.
+    pub refunds: Money,
 }
 
 /// The reason why a [`PastOrder`] was not imported.
@@ -152,13 +187,25 @@ pub enum PastRefusal {
         "it has more than {RETURNS_MAX} returns, or more than {LISTED_LINES_MAX} lines in them"
     )]
     TooManyReturns,
-    /// The store has it, with other amounts or other refunds.
+    /// The store has it, but not as the file does.
     #[error(
-        "it was imported as order {0}, with other amounts or refunds; record later refunds there, \
-         and remove it from the file"
+        "order {0} was imported with this number, and differs from the file; if it is the same \
+         order, record the difference there, and otherwise give this one another number"
     )]
     Differs(OrderId),
     /// The store has it at its misread date.
     #[error("it was imported as order {0}, with day and month exchanged")]
     Misread(OrderId),
+    /// The store has an order that may be this one, or another one with its number.
+    #[error(
+        "it may be order {0}, which was imported with this number and another time; if the source \
+         uses its numbers again, add numbers_repeat"
+    )]
+    Resembles(#[serde(with = "Added::<13>")] OrderId),
+    /// One of its refunds may be booked in another form: in a sum, as a discount, or by a clerk.
+    #[error(
+        "order {0} may have one of its refunds already, in another form; compare the two, record \
+         what is missing on the sale in the store, and remove the refund from the file"
+    )]
+    MayBeRefunded(#[serde(with = "Added::<13>")] OrderId),
 }

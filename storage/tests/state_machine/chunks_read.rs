@@ -49,7 +49,7 @@ fn counted(m: &mut Machine, command: Command) -> (Outcome, usize) {
 fn searched_import_reads_only_later_orders() {
     let mut m = old_store();
     let mut orders: Vec<_> = (0..CHUNKS).map(|chunk| old_order(chunk * CHUNK_ROWS + 7)).collect();
-    orders[1].refunds.clear();
+    orders[1].lines[0].unit_price_cents += 1;
     orders[2].misread_ms = Some(std::mem::replace(&mut orders[2].placed_ms, DAY_MS));
     // The store's own export, and that of another store with the same number.
     let own = m.view().order(9).unwrap().unwrap();

@@ -18,6 +18,7 @@ mod items;
 mod maintenance;
 mod old_keys;
 mod orders;
+mod overlapping_imports;
 mod past_orders;
 mod policy;
 mod purge;

@@ -18,9 +18,9 @@ use rand_chacha::ChaCha8Rng;
 
 use super::*;
 
-const DAY_MS: u64 = 86_400_000;
+pub(super) const DAY_MS: u64 = 86_400_000;
 /// The log time of the imports.
-const NOW_MS: u64 = 1000 * DAY_MS;
+pub(super) const NOW_MS: u64 = 1000 * DAY_MS;
 
 /// An order of three units of item 1 at 500 cents.
 pub(super) fn past(number: u64, placed_ms: u64) -> PastOrder {
@@ -38,26 +38,26 @@ pub(super) fn change(at_ms: u64, units: u64) -> PastChange {
     change
 }
 
-fn with(mut order: PastOrder, refunds: &[PastChange]) -> PastOrder {
+pub(super) fn with(mut order: PastOrder, refunds: &[PastChange]) -> PastOrder {
     order.refunds = refunds.to_vec();
     order
 }
 
-fn import(m: &mut Machine, orders: &[PastOrder]) -> OrdersImported {
+pub(super) fn import(m: &mut Machine, orders: &[PastOrder]) -> OrdersImported {
     let preview = m.view().preview_import(orders, NOW_MS).unwrap();
     let outcome = m.apply(&at(NOW_MS, Command::ImportOrders(orders.to_vec()))).outcome;
     assert_eq!(outcome, Outcome::OrdersImported(Arc::new(preview.clone())));
     preview
 }
 
-fn counts(outcome: &OrdersImported) -> [u32; 3] {
+pub(super) fn counts(outcome: &OrdersImported) -> [u32; 3] {
     [outcome.created, outcome.existing, outcome.refused]
 }
 
 type Row = (u64, u64, EntryKind, u64);
 
 /// The date, order, kind and amount of each row in a period, read in pages.
-fn rows(view: &View, period_ms: std::ops::Range<u64>, limit: usize) -> Vec<Row> {
+pub(super) fn rows(view: &View, period_ms: std::ops::Range<u64>, limit: usize) -> Vec<Row> {
     let (mut all, mut position) = (Vec::new(), Default::default());
     loop {
         let (own, imported) = position;
@@ -134,6 +134,8 @@ fn impossible_order_is_refused_alone() {
     let (mut too_high, mut other_total) = (change(DAY_MS, 1), past(6, DAY_MS));
     too_high.refund = RefundAmounts::new(Some(1501), None);
     other_total.expected_total_cents = Some(1);
+    let mut other_price = past(0, DAY_MS);
+    other_price.lines[0].unit_price_cents += 1;
     let outcome = import(
         &mut m,
         &[
@@ -144,7 +146,7 @@ fn impossible_order_is_refused_alone() {
             with(past(4, DAY_MS), &[change(DAY_MS, 2), change(DAY_MS, 2)]),
             with(past(5, DAY_MS), &[too_high]),
             other_total,
-            with(past(0, DAY_MS), &[change(DAY_MS, 0)]),
+            other_price,
         ],
     );
     let expected = [
@@ -171,7 +173,7 @@ fn second_import_adds_nothing_after_erasure() {
     let mut m = m.restarted();
     m.install_own_snapshot();
     // Read in another time zone it is the same order. A year later the number is used again.
-    let orders = [order, past(1, 10 * DAY_MS), past(1, 374 * DAY_MS)];
+    let orders = [order, past(1, 9 * DAY_MS + DAY_MS / 2), past(1, 374 * DAY_MS)];
     assert_eq!(counts(&import(&mut m, &orders)), [1, 2, 0]);
     assert_eq!(m.view().full_order(1).unwrap().unwrap().customer(), None);
     m.assert_consistent();

@@ -129,10 +129,11 @@ impl Problems {
         be named `on_hand`. A column `price` has amounts such as 19.99, in place of \
         `price_cents`. Tables of spreadsheets are accepted with any separator, encoding and mark \
         before decimals, also as xlsx or packed with gzip, and so are the exports of Shopify, \
-        WooCommerce and Magento. If a column may be a field and its name is not certain, the \
-        import is refused with `columns` and the `map` that decides. \
-        A row without an `id` applies to the item with its `sku`, or \
-        creates an item. A table without the column `title` or `topic` changes existing items \
+        WooCommerce, Magento, Square, Lightspeed, Wix and Etsy. If a column may be a field and its \
+        name is not certain, the import is refused with `columns` and the `map` that decides. \
+        A row without an `id` applies to the item with its `sku`, or creates an item. With \
+        `(none)=topic` in `map`, or with unknown columns, new items need no topic. Otherwise \
+        a table without the column `title` or `topic` changes existing items \
         only, and only the fields that it has, for example `sku,price_cents`. Invalid rows are \
         skipped and reported; all others are stored when the reply arrives. Of several rows with \
         the same number the last one wins. A row is refused if an earlier one has another stock \

@@ -2,7 +2,7 @@
 
 use pygmy_client::api::{FieldError, ItemFileRow, RowProblem};
 use pygmy_storage::command::{AbsentFields, ItemFlags, PutItemsRow};
-use pygmy_table::{Content, Fault, ItemValues, Reader, Row};
+use pygmy_table::{Content, Fault, ItemValues, Reader, Row, TOPIC_DEFAULT};
 
 use crate::{
     extract::parse_json_in_file,
@@ -40,7 +40,7 @@ fn check(values: &ItemValues, file: &Reader) -> Result<(), Fault> {
     }
     check_limits(*backorder_limit, values.customer_limit, &mut validator);
     let has_key = id.is_some() || sku.is_some();
-    validator.check(has_key, "/id", "is missing, and the row has no SKU");
+    validator.check(has_key, "/id", "is missing, and the row has no SKU; give it one of them");
     if let Some(first) = validator.first_error() {
         let column = file.column_name(&first.pointer).to_owned();
         return Err(Fault { column, detail: first.detail });
@@ -55,6 +55,7 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
         sku,
         title,
         topic,
+        has_default_topic,
         price_cents,
         stock,
         metadata,
@@ -71,7 +72,8 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
     PutItemsRow {
         id: id.unwrap_or_default(),
         title: title.unwrap_or_default(),
-        topic: topic.unwrap_or_default(),
+        topic: topic
+            .unwrap_or_else(|| if has_default_topic { TOPIC_DEFAULT } else { "" }.to_owned()),
         price_cents: price_cents.unwrap_or_default(),
         stock,
         sku,

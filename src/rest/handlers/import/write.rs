@@ -427,13 +427,13 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
         return Prediction::Refused("sku", format!("item {} has this SKU", other.id));
     }
     let Some(item) = item else {
-        return match (!row.can_create(view.state.level()), &row.sku) {
-            (false, _) => Prediction::Created,
-            (true, Some(sku)) if row.by_sku => {
+        return match (row.can_create(view.state.level()), &row.sku) {
+            (true, _) => Prediction::Created,
+            (false, Some(sku)) if row.by_sku => {
                 let sku = sku.as_str().into();
                 Prediction::Refused("", detail(&Rejection::UnknownSku { line: 0, sku }))
             }
-            (true, _) => {
+            (false, _) => {
                 let unknown = Rejection::UnknownItem { line: 0, item: row.id };
                 Prediction::Refused("", detail(&unknown))
             }

@@ -3,6 +3,8 @@
 //! The whole file is read before the first order is stored: its rows are sorted by order, and the
 //! orders by date. The store skips the orders that it has, so a second run continues the first.
 
+mod report;
+
 use std::io::{self, Read};
 
 use indicatif::{ProgressBar, ProgressStyle};
@@ -10,92 +12,43 @@ use jiff::Timestamp;
 use pygmy_table::{
     DecimalMark,
     amount::DECIMALS_DEFAULT,
-    orders::{self, DateOrder, OrderBuilder, OrderColumnMap, OrderOptions, OrderRow},
+    orders::{self, DateOrder, Numbers, OrderBuilder, OrderColumnMap, OrderOptions, OrderRow},
 };
-use serde::Serialize;
 
+use self::report::{Column, Report, notes, summary};
 use super::{
     CommandError, CommandOutput, Exit,
     args::ImportOrders,
-    files, no, show,
+    files, no,
     sorter::{Record, Sorted, Sorter},
 };
 use crate::{
-    api::{
-        BATCH_ORDERS_MAX, IMPORT_PROBLEMS_MAX, MoneyPolicy, PastOrders, PastOrdersReport,
-        RowProblem,
-    },
+    api::{BATCH_ORDERS_MAX, MoneyPolicy, PastOrders, RowProblem},
     client::request::{self, GetCurrency},
 };
 
 /// The JSON of one request, unless it has a single order: below the default limit of a body.
 const REQUEST_BYTES: usize = 240 << 10;
-/// The most bytes of the rows of one order.
+/// The most bytes of the rows with one number.
 const ORDER_BYTES_MAX: usize = 2 << 20;
-
-/// The result of the command.
-#[derive(Default, Serialize)]
-struct Report {
-    dry_run: bool,
-    rows: u64,
-    orders: u64,
-    created: u64,
-    existing: u64,
-    refused: u64,
-    /// The dates of the first and the last order that was read.
-    first_placed_at: Option<String>,
-    last_placed_at: Option<String>,
-    columns: Vec<Column>,
-    notes: Vec<String>,
-    /// The first refused orders.
-    problems: Vec<Problem>,
-}
-
-#[derive(Serialize)]
-struct Column {
-    name: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    field: Option<String>,
-}
-
-#[derive(Serialize)]
-struct Problem {
-    order: String,
-    #[serde(flatten)]
-    place: RowProblem,
-}
-
-impl Report {
-    fn add_problem(&mut self, order: &str, place: RowProblem) {
-        if self.problems.len() < IMPORT_PROBLEMS_MAX {
-            self.problems.push(Problem { order: order.to_owned(), place });
-        }
-    }
-
-    fn refuse(&mut self, order: &str, place: RowProblem) {
-        self.refused += 1;
-        self.add_problem(order, place);
-    }
-
-    /// Adds the reply to a request whose orders begin on these lines.
-    fn add_reply(&mut self, reply: PastOrdersReport, sent: &PastOrders, lines: &[u64]) {
-        self.created += reply.created;
-        self.existing += reply.existing;
-        self.refused += reply.refused;
-        for problem in reply.problems {
-            let position = usize::try_from(problem.position).unwrap_or(usize::MAX);
-            if let Some((order, &line)) = sent.orders.get(position).zip(lines.get(position)) {
-                let (pointer, detail) = (problem.pointer, problem.detail);
-                self.add_problem(&order.number, RowProblem { line, pointer, detail });
-            }
-        }
-    }
-}
 
 pub(super) async fn import(args: ImportOrders) -> Result<CommandOutput, CommandError> {
     let client = args.reading.remote.client()?;
-    let options = options(&args, client.execute(GetCurrency::new()).await?)?;
-    let path = args.file.clone();
+    let money = client.execute(GetCurrency::new()).await?;
+    let nothing = PastOrders::default();
+    let probe = client.execute(request::ImportOrders::new(&nothing).dry_run(true)).await?;
+    let numbers = match (probe.sums.is_some(), args.numbers_repeat) {
+        (true, true) => Numbers::Repeat,
+        (true, false) => Numbers::MayRepeat,
+        (false, false) => Numbers::Unique,
+        (false, true) => {
+            return Err(no("--numbers-repeat needs feature level 13, so nothing was imported; \
+                           complete the upgrade of the store first"
+                .to_owned()));
+        }
+    };
+    let options = options(&args, money, numbers)?;
+    let (path, decimals) = (args.file.clone(), options.currency_decimals);
     let read = tokio::task::spawn_blocking(move || {
         let shown = path.display();
         let cannot_read = |error| CommandError::usage(format!("cannot read {shown}: {error}"));
@@ -107,10 +60,10 @@ pub(super) async fn import(args: ImportOrders) -> Result<CommandOutput, CommandE
     let progress =
         progress(Some(report.orders - report.refused), "storing", "{human_pos}/{human_len} orders");
     loop {
-        let (body, lines) = next_request(&mut orders).map_err(cannot_sort)?;
+        let (mut body, lines) = next_request(&mut orders).map_err(cannot_sort)?;
+        body.numbers_repeat = args.numbers_repeat;
         let Some(last) = body.orders.last() else { break };
-        report.first_placed_at.get_or_insert_with(|| body.orders[0].placed_at.clone());
-        report.last_placed_at = Some(last.placed_at.clone());
+        report.add_request(&body, decimals);
         let reply = client.execute(request::ImportOrders::new(&body).dry_run(args.dry_run)).await;
         match reply {
             Ok(reply) => report.add_reply(reply, &body, &lines),
@@ -132,7 +85,11 @@ pub(super) async fn import(args: ImportOrders) -> Result<CommandOutput, CommandE
     Ok(CommandOutput { text: summary(&report), note: notes(&report), exit })
 }
 
-fn options(args: &ImportOrders, money: MoneyPolicy) -> Result<OrderOptions, CommandError> {
+fn options(
+    args: &ImportOrders,
+    money: MoneyPolicy,
+    numbers: Numbers,
+) -> Result<OrderOptions, CommandError> {
     let encoding = args.form.encoding.as_deref().map(|name| {
         let unknown = || format!("--encoding: {name:?} is not an encoding like windows-1252");
         pygmy_table::encoding(name).ok_or_else(unknown)
@@ -143,6 +100,7 @@ fn options(args: &ImportOrders, money: MoneyPolicy) -> Result<OrderOptions, Comm
         encoding: encoding.transpose().map_err(CommandError::usage)?,
         decimal: args.form.decimal.as_deref().and_then(DecimalMark::parse),
         dates: args.dates.as_deref().and_then(DateOrder::parse),
+        numbers,
         time_zone: args.time_zone.clone(),
         currency: money.currency,
         currency_decimals: money.decimals.unwrap_or(DECIMALS_DEFAULT),
@@ -237,19 +195,20 @@ fn build_orders(
                 rows.push(OrderRow { line: split_key(&key).1, values });
             }
         }
-        report.orders += 1;
+        let number = String::from_utf8_lossy(number);
         let built = match bytes <= ORDER_BYTES_MAX {
-            true => builder.build(&rows),
-            false => Err(too_large(line, &format!("{ORDER_BYTES_MAX} bytes"))),
+            true => builder.orders(rows),
+            false => vec![(line, Err(too_large(line, &format!("{ORDER_BYTES_MAX} bytes"))))],
         };
-        match built {
-            Ok(order) => {
-                let at_ms = order.placed_at.parse().map_or(0, Timestamp::as_millisecond);
-                let key = [at_ms.to_be_bytes(), line.to_be_bytes()].concat();
-                orders.push((key, serde_json::to_vec(&order)?))?;
-            }
-            Err(problem) => {
-                report.refuse(String::from_utf8_lossy(number).trim_end_matches('\0'), problem);
+        for (line, built) in built {
+            report.orders += 1;
+            match built {
+                Ok(order) => {
+                    let at_ms = order.placed_at.parse().map_or(0, Timestamp::as_millisecond);
+                    let key = [at_ms.to_be_bytes(), line.to_be_bytes()].concat();
+                    orders.push((key, serde_json::to_vec(&order)?))?;
+                }
+                Err(problem) => report.refuse(number.trim_end_matches('\0'), problem),
             }
         }
     }
@@ -274,44 +233,4 @@ fn next_request(orders: &mut Sorted) -> io::Result<(PastOrders, Vec<u64>)> {
         body.orders.push(serde_json::from_slice(&json)?);
     }
     Ok((body, lines))
-}
-
-fn summary(report: &Report) -> String {
-    let Report { rows, orders, created, existing, refused, .. } = report;
-    let would = if report.dry_run { "would be " } else { "" };
-    let mut text = format!(
-        "{rows} rows, {orders} orders: {created} {would}imported, {existing} imported before, \
-         {refused} {would}refused"
-    );
-    if let Some((first, last)) = report.first_placed_at.as_ref().zip(report.last_placed_at.as_ref())
-    {
-        text += &format!("\nplaced from {} to {}", show::time(first), show::time(last));
-    }
-    text
-}
-
-/// The columns, how the file was read, and a table of the refused orders.
-fn notes(report: &Report) -> Option<String> {
-    let (used, unused): (Vec<_>, Vec<_>) =
-        report.columns.iter().partition(|one| one.field.is_some());
-    let list = |heading, columns: Vec<&Column>| {
-        let named = |one: &&Column| match &one.field {
-            Some(field) if *field != one.name => format!("{}={field}", one.name),
-            Some(_) | None => one.name.clone(),
-        };
-        let names: Vec<_> = columns.iter().map(named).collect();
-        (!names.is_empty()).then(|| format!("{heading}: {}.", names.join(", ")))
-    };
-    let mut notes: Vec<_> =
-        [list("Columns", used), list("Left out", unused)].into_iter().flatten().collect();
-    notes.extend(report.notes.iter().cloned());
-    if !report.problems.is_empty() {
-        let rows = report.problems.iter().map(|Problem { order, place }| {
-            vec![place.line.to_string(), order.clone(), place.pointer.clone(), place.detail.clone()]
-        });
-        notes.push(show::table(&["#line", "order", "field", "problem"], rows));
-    }
-    let left_out = report.refused.saturating_sub(report.problems.len() as u64);
-    notes.extend((left_out > 0).then(|| format!("and {left_out} more orders")));
-    (!notes.is_empty()).then(|| notes.join("\n"))
 }

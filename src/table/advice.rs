@@ -1,0 +1,136 @@
+//! The refusal of an unclear header: all of its questions, and one `map` that answers them.
+//!
+//! An answer can raise another question. So the header is read again with the answers so far, until
+//! it is clear, or has only questions that no guess answers.
+
+use pygmy_client::api::IMPORT_MAP_BYTES_MAX;
+
+use crate::{
+    map::{Map, Target},
+    short,
+};
+
+/// The most times that a header is read with further answers.
+const ROUNDS_MAX: usize = 6;
+const QUESTIONS_MAX: usize = 30;
+
+/// Something unclear in a header.
+pub(crate) struct Question {
+    text: String,
+    /// The likeliest answer: columns with the names of their fields. Empty if there is no guess.
+    answer: Vec<(String, &'static str)>,
+}
+
+impl Question {
+    /// A question that only the user can answer.
+    pub(crate) fn new(text: String) -> Self {
+        Self { text, answer: Vec::new() }
+    }
+
+    /// Adds a column to the answer. An empty field leaves it out.
+    pub(crate) fn guess(mut self, column: &str, field: &'static str) -> Self {
+        self.answer.push((column.to_owned(), field));
+        self
+    }
+
+    pub(crate) fn has_guess(&self) -> bool {
+        !self.answer.is_empty()
+    }
+
+    pub(crate) fn guesses(&self, field: &str) -> bool {
+        self.answer.iter().any(|(_, guessed)| *guessed == field)
+    }
+
+    pub(crate) fn not_in_file(column: &str) -> Self {
+        let column = short(column);
+        Self::new(format!("The file does not have the column {column:?}; remove it from the map."))
+    }
+
+    /// Two columns have one field, and the first keeps it.
+    pub(crate) fn twice(first: &str, other: &str, field: &str) -> Self {
+        let [one, two] = [first, other].map(short);
+        match first == other {
+            true => Self::new(format!("Two columns are named {one:?}; rename or remove one.")),
+            false => {
+                Self::new(format!("{one:?} and {two:?} are both the {field}.")).guess(other, "")
+            }
+        }
+    }
+}
+
+/// The questions about a header, with their likeliest answers.
+pub(crate) struct Advice<T> {
+    texts: Vec<String>,
+    pub(crate) pairs: Vec<(String, &'static str)>,
+    /// The client's map with these answers.
+    pub(crate) map: Map<T>,
+}
+
+impl<T: Target> Advice<T> {
+    /// Begins with the `questions` that the header has with `map`. `ask` gives those of another.
+    pub(crate) fn new(
+        mut questions: Vec<Question>,
+        map: &Map<T>,
+        ask: impl Fn(&Map<T>) -> Vec<Question>,
+    ) -> Self {
+        let mut advice = Self { texts: Vec::new(), pairs: Vec::new(), map: map.clone() };
+        let mut bytes = 0;
+        for _ in 0..ROUNDS_MAX {
+            let before = bytes;
+            for Question { text, answer } in questions {
+                if advice.texts.contains(&text) || advice.texts.len() == QUESTIONS_MAX {
+                    continue;
+                }
+                advice.texts.push(text);
+                for (column, field) in answer {
+                    bytes += column.len() + field.len() + 2;
+                    if bytes <= IMPORT_MAP_BYTES_MAX {
+                        advice.map.push(&column, T::parse(field));
+                        advice.pairs.retain(|(other, _)| *other != column);
+                        advice.pairs.push((column, field));
+                    }
+                }
+            }
+            if bytes == before || bytes > IMPORT_MAP_BYTES_MAX {
+                break;
+            }
+            questions = ask(&advice.map);
+        }
+        advice
+    }
+
+    pub(crate) fn questions(&self) -> String {
+        self.texts.join(" ")
+    }
+
+    /// The answers, quoted for a shell.
+    pub(crate) fn quoted(&self) -> String {
+        let pairs: Vec<_> = self.pairs.iter().map(|(name, to)| format!("{name}={to}")).collect();
+        quoted(&pairs.join(","))
+    }
+
+    /// The questions and the answers. `parameter`: what stands before a map.
+    pub(crate) fn message(&self, parameter: &str) -> String {
+        match self.pairs.is_empty() {
+            true => self.questions(),
+            false => format!(
+                "{} Check and add {parameter}{}; an empty field leaves a column out.",
+                self.questions(),
+                self.quoted()
+            ),
+        }
+    }
+}
+
+/// A map as one argument for a shell.
+pub(crate) fn quoted(map: &str) -> String {
+    format!("'{}'", map.replace('\'', "'\\''"))
+}
+
+/// The first name that has one of these parts, which are separated by spaces. An earlier part has
+/// precedence.
+pub(crate) fn likeliest<'a>(names: &[&'a str], parts: &str) -> Option<&'a str> {
+    let folded: Vec<String> = names.iter().map(|name| crate::columns::folded(name)).collect();
+    let place = |part| folded.iter().position(|name| name.contains(part));
+    parts.split(' ').find_map(place).map(|place| names[place])
+}

@@ -1,0 +1,84 @@
+//! The parameter `map`: the fields of columns, as the client decides them.
+
+use crate::columns::folded;
+
+/// What a column can be mapped to.
+pub(crate) trait Target: Copy {
+    fn parse(name: &str) -> Option<Self>;
+
+    /// The names, for a message.
+    fn names() -> Vec<&'static str>;
+}
+
+/// The names of columns as the client maps them. Of two pairs for a column the later one counts, so
+/// that advice can be appended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Map<T>(Vec<Mapping<T>>);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Mapping<T> {
+    column: String,
+    /// The name as [`folded`] returns it.
+    folded: String,
+    /// `None`: the column is left out.
+    field: Option<T>,
+}
+
+impl<T> Default for Map<T> {
+    fn default() -> Self {
+        Self(Vec::new())
+    }
+}
+
+impl<T: Target> Map<T> {
+    /// Parses pairs such as `Artikel=title,Notes=`, separated by commas. A column without a field
+    /// is left out. The name of a column may contain commas and equal signs.
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+        let (mut map, mut rest) = (Self::default(), text);
+        while !rest.trim_matches([',', ' ']).is_empty() {
+            let ends = rest.match_indices('=').find_map(|(at, _)| {
+                let value = &rest[at + 1..];
+                let (field, after) = value.split_once(',').unwrap_or((value, ""));
+                let field = match field.trim() {
+                    "" => None,
+                    field => Some(T::parse(field)?),
+                };
+                Some((&rest[..at], field, after))
+            });
+            let Some((column, field, after)) = ends else {
+                return Err(format!(
+                    "{rest:?} does not name a field; write COLUMN=FIELD, where FIELD is one of {}, \
+                     or empty to leave the column out",
+                    T::names().join(", ")
+                ));
+            };
+            map.push(column, field);
+            rest = after;
+        }
+        Ok(map)
+    }
+
+    pub(crate) fn push(&mut self, column: &str, field: Option<T>) {
+        let column = column.trim().to_owned();
+        self.0.push(Mapping { folded: folded(&column), column, field });
+    }
+
+    /// What the client says about a column with exactly this name. `None`: nothing.
+    pub(crate) fn get_exact(&self, name: &str) -> Option<Option<T>> {
+        self.0.iter().rfind(|mapping| mapping.column == name).map(|mapping| mapping.field)
+    }
+
+    /// What the client says about a column, in any spelling.
+    pub(crate) fn get(&self, name: &str) -> Option<Option<T>> {
+        self.get_exact(name.trim()).or_else(|| {
+            let name = folded(name);
+            self.0.iter().rfind(|mapping| mapping.folded == name).map(|mapping| mapping.field)
+        })
+    }
+
+    /// The mapped columns that are not among these folded names.
+    pub(crate) fn missing(&self, names: &[String]) -> impl Iterator<Item = &str> {
+        let missing = self.0.iter().filter(|mapping| !names.contains(&mapping.folded));
+        missing.map(|mapping| mapping.column.as_str())
+    }
+}

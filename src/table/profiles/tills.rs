@@ -1,0 +1,76 @@
+//! The catalogs of Square and of Lightspeed Retail (X-Series, formerly Vend). Each row is a whole
+//! variation, with a column for the stock of each location.
+
+use super::{Content, Origin, Products, Profile, Remark, Role, SourceRow};
+use crate::fields::Field;
+
+pub(super) const SQUARE: Profile = Profile {
+    name: "square",
+    origin: Origin::Shop,
+    signs: &["token referencehandle", "itemname", "variationname"],
+    roles: &[
+        (Role::Choice, Some(Field::Title), "variationname"),
+        (Role::Count, Some(Field::Stock), "currentquantity*"),
+        (Role::Status, Some(Field::Active), "archived"),
+        (Role::SalePrice, None, "onlinesaleprice"),
+    ],
+    fields: &[
+        (Field::Title, "itemname"),
+        (Field::Topic, "categories category"),
+        (Field::Topic, "reportingcategory"),
+    ],
+    keep: |_, _| {},
+    complete: complete_square,
+};
+
+pub(super) const LIGHTSPEED: Profile = Profile {
+    name: "lightspeed",
+    origin: Origin::Shop,
+    signs: &["handle", "retailprice", "variantoptiononevalue"],
+    roles: &[
+        (
+            Role::Choice,
+            Some(Field::Title),
+            "variantoptiononevalue variantoptiontwovalue variantoptionthreevalue",
+        ),
+        (Role::Children, None, "compositesku"),
+        (Role::Count, Some(Field::Stock), "inventory*"),
+        (Role::Tracked, Some(Field::TrackStock), "trackinventory"),
+        (Role::Unused, None, "id"),
+    ],
+    fields: &[(Field::Topic, "productcategory"), (Field::Topic, "type")],
+    keep: |_, _| {},
+    complete: complete_lightspeed,
+};
+
+const PART: Remark = Remark {
+    rows: "Rows that name a part of a composite product",
+    effect: "They were left out, so a sale of that product takes no units of its parts.",
+};
+
+fn complete_square(row: &mut SourceRow<'_>, _: &Products) -> Result<Content, String> {
+    // `Regular` is the only variation of a plain item, and `No` the stock of an uncounted one.
+    row.roles.retain(|cell| *cell != (Role::Choice, "Regular"));
+    row.roles.iter_mut().filter(|cell| **cell == (Role::Count, "No")).for_each(|cell| cell.1 = "");
+    row.name_choices();
+    if row.text(Field::Sku).is_empty() && row.field(Field::Id).is_none() {
+        row.use_title_as_sku();
+    }
+    // The clerk enters such a price at each sale.
+    if row.text(Field::Price).eq_ignore_ascii_case("variable") {
+        row.set(Field::Price, "");
+    }
+    row.set_active(row.says(Role::Status, "n"));
+    row.set_tracked(row.all(Role::Count).map(|count| !count.is_empty()).max());
+    Ok(Content::Item)
+}
+
+fn complete_lightspeed(row: &mut SourceRow<'_>, _: &Products) -> Result<Content, String> {
+    if row.role(Role::Children).is_some_and(|sku| !sku.is_empty()) && row.price() == Some("") {
+        row.remarks.push(PART);
+        return Ok(Content::NoItem);
+    }
+    row.name_choices();
+    row.set_tracked(row.says(Role::Tracked, "1 true"));
+    Ok(Content::Item)
+}
