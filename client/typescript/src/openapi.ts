@@ -1274,7 +1274,7 @@ export interface components {
              * @description Rows of the file, without the header line and empty lines.
              */
             rows: number;
-            /** @description The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, or `table` for any other. Later versions may add names. */
+            /** @description The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `wix`, `etsy`, or `table` for any other. Later versions may add names. */
             source?: string | null;
             /**
              * Format: int64
@@ -2249,6 +2249,19 @@ export interface components {
              */
             quantity: number;
         };
+        /** @description Another sale with the number of a `PastOrder`, or for a credit note another credit note. */
+        PastNamesake: {
+            /**
+             * Format: int64
+             * @description Its total, or the first refund of the credit note, in cents. If the store has another amount at that time, it may have booked the two orders as one, and refuses both.
+             */
+            amount_cents: number;
+            /**
+             * Format: date-time
+             * @description Its time, RFC 3339.
+             */
+            at: string;
+        };
         /** @description An order from the time before the store. Its values have the limits and rules of a new order. */
         PastOrder: {
             /** @description `true`: it refunds a sale that the store does not have. Its total must be 0, and its refunds may have any amount. */
@@ -2262,6 +2275,8 @@ export interface components {
             currency_decimals?: number | null;
             /** @description The customer. */
             customer?: string | null;
+            /** @description The start of its day, if an earlier import may have read the date without the time. An equal order that was imported with this time is this one. */
+            date_alone?: string | null;
             /**
              * Format: int64
              * @description Discount on the whole order, in cents.
@@ -2287,6 +2302,8 @@ export interface components {
             };
             /** @description Another reading of that time, with day and month exchanged. The order is refused if it was imported with this one. */
             misread_at?: string | null;
+            /** @description Up to 8 other orders of the source with this number, and a time near `placed_at` or `misread_at`. The store does not take this order for one of them. */
+            namesakes?: components["schemas"]["PastNamesake"][];
             /** @description Its number in the source. The store recognizes its sale and each of its refunds by this number, their times and their contents. Only a hash is stored; use `reference` to find it. */
             number: string;
             /**
@@ -3111,6 +3128,7 @@ export type OrderReturnLine = components['schemas']['OrderReturnLine'];
 export type OrderSample = components['schemas']['OrderSample'];
 export type OrderShipment = components['schemas']['OrderShipment'];
 export type OrderShipmentLine = components['schemas']['OrderShipmentLine'];
+export type PastNamesake = components['schemas']['PastNamesake'];
 export type PastOrder = components['schemas']['PastOrder'];
 export type PastOrderLine = components['schemas']['PastOrderLine'];
 export type PastOrderProblem = components['schemas']['PastOrderProblem'];

@@ -633,6 +633,15 @@ class OrderShipmentLine(TypedDict):
     """Units."""
 
 
+class PastNamesake(TypedDict):
+    """Another sale with the number of a `PastOrder`, or for a credit note another credit note."""
+
+    amount_cents: int
+    """Its total, or the first refund of the credit note, in cents. If the store has another amount at that time, it may have booked the two orders as one, and refuses both."""
+    at: str
+    """Its time, RFC 3339."""
+
+
 class PastOrderLine(TypedDict):
     """A line of a `PastOrder`. It needs one of `item`, `sku` and `title`. Its item need not exist."""
 
@@ -1393,7 +1402,7 @@ class Import(TypedDict):
     rows: int
     """Rows of the file, without the header line and empty lines."""
     source: NotRequired[str | None]
-    """The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, or `table` for any other. Later versions may add names."""
+    """The program whose file this is, by its header: `pygmy`, `legacy`, `shopify`, `shopify_inventory`, `woocommerce`, `magento`, `square`, `lightspeed`, `wix`, `etsy`, or `table` for any other. Later versions may add names."""
     stock_kept: NotRequired[int]
     """Rows whose stock differs from that of the item, which was left as it is. `stock=set` takes it from the file."""
     unchanged: int
@@ -1743,6 +1752,8 @@ class PastOrder(TypedDict):
     """The decimals of the amounts in `currency`: 0, 2 or 3; by default 2."""
     customer: NotRequired[str | None]
     """The customer."""
+    date_alone: NotRequired[str | None]
+    """The start of its day, if an earlier import may have read the date without the time. An equal order that was imported with this time is this one."""
     discount_cents: NotRequired[int | None]
     """Discount on the whole order, in cents."""
     expected_total_cents: NotRequired[int | None]
@@ -1757,6 +1768,8 @@ class PastOrder(TypedDict):
     """The shop's own strings by key."""
     misread_at: NotRequired[str | None]
     """Another reading of that time, with day and month exchanged. The order is refused if it was imported with this one."""
+    namesakes: NotRequired[list[PastNamesake]]
+    """Up to 8 other orders of the source with this number, and a time near `placed_at` or `misread_at`. The store does not take this order for one of them."""
     number: str
     """Its number in the source. The store recognizes its sale and each of its refunds by this number, their times and their contents. Only a hash is stored; use `reference` to find it."""
     placed_at: str
