@@ -11,7 +11,7 @@ use anyhow::{Context, bail};
 use pygmy_client::{
     Client, OrderFilter, Pending, Timeouts,
     api::{NewOrderLineBody, NewReservationBody, OrderDetails, ProblemDetails, WriteOutcome},
-    request::{Confirm, ListOrders, Request, RequestError, Reserve},
+    request::{Confirm, GetReservation, ListOrders, Request, RequestError, Reserve},
 };
 use tokio::time::sleep;
 
@@ -99,6 +99,10 @@ async fn checkout(
         };
         // A shop stores this and the reservation with the cart, and settles it after a restart.
         let pending = store.prepare(&reference).await?;
+        // A restore before `prepare` may have given the number to another customer.
+        if store.execute(GetReservation::new(held.id)).await?.reference != Some(reference) {
+            continue;
+        }
         pay(held.total_cents).await;
         // The customer has paid, so only the answer of the store ends the wait.
         loop {

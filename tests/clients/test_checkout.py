@@ -99,7 +99,6 @@ def test_restore_is_refunded(restored, proxy, checkout, body):
     assert len(restored.orders(body["customer"])) == 1
 
 
-@pytest.mark.parametrize("checkout", ["python", "typescript"], indirect=True)
 def test_restore_before_prepare_sells_own_cart(restored, proxy, checkout, body):
     def restore(request):
         """Another customer gets the number of the reservation."""
