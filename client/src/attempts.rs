@@ -110,7 +110,7 @@ impl Attempt<'_> {
         let is_recorded = [header::RECORDED, header::IDEMPOTENT_REPLAYED]
             .into_iter()
             .any(|name| text(headers, name) == Some("true"));
-        // The refusal of an unknown route states no outcome.
+        // A store that refuses a request has not applied it, unless it says otherwise.
         match outcome.or(status.is_client_error().then_some(WriteOutcome::NotApplied)) {
             Some(WriteOutcome::Applied) => write.settled = Some(WriteOutcome::Applied),
             Some(WriteOutcome::NotApplied) if is_recorded => {

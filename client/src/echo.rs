@@ -50,11 +50,13 @@ impl Echo {
     }
 }
 
-/// Whether a store has sent a reply. A proxy can send a page with any status after it has forwarded
-/// a write.
+/// Whether a store has sent a reply to a write. A proxy can send a page with any status after it
+/// has forwarded the write, and may even request that page from the store.
 pub(super) fn is_of_store(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> bool {
     if status.is_success() {
         return headers.keys().any(|name| name.as_str().starts_with("pygmy-"));
     }
-    headers.contains_key(header::OUTCOME) || serde_json::from_slice::<Problem>(body).is_ok()
+    headers.contains_key(header::OUTCOME)
+        || serde_json::from_slice::<Problem>(body)
+            .is_ok_and(|problem| problem.outcome.is_some() || headers.contains_key(header::ECHO))
 }

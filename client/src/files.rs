@@ -205,7 +205,7 @@ impl Client {
         add_query(&mut url, "decimal", file_options.decimal.as_ref());
         // The file cannot be sent a second time if the known date is from before a restore.
         self.request_index().await;
-        let mut write = self.unsettled.begin(key);
+        let mut write = self.unsettled.begin(key, None);
         let mut headers = self.credentials();
         let attempt = write.begin_attempt(&mut headers);
         let chunks = Arc::new(AtomicU64::new(0));

@@ -281,7 +281,15 @@ impl Client {
         decode(&url, &self.send(call).await?, Some(key))
     }
 
-    async fn send(&self, mut call: Call) -> Result<Reply, RequestError> {
+    async fn send(&self, call: Call) -> Result<Reply, RequestError> {
+        self.send_dated(call, None).await
+    }
+
+    async fn send_dated(
+        &self,
+        mut call: Call,
+        resumed: Option<&Pending>,
+    ) -> Result<Reply, RequestError> {
         if call.key.as_deref().is_some_and(|key| !is_key(key)) {
             let write = call.key.as_deref().map(|key| (key, WriteOutcome::NotApplied));
             return Err(RequestError::new(ClientError::Key, &[], write));
@@ -298,7 +306,7 @@ impl Client {
         }
         call.headers.extend(self.credentials());
         let in_session = call.headers.contains_key(header::MIN_INDEX);
-        let sent = self.send_with_retries(call).await;
+        let sent = self.send_with_retries(call, resumed).await;
         if let Err(error) = &sent
             && in_session
             && error.refusal().is_some_and(|problem| problem.code == "index_ahead")
@@ -312,7 +320,7 @@ impl Client {
 
     /// The error of a call without an attempt. An earlier call with its key may have had one.
     fn not_sent(&self, error: ClientError, key: Option<&str>) -> RequestError {
-        let write = key.map(|key| (key, self.unsettled.begin(key).attempts.outcome()));
+        let write = key.map(|key| (key, self.unsettled.begin(key, None).attempts.outcome()));
         let error = match (error, write) {
             (ClientError::Refused(mut problem), Some((key, WriteOutcome::Unknown))) => {
                 problem.outcome = Some(WriteOutcome::Unknown);

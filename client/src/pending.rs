@@ -19,6 +19,17 @@ pub struct Pending {
     pub cluster: Option<String>,
 }
 
+impl Pending {
+    /// Combines it with what another call knows of the same key.
+    pub(super) fn with_known(mut self, known: Option<Self>) -> Self {
+        if let Some(known) = known {
+            self.since = self.since.min(known.since);
+            self.cluster = self.cluster.or(known.cluster);
+        }
+        self
+    }
+}
+
 impl Client {
     /// Dates a write with a new key, so that it can be stored before its first attempt. Send it
     /// with [`Client::resume`]. Fails if the store has never replied to this client.
@@ -47,7 +58,7 @@ impl Client {
         request: R,
     ) -> Result<R::Reply, RequestError> {
         self.set_pending(pending.clone());
-        self.execute(request.with_key(&pending.key)).await
+        self.execute_dated(request.with_key(&pending.key), Some(pending)).await
     }
 
     /// Makes the next write with the key of `pending` a retry, as [`Client::resume`] does. For the

@@ -12,7 +12,7 @@ use reqwest::{
 use tokio::time::Instant;
 
 use crate::{
-    Client,
+    Client, Pending,
     api::{Problem, WriteOutcome, header},
     attempts::{Answered, Attempt, without_assurance},
     echo::{Echo, is_of_store},
@@ -164,11 +164,15 @@ impl Verdict {
 
 impl Client {
     /// Sends a call until it has a final reply or its time is over.
-    pub(super) async fn send_with_retries(&self, mut call: Call) -> Result<Reply, RequestError> {
+    pub(super) async fn send_with_retries(
+        &self,
+        mut call: Call,
+        resumed: Option<&Pending>,
+    ) -> Result<Reply, RequestError> {
         let Self { timeouts, addresses, .. } = self;
         let key = call.key.take();
         let mut write = match &key {
-            Some(key) => Some(self.begin_write(key).await),
+            Some(key) => Some(self.begin_write(key, resumed).await),
             None => None,
         };
         let begun = Instant::now();

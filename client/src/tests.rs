@@ -207,6 +207,32 @@ async fn later_call_with_unsettled_key_is_a_retry() {
 }
 
 #[tokio::test]
+async fn concurrent_resumes_keep_their_dates() {
+    let mock = Mock::start(|seen| match seen.line.as_str() {
+        "GET /v1/cluster" => MockReply::json(
+            200,
+            json!({"cluster_id": "new", "leader": null, "term": 1, "members": [],
+                "maintenance": false}),
+        ),
+        _ => MockReply::json(201, order(7, 2)),
+    })
+    .await;
+    // The calls overlap while they compare the addresses.
+    let store = Client::with_timeouts(&format!("{0},{0}", mock.url), long()).expect("an address");
+    let body = api::NewOrderBody::new([api::NewOrderLineBody::of_item(2, 1)]);
+    let resume = async |cluster: &str| {
+        let pending = Pending { key: "k".into(), since: 40, cluster: Some(cluster.into()) };
+        store.resume(&pending, request::PlaceOrder::new(&body)).await.expect("placed")
+    };
+    tokio::join!(resume("old"), resume("new"));
+    let writes = mock.seen().into_iter().filter(|seen| seen.line == "POST /v1/orders");
+    let mut clusters: Vec<_> =
+        writes.map(|seen| seen.headers["pygmy-since-cluster"].clone()).collect();
+    clusters.sort();
+    assert_eq!(clusters, ["new", "old"]);
+}
+
+#[tokio::test]
 async fn lost_connection_is_retried_with_same_key() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("binds");
     let url = listener.local_addr().expect("has an address").to_string();

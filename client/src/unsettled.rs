@@ -65,13 +65,11 @@ impl Unsettled {
         self.lock().keys.get(key).cloned()
     }
 
-    pub(super) fn insert(&self, mut pending: Pending) {
+    pub(super) fn insert(&self, pending: Pending) {
         let keys = &mut self.lock().keys;
         // Calls with one key may be concurrent.
-        if let Some(known) = keys.remove(&pending.key) {
-            pending.since = pending.since.min(known.since);
-            pending.cluster = pending.cluster.or(known.cluster);
-        }
+        let known = keys.remove(&pending.key);
+        let pending = pending.with_known(known);
         if keys.len() >= KEYS_MAX
             && let Some(oldest) = keys.values().min_by_key(|pending| pending.since)
         {
@@ -85,10 +83,18 @@ impl Unsettled {
         self.lock().unused.remove(key)
     }
 
-    /// Begins a call that writes, with what is known about its key.
-    pub(super) fn begin<'a>(self: &'a Arc<Self>, key: &'a str) -> PendingWrite<'a> {
+    /// Begins a call that writes, with what is known about its key. A resumed write brings its own
+    /// date, because a concurrent call may have removed or replaced the remembered one.
+    pub(super) fn begin<'a>(
+        self: &'a Arc<Self>,
+        key: &'a str,
+        resumed: Option<&Pending>,
+    ) -> PendingWrite<'a> {
         let is_unused = self.take_unused(key);
-        let earlier = self.get(key);
+        let earlier = match resumed {
+            Some(resumed) => Some(resumed.clone().with_known(self.get(key))),
+            None => self.get(key),
+        };
         let is_retry = earlier.is_some();
         let Pending { since, cluster, .. } =
             earlier.or_else(|| self.dated(key)).unwrap_or_default();
@@ -179,11 +185,15 @@ impl Client {
     }
 
     /// Begins a call that writes. Requests a log index first, unless a recent reply had one.
-    pub(super) async fn begin_write<'a>(&'a self, key: &'a str) -> PendingWrite<'a> {
+    pub(super) async fn begin_write<'a>(
+        &'a self,
+        key: &'a str,
+        resumed: Option<&Pending>,
+    ) -> PendingWrite<'a> {
         let is_old = self.unsettled.lock().index.is_none_or(|(_, at)| at.elapsed() >= RECENT);
         if is_old && self.pending(key).is_none() {
             self.request_index().await;
         }
-        self.unsettled.begin(key)
+        self.unsettled.begin(key, resumed)
     }
 }

@@ -319,3 +319,15 @@ def test_authority_means_tls(secured, proxy, client, body, capfd):
     shop.communicate(json.dumps({"do": "order", "body": body}) + "\n")
     assert "http:// is not encrypted" in capfd.readouterr().err
     assert plain.requests == []
+
+
+def test_error_page_of_earlier_server_proves_nothing(store, proxy, client, body):
+    def error_page(request):
+        """nginx requests its page from the store, and an earlier version sends no echo."""
+        lose_reply()(request)
+        request.command, request.path = "GET", "/missing.html"
+        replay(request, ["pygmy-echo"])(request)
+
+    shop = client(proxy([error_page]).url)
+    pending = shop.fails("unknown", "not_found", "order", body=body)["pending"]
+    assert [shop.ok("resume", **pending)["id"]] == store.orders(body["customer"])

@@ -8,7 +8,7 @@ import tomllib
 import pytest
 
 from cluster import ROOT, TIMEOUT_S, pygmy
-from proxy import answer, break_tls, lose_reply, refuse, replay
+from proxy import answer, break_tls, lose_reply, refuse
 
 
 @pytest.fixture(params=["python", "asyncio", "typescript"])
@@ -223,14 +223,5 @@ def test_concurrent_resumes_keep_their_dates(store, proxy, client, body, languag
     assert old["cluster"] in watched.writes("Pygmy-Since-Cluster")
 
 
-def test_error_page_of_earlier_server_proves_nothing(store, proxy, client, body):
-    def error_page(request):
-        """nginx requests its page from the store, and an earlier version sends no echo."""
-        lose_reply()(request)
-        request.command, request.path = "GET", "/missing.html"
-        replay(request, ["pygmy-echo"])(request)
-
-    shop = client(proxy([error_page]).url)
-    pending = shop.fails("unknown", "not_found", "order", body=body)["pending"]
-    assert [shop.ok("resume", **pending)["id"]] == store.orders(body["customer"])
-    shop.fails("refused", "not_found", "request", method="POST", path="/v1/missing")
+def test_unknown_route_is_refused(store, client):
+    client(store.url).fails("refused", "not_found", "request", method="POST", path="/v1/missing")

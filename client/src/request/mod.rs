@@ -38,7 +38,7 @@ pub use self::{
     },
     stock::{ChangeStockOfSku, GetItems, GetStockPolicy, PutStockPolicy},
 };
-use crate::{Client, decode, send::Call};
+use crate::{Client, Pending, decode, send::Call};
 
 /// A request to one endpoint. Only this crate implements it.
 pub trait Request: Sized {
@@ -155,9 +155,17 @@ impl Client {
     /// # }
     /// ```
     pub async fn execute<R: Request>(&self, request: R) -> Result<R::Reply, RequestError> {
+        self.execute_dated(request, None).await
+    }
+
+    pub(super) async fn execute_dated<R: Request>(
+        &self,
+        request: R,
+        resumed: Option<&Pending>,
+    ) -> Result<R::Reply, RequestError> {
         let call = self.call(request.into_parts());
         let (url, key) = (call.url.clone(), call.key.clone());
-        let reply = self.send(call).await?;
+        let reply = self.send_dated(call, resumed).await?;
         decode(&url, &reply, key.as_deref()).map_err(|error| RequestError::undecodable(error, key))
     }
 
