@@ -6,6 +6,7 @@
 
 mod booked;
 pub(crate) mod overlap;
+mod review;
 mod search;
 
 use std::ops::Range;

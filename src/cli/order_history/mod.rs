@@ -5,7 +5,10 @@
 
 mod report;
 
-use std::io::{self, Read};
+use std::{
+    collections::HashSet,
+    io::{self, Read},
+};
 
 use indicatif::{ProgressBar, ProgressStyle};
 use jiff::Timestamp;
@@ -23,7 +26,7 @@ use super::{
     sorter::{Record, Sorted, Sorter},
 };
 use crate::{
-    api::{BATCH_ORDERS_MAX, MoneyPolicy, PastOrders, RowProblem},
+    api::{BATCH_ORDERS_MAX, MoneyPolicy, PastOrder, PastOrders, RowProblem},
     client::request::{self, GetCurrency},
 };
 
@@ -223,14 +226,20 @@ fn too_large(line: u64, limit: &str) -> RowProblem {
 /// The orders of the next request, and the first line of each.
 fn next_request(orders: &mut Sorted) -> io::Result<(PastOrders, Vec<u64>)> {
     let (mut body, mut lines, mut bytes) = (PastOrders::default(), Vec::new(), 0);
+    let mut refunded = HashSet::new();
     while lines.len() < BATCH_ORDERS_MAX
-        && let Some(length) = orders.peek().map(|(_, json)| json.len())
-        && (lines.is_empty() || bytes + length <= REQUEST_BYTES)
-        && let Some((key, json)) = orders.next().transpose()?
+        && let Some((key, json)) = orders.peek()
+        && (lines.is_empty() || bytes + json.len() <= REQUEST_BYTES)
     {
-        bytes += length;
-        lines.push(split_key(&key).1);
-        body.orders.push(serde_json::from_slice(&json)?);
+        let order: PastOrder = serde_json::from_slice(json)?;
+        // The store tells whose refund a row is only for the orders of earlier requests.
+        if !order.refunds.is_empty() && !refunded.insert(order.number.clone()) {
+            break;
+        }
+        bytes += json.len();
+        lines.push(split_key(key).1);
+        body.orders.push(order);
+        orders.next().transpose()?;
     }
     Ok((body, lines))
 }

@@ -1,6 +1,9 @@
 //! `POST /v1/orders/import`: orders from the time before the store.
 
-use std::time::Instant;
+use std::{
+    collections::{BTreeMap, HashMap},
+    time::Instant,
+};
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
@@ -22,6 +25,7 @@ use pygmy_storage::{
     },
     currency::Currency,
     ids::LogTimeMs,
+    level::Level,
 };
 
 use super::orders::check_customer_and_reference;
@@ -76,7 +80,7 @@ pub(super) async fn import(
         for (n, order) in body.orders.iter().enumerate() {
             check_time_syntax(order, n, &mut validator);
         }
-        validator.finish().map(|()| Checked::of(body))
+        validator.finish().map(|()| Checked::of(body, api.node.level()))
     })?;
     if dry_run {
         // It refuses the headers that the write would refuse.
@@ -112,13 +116,20 @@ struct Checked {
 }
 
 impl Checked {
-    fn of(body: api::PastOrders) -> (Vec<PastOrder>, Self) {
+    fn of(body: api::PastOrders, level: Level) -> (Vec<PastOrder>, Self) {
         let api::PastOrders { orders: given, numbers_repeat, .. } = body;
         let (mut orders, mut checked) = (Vec::with_capacity(given.len()), Self::default());
+        let mut refunds = RefundsOfSales::default();
         for (position, order) in (0..).zip(given) {
             let mut validator = Validator::default();
             let mut order = to_order(order, &mut validator);
             order.numbers_repeat = numbers_repeat;
+            validator.check(
+                level < Level::new(13) || refunds.add(&order),
+                "/refunds",
+                "has the time of a refund of another sale with this number; send the two orders \
+                 in separate requests, as the newest `pygmy import-orders` does",
+            );
             match validator.first_error() {
                 Some(error) => {
                     checked.problems.push(problem(position, error.pointer, error.detail))
@@ -147,6 +158,34 @@ impl Checked {
         report.problems.sort_by_key(|problem| problem.position);
         report.problems.truncate(IMPORT_PROBLEMS_MAX);
         report
+    }
+}
+
+/// The refunds in a request, by order number and time, each with the date of its sale. Within one
+/// log entry, `apply` would take two of the same minute for one.
+#[derive(Default)]
+struct RefundsOfSales(HashMap<String, BTreeMap<LogTimeMs, LogTimeMs>>);
+
+impl RefundsOfSales {
+    const SAME_TIME_MS: u64 = 59_999;
+
+    /// Adds those of an order, and returns whether all are apart from those of other sales.
+    fn add(&mut self, order: &PastOrder) -> bool {
+        if order.refunds.is_empty() || order.is_credit_note || order.exported_index.is_some() {
+            return true;
+        }
+        let around = |ms: u64| ms.saturating_sub(Self::SAME_TIME_MS)..=ms + Self::SAME_TIME_MS;
+        let known = self.0.entry(order.number.clone()).or_default();
+        let mut near = order.refunds.iter().flat_map(|one| {
+            // Refunds of different sales are a minute apart, so the first and the last tell all.
+            let mut near = known.range(around(one.at_ms));
+            near.next().into_iter().chain(near.next_back())
+        });
+        let are_apart = near.all(|(_, sold_ms)| around(order.placed_ms).contains(sold_ms));
+        if are_apart {
+            known.extend(order.refunds.iter().map(|one| (one.at_ms, order.placed_ms)));
+        }
+        are_apart
     }
 }
 

@@ -16,7 +16,7 @@ use crate::{
 /// The most rows for an order, besides one for each of its refunds. They travel in its log entry.
 const ROWS_MAX: usize = 32;
 /// The most that a refund without a date is taken to be later than its sale.
-const UNDATED_MS_MAX: u64 = 400 * 24 * 60 * 60 * 1000;
+pub(super) const UNDATED_MS_MAX: u64 = 400 * 24 * 60 * 60 * 1000;
 
 /// A sale or a refund in the store, as seen from an order of an import.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,17 +82,13 @@ pub(super) fn refund_dates(wanted: &PastOrder) -> Option<Range<LogTimeMs>> {
     Some(start..same_dates(last_ms).end.saturating_add(reach(has_undated)))
 }
 
-/// Adds the rows of a stored order that has the number of the wanted one. Orders are offered by
-/// ascending number, and a continued search offers some of them again.
+/// Adds the rows of a stored order that has the number of the wanted one.
 pub(super) fn add(
     rows: &mut Vec<BookedRow>,
     wanted: &PastOrder,
     (order, imported): (&Order, &Imported),
     sees_customers: bool,
 ) {
-    if rows.last().is_some_and(|last| last.order >= order.id) {
-        return;
-    }
     let order_ms = imported.placed_ms;
     let mut dates = wanted.misread_ms.into_iter().chain([wanted.placed_ms]);
     let is_near = dates.any(|ms| same_dates(ms).contains(&order_ms));
@@ -127,11 +123,14 @@ pub(super) fn add(
     }
 }
 
+pub(super) fn differ<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
+    one.zip(other).is_some_and(|(one, other)| one != other)
+}
+
 fn likeness(wanted: &PastOrder, order: &Order, sees_customers: bool) -> Likeness {
-    fn differ<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
-        one.zip(other).is_some_and(|(one, other)| one != other)
-    }
-    let [given, stored] = named_units(wanted, order);
+    let [mut given, mut stored] = named_units(wanted, order);
+    given.sort_unstable();
+    stored.sort_unstable();
     let is_stored = |name: &Name<'_>| stored.binary_search_by(|(own, _)| own.cmp(name)).is_ok();
     let customer = order.customer.as_deref().filter(|_| sees_customers);
     if given == stored
@@ -146,16 +145,19 @@ fn likeness(wanted: &PastOrder, order: &Order, sees_customers: bool) -> Likeness
     }
 }
 
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Name<'a> {
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Name<'a> {
     Text(&'a str),
     Item(ItemId),
     Unknown,
 }
 
-/// The sorted lines of both orders, named by what both have. The catalog may have filled in the
+/// The lines of both orders, named by what both have. The catalog may have filled in the
 /// number and the title of a stored line, and may have changed since.
-fn named_units<'a>(wanted: &'a PastOrder, order: &'a Order) -> [Vec<(Name<'a>, u64)>; 2] {
+pub(super) fn named_units<'a>(
+    wanted: &'a PastOrder,
+    order: &'a Order,
+) -> [Vec<(Name<'a>, u64)>; 2] {
     let given_skus = wanted.lines.iter().any(|line| line.sku.is_some());
     let stored_skus = order.lines.iter().any(|line| line.sku.is_some());
     let without_sku = || wanted.lines.iter().filter(|line| line.sku.is_none());
@@ -172,7 +174,5 @@ fn named_units<'a>(wanted: &'a PastOrder, order: &'a Order) -> [Vec<(Name<'a>, u
         .map(|line| (name(line.sku.as_deref(), line.item, line.title.as_deref()), line.quantity));
     let stored = (order.lines.iter())
         .map(|line| (name(line.sku(), Some(line.item), Some(&line.title)), line.quantity));
-    let mut both: [Vec<_>; 2] = [given.collect(), stored.collect()];
-    both.iter_mut().for_each(|lines| lines.sort_unstable());
-    both
+    [given.collect(), stored.collect()]
 }

@@ -16,6 +16,9 @@ use crate::{
     refunds::Money,
 };
 
+/// Begins the reference of a credit note that has further refunds of a stored sale.
+pub(super) const REFERENCE_TO_SALE: &str = "order ";
+
 const MINUTE_MS: u64 = 60 * 1000;
 /// Time zones are multiples of this, and at most [`ZONE_MS_MAX`] from UTC.
 const ZONE_STEP_MS: u64 = 15 * MINUTE_MS;
@@ -23,7 +26,7 @@ const ZONE_MS_MAX: u64 = 14 * 60 * MINUTE_MS;
 
 /// What lies between two times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Gap {
+pub(super) enum Gap {
     /// Less than a minute, because a spreadsheet drops the seconds.
     None,
     /// The offset of a time zone.
@@ -34,7 +37,7 @@ enum Gap {
     Far,
 }
 
-fn gap(one_ms: LogTimeMs, other_ms: LogTimeMs) -> Gap {
+pub(super) fn gap(one_ms: LogTimeMs, other_ms: LogTimeMs) -> Gap {
     match one_ms.abs_diff(other_ms) {
         ..MINUTE_MS => Gap::None,
         ms @ ..=ZONE_MS_MAX if ms.is_multiple_of(ZONE_STEP_MS) => Gap::Zone,
@@ -295,7 +298,7 @@ fn credit_note(mut past: PastOrder, sale: Option<&BookedRow>) -> PastOrder {
     // The sale has the personal data, unless they were erased. They must not come back.
     past.refunds.iter_mut().for_each(|refund| refund.reason = None);
     PastOrder {
-        reference: sale.map(|sale| format!("order {}", sale.order)),
+        reference: sale.map(|sale| format!("{REFERENCE_TO_SALE}{}", sale.order)),
         number: past.number,
         exported_index: past.exported_index,
         placed_ms: past.placed_ms,

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Imported, OVERLAPPING_IMPORTS,
-    booked::{self, BookedRow, RowKind},
-    same_dates,
+    booked::{self, BookedRow},
+    review, same_dates,
 };
 use crate::{
     codec,
@@ -83,18 +83,18 @@ impl Searches {
             return Ok(());
         }
         let hash = codec::hash_of(0, &*orders);
-        let add = |orders: &mut [PastOrder], results: &[Searched]| {
-            for (order, result) in orders.iter_mut().zip(results) {
-                order.searched = Some(result.clone());
-            }
-        };
         let place = self.0.iter().position(|(other, _)| *other == hash);
         if let Some((_, earlier)) = place.and_then(|place| self.0.remove(place)) {
-            add(orders, &earlier);
+            for (order, result) in orders.iter_mut().zip(earlier) {
+                order.searched = Some(result);
+            }
         }
-        let (rows, found) = (view.state.orders.next(), find_in_view(view, orders)?);
+        let (rows, found) = (view.state.orders.next(), search_view(view, orders)?);
         let results: Vec<_> = found.into_iter().map(|known| Searched { rows, known }).collect();
-        add(orders, &results);
+        for (order, mut result) in orders.iter_mut().zip(results.clone()) {
+            review::later_changes(view, order, &mut result.known)?;
+            order.searched = Some(result);
+        }
         self.0.push_front((hash, results));
         self.0.truncate(SEARCHES_KEPT);
         Ok(())
@@ -124,26 +124,17 @@ pub(crate) struct Matches<'a> {
     sees_customers: bool,
 }
 
-/// Like [`find`], and also looks at what can change in an order.
+/// Like [`find`], with the proposer's [`review`].
 pub(crate) fn find_in_view(view: &View, orders: &[PastOrder]) -> Result<Vec<Known>> {
-    let mut found = search(&view.state, Some(&view.history), orders, true)?;
-    for (wanted, rows) in orders.iter().zip(found.iter_mut().filter_map(|one| one.rows.as_mut())) {
-        let is_booked = |at_ms| rows.iter().any(|row| !row.is_sale() && row.at_ms == at_ms);
-        let booked = rows.iter().filter(|row| !row.is_sale()).count();
-        if wanted.refunds.len() <= booked && wanted.refunds.iter().all(|one| is_booked(one.at_ms)) {
-            continue;
-        }
-        for row in rows {
-            if let RowKind::Sale { is_refunded_since, .. } = &mut row.kind
-                && let Some(stored) = view.full_order(row.order)?
-            {
-                let returns = stored.returns().iter().map(|one| one.index);
-                let mut indexes = returns.chain(stored.cancellation.as_ref().map(|one| one.index));
-                *is_refunded_since = indexes.any(|index| index > stored.order.index);
-            }
-        }
+    let mut found = search_view(view, orders)?;
+    for (wanted, found) in orders.iter().zip(&mut found) {
+        review::later_changes(view, wanted, found)?;
     }
     Ok(found)
+}
+
+fn search_view(view: &View, orders: &[PastOrder]) -> Result<Vec<Known>> {
+    search(&view.state, Some(&view.history), orders, Some(view))
 }
 
 /// Finds the orders that a state has already. The result does not depend on the rows that are in
@@ -153,14 +144,14 @@ pub(crate) fn find(
     history: Option<&History>,
     orders: &[PastOrder],
 ) -> Result<Vec<Known>> {
-    search(state, history, orders, false)
+    search(state, history, orders, None)
 }
 
 fn search(
     state: &State,
     history: Option<&History>,
     orders: &[PastOrder],
-    sees_customers: bool,
+    proposer: Option<&View>,
 ) -> Result<Vec<Known>> {
     let history = || history.ok_or(Error::Gone { what: "the history" });
     let first_row = unsearched_from(orders, state.level);
@@ -168,6 +159,7 @@ fn search(
         Some(found) => found.known.clone(),
         None => Known { order: None, rows: (state.level >= OVERLAPPING_IMPORTS).then(Vec::new) },
     });
+    let sees_customers = proposer.is_some();
     let mut matches = Matches { sees_customers, ..Matches::new(orders, known.collect()) };
     let mut exported: Vec<_> = orders.iter().map(PastOrder::exported_as).zip(0..).collect();
     // Neighbours share a cached chunk.
@@ -198,9 +190,9 @@ fn search(
     if state.order_fields.imported {
         if state.orders.base() > first_row {
             let chunks = first_row / CHUNK_ROWS..state.orders.base() / CHUNK_ROWS;
-            matches.search_packed(history()?, chunks)?;
+            matches.search_packed(history()?, chunks, proposer)?;
         }
-        state.orders.from(first_row).for_each(|order| matches.offer(order));
+        state.orders.from(first_row).try_for_each(|order| matches.offer_stored(order, proposer))?;
     }
     Ok(matches.found)
 }
@@ -219,7 +211,12 @@ impl<'a> Matches<'a> {
         Self { orders, positions, found, sees_customers: true }
     }
 
-    fn search_packed(&mut self, history: &History, chunks: Range<u64>) -> Result<()> {
+    fn search_packed(
+        &mut self,
+        history: &History,
+        chunks: Range<u64>,
+        proposer: Option<&View>,
+    ) -> Result<()> {
         let mut wanted = Vec::new();
         for ((key, _), positions) in &self.positions {
             let keys = Imported::filter_keys(*key);
@@ -227,7 +224,9 @@ impl<'a> Matches<'a> {
                 let (order, found) = (&self.orders[position], &self.found[position]);
                 let dates = order.misread_ms.into_iter().chain([order.placed_ms]);
                 wanted.extend(dates.map(|ms| (same_dates(ms), false, keys)));
-                let refunds = booked::refund_dates(order).filter(|_| found.rows.is_some());
+                let further = proposer.and_then(|_| review::further_dates(order));
+                let refunds = booked::refund_dates(order).into_iter().chain(further);
+                let refunds = refunds.filter(|_| found.rows.is_some());
                 wanted.extend(refunds.map(|dates| (dates, true, keys)));
             }
         }
@@ -244,20 +243,39 @@ impl<'a> Matches<'a> {
                     && keys.iter().all(|key| summary.filter.may_contain(*key))
             };
             if wanted.iter().any(may_have) {
-                history.order_chunk(number)?.rows.iter().for_each(|order| self.offer(order));
+                history
+                    .order_chunk(number)?
+                    .rows
+                    .iter()
+                    .try_for_each(|order| self.offer_stored(order, proposer))?;
             }
         }
         Ok(())
     }
 
-    /// Records an order of the store for those with its number.
-    pub(crate) fn offer(&mut self, order: &Order) {
-        let Some(imported) = &order.imported else { return };
+    fn offer_stored(&mut self, order: &Order, proposer: Option<&View>) -> Result<()> {
+        for position in self.offer(order) {
+            if let (Some(view), Some(rows)) = (proposer, &mut self.found[position].rows) {
+                review::stored_order(view, &self.orders[position], order, rows)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Records an order of the store for those with its number. Returns the positions of those
+    /// whose rows did not have it before.
+    pub(crate) fn offer(&mut self, order: &Order) -> Vec<usize> {
+        let mut offered = Vec::new();
+        let Some(imported) = &order.imported else { return offered };
         let key = (imported.key, imported.is_draft());
         for &position in self.positions.get(&key).into_iter().flatten() {
             let (wanted, found) = (&self.orders[position], &mut self.found[position]);
             if let Some(rows) = &mut found.rows {
-                booked::add(rows, wanted, (order, imported), self.sees_customers);
+                // Orders come by ascending number, and a continued search offers some again.
+                if rows.last().is_none_or(|last| last.order < order.id) {
+                    booked::add(rows, wanted, (order, imported), self.sees_customers);
+                    offered.push(position);
+                }
                 continue;
             }
             // The first one with the same date counts, or else the first with the misread date.
@@ -274,6 +292,7 @@ impl<'a> Matches<'a> {
                 *found = Some(StoredOrder::of(order));
             }
         }
+        offered
     }
 
     /// What the store has of the order at a position.

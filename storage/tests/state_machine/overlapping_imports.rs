@@ -33,6 +33,12 @@ fn amount(at_ms: u64, cents: u64) -> PastChange {
     change
 }
 
+fn refund_by_hand(m: &mut Machine) {
+    let (lines, refund) = (Vec::new(), RefundAmounts::new(Some(500), None));
+    let by_hand = OrderChange::Return { lines, restock: false, refund, reason: None };
+    m.run(Command::ChangeOrder(ChangeOrder::new(1, None, by_hand)));
+}
+
 /// Imports an order as a node does: with the result of its own search.
 fn verdict(m: &mut Machine, order: PastOrder) -> Result<u32, PastRefusal> {
     let mut orders = [order];
@@ -86,12 +92,70 @@ fn doubtful_refund_is_refused() {
         // One of the files has no dates of refunds.
         (vec![sale(&[amount(SOLD_MS, 500)])], note(1, 50 * DAY_MS)),
         (vec![note(1, 50 * DAY_MS)], sale(&[change(SOLD_MS, 0)])),
+        (vec![sale(&[change(SOLD_MS, 1)])], note(1, 50 * DAY_MS)),
+        (vec![note(1, 50 * DAY_MS)], sale(&[change(SOLD_MS, 1)])),
+        // The money of a cancellation is paid on another day.
+        (vec![sale(&[change(60 * DAY_MS, 0)])], note(1, 50 * DAY_MS)),
+        (vec![sale(&[]), sale(&[change(40 * DAY_MS, 0)])], note(1, 50 * DAY_MS)),
+        (vec![note(1, 50 * DAY_MS)], sale(&[change(40 * DAY_MS, 0)])),
+        // A file without this sale has booked its return on a later one with the number.
+        (
+            vec![with(past(1, 15 * DAY_MS), &[amount(20 * DAY_MS, 500)])],
+            sale(&[change(20 * DAY_MS, 1)]),
+        ),
     ] {
         let mut m = Machine::latest();
         assert_eq!(import(&mut m, &stored).refused, 0);
         m.age_orders();
         assert_eq!(verdict(&mut m, order), Err(PastRefusal::MayBeRefunded(stored.len() as u64)));
     }
+}
+
+/// A replica that packs the stored order before it applies the import is offered that order again.
+#[test]
+fn refund_of_other_sale_is_booked_by_each_replica() {
+    for (is_packed, units) in [(false, 1), (true, 1), (true, 0)] {
+        let sale = |placed_ms| [with(past(1, placed_ms), &[change(20 * DAY_MS, units)])];
+        let (mut m, mut later) = (Machine::latest(), sale(15 * DAY_MS));
+        import(&mut m, &sale(SOLD_MS));
+        Searches::default().search(&m.view(), &mut later).unwrap();
+        if is_packed {
+            m.age_orders();
+        }
+        let refunds = import(&mut m, &later).sums.unwrap()[0].refunds;
+        assert_eq!(refunds.cents, if units == 0 { 1500 } else { 500 });
+    }
+}
+
+#[test]
+fn titles_tell_sale_without_skus_apart() {
+    let sale = |later_ms, sku: Option<&str>, title: &str| {
+        let mut order = past(1, SOLD_MS + later_ms);
+        (order.lines[0].sku, order.lines[0].title) = (sku.map(Into::into), Some(title.into()));
+        order
+    };
+    let mut m = Machine::latest();
+    import(&mut m, &[sale(0, Some("A"), "Cap")]);
+    assert_eq!(verdict(&mut m, sale(HOUR_MS, None, "Cap")), Ok(0));
+    assert_eq!(verdict(&mut m, sale(HOUR_MS, None, "Mug")), Err(PastRefusal::Resembles(1)));
+}
+
+#[test]
+fn own_export_is_refused_until_lost_refund_is_recorded() {
+    let (mut m, mut searches) = (Machine::latest(), Searches::default());
+    import(&mut m, &[past(1, SOLD_MS)]);
+    let mut exported = with(past(1, SOLD_MS), &[amount(20 * DAY_MS, 500)]);
+    (exported.number, exported.exported_index) = ("1".into(), m.state().applied());
+    let mut refusals = |m: &mut Machine| {
+        let mut orders = [exported.clone()];
+        searches.search(&m.view(), &mut orders).unwrap();
+        let outcome = import(m, &orders);
+        assert_eq!(outcome.created, 0);
+        outcome.refusals
+    };
+    assert_eq!(refusals(&mut m), [(0, PastRefusal::Differs(1))]);
+    refund_by_hand(&mut m);
+    assert_eq!(refusals(&mut m), []);
 }
 
 #[test]
@@ -112,9 +176,7 @@ fn other_reading_of_rows_books_nothing_twice() {
 fn refund_by_clerk_is_not_imported_again() {
     let mut m = Machine::latest();
     import(&mut m, &[past(1, SOLD_MS)]);
-    let (lines, refund) = (Vec::new(), RefundAmounts::new(Some(500), None));
-    let by_hand = OrderChange::Return { lines, restock: false, refund, reason: None };
-    m.run(Command::ChangeOrder(ChangeOrder::new(1, None, by_hand)));
+    refund_by_hand(&mut m);
     m.age_orders();
     assert_eq!(verdict(&mut m, past(1, SOLD_MS)), Ok(0));
     let returned = with(past(1, SOLD_MS), &[change(20 * DAY_MS, 1)]);
