@@ -79,6 +79,67 @@ async fn advised_flag_imports_equal_sales_of_till() {
     assert_eq!(journal(&cluster, 2025).await[2], ("2025-03-05T08:03".to_owned(), 300, 0));
 }
 
+/// Further columns, the rows of each file, the refused orders, and the amounts in the journal. A
+/// row begins with its month and day, and all rows of a case have one number.
+type Case = (&'static str, &'static [&'static str], u64, &'static [i64]);
+
+const SHARED_NUMBERS: [Case; 13] = [
+    // Two sales have equal refunds, or refunds at the same time.
+    ("", &["03-03,A,1,9 03-06,B,1,9 03-10,A,-1,9 03-10,B,-1,9"], 0, &[9, 9, -9, -9]),
+    ("", &["03-03,A,1,9 03-04,B,1,7 03-10,A,-1,9 03-10,B,-1,7"], 0, &[9, 7, -9, -7]),
+    ("", &["01-03,A,1,9 03-10,A,-1,9", "03-01,A,1,9 03-10,A,-1,9"], 0, &[9, 9, -9, -9]),
+    (",customer", &["03-03,A,1,9,Ann 03-06,A,1,9,Bob 03-10,A,-1,9,Ann"], 0, &[9, 9, -9]),
+    // Another item or customer is not the booked return.
+    ("", &["03-03,A,1,9 03-03,B,1,9 03-10,A,-1,9", "03-10,B,-1,9"], 1, &[18, -9]),
+    (",customer", &["03-03,A,1,9,Ann 03-10,A,-1,9,Ann", "03-10,A,-1,9,Bob"], 1, &[9, -9]),
+    // A return is booked in another form.
+    (",returned", &["05-01,A,1,9,1", "06-03,A,-1,9,"], 1, &[-9, 9]),
+    (",returned", &["06-03,A,-1,9,", "05-01,A,1,9,1"], 1, &[-9]),
+    (",order_tax", &["03-09,A,-1,5,1 03-10,B,-1,5,1", "03-10,B,-1,5,"], 1, &[-11]),
+    // Amounts that would be booked twice, or with the wrong sign.
+    (",order_tax", &["05-01,A,9,9,15", "06-03,A,-1,9,15"], 1, &[96]),
+    (",shipping", &["03-03,A,1,9, 03-03,B,1,9,5 03-04,C,1,9,5"], 0, &[32]),
+    ("", &["03-09,A,-1,9 03-09,VOUCHER,-1,-2"], 1, &[]),
+    (",line_total", &["03-09,VOUCHER,-1,-2,2", "03-09,A,-1,-9,-9"], 1, &[-9]),
+];
+
+#[tokio::test]
+async fn rows_of_one_number_are_booked_once_or_refused() {
+    let cluster = Cluster::start(Spec::one()).await;
+    let (url, file) = (cluster.facade(""), cluster.directory().join("rows.csv"));
+    let mut wrong = Vec::new();
+    for (year, (columns, files, refused, amounts)) in (2001..).zip(SHARED_NUMBERS) {
+        let mut found = 0;
+        for rows in files.iter().chain(files) {
+            let rows: Vec<_> = rows.split(' ').map(|row| format!("{year},{year}-{row}")).collect();
+            let text = format!("order,date,sku,quantity,unit_price{columns}\n{}", rows.join("\n"));
+            fs::write(&file, text).unwrap();
+            found += import(&url, &file, &[]).await[2];
+        }
+        let booked: Vec<_> = journal(&cluster, year).await.iter().map(|row| row.1 / 100).collect();
+        wrong.extend((found != 2 * refused || booked != amounts).then_some((files, found, booked)));
+    }
+    assert_eq!(wrong, []);
+}
+
+#[tokio::test]
+async fn request_takes_no_two_refunds_for_one() {
+    let cluster = Cluster::start(Spec::one()).await;
+    let sales = ["2025-03-03T00:00:00Z", "2025-03-06T00:00:00Z"].map(|at| {
+        json!({
+            "number": "1", "placed_at": at,
+            "lines": [{"sku": "A", "quantity": 1, "unit_price_cents": 900}],
+            "refunds": [{"at": "2025-03-10T00:00:00Z", "lines": [{"line": 0, "quantity": 1}]}],
+        })
+    });
+    for (orders, refused) in [(&sales[..], 1), (&sales[1..], 0)] {
+        let body = json!({"orders": orders});
+        let report =
+            cluster.http.post(&cluster.facade("/v1/orders/import"), &body, None).await.json();
+        assert_eq!([&report["refused"], &report["sums"][0]["refunded_cents"]], [refused, 900]);
+    }
+}
+
 /// A row of a history: its day, its text, and its row in the journal.
 type Sold = (u32, String, (String, i64, i64));
 

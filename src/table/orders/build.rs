@@ -34,6 +34,8 @@ struct Counts {
     in_zone: u64,
     undated: u64,
     credit_notes: u64,
+    /// The credit notes that may have amounts of their sales.
+    with_amounts: u64,
     unshipped: u64,
     reused_numbers: u64,
     without_time: u64,
@@ -57,7 +59,7 @@ impl OrderBuilder {
     /// How the orders so far were read, as far as that is no matter of course.
     pub fn notes(&self) -> Vec<String> {
         let Counts { in_zone, undated, credit_notes, unshipped, states, .. } = &self.counts;
-        let Counts { reused_numbers, without_time, taxed, spread, .. } = &self.counts;
+        let Counts { reused_numbers, without_time, taxed, spread, with_amounts, .. } = &self.counts;
         let form = self.form.as_ref().filter(|form| form.columns.source != Source::Pygmy);
         let zone = form.and_then(|form| form.options.time_zone.iana_name());
         let zone = zone.filter(|_| *in_zone > 0);
@@ -74,7 +76,11 @@ impl OrderBuilder {
                 )
             }),
             counted(reused_numbers, "numbers are used on several days, each day for an order."),
-            counted(spread, "orders have rows that are hours apart; see --numbers-repeat."),
+            counted(
+                spread,
+                "orders have rows that are hours apart. If these are several sales, add \
+                 --numbers-repeat for those of different days, and renumber the others.",
+            ),
             counted(
                 without_time,
                 "orders have a time of day that is not like 09:30; it is unused.",
@@ -84,6 +90,11 @@ impl OrderBuilder {
                 format!("Times without an offset were read in {zone}; see --time-zone.")
             }),
             counted(credit_notes, "orders are credit notes: refunds without a sale."),
+            counted(
+                with_amounts,
+                "credit notes include the shipping, discount or tax of their rows. If these are \
+                 the amounts of the sale, clear the cells.",
+            ),
             counted(undated, "refunds have no date, and got that of their order."),
             counted(unshipped, "orders were not shipped yet, and count as shipped here."),
             (!states.is_empty())
@@ -144,15 +155,16 @@ fn misses_total(form: &Form, rows: &[OrderRow]) -> bool {
 /// An order, and the decimals of its amounts.
 fn of_table(rows: &[Row<'_>], counts: &mut Counts) -> Result<(PastOrder, u8), RowProblem> {
     let lines: Vec<Line<'_>> = rows.iter().map(line::read).collect::<Result<_, _>>()?;
+    line::check_signs(rows)?;
     let (first, mut order, status) = (&rows[0], texts(rows)?, Status::of(rows)?);
     let is_sale = lines.iter().any(|line| !line.is_credit);
-    let placed = line::sale_time(&lines, is_sale)?;
+    let (placed, dated) = line::sale_time(&lines, is_sale)?;
     order.placed_at = placed.to_string();
-    order.misread_at = first.misread_time().filter(|at| *at != placed).map(|at| at.to_string());
-    counts.in_zone += u64::from(first.time(Field::PlacedAt)?.is_some_and(|(_, is)| is));
-    let clock = first.text(Field::Time);
+    order.misread_at = dated.misread_time().filter(|at| *at != placed).map(|at| at.to_string());
+    counts.in_zone += u64::from(dated.time(Field::PlacedAt)?.is_some_and(|(_, is)| is));
+    let clock = dated.text(Field::Time);
     if clock.is_some() && first.form.options.numbers != Numbers::Unique {
-        order.date_alone = first.date_alone().filter(|at| *at < placed).map(|at| at.to_string());
+        order.date_alone = dated.date_alone().filter(|at| *at < placed).map(|at| at.to_string());
     }
     counts.without_time += u64::from(clock.is_some_and(|text| dates::time_of_day(text).is_none()));
     let has_tax = |row: &Row<'_>| {
@@ -166,6 +178,7 @@ fn of_table(rows: &[Row<'_>], counts: &mut Counts) -> Result<(PastOrder, u8), Ro
             return Err(first.problem(Field::Status, "cancels a credit note; remove its rows"));
         }
         refunds::add_credit_note(&mut order, lines, rows, placed)?;
+        counts.with_amounts += u64::from(refunds::may_repeat_sale(rows));
         counts.credit_notes += 1;
         return Ok((order, first.decimals));
     }

@@ -89,6 +89,10 @@ impl<'a> Row<'a> {
         value.ok_or_else(|| self.problem(field, "is empty"))
     }
 
+    pub(super) fn has_amount(&self, field: Field) -> bool {
+        self.text(field).is_some_and(|text| text.contains(|c| matches!(c, '1'..='9')))
+    }
+
     pub(super) fn is_negative(&self, field: Field) -> bool {
         self.text(field).is_some_and(|text| text.starts_with(['-', '\u{2212}']))
     }

@@ -45,7 +45,11 @@ pub(super) fn split(
             let misses_total = || misses_total(&copied(&group.places));
             is_same_day(group.last, at)
                 || numbers != Numbers::Repeat
-                    && shares_amounts(&rows[group.places[0]], &rows[place], misses_total)
+                    && shares_amounts(
+                        &group.places.iter().map(|at| &rows[*at]).collect::<Vec<_>>(),
+                        &rows[place],
+                        misses_total,
+                    )
         };
         match groups.last_mut().filter(continues) {
             Some(group) => {
@@ -59,16 +63,18 @@ pub(super) fn split(
     for (at, is_credit, place) in dated {
         let row = &rows[place];
         let item = [Field::Sku, Field::Item, Field::Title].iter().find_map(|name| row.text(*name));
+        let customer = row.text(Field::Customer);
         if !is_credit {
             add(&mut sales, at, place);
             // A voucher can have an earlier time than the goods that it pays for.
             let voucher = notes.pop_if(|note: &mut Group| is_same_day(note.last, at));
             let last = sales.len() - 1;
             sales[last].places.extend(voucher.into_iter().flat_map(|note| note.places));
-            sold_in.insert(item, last);
+            sold_in.extend([((item, customer), last), ((item, None), last)]);
             continue;
         }
-        let returned_to = sold_in.get(&item).copied().filter(|_| row.is_negative(Field::Quantity));
+        let sale = sold_in.get(&(item, customer)).or(sold_in.get(&(item, None)));
+        let returned_to = sale.copied().filter(|_| row.is_negative(Field::Quantity));
         let last = sales.len().checked_sub(1);
         let last =
             last.filter(|last| numbers != Numbers::Repeat || is_same_day(sales[*last].last, at));
@@ -86,16 +92,14 @@ pub(super) fn split(
 
 /// Whether the amounts of the whole order show that a row of a later day belongs to the first one.
 /// As an order of its own, it would book them twice.
-fn shares_amounts(first: &Row<'_>, later: &Row<'_>, misses_total: impl Fn() -> bool) -> bool {
-    let differs = |field| first.text(field).zip(later.text(field)).is_some_and(|(a, b)| a != b);
-    let has_amount = |row: &Row<'_>, field| {
-        row.text(field).is_some_and(|text| text.contains(|c| matches!(c, '1'..='9')))
-    };
-    let is_repeated = |field| has_amount(first, field) && first.text(field) == later.text(field);
-    if differs(Field::Customer) {
+fn shares_amounts(earlier: &[&Row<'_>], later: &Row<'_>, misses_total: impl Fn() -> bool) -> bool {
+    let customer = earlier.iter().find_map(|row| row.text(Field::Customer));
+    let amount = |field| earlier.iter().find(|row| row.has_amount(field))?.text(field);
+    let is_repeated = |field| later.has_amount(field) && amount(field) == later.text(field);
+    if customer.zip(later.text(Field::Customer)).is_some_and(|(one, other)| one != other) {
         false
-    } else if has_amount(first, Field::Total) {
-        (is_repeated(Field::Total) || !has_amount(later, Field::Total)) && misses_total()
+    } else if amount(Field::Total).is_some() {
+        (is_repeated(Field::Total) || !later.has_amount(Field::Total)) && misses_total()
     } else {
         [Field::Shipping, Field::Discount, Field::Tax, Field::Refunded].into_iter().any(is_repeated)
     }

@@ -33,7 +33,8 @@ pub(super) fn read<'a>(row: &'a Row<'a>) -> Result<Line<'a>, RowProblem> {
     let percent = row.number(Field::DiscountPercent, FINE_PLACES - 2)?;
     let rate = row.number(Field::DiscountRate, FINE_PLACES)?.or(percent).unwrap_or(0);
     if !(0..=FINE).contains(&rate) {
-        let field = if percent.is_some() { Field::DiscountPercent } else { Field::DiscountRate };
+        let field =
+            row.text(Field::DiscountRate).map_or(Field::DiscountPercent, |_| Field::DiscountRate);
         let detail = "must be from 0 to 1 as discount_rate, or to 100 as discount_percent; map an \
                       amount to line_discount";
         return Err(row.problem(field, detail));
@@ -84,13 +85,30 @@ pub(super) fn read<'a>(row: &'a Row<'a>) -> Result<Line<'a>, RowProblem> {
     })
 }
 
-/// The time of the first line of a sale, or of a credit note.
-pub(super) fn sale_time(lines: &[Line<'_>], is_sale: bool) -> Result<Timestamp, RowProblem> {
+/// Some files mark a return in both its quantity and its price. In others the two signs cancel, and
+/// the row takes a voucher back: its total shows that, or another return with a positive price.
+pub(super) fn check_signs(rows: &[Row<'_>]) -> Result<(), RowProblem> {
+    let is_positive = |row: &Row<'_>, field| row.has_amount(field) && !row.is_negative(field);
+    let returns = || rows.iter().filter(|row| row.is_negative(Field::Quantity));
+    let do_signs_cancel = returns().any(|row| is_positive(row, Field::UnitPrice));
+    let charge = returns().filter(|row| row.is_negative(Field::UnitPrice)).find(|row| {
+        is_positive(row, Field::LineTotal) || do_signs_cancel && !row.is_negative(Field::LineTotal)
+    });
+    let detail = "is negative like its quantity, so the row takes a discount back; subtract the \
+                  amount from the returned line, and remove this row";
+    charge.map_or(Ok(()), |row| Err(row.problem(Field::UnitPrice, detail)))
+}
+
+/// The time of the first line of a sale, or of a credit note, and its row.
+pub(super) fn sale_time<'a>(
+    lines: &[Line<'a>],
+    is_sale: bool,
+) -> Result<(Timestamp, &'a Row<'a>), RowProblem> {
     let dated = || {
         let own = lines.iter().filter(move |line| !is_sale || !line.is_credit);
         own.filter_map(|line| Some((line.at?, line.row)))
     };
-    let first = lines[0].row.needed(Field::PlacedAt, dated().map(|(at, _)| at).min())?;
+    let (first, row) = lines[0].row.needed(Field::PlacedAt, dated().min_by_key(|(at, _)| *at))?;
     match dated().find(|(at, _)| at.duration_since(first) > SALE_DURATION_MAX) {
         Some((_, row)) => {
             let detail = format!(
@@ -99,6 +117,6 @@ pub(super) fn sale_time(lines: &[Line<'_>], is_sale: bool) -> Result<Timestamp, 
             );
             Err(row.problem(Field::PlacedAt, detail))
         }
-        None => Ok(first),
+        None => Ok((first, row)),
     }
 }

@@ -22,6 +22,11 @@ const NEEDED: [&[(Field, &str)]; 5] = [
     &[(Field::Order, "orderid ordern transactionid transactionn receipt invoice beleg bestell")],
 ];
 
+/// The forms of the discount on a line. A file with two of them shows one discount twice.
+const LINE_DISCOUNTS: [&str; 3] = ["line_discount", "discount_rate", "discount_percent"];
+/// Parts of names that are about the delivery or the payment, and not about the sale.
+const AFTER_SALE: &str = "ship deliver due versand liefer";
+
 /// Reads a header. Errors: a name is unclear, two columns have one meaning, or one is missing.
 pub(super) fn read(names: &[String], map: &Map<Use>) -> Result<Columns, Refusal> {
     let columns = Columns::new(names, map);
@@ -50,6 +55,7 @@ fn ask(columns: &Columns, map: &Map<Use>) -> Vec<Question> {
     let names: Vec<String> = columns.all.iter().map(|(name, _)| folded(name)).collect();
     let mut questions: Vec<_> = map.missing(&names).map(Question::not_in_file).collect();
     let has_column = |field: &str| Use::parse(field).is_some_and(|one| columns.has(one.field));
+    let has_rate = columns.all.iter().any(|(name, _)| is_discount_rate(name));
     for (place, (name, meaning)) in columns.all.iter().enumerate() {
         if let Some(Use { field, .. }) = meaning {
             let mut earlier = columns.all[..place].iter();
@@ -66,7 +72,16 @@ fn ask(columns: &Columns, map: &Map<Use>) -> Vec<Question> {
                 names.iter().any(|name| name.contains("price") || name.contains("preis"))
                     || is_taken("unit_price")
                     || is_taken("line_total");
-            let field = guess(name, fields, has_price).filter(|field| !is_taken(field));
+            let field = guess(name, fields, has_price).map(|field| match field {
+                "discount_rate" if !is_discount_rate(name) && (has_rate || has_unit(name)) => {
+                    "line_discount"
+                }
+                _ => field,
+            });
+            let has_discount = LINE_DISCOUNTS.into_iter().any(is_taken);
+            let field = field.filter(|field| {
+                !(is_taken(field) || has_discount && LINE_DISCOUNTS.contains(field))
+            });
             let question = Question::new(format!("{name:?} can be {}.", fields.join(" or ")));
             questions.push(question.guess(name, field.unwrap_or_default()));
         }
@@ -76,6 +91,16 @@ fn ask(columns: &Columns, map: &Map<Use>) -> Vec<Question> {
         questions.extend(ask_for_needed(columns, map));
     }
     questions
+}
+
+fn is_discount_rate(name: &str) -> bool {
+    meanings(name).is_some_and(|fields| fields.contains(&"discount_rate"))
+        && (name.contains('%') || likeliest(&[name], "percent rate").is_some())
+}
+
+/// Whether a name has more than words, as `Discount ($)` has.
+fn has_unit(name: &str) -> bool {
+    name.contains(|c: char| !c.is_alphabetic() && !c.is_whitespace())
 }
 
 /// The likeliest of the fields that a name can mean. `None`: it is likelier to mean none.
@@ -109,7 +134,10 @@ fn ask_for_needed(columns: &Columns, map: &Map<Use>) -> Vec<Question> {
     let missing = NEEDED.iter().filter(|any| any.iter().all(|(field, _)| !columns.has(*field)));
     let (mut questions, mut unknown) = (Vec::new(), Vec::new());
     for any in missing {
-        match any.iter().find_map(|(field, parts)| Some((field.name(), likeliest(&open, parts)?))) {
+        let is_of_sale = |name: &&str| likeliest(&[name], AFTER_SALE).is_none();
+        let of_sale: Vec<_> = open.iter().copied().filter(is_of_sale).collect();
+        let find = |parts| likeliest(&of_sale, parts).or_else(|| likeliest(&open, parts));
+        match any.iter().find_map(|(field, parts)| Some((field.name(), find(parts)?))) {
             Some((field, name)) => {
                 let text = format!("No column is known for {field}, which may be {name:?}.");
                 questions.push(Question::new(text).guess(name, field));

@@ -22,6 +22,8 @@ use crate::short;
 const CANCELLED: [&str; 6] = ["cancelled", "canceled", "voided", "failed", "expired", "storniert"];
 /// The states of an order whose customer has paid.
 const PAID: [&str; 3] = ["paid", "partially_refunded", "refunded"];
+/// More than the usual rates of tax on sales.
+const TAX_PERCENT_MAX: i128 = 35;
 
 /// What the rows say about the end of an order.
 pub(super) struct Status {
@@ -51,6 +53,15 @@ fn refund(at: Timestamp, placed: Timestamp) -> PastRefund {
     refund
 }
 
+/// Whether the rows of a credit note have amounts that may be repeated from its sale, because
+/// neither a sign nor a total shows that they are its own.
+pub(super) fn may_repeat_sale(rows: &[Row<'_>]) -> bool {
+    let has_positive =
+        |field| rows.iter().any(|row| row.has_amount(field) && !row.is_negative(field));
+    [Field::Shipping, Field::Discount, Field::Tax].into_iter().any(has_positive)
+        && !rows.iter().any(|row| row.has_amount(Field::Total))
+}
+
 /// Makes an order that costs nothing, with the return of all of its lines.
 pub(super) fn add_credit_note(
     order: &mut PastOrder,
@@ -70,6 +81,11 @@ pub(super) fn add_credit_note(
     let cents = if is_included { net } else { net + tax };
     if total.is_some_and(|total| total != cents) {
         return Err(rows[0].problem(Field::Total, format!("differs from the lines: {cents} cents")));
+    }
+    if tax != of_lines && tax * 100 > net * TAX_PERCENT_MAX && may_repeat_sale(rows) {
+        let detail = "is too much for this refund; if it is the tax of the sale, replace it with \
+                      that of the refund, and otherwise write it with a minus";
+        return Err(rows[0].problem(Field::Tax, detail));
     }
     // As in a sale, the rows of each time are a refund, unless amounts of the order join them.
     let is_joined = net != goods || tax != of_lines;
@@ -102,6 +118,7 @@ pub(super) fn add_credits(
     placed: Timestamp,
 ) -> Result<(), RowProblem> {
     let mut left: Vec<u64> = order.lines.iter().map(|line| line.quantity).collect();
+    let (mut worth, _) = net_and_tax(order);
     let mut returns: BTreeMap<Timestamp, PastRefund> = BTreeMap::new();
     for Line { row, sold: given, total_cents, at, is_returned, .. } in credits {
         let lines = if is_returned { take_units(&order.lines, &mut left, &given) } else { vec![] };
@@ -112,6 +129,12 @@ pub(super) fn add_credits(
             }
             let discount = order.discount_cents.get_or_insert(0);
             *discount = discount.saturating_add(total_cents);
+            worth -= i128::from(total_cents);
+            if is_returned && worth < 0 {
+                let detail = "returns more than the sale with its number is worth; if it belongs \
+                              to an earlier sale, give the positive rows another number";
+                return Err(row.problem(Field::Quantity, detail));
+            }
             continue;
         }
         let one = returns.entry(at).or_insert_with(|| refund(at, placed));

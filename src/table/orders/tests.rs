@@ -393,6 +393,38 @@ fn order_names_other_reading_of_its_date() {
     assert_eq!(json!(misread), json!(["2019-03-04T00:00:00Z", null, null]));
 }
 
+#[test]
+fn other_readings_are_those_of_the_sale() {
+    let file = format!("{HEAD},Time\n1,08.03.2025,A,-1,5,15:41\n1,05.03.2025,A,2,5,15:07");
+    let order = &orders(&file, "")[0];
+    let readings = [&order["misread_at"], &order["date_alone"]];
+    assert_eq!(readings, ["2025-05-03T15:07:00Z", "2025-03-05T00:00:00Z"]);
+}
+
+#[test]
+fn advice_takes_one_discount_and_date_of_sale() {
+    for (columns, cells) in [
+        ("date,Discount %,Discount Amount", "10,0.50"),
+        ("date,Discount,Discount %", "0.50,10"),
+        ("date,Discount (€)", "0.50"),
+        ("Time,Ship Date,line_discount", "2025-04-02,0.50"),
+    ] {
+        let file = format!("order,sku,quantity,unit_price,{columns}\n1,A,1,5,2025-03-03,{cells}");
+        let order = &orders(&file, refusal(&file, "").split('\'').nth(1).unwrap())[0];
+        let found = json!([order["placed_at"], order["lines"][0]["discount_cents"]]);
+        assert_eq!(found, json!(["2025-03-03T00:00:00Z", 50]), "{columns}");
+    }
+}
+
+#[test]
+fn return_without_its_sale_names_doubts() {
+    let file = format!("{HEAD},shipping\n1,2025-06-03,A,-1,9,5\n2,2025-06-03,A,-1,9,-5");
+    let (_, notes) = read_all(file.as_bytes(), options("")).unwrap();
+    assert!(notes.contains(" 1 credit notes include the shipping"), "{notes}");
+    let with_fee = orders(&format!("{HEAD}\n1,2025-06-03,A,-1,50\n1,2025-06-03,FEE,1,5"), "");
+    assert!(with_fee[0].as_str().unwrap().ends_with("give the positive rows another number"));
+}
+
 /// Any cells in any columns give an order or a problem, and no panic.
 #[test]
 fn random_cells_are_read_or_refused() {
