@@ -22,6 +22,7 @@ mod feed;
 pub mod fixtures;
 mod handlers;
 mod interface;
+mod item_fields;
 mod line_names;
 mod listing;
 pub mod machines;

@@ -20,14 +20,8 @@ use pygmy_http::{
 };
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
-    catalog::Item,
-    changes::Change,
-    currency::Currency,
-    ids::LogTimeMs,
-    ledger::Movement,
-    level::{Level, STOCK_AND_MONEY},
-    metadata::Metadata,
-    prices::Prices,
+    catalog::Item, changes::Change, currency::Currency, ids::LogTimeMs, ledger::Movement,
+    metadata::Metadata, prices::Prices,
 };
 use serde::Serialize;
 
@@ -125,34 +119,6 @@ pub fn time(ms: LogTimeMs) -> String {
     format!("{time:.3}")
 }
 
-/// An item in a cluster of this level. Members of earlier versions refuse the later fields in an
-/// item that is sent back.
-pub(super) fn item(item: &Item, level: Level) -> api::ItemDetails {
-    let mut details = api::ItemDetails::default();
-    details.id = item.id;
-    details.title = item.title.to_string();
-    details.topic = item.topic.to_string();
-    details.price_cents = item.price_cents;
-    details.stock = item.on_hand();
-    details.reserved = item.reserved;
-    details.available = item.available();
-    details.version = item.version;
-    details.created_at = time(item.created_ms);
-    details.updated_at = time(item.updated_ms);
-    details.sku = item.sku.as_deref().map(str::to_owned);
-    details.metadata = item.metadata.entries().collect();
-    details.backorder_limit = item.backorder_limit.unwrap_or(0);
-    details.backordered = item.backordered();
-    // A member that lags can forward a write before it knows the level.
-    if level >= STOCK_AND_MONEY || item.allocated > 0 {
-        (details.on_hand, details.committed) = (Some(item.on_hand()), Some(item.committed()));
-    }
-    details.active = item.is_inactive.then_some(false);
-    details.track_stock = item.is_untracked.then_some(false);
-    details.customer_limit = item.customer_limit;
-    details
-}
-
 /// The number of items that fit on a page, at least one. Only metadata counts: without it, a page
 /// has as many rows as were requested.
 pub(super) fn items_of_page(items: &[Arc<Item>]) -> usize {
@@ -210,12 +176,6 @@ pub(super) fn prices(prices: &Prices) -> api::PricesDetails {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn lagging_member_shows_committed_units() {
-        let committed = |allocated| item(&Item { allocated, ..Item::default() }, Level::FIRST);
-        assert_eq!((committed(0).committed, committed(2).committed), (None, Some(2)));
-    }
 
     #[test]
     fn times_have_fixed_width() {

@@ -7,27 +7,23 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
-use pygmy_client::api::{
-    self, AMOUNT_MAX, Consistency, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX,
-};
+use pygmy_client::api::{self, Consistency};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    command::{
-        Command, CreateItem, DeleteItem, ItemFlags, Outcome, PatchItem, Precondition, PutItem,
-    },
+    command::{Command, DeleteItem, Outcome},
     query::View,
 };
 
 use crate::{
     blocking::compute,
-    charges, errors,
+    errors,
     extract::{Id, Json, MergePatch, Params, parse_write},
+    item_fields,
     listing::{self, Cart},
     node_api::Api,
     openapi,
     render::{self, versioned_reply, with_location, with_write_headers},
-    validation::Validator,
 };
 
 /// `GET /v1/items`
@@ -76,7 +72,8 @@ pub(crate) async fn list(
         false => read(),
         true => compute(read).await?,
     };
-    let items = page.rows.iter().map(|item| render::item(item, reply.view.state.level())).collect();
+    let items =
+        page.rows.iter().map(|item| item_fields::details(item, reply.view.state.level())).collect();
     let next_cursor = page.next.map(|position| listing::cursor(&listing, &position));
     Ok(reply.json(&api::ItemDetailsPage::new(items, next_cursor)))
 }
@@ -95,7 +92,7 @@ async fn cart_reply(api: &Api, freshness: Freshness, cart: &Cart) -> Result<Resp
     let (reply, (found, level)) = found.await?;
     let mut seen = BTreeSet::new();
     let items = found.iter().filter(|item| seen.insert(item.id));
-    let items = items.map(|item| render::item(item, level)).collect();
+    let items = items.map(|item| item_fields::details(item, level)).collect();
     Ok(reply.json(&api::ItemDetailsPage::new(items, None)))
 }
 
@@ -157,7 +154,7 @@ pub(crate) async fn get(
     let (reply, (item, level)) =
         api.peek(freshness, |state| (state.item(id).cloned(), state.level())).await?;
     let Some(item) = item else { return Ok(reply.error(no_such_item(id))) };
-    Ok(reply.versioned(&headers, item.version, || render::item(&item, level)))
+    Ok(reply.versioned(&headers, item.version, || item_fields::details(&item, level)))
 }
 
 /// `GET /v1/items/{id}/prices`
@@ -222,29 +219,7 @@ pub(super) async fn create(
     let command = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
-        let api::NewItemBody { title, topic, price_cents, stock, sku, .. } = body;
-        let (metadata, backorder_limit) = (body.metadata.unwrap_or_default(), body.backorder_limit);
-        let mut validator = validate_item(
-            Some(&title),
-            Some(&topic),
-            Some(price_cents),
-            Some(stock),
-            sku.as_deref(),
-        );
-        validator.check_metadata(&metadata, "/metadata");
-        check_limits(backorder_limit, body.customer_limit, &mut validator);
-        validator.finish()?;
-        Ok(Command::CreateItem(CreateItem {
-            title,
-            topic,
-            price_cents,
-            stock,
-            sku,
-            metadata: metadata.into_iter().collect(),
-            backorder_limit: backorder_limit.unwrap_or(0),
-            customer_limit: body.customer_limit.unwrap_or(0),
-            flags: ItemFlags::new(body.active, body.track_stock),
-        }))
+        item_fields::create(body)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(item_reply(&api, &reply))
@@ -295,31 +270,7 @@ pub(crate) async fn put(
     let command = parse_write(|| {
         params.finish()?;
         let Json(body) = body?;
-        let api::PutItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
-        let (stock, on_hand) = stock_and_on_hand(stock, body.on_hand);
-        let mut validator =
-            validate_item(Some(&title), Some(&topic), Some(price_cents), stock, sku.as_deref());
-        if let Some(metadata) = &metadata {
-            validator.check_metadata(metadata, "/metadata");
-        }
-        check_limits(body.backorder_limit, body.customer_limit, &mut validator);
-        check_id(body.id, id, &mut validator);
-        charges::check_amount(on_hand, format_args!("/on_hand"), &mut validator);
-        validator.finish()?;
-        Ok(Command::PutItem(PutItem {
-            id,
-            title,
-            topic,
-            price_cents,
-            stock,
-            precondition: or_version(precondition?, body.version),
-            sku,
-            metadata: metadata.map(|metadata| metadata.into_iter().collect()),
-            backorder_limit: body.backorder_limit,
-            customer_limit: body.customer_limit,
-            flags: ItemFlags::new(body.active, body.track_stock),
-            on_hand,
-        }))
+        item_fields::put(id, body, precondition)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(item_reply(&api, &reply))
@@ -331,7 +282,7 @@ fn item_reply(api: &Api, reply: &Reply) -> Response {
         Outcome::Item(item) => {
             let created = item.created_index == item.version;
             let status = if created { StatusCode::CREATED } else { StatusCode::OK };
-            let shown = render::item(item, api.node.level());
+            let shown = item_fields::details(item, api.node.level());
             let response = versioned_reply(reply, status, (&shown, item.version));
             match created {
                 true => with_location(response, &format!("/v1/items/{}", item.id)),
@@ -346,7 +297,7 @@ fn item_reply(api: &Api, reply: &Reply) -> Response {
 pub(super) fn changed_reply(api: &Api, reply: &Reply) -> Response {
     match &reply.applied.outcome {
         Outcome::Item(item) => {
-            let shown = render::item(item, api.node.level());
+            let shown = item_fields::details(item, api.node.level());
             versioned_reply(reply, StatusCode::OK, (&shown, item.version))
         }
         _ => errors::refused_item(reply),
@@ -395,40 +346,7 @@ pub(super) async fn patch(
     let command = parse_write(|| {
         params.finish()?;
         let MergePatch(body) = body?;
-        let api::PatchItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
-        let (stock, on_hand) = stock_and_on_hand(stock, body.on_hand);
-        let new_sku = sku.as_ref().and_then(Option::as_deref);
-        let mut validator =
-            validate_item(title.as_deref(), topic.as_deref(), price_cents, stock, new_sku);
-        if let Some(Some(patch)) = &metadata {
-            validator.check_metadata_patch(patch, "/metadata");
-        }
-        let backorder_limit = body.backorder_limit.map(Option::unwrap_or_default);
-        let customer_limit = body.customer_limit.map(Option::unwrap_or_default);
-        check_limits(backorder_limit, customer_limit, &mut validator);
-        check_id(body.id, id, &mut validator);
-        charges::check_amount(on_hand, format_args!("/on_hand"), &mut validator);
-        let precondition = precondition.map(|condition| or_version(condition, body.version));
-        // It would undo the sales since the item was read.
-        let is_blind = matches!(precondition, Ok(Precondition::None | Precondition::Exists));
-        let detail = "needs `version` or an If-Match with a version; to add or remove units, send \
-                      a delta to /v1/items/{id}/stock";
-        validator.check(stock.is_none() || !is_blind, "/stock", detail);
-        validator.finish()?;
-        Ok(Command::PatchItem(PatchItem {
-            id,
-            title,
-            topic,
-            price_cents,
-            precondition: precondition?,
-            sku,
-            metadata: metadata.map(|patch| patch.map(Into::into)),
-            backorder_limit,
-            customer_limit,
-            stock,
-            flags: ItemFlags::new(body.active, body.track_stock),
-            on_hand,
-        }))
+        item_fields::patch(id, body, precondition)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(changed_reply(&api, &reply))
@@ -476,63 +394,4 @@ pub(super) async fn delete(
         }
         _ => errors::refused_item(&reply),
     })
-}
-
-/// Checks the units that may be sold beyond the stock, and those for one customer.
-pub(super) fn check_limits(
-    backorder: Option<u64>,
-    customer: Option<u64>,
-    validator: &mut Validator,
-) {
-    for (units, pointer) in [(backorder, "/backorder_limit"), (customer, "/customer_limit")] {
-        let detail = format_args!("must be at most {AMOUNT_MAX}");
-        validator.check(units.unwrap_or(0) <= AMOUNT_MAX, pointer, detail);
-    }
-}
-
-/// The two names of the stock, as a command has them: `on_hand` only if it differs.
-fn stock_and_on_hand(stock: Option<u64>, on_hand: Option<u64>) -> (Option<u64>, Option<u64>) {
-    let stock = stock.or(on_hand);
-    (stock, on_hand.filter(|_| on_hand != stock))
-}
-
-/// Checks the number of an item that is sent back as it was read.
-fn check_id(in_body: Option<u64>, in_path: u64, validator: &mut Validator) {
-    let detail = format_args!("must be {in_path} as in the path, or left out");
-    validator.check(in_body.is_none_or(|id| id == in_path), "/id", detail);
-}
-
-/// The condition of the headers, or else that of the version in the body. It also means that the
-/// item exists, as `If-Match: *` does.
-fn or_version(condition: Precondition, version: Option<u64>) -> Precondition {
-    match (condition, version) {
-        (Precondition::None | Precondition::Exists, Some(version)) => {
-            Precondition::Version(version)
-        }
-        (condition, _) => condition,
-    }
-}
-
-/// The errors in the attributes of an item, from a request of its own or from an import.
-pub(super) fn validate_item(
-    title: Option<&str>,
-    topic: Option<&str>,
-    price_cents: Option<u64>,
-    stock: Option<u64>,
-    sku: Option<&str>,
-) -> Validator {
-    let mut validator = Validator::default();
-    if let Some(title) = title {
-        validator.check_text(title, 1, TITLE_BYTES_MAX, "/title");
-    }
-    if let Some(topic) = topic {
-        validator.check_text(topic, 1, TOPIC_BYTES_MAX, "/topic");
-    }
-    if let Some(sku) = sku {
-        validator.check_text(sku, 1, SKU_BYTES_MAX, "/sku");
-    }
-    let detail = format_args!("must be at most {AMOUNT_MAX}");
-    validator.check(price_cents.unwrap_or(0) <= AMOUNT_MAX, "/price_cents", detail);
-    validator.check(stock.unwrap_or(0) <= AMOUNT_MAX, "/stock", detail);
-    validator
 }

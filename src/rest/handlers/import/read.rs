@@ -14,6 +14,7 @@ use super::{
     ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, Problems, parameters::Options,
     rows,
 };
+use crate::item_fields;
 
 /// What the reading half found.
 pub(super) struct File {
@@ -195,7 +196,7 @@ impl Parser<'_> {
         if self.preview.len() < self.preview_max {
             self.preview.push(values.clone().into());
         }
-        let row = rows::entry_row(values);
+        let row = item_fields::entry_row(values);
         let bytes = row.title.len()
             + row.topic.len()
             + row.sku.as_ref().map_or(0, String::len)

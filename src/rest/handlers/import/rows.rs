@@ -1,12 +1,11 @@
-//! Checks the rows of a file, and turns them into those of log entries.
+//! Checks the rows of a file.
 
 use pygmy_client::api::{FieldError, ItemFileRow, RowProblem};
-use pygmy_storage::command::{AbsentFields, ItemFlags, PutItemsRow};
-use pygmy_table::{Content, Fault, ItemValues, Reader, Row, TOPIC_DEFAULT};
+use pygmy_table::{Content, Fault, ItemValues, Reader, Row};
 
 use crate::{
     extract::parse_json_in_file,
-    handlers::items::{check_limits, validate_item},
+    item_fields::{check_limits, validate_item},
 };
 
 /// The checked values of a row, or its problem.
@@ -46,42 +45,4 @@ fn check(values: &ItemValues, file: &Reader) -> Result<(), Fault> {
         return Err(Fault { column, detail: first.detail });
     }
     Ok(())
-}
-
-/// The row of a log entry.
-pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
-    let ItemValues {
-        id,
-        sku,
-        title,
-        topic,
-        has_default_topic,
-        price_cents,
-        stock,
-        metadata,
-        backorder_limit,
-        active,
-        track_stock,
-        customer_limit,
-    } = values;
-    let absent = AbsentFields {
-        title: title.is_none(),
-        topic: topic.is_none(),
-        price: price_cents.is_none(),
-    };
-    PutItemsRow {
-        id: id.unwrap_or_default(),
-        title: title.unwrap_or_default(),
-        topic: topic
-            .unwrap_or_else(|| if has_default_topic { TOPIC_DEFAULT } else { "" }.to_owned()),
-        price_cents: price_cents.unwrap_or_default(),
-        stock,
-        sku,
-        by_sku: id.is_none(),
-        metadata: metadata.map(|metadata| metadata.into_iter().collect()),
-        backorder_limit,
-        absent,
-        flags: ItemFlags::new(active, track_stock),
-        customer_limit,
-    }
 }
