@@ -19,8 +19,12 @@ use pygmy_storage::{
 };
 
 use crate::{
-    identity::Identity, log_store::StoredLog, member::NodeId, node::LOG_ENGINE, read_view::Head,
-    restore, state_machine::snapshot_meta,
+    identity::Identity,
+    log_store::{LOG_ENGINE, StoredLog},
+    member::NodeId,
+    read_view::Head,
+    restore,
+    state_machine::snapshot_meta,
 };
 
 /// How complete a backup of a directory is.

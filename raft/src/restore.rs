@@ -27,9 +27,8 @@ use pygmy_storage::{
 use crate::{
     environment::Environment,
     identity::Identity,
-    log_store,
+    log_store::{self, LOG_ENGINE},
     member::{ClusterId, Member, NodeId},
-    node::LOG_ENGINE,
     read_view::encode_raft,
     state_machine::snapshot_meta,
     types::alias::{LogId, StoredMembership, Vote},

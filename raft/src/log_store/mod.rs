@@ -44,6 +44,9 @@ use crate::{
     },
 };
 
+/// The name of the log's engine.
+pub(crate) const LOG_ENGINE: &str = "log";
+
 /// The most bytes of entries that one read gives to a replication stream.
 const READ_BYTES_MAX: usize = 512 << 10;
 

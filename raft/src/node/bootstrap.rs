@@ -15,7 +15,7 @@ use futures_util::future::BoxFuture;
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::level::Level;
 
-use super::{Node, Settings, start::StartError};
+use super::{Node, Settings, start_error::StartError};
 use crate::{
     credentials::{Credentials, SecretProof},
     environment::Environment,

@@ -38,6 +38,7 @@ mod service;
 mod snapshot_receiver;
 mod staleness;
 mod start;
+mod start_error;
 mod status;
 mod survey;
 mod warnings;
@@ -76,7 +77,6 @@ use crate::{
     types::TypeConfig,
 };
 
-pub(crate) use self::start::LOG_ENGINE;
 pub use self::{
     backup::Backup,
     control::PrepareRestart,
@@ -84,7 +84,7 @@ pub use self::{
     metrics::{MemberMetrics, NodeMetrics},
     purge_status::MemberPurge,
     read::{Freshness, ReadError},
-    start::StartError,
+    start_error::StartError,
     status::{ClusterStatus, NodeStatus},
     survey::MemberHealth,
 };

@@ -10,9 +10,12 @@ use pygmy_storage::codec;
 use super::{Node, cluster_events::LeaderExit};
 use crate::{
     credentials::{CallHeader, SecretProof},
-    environment::Environment,
+    environment::{Environment, Tokio},
+    member::NodeId,
     network::{
-        OldVersion, Refusal, Transport, quorum,
+        OldVersion, Refusal, Transport,
+        listener::{Answer, Callee},
+        quorum,
         wire::{PeerRequest, PeerResponse},
     },
     proposal::WriteError,
@@ -89,7 +92,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Checks that a caller knows the cluster's secret.
-    pub(crate) fn check_secret(&self, header: &CallHeader) -> Result<(), Refusal> {
+    fn check_secret(&self, header: &CallHeader) -> Result<(), Refusal> {
         if self.accepts_proof(header.proof) {
             return Ok(());
         }
@@ -264,4 +267,18 @@ where
     TypeConfig<E>: OptionalSend,
 {
     Refusal::Stopped(error.to_string())
+}
+
+impl<T: Transport> Callee<T> for Node<Tokio, T> {
+    fn admit(&self, header: &CallHeader) -> Result<(), Refusal> {
+        self.check_secret(header)
+    }
+
+    fn answer(self: Arc<Self>, header: CallHeader, body: Bytes) -> Answer {
+        self.handle_peer(header, body)
+    }
+
+    fn disconnected(self: Arc<Self>, caller: NodeId) -> BoxFuture<'static, ()> {
+        self.peer_disconnected(caller)
+    }
 }
