@@ -22,8 +22,9 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::{
     Core,
-    replica::{InFlight, Replica},
-    upstream::{self, ReplyBody, UpstreamError, UpstreamReply, UpstreamRequest, granted_ms},
+    upstream::{
+        self, InFlight, ReplyBody, UpstreamError, UpstreamReply, UpstreamRequest, granted_ms,
+    },
 };
 
 /// How long a member counts as one that does not support frames.
@@ -48,6 +49,7 @@ pub(super) struct Timeout {
 /// The connection for frames to one member.
 #[derive(Debug, Default)]
 pub(super) struct FrameClient {
+    address: String,
     state: Mutex<State>,
     /// Held while a connection is opened; other requests wait for it.
     connecting: tokio::sync::Mutex<()>,
@@ -67,6 +69,10 @@ enum State {
 }
 
 impl FrameClient {
+    pub(super) fn new(address: &str) -> Self {
+        Self { address: address.to_owned(), ..Self::default() }
+    }
+
     /// The open connection, or `Some(None)` if the member does not support frames. `None` if
     /// neither is known.
     fn current(&self) -> Option<Option<Arc<Link>>> {
@@ -104,11 +110,7 @@ impl FrameClient {
     /// The connection, opened if necessary; `None` if the member does not support frames.
     ///
     /// Errors: the member is unreachable.
-    async fn connection(
-        &self,
-        core: &Core,
-        address: &str,
-    ) -> Result<Option<Arc<Link>>, UpstreamError> {
+    async fn connection(&self, core: &Core) -> Result<Option<Arc<Link>>, UpstreamError> {
         if let Some(current) = self.current() {
             return Ok(current);
         }
@@ -121,7 +123,7 @@ impl FrameClient {
         if self.failures.load(Ordering::Relaxed) != failures {
             return Err(UpstreamError::NotSent);
         }
-        match Box::pin(connect(core, address)).await {
+        match Box::pin(connect(core, &self.address)).await {
             Ok(link) => {
                 let link = link.map(Arc::new);
                 self.set(match &link {
@@ -164,7 +166,7 @@ async fn connect(core: &Core, address: &str) -> Result<Option<Link>, UpstreamErr
 /// or else by [`upstream::send`]. A reply in a frame is always buffered. A write is sent once.
 pub(super) async fn send(
     core: &Core,
-    replica: &Replica,
+    frames: &FrameClient,
     request: &UpstreamRequest,
     Timeout { idle: timeout, end }: Timeout,
     in_flight: Option<InFlight>,
@@ -174,7 +176,7 @@ pub(super) async fn send(
         return network.exchange(core, request, None, timeout).await;
     }
     let by_http = |in_flight| {
-        Box::pin(upstream::send(&core.client, &replica.address, request, timeout, in_flight))
+        Box::pin(upstream::send(&core.client, &frames.address, request, timeout, in_flight))
     };
     let is_write = is_write(&request.method, request.target.split('?').next().unwrap_or_default());
     let body_max = if is_write { frames::WRITE_BODY_MAX } else { frames::REQUEST_BODY_MAX };
@@ -185,7 +187,7 @@ pub(super) async fn send(
     let sending = async {
         let mut frame = None;
         loop {
-            let Some(link) = replica.frames.connection(core, &replica.address).await? else {
+            let Some(link) = frames.connection(core).await? else {
                 return Ok(None);
             };
             // Connecting has used up a part of the timeout: the member is granted the rest.
@@ -207,7 +209,7 @@ pub(super) async fn send(
         let now = Instant::now();
         let recently = now.checked_sub(PROGRESS_INTERVAL).unwrap_or(now);
         if now >= end || !link.was_receiving_since(recently) {
-            replica.frames.ping(link);
+            frames.ping(link);
             return Err(UpstreamError::TimedOut);
         }
         deadline = end.min(now + PROGRESS_INTERVAL);
@@ -221,7 +223,7 @@ pub(super) async fn send(
         Answer::Refusal(reason) => {
             let reason = String::from_utf8_lossy(&reason);
             tracing::debug!(
-                address = replica.address,
+                address = frames.address,
                 target = request.target,
                 %reason,
                 "request refused as a frame"

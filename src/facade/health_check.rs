@@ -20,8 +20,8 @@ use tokio::time::{Instant, sleep_until};
 use crate::{
     Core,
     cluster::describe_conflict,
-    replica::{Failure, Repeats, Replica},
-    upstream::HttpClient,
+    replica::{Repeats, Replica},
+    upstream::{Failure, HttpClient},
     view::{REPORT_TTL, Reports},
 };
 

@@ -24,8 +24,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::{
     Core,
-    replica::{Failure, Replica},
-    upstream::{UpstreamError, UpstreamRequest, send_stream},
+    replica::Replica,
+    upstream::{Failure, UpstreamError, UpstreamRequest, send_stream},
     write::{attempts_of, note_attempt},
 };
 

@@ -15,8 +15,9 @@ use tokio::{
 };
 
 use crate::{
-    replica::{Backoff, Failure, Replica},
+    replica::{Backoff, Replica},
     route::Role,
+    upstream::Failure,
     view::{ClusterView, KnownMember},
 };
 

@@ -123,7 +123,7 @@ async fn fetch(core: &Core) -> Option<u64> {
     let known = core.cache.known_up_to();
     // The timeout is short, because the reads can still be sent to a member.
     let timeout = Timeout { idle: core.settings.session_wait, end: Instant::now() };
-    let reply = frame_client::send(core, leader, &request, timeout, None).await.ok()?;
+    let reply = frame_client::send(core, &leader.frames, &request, timeout, None).await.ok()?;
     let index = reply.index().filter(|_| reply.status == StatusCode::OK)?;
     if index < known {
         core.log_was_replaced();

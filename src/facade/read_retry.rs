@@ -13,9 +13,9 @@ use tokio::time::Instant;
 use crate::{
     Core,
     frame_client::{self, Timeout},
-    replica::{Backoff, Failure, Replica},
+    replica::{Backoff, Replica},
     route::Read,
-    upstream::{self, UpstreamError, UpstreamReply, UpstreamRequest},
+    upstream::{self, Failure, UpstreamError, UpstreamReply, UpstreamRequest},
 };
 
 /// The timeout of reads whose reply takes long.
@@ -168,7 +168,7 @@ impl ReplicaRead {
                 Box::pin(upstream::send(&core.client, address, request, timeout.idle, in_flight))
                     .await
             }
-            false => frame_client::send(core, replica, request, timeout, in_flight).await,
+            false => frame_client::send(core, &replica.frames, request, timeout, in_flight).await,
         }
     }
 }

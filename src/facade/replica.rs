@@ -14,23 +14,16 @@ use std::{
 use pygmy_raft::environment::Tokio;
 use tokio::time::Instant;
 
-use crate::frame_client::FrameClient;
+use crate::{
+    frame_client::FrameClient,
+    upstream::{Failure, InFlight},
+};
 
 /// How long a replica must be healthy before its earlier failures no longer count.
 const FAILURES_RESET_AFTER: Duration = Duration::from_secs(10);
 
 /// Log lines that are written at most once a minute for each cause.
 pub(super) type Repeats = pygmy_raft::log_throttle::LogThrottle<Tokio>;
-
-/// A failure that the replica itself may have caused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Failure {
-    /// No reply in time, or an internal error. The request may be the cause: the replica is suspect
-    /// until a health check succeeds.
-    Ambiguous,
-    /// It is unreachable, disconnected, or reported that it cannot serve requests.
-    Unavailable,
-}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Health {
@@ -59,7 +52,7 @@ pub(super) struct Replica {
     pub(super) address: String,
     /// The connection for frames.
     pub(super) frames: FrameClient,
-    in_flight: AtomicUsize,
+    in_flight: Arc<AtomicUsize>,
     is_silent: AtomicBool,
     record: Mutex<HealthRecord>,
 }
@@ -68,8 +61,8 @@ impl Replica {
     pub(super) fn new(address: &str) -> Arc<Self> {
         Arc::new(Self {
             address: address.to_owned(),
-            frames: FrameClient::default(),
-            in_flight: AtomicUsize::new(0),
+            frames: FrameClient::new(address),
+            in_flight: Arc::default(),
             is_silent: AtomicBool::new(false),
             record: Mutex::new(HealthRecord {
                 health: Health::Healthy(Instant::now()),
@@ -110,9 +103,8 @@ impl Replica {
     }
 
     /// Counts a request as in flight until the returned value is dropped.
-    pub(super) fn start_request(self: &Arc<Self>) -> InFlight {
-        self.in_flight.fetch_add(1, Ordering::Relaxed);
-        InFlight(Arc::clone(self))
+    pub(super) fn start_request(&self) -> InFlight {
+        InFlight::new(&self.in_flight)
     }
 
     /// Notes a reply, which clears a suspicion. An unavailable replica needs a health check: the
@@ -211,16 +203,6 @@ impl Replica {
         repeats.due(&format!("{} {is_unavailable}", self.address))?;
         record.is_logged_unavailable = is_unavailable;
         Some(record.health)
-    }
-}
-
-/// Counts a request as in flight.
-#[derive(Debug)]
-pub(super) struct InFlight(Arc<Replica>);
-
-impl Drop for InFlight {
-    fn drop(&mut self) {
-        self.0.in_flight.fetch_sub(1, Ordering::Relaxed);
     }
 }
 

@@ -4,7 +4,13 @@
 //! about the replica and about the outcome of a write. Of a body only the code and the outcome of a
 //! problem document are read.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
 
 use axum::{body::Body, response::Response};
 use bytes::Bytes;
@@ -26,12 +32,7 @@ use pygmy_http::{
     audit, event_stream, origin::DECIDED_BY, problem::Code, request_id, serve::TimedBody, tls::Tls,
 };
 
-use crate::{
-    Core,
-    connector::Connector,
-    replica::{Failure, InFlight},
-    resolver::NameService,
-};
+use crate::{Core, connector::Connector, resolver::NameService};
 
 /// Replies up to this length are buffered before the client gets them, so that a reply that fails
 /// halfway can be requested from another replica. Longer ones, and those of unknown length, are
@@ -389,6 +390,33 @@ fn end_to_end(headers: &HeaderMap, others: &[HeaderName]) -> HeaderMap {
         }
     }
     kept
+}
+
+/// A failure that the replica itself may have caused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Failure {
+    /// No reply in time, or an internal error. The request may be the cause: the replica is suspect
+    /// until a health check succeeds.
+    Ambiguous,
+    /// It is unreachable, disconnected, or reported that it cannot serve requests.
+    Unavailable,
+}
+
+/// Counts a request as in flight.
+#[derive(Debug)]
+pub(super) struct InFlight(Arc<AtomicUsize>);
+
+impl InFlight {
+    pub(super) fn new(count: &Arc<AtomicUsize>) -> Self {
+        count.fetch_add(1, Ordering::Relaxed);
+        Self(Arc::clone(count))
+    }
+}
+
+impl Drop for InFlight {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::Relaxed);
+    }
 }
 
 #[cfg(test)]

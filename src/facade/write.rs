@@ -26,9 +26,9 @@ use crate::{
     Core,
     frame_client::{self, Timeout},
     legacy,
-    replica::{Backoff, Failure, Replica},
+    replica::{Backoff, Replica},
     route::{Invalidates, Write},
-    upstream::{self, REPLY_RESERVE_MIN, UpstreamError, UpstreamReply, UpstreamRequest},
+    upstream::{self, Failure, REPLY_RESERVE_MIN, UpstreamError, UpstreamReply, UpstreamRequest},
     view::ClusterView,
 };
 
@@ -216,7 +216,7 @@ impl PendingWrite {
                 }
                 false => {
                     let timeout = Timeout { idle: timeout, end: deadline };
-                    frame_client::send(core, replica, request, timeout, in_flight).await
+                    frame_client::send(core, &replica.frames, request, timeout, in_flight).await
                 }
             }
         };
