@@ -16,4 +16,5 @@ mod exports;
 pub mod logging;
 mod machine;
 mod partial_file;
+mod secret;
 pub mod server;

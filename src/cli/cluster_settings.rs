@@ -1,6 +1,6 @@
 //! `pygmy cluster settings`: shows and changes the settings that belong to the cluster.
 
-use super::{CommandError, CommandOutput, Exit, args::Settings, layout, members::admin_error};
+use super::{CommandError, CommandOutput, Exit, admin_error, args::Settings, layout};
 use crate::{
     api::{ClusterSettings, ClusterSettingsPatch},
     client::request::{GetClusterSettings, PatchClusterSettings},

@@ -6,9 +6,8 @@ use std::time::{Duration, Instant};
 use pygmy_rest::machines::hash_of;
 
 use super::{
-    CommandError, CommandOutput, Exit,
+    CommandError, CommandOutput, Exit, admin_error,
     args::{Invitation, Reading},
-    members::admin_error,
     show,
 };
 use crate::{

@@ -1,14 +1,11 @@
 //! `pygmy cluster`: shows and changes the members.
 
 use super::{
-    CommandError, CommandOutput, Exit,
+    CommandError, CommandOutput, Exit, admin_error,
     args::{ChangeMember, Reading},
     machines, show,
 };
-use crate::{
-    api::{ClusterStatus, Member, MemberAction, MemberChange},
-    client::ClientError,
-};
+use crate::api::{ClusterStatus, Member, MemberAction, MemberChange};
 
 pub(super) async fn change(
     action: MemberAction,
@@ -32,20 +29,6 @@ pub(super) async fn change(
         output.note = Some(machines::await_retirement(&client, &name, &members).await);
     }
     Ok(output)
-}
-
-/// An error without the usual advice, which is about items and idempotency keys.
-pub(super) fn admin_error(error: ClientError) -> CommandError {
-    match error {
-        ClientError::Refused(problem) if problem.status == 404 => {
-            CommandError { message: problem.detail, exit: Exit::No }
-        }
-        ClientError::OutcomeUnknown { last, .. } => CommandError {
-            message: format!("the change may have been made ({last}); run the command again"),
-            exit: Exit::Unknown,
-        },
-        other => other.into(),
-    }
 }
 
 /// The output after a change.

@@ -405,5 +405,19 @@ fn print_error(text: &str) {
     let _ = writeln!(io::stderr().lock(), "{}", printable(text));
 }
 
+/// An error without the usual advice, which is about items and idempotency keys.
+fn admin_error(error: ClientError) -> CommandError {
+    match error {
+        ClientError::Refused(problem) if problem.status == 404 => {
+            CommandError { message: problem.detail, exit: Exit::No }
+        }
+        ClientError::OutcomeUnknown { last, .. } => CommandError {
+            message: format!("the change may have been made ({last}); run the command again"),
+            exit: Exit::Unknown,
+        },
+        other => other.into(),
+    }
+}
+
 #[cfg(test)]
 mod tests;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::{CommandError, CommandOutput, args::Restart, members, no, print_error};
+use super::{CommandError, CommandOutput, admin_error, args::Restart, members, no, print_error};
 use crate::{
     api::{ClusterStatus, MemberAction, MemberChange},
     client::Client,
@@ -45,7 +45,7 @@ async fn restart_one(
 ) -> Result<ClusterStatus, CommandError> {
     let mut restart = MemberChange::new(MemberAction::Restart, name);
     restart.force = force;
-    client.change_member(&restart).await.map_err(members::admin_error)?;
+    client.change_member(&restart).await.map_err(admin_error)?;
     // Only the new process accepts this, and only when it has caught up.
     let (resume, began) = (MemberChange::new(MemberAction::Resume, name), Instant::now());
     loop {

@@ -4,9 +4,8 @@ use pygmy_http::access::SECRET_PREFIX;
 use pygmy_raft::credentials::SecretProof;
 
 use super::{
-    CommandError, CommandOutput, Exit,
+    CommandError, CommandOutput, Exit, admin_error,
     args::{Admin, TokenCommand},
-    members::admin_error,
     serve, show,
 };
 use crate::{

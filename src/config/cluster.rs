@@ -11,8 +11,8 @@ use super::{
     Secret,
     document::{Value, read_text},
     reader::{Reader, Setting},
-    secret::SECRET_BYTES_MIN,
 };
+use crate::secret::SECRET_BYTES_MIN;
 
 /// Maximum number of members at bootstrap. Nine voters tolerate four failures; more only make
 /// writes slower.

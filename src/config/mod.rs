@@ -29,7 +29,6 @@ mod policy;
 mod raft;
 mod rate_limit;
 mod reader;
-mod secret;
 mod storage;
 mod tls;
 mod values;
@@ -48,9 +47,9 @@ pub use self::{
     node::{NodeConfig, NodeSection, PeerSection},
     policy::PolicySection,
     raft::RaftSection,
-    secret::Secret,
     storage::StorageSection,
 };
+pub use crate::secret::Secret;
 use pygmy_http::serve::Limits;
 pub use pygmy_http::tls::TlsFiles;
 

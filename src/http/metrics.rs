@@ -5,13 +5,14 @@
 mod history;
 mod requests;
 
-use std::{fs, time::Instant};
+use std::{fs, sync::atomic::Ordering, time::Instant};
 
 use axum::{
     extract::Request,
     response::{IntoResponse, Response},
 };
 use http::{Method, header::CONTENT_TYPE};
+use jiff::Timestamp;
 use prometheus::{
     Counter, GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry, TEXT_FORMAT,
     TextEncoder, core::Collector,
@@ -22,6 +23,7 @@ pub use self::{history::History, requests::RequestHistory};
 use crate::{
     endpoints::{Route, route_of},
     problem::{ApiError, Code},
+    tls::{self, Validity},
 };
 
 const VALID: &str = "the names of metrics and labels are distinct, valid constants";
@@ -92,7 +94,7 @@ impl RequestMetrics {
         scrape.add(self.durations.clone());
         let encoded = tokio::task::spawn_blocking(move || {
             collect_process(&scrape);
-            crate::tls::collect(&scrape);
+            collect_tls(&scrape);
             collect(&scrape);
             TextEncoder::new().encode_to_string(&scrape.0.gather())
         });
@@ -175,4 +177,19 @@ fn collect_process(scrape: &Scrape) {
     let cpu = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
     let seconds = cpu.tv_sec as f64 + cpu.tv_nsec as f64 / 1e9;
     scrape.counter("process_cpu_seconds_total", "CPU time.", seconds);
+}
+
+/// Adds the metrics of the certificates and handshakes of this process.
+fn collect_tls(scrape: &Scrape) {
+    let loaded = tls::in_use();
+    let times = |time: fn(&Validity) -> Timestamp| {
+        let all = loaded.iter().flat_map(|loaded| loaded.validities());
+        all.map(move |(setting, validity)| ([setting], time(validity).as_second() as f64))
+    };
+    let (name, help) = ("pygmy_certificate_start_timestamp_seconds", "The start of its validity.");
+    scrape.gauges(name, help, ["setting"], times(|validity| validity.from));
+    let (name, help) = ("pygmy_certificate_expiry_timestamp_seconds", "The end of its validity.");
+    scrape.gauges(name, help, ["setting"], times(|validity| validity.until));
+    let failed = tls::FAILED_HANDSHAKES.load(Ordering::Relaxed) as f64;
+    scrape.counter("pygmy_tls_handshake_failures_total", "Handshakes that TLS refused.", failed);
 }

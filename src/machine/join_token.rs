@@ -2,7 +2,7 @@
 
 use pygmy_rest::machines::{hash_of, id_of};
 
-use crate::{api::MachineRole, config::Secret};
+use crate::{api::MachineRole, secret::Secret};
 
 const PREFIX: &str = "pygmy-join-2";
 

@@ -33,8 +33,8 @@ use self::{
 use crate::{
     api::MachineRole,
     client::tls::{certificates, read_pem},
-    config::Secret,
     partial_file::{Partial, cannot},
+    secret::Secret,
 };
 
 /// The certificate of the authority.

@@ -14,7 +14,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use pygmy_rest::machines::{ROTATION_EPOCHS, SealedSecrets};
 use serde::{Deserialize, Serialize};
 
-use crate::config::Secret;
+use crate::secret::Secret;
 
 /// The secrets of one epoch. Without `Debug`, so that no log shows them.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]

@@ -24,8 +24,8 @@ use pygmy_raft::{credentials::SecretProof, node::Freshness, proposal::WriteError
 use pygmy_storage::tokens::{Token, TokenHash};
 
 use crate::{
-    errors::write_error,
-    node_api::{Api, check_divergence},
+    errors::{check_divergence, write_error},
+    node_api::Api,
     render::time,
 };
 

@@ -17,23 +17,14 @@ use pygmy_http::{
     gzip,
     problem::{ApiError, Code},
 };
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 
 use crate::{authentication, node_api::Api};
 
-/// The budget, unless [`LONGEST_BODIES_MIN`] bodies need more.
-const BUDGET_BYTES: usize = 32 << 20;
-const LONGEST_BODIES_MIN: usize = 4;
 /// This much of each body is not counted, so that long bodies cannot keep orders out.
 const FREE_BYTES: usize = 8 << 10;
 /// The memory of a gzip decoder.
 const DECODER_BYTES: usize = 80 << 10;
-
-/// The budget of a node, with a permit for each byte.
-pub(super) fn budget(body_limit_bytes: usize) -> Arc<Semaphore> {
-    let bytes = BUDGET_BYTES.max(body_limit_bytes.saturating_mul(LONGEST_BODIES_MIN));
-    Arc::new(Semaphore::new(bytes.min(Semaphore::MAX_PERMITS)))
-}
 
 /// The part of the budget that a request has. It is returned when the last clone is dropped.
 #[derive(Clone, Default)]

@@ -17,7 +17,7 @@ use pygmy_storage::{
     tokens::TokenRefusal,
 };
 
-use crate::render::with_write_headers;
+use crate::{Node, render::with_write_headers};
 
 /// Marks the error of a write that has no log entry.
 pub(super) fn not_applied(error: ApiError) -> ApiError {
@@ -352,4 +352,11 @@ fn refusal(reply: &Reply) -> ApiError {
 pub(super) fn unexpected_outcome(reply: &Reply) -> ApiError {
     tracing::error!(?reply, request = request_id::text(), "a command has an unexpected outcome");
     ApiError::new(Code::Internal, "The store returned an unexpected outcome.")
+}
+
+/// Refuses a request to a replica whose state differs from that of the majority.
+pub(super) fn check_divergence(node: &Node) -> Result<(), ApiError> {
+    let Some(reason) = node.divergence() else { return Ok(()) };
+    let detail = format!("Send the request to another node: {reason}.");
+    Err(ApiError::new(Code::Recovering, detail))
 }

@@ -34,13 +34,17 @@ use serde::Serialize;
 use tokio::sync::{Semaphore, watch};
 
 use crate::{
-    Node, Settings, body,
+    Node, Settings,
     cluster_settings::TokenRequirement,
-    errors::{level_error, not_applied, read_error, rejection, write_error},
+    errors::{check_divergence, level_error, not_applied, read_error, rejection, write_error},
     feed::Feeds,
     pause::watch_pauses,
     render::json_reply,
 };
+
+/// The memory for request bodies, unless [`LONGEST_BODIES_MIN`] bodies need more.
+const BODY_BUDGET_BYTES: usize = 32 << 20;
+const LONGEST_BODIES_MIN: usize = 4;
 
 /// Concurrent exports. Each keeps a view in memory until its client has read everything.
 const EXPORTS_MAX: usize = 4;
@@ -116,7 +120,7 @@ impl Api {
             order_history: sample_orders(&node),
             feeds,
             in_flight: Semaphore::new(settings.max_in_flight),
-            bodies: body::budget(settings.body_limit_bytes),
+            bodies: body_budget(settings.body_limit_bytes),
             batch_lines: Arc::new(Semaphore::new(BATCH_LINES_IN_FLIGHT_MAX)),
             replies: ReplyBudget::default(),
             imports: Arc::new(Semaphore::new(settings.max_imports)),
@@ -270,13 +274,6 @@ impl Api {
             Err(_) => reached.await.map_err(|error| read_error(&error, at_index)),
         }
     }
-}
-
-/// Refuses a request to a replica whose state differs from that of the majority.
-pub(super) fn check_divergence(node: &Node) -> Result<(), ApiError> {
-    let Some(reason) = node.divergence() else { return Ok(()) };
-    let detail = format!("Send the request to another node: {reason}.");
-    Err(ApiError::new(Code::Recovering, detail))
 }
 
 /// What a request adds to the claims of its keys, as far as the feature level allows.
@@ -433,4 +430,10 @@ fn sample_orders(node: &Arc<Node>) -> History<1> {
         let node = node.upgrade()?;
         (node.staleness()? <= STALENESS_MAX).then(|| [node.view().state.order_count()])
     })
+}
+
+/// The budget for request bodies, with a permit for each byte.
+fn body_budget(body_limit_bytes: usize) -> Arc<Semaphore> {
+    let bytes = BODY_BUDGET_BYTES.max(body_limit_bytes.saturating_mul(LONGEST_BODIES_MIN));
+    Arc::new(Semaphore::new(bytes.min(Semaphore::MAX_PERMITS)))
 }

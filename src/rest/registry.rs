@@ -17,7 +17,6 @@ use serde::{Serialize, de::DeserializeOwned};
 use crate::{
     Node,
     errors::{not_applied, read_error, rejection, write_error},
-    node_api::remaining,
 };
 
 /// A type that is stored in the registry. A missing record has the default value.
@@ -51,7 +50,7 @@ pub async fn update<R: Record, T>(
 ) -> Result<T, ApiError> {
     let (deadline, freshness) = (Instant::now() + timeout, Freshness::Linearizable);
     loop {
-        let view = node.read(freshness, remaining(deadline)).await;
+        let view = node.read(freshness, deadline.saturating_duration_since(Instant::now())).await;
         let view = view.map_err(|error| not_applied(read_error(&error, freshness)))?;
         let (old, version) = get::<R>(view.state.registry()).map_err(not_applied)?;
         drop(view);
@@ -60,7 +59,9 @@ pub async fn update<R: Record, T>(
         if new == old {
             return Ok(result);
         }
-        let written = node.write(None, replace(version, &new), remaining(deadline)).await;
+        let written = node
+            .write(None, replace(version, &new), deadline.saturating_duration_since(Instant::now()))
+            .await;
         match written.map_err(|error| write_error(&error))?.applied.outcome {
             Outcome::Rejected(Rejection::VersionMismatch { .. }) => {}
             Outcome::Rejected(refused) => return Err(not_applied(rejection(&refused))),

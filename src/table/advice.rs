@@ -130,7 +130,7 @@ pub(crate) fn quoted(map: &str) -> String {
 /// The first name that has one of these parts, which are separated by spaces. An earlier part has
 /// precedence.
 pub(crate) fn likeliest<'a>(names: &[&'a str], parts: &str) -> Option<&'a str> {
-    let folded: Vec<String> = names.iter().map(|name| crate::columns::folded(name)).collect();
+    let folded: Vec<String> = names.iter().map(|name| crate::folded(name)).collect();
     let place = |part| folded.iter().position(|name| name.contains(part));
     parts.split(' ').find_map(place).map(|place| names[place])
 }

@@ -4,7 +4,45 @@
 
 use pygmy_client::api::AMOUNT_MAX;
 
-use crate::number::DecimalMark;
+/// The mark before the decimals.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DecimalMark {
+    Point,
+    Comma,
+}
+
+impl DecimalMark {
+    /// The names in the interface.
+    pub const NAMES: [&str; 2] = ["point", "comma"];
+
+    /// The mark with this name in the interface.
+    pub fn parse(name: &str) -> Option<Self> {
+        match name {
+            "point" => Some(Self::Point),
+            "comma" => Some(Self::Comma),
+            _ => None,
+        }
+    }
+
+    pub(super) fn of(mark: char) -> Self {
+        if mark == ',' { Self::Comma } else { Self::Point }
+    }
+
+    /// The mark itself.
+    pub(super) fn as_char(self) -> char {
+        match self {
+            Self::Point => '.',
+            Self::Comma => ',',
+        }
+    }
+
+    pub(super) fn other(self) -> Self {
+        match self {
+            Self::Point => Self::Comma,
+            Self::Comma => Self::Point,
+        }
+    }
+}
 
 /// The decimals of amounts for which the API names none.
 pub const DECIMALS_DEFAULT: u8 = 2;

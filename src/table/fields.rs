@@ -5,11 +5,7 @@ use std::borrow::Cow;
 
 use pygmy_client::api::{ItemFileRow, Metadata, PreviewRow, PutItemBody};
 
-use crate::{
-    cells::line_breaks,
-    number::{self, DecimalMark},
-    short,
-};
+use crate::{amount::DecimalMark, cells::line_breaks, number, short};
 
 /// The topic of an item that has no category in a catalog of another program.
 pub const TOPIC_DEFAULT: &str = "Uncategorized";

@@ -46,10 +46,10 @@ use encoding_rs::Encoding;
 use pygmy_client::api::ImportColumn;
 
 pub use self::{
+    amount::DecimalMark,
     columns::ColumnMap,
     fields::{ItemColumns, ItemValues, TOPIC_DEFAULT},
     json::locate_error,
-    number::DecimalMark,
     reader::{Reader, Step},
     sample::{Sample, open, open_shared},
     write::TableWriter,
@@ -173,4 +173,20 @@ fn listed(names: &[&str]) -> String {
 /// The encoding with this name.
 pub fn encoding(name: &str) -> Option<&'static Encoding> {
     Encoding::for_label_no_replacement(name.as_bytes())
+}
+
+/// A name in lower case, with letters and digits only, and without accents.
+fn folded(name: &str) -> String {
+    let plain = |c: char| match c {
+        'à' | 'á' | 'â' | 'ä' => 'a',
+        'è' | 'é' | 'ê' | 'ë' => 'e',
+        'ì' | 'í' | 'î' | 'ï' => 'i',
+        'ò' | 'ó' | 'ô' | 'ö' => 'o',
+        'ù' | 'ú' | 'û' | 'ü' => 'u',
+        'ç' => 'c',
+        'ñ' => 'n',
+        _ => c,
+    };
+    // Separate accents, as macOS writes them, are no letters.
+    name.to_lowercase().chars().map(plain).filter(|c| c.is_alphanumeric()).collect()
 }

@@ -1,6 +1,6 @@
 //! The parameter `map`: the fields of columns, as the client decides them.
 
-use crate::columns::folded;
+use crate::folded;
 
 /// What a column can be mapped to.
 pub(crate) trait Target: Copy {

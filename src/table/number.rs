@@ -6,52 +6,15 @@
 
 use std::{borrow::Cow, ops::RangeInclusive};
 
-use crate::{amount::limited, currency};
+use crate::{
+    amount::{DecimalMark, limited},
+    currency,
+};
 
 /// Marks that replace the decimals of a whole amount, as in `12,-`.
 const NO_DECIMALS: [&str; 6] = [",-", ".-", ",–", ".–", ",—", ".—"];
 /// The longest text that is read as a number.
 const NUMBER_CHARS_MAX: usize = 60;
-
-/// The mark before the decimals.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DecimalMark {
-    Point,
-    Comma,
-}
-
-impl DecimalMark {
-    /// The names in the interface.
-    pub const NAMES: [&str; 2] = ["point", "comma"];
-
-    /// The mark with this name in the interface.
-    pub fn parse(name: &str) -> Option<Self> {
-        match name {
-            "point" => Some(Self::Point),
-            "comma" => Some(Self::Comma),
-            _ => None,
-        }
-    }
-
-    fn of(mark: char) -> Self {
-        if mark == ',' { Self::Comma } else { Self::Point }
-    }
-
-    /// The mark itself.
-    pub(super) fn as_char(self) -> char {
-        match self {
-            Self::Point => '.',
-            Self::Comma => ',',
-        }
-    }
-
-    fn other(self) -> Self {
-        match self {
-            Self::Point => Self::Comma,
-            Self::Comma => Self::Point,
-        }
-    }
-}
 
 /// Which marks before decimals the numbers of a file show for certain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

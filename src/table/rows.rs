@@ -5,12 +5,13 @@ use pygmy_client::api::TOPIC_BYTES_MAX;
 use crate::{
     Fault, ItemValues, Options, Refusal, Row,
     adjacent::{Adjacent, Link},
+    amount::DecimalMark,
     cells::{Cell, Kind},
     columns::Columns,
     currency,
     fields::{Field, Form, TOPIC_DEFAULT, Value},
     marks::unmarked,
-    number::{self, DecimalMark},
+    number,
     profiles::{self, Origin, Products, Remark, Role, SourceRow},
     survey::Survey,
 };

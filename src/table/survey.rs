@@ -1,11 +1,12 @@
 //! What the numbers of a table show about each other.
 
 use crate::{
-    Refusal, amount,
+    Refusal,
+    amount::{self, DecimalMark},
     cells::{Cell, Kind},
     columns::Columns,
     fields::Form,
-    number::{self, DecimalMark, DecimalMarks},
+    number::{self, DecimalMarks},
     short,
 };
 

@@ -8,7 +8,11 @@
 use bytes::Bytes;
 use csv::StringRecord;
 
-use crate::{amount, cells::is_padding, marks::needs_mark, number::DecimalMark};
+use crate::{
+    amount::{self, DecimalMark},
+    cells::is_padding,
+    marks::needs_mark,
+};
 
 /// What spreadsheets split cells at.
 const SEPARATORS: [char; 3] = [',', ';', '\t'];

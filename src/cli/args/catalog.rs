@@ -9,7 +9,7 @@ use pygmy_table::DecimalMark;
 use super::{
     Page, Reading, Remote, Writing,
     item_name::{ITEM_HELP, ItemName},
-    orders::parse_local_time,
+    values::{parse_entry, parse_entry_change, parse_local_time},
 };
 use crate::api::AMOUNT_MAX;
 use crate::cli::amounts::TypedAmount;
@@ -156,26 +156,6 @@ pub(in crate::cli) struct Switches {
     #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     pub(in crate::cli) track_stock: Option<bool>,
-}
-
-/// Parses `colour=red`.
-pub(super) fn parse_entry(text: &str) -> Result<(String, String), String> {
-    match parse_entry_change(text)? {
-        (key, Some(value)) => Ok((key, value)),
-        (_, None) => Err("write it like colour=red".into()),
-    }
-}
-
-/// Parses `colour=red`, or `colour` without a value.
-pub(super) fn parse_entry_change(text: &str) -> Result<(String, Option<String>), String> {
-    let (key, value) = match text.split_once('=') {
-        Some((key, value)) => (key, Some(value.to_owned())),
-        None => (text, None),
-    };
-    match key {
-        "" => Err("the key is missing; write it like colour=red".into()),
-        key => Ok((key.to_owned(), value)),
-    }
 }
 
 #[derive(Debug, Args)]

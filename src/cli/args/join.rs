@@ -5,10 +5,9 @@ use std::{ffi::OsString, path::PathBuf, time::Duration};
 use clap::{ArgGroup, Args, Subcommand, value_parser};
 
 use super::{
-    Reading,
-    operate::parse_setting,
-    parse_duration,
+    Reading, parse_duration,
     tls::{parse_host, parse_name},
+    values::parse_setting,
 };
 use crate::{api::NewJoinToken, machine};
 

@@ -13,6 +13,7 @@ mod prices;
 mod target;
 mod tls;
 mod tokens;
+mod values;
 
 use std::{ops::RangeInclusive, time::Duration};
 
@@ -36,12 +37,13 @@ pub(super) use self::{
     orders::{
         Amounts, Buy, Cancel, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal,
         OrderBatch, Orders, PatchOrder, Refund, Release, ReplaceLines, Reservations, Reserve,
-        Return, Ship, parse_time,
+        Return, Ship,
     },
     prices::RestorePrices,
     target::{Given, Remote, Target},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
+    values::parse_time,
 };
 use crate::client::is_key;
 

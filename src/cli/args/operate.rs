@@ -6,7 +6,10 @@ use clap::{Args, Subcommand, value_parser};
 use clap_complete::Shell;
 use serde_json::Value;
 
-use super::{CaFile, Given, MemberScheme, Reading, TokenSource, Writing, seconds};
+use super::{
+    CaFile, Given, MemberScheme, Reading, TokenSource, Writing, seconds,
+    values::{parse_setting, parse_timestamp},
+};
 use crate::bench::Mix;
 
 /// The configuration of a node on this machine.
@@ -58,13 +61,6 @@ pub(in crate::cli) struct Overrides {
     /// Check the configuration and exit
     #[arg(long)]
     pub(in crate::cli) check: bool,
-}
-
-pub(super) fn parse_setting(text: &str) -> Result<(String, String), String> {
-    match text.split_once('=') {
-        Some((key, value)) if key.contains('.') => Ok((key.trim().into(), value.into())),
-        _ => Err("write it like section.key=value".into()),
-    }
 }
 
 #[derive(Debug, Args)]
@@ -297,7 +293,7 @@ pub(in crate::cli) struct Restore {
     #[command(flatten)]
     pub(in crate::cli) own: Own,
     /// Restore an archive up to this time, for example 2025-01-31T14:02:00Z [default: its end]
-    #[arg(long, value_name = "TIME", value_parser = super::prices::parse_timestamp)]
+    #[arg(long, value_name = "TIME", value_parser = parse_timestamp)]
     pub(in crate::cli) time: Option<jiff::Timestamp>,
     /// Restore an archive up to this log index
     #[arg(long, value_name = "N", conflicts_with = "time")]

@@ -3,15 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, value_parser};
-use pygmy_rest::timestamp;
 use pygmy_storage::{orders::OrderStatus, reservations::ReservationStatus};
 
 use super::{
     Page, Reading, Writing,
-    catalog::{parse_entry, parse_entry_change},
     item_name::{
         ItemName, LINES_HELP, parse_line, parse_position_units, parse_sku_units, parse_units,
     },
+    values::{parse_entry, parse_entry_change, parse_local_time},
 };
 use crate::api::{LineUnits, NewOrderLineBody, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT};
 use crate::cli::amounts::TypedAmount;
@@ -445,17 +444,4 @@ pub(in crate::cli) struct Reservations {
     pub(in crate::cli) page: Page,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
-}
-
-/// Like [`parse_time`]. A date stays one, because its first moment depends on the time zone.
-pub(super) fn parse_local_time(text: &str) -> Result<String, String> {
-    parse_time(text).map(|time| if text.len() == "2025-01-31".len() { text.into() } else { time })
-}
-
-/// Parses a time or a date, and formats it for the REST interface.
-pub(in crate::cli) fn parse_time(text: &str) -> Result<String, String> {
-    match timestamp::parse(text) {
-        Some(time) => Ok(time.to_string()),
-        None => Err("write it like 2025-01-31T09:30:00Z or 2025-01-31".into()),
-    }
 }

@@ -3,7 +3,7 @@
 use clap::Args;
 use jiff::Timestamp;
 
-use super::{Reading, parse_time};
+use super::{Reading, values::parse_timestamp};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct RestorePrices {
@@ -18,8 +18,4 @@ pub(in crate::cli) struct RestorePrices {
     pub(in crate::cli) dry_run: bool,
     #[command(flatten)]
     pub(in crate::cli) reading: Reading,
-}
-
-pub(super) fn parse_timestamp(text: &str) -> Result<Timestamp, String> {
-    parse_time(text)?.parse().map_err(|error: jiff::Error| error.to_string())
 }

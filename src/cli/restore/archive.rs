@@ -1,5 +1,7 @@
 //! Replays an archive to a point. It runs on a thread that may block.
 
+mod sequel;
+
 use std::{fs, io::Read, path::Path, sync::Arc};
 
 use anyhow::{Context, anyhow, bail, ensure};
@@ -13,11 +15,11 @@ use pygmy_raft::{
 use pygmy_rest::time;
 use tokio::runtime::Handle;
 
+pub(super) use self::sequel::Sequel;
 use super::{
     Job, STATE_DIR,
     fault::{Attempt, Fault},
     load,
-    sequel::Sequel,
 };
 use crate::{
     backup::{
@@ -37,11 +39,11 @@ const PREFETCHED: usize = 16;
 
 /// The archive of one cluster.
 pub(super) struct Reader<'a> {
-    pub(super) archive: Archive,
+    archive: Archive,
     /// Oldest first.
-    pub(super) bases: Vec<ArchiveFile>,
-    pub(super) retries: Retries,
-    pub(super) is_key_lost: bool,
+    bases: Vec<ArchiveFile>,
+    retries: Retries,
+    is_key_lost: bool,
     keys: &'a Arc<Identities>,
     scratch: &'a Path,
     /// That of the first segment that was read.
@@ -146,13 +148,13 @@ impl<'a> Reader<'a> {
         })
     }
 
-    pub(super) fn fetch(&self, base: &ArchiveFile) -> anyhow::Result<BackupFile> {
+    fn fetch(&self, base: &ArchiveFile) -> anyhow::Result<BackupFile> {
         let (repository, path) = (self.archive.repository.clone(), base.path.clone());
         BackupSource::Stored(repository, path, self.retries).fetch(self.scratch, self.keys)
     }
 
     /// Loads a base into a directory of the scratch folder.
-    pub(super) fn load_base(&self, base: &ArchiveFile, directory: &str) -> Attempt<Replay> {
+    fn load_base(&self, base: &ArchiveFile, directory: &str) -> Attempt<Replay> {
         // Left by the attempt with a later base.
         self.remove_replay(directory);
         let loaded = self.fetch(base).and_then(|file| {
@@ -165,13 +167,13 @@ impl<'a> Reader<'a> {
         Fault::sort("read", &base.path, loaded)
     }
 
-    pub(super) fn remove_replay(&self, directory: &str) {
+    fn remove_replay(&self, directory: &str) {
         // After an error it goes with the scratch folder.
         let _ = fs::remove_dir_all(self.scratch.join(directory));
     }
 
     /// Returns the fault that ends the replay before the point, with the last good position.
-    pub(super) fn replay(
+    fn replay(
         &mut self,
         replay: &mut Replay,
         segments: &[ArchiveFile],
@@ -227,11 +229,7 @@ impl<'a> Reader<'a> {
         Ok(Some((fault, at)))
     }
 
-    pub(super) fn decode(
-        &mut self,
-        file: &ArchiveFile,
-        fetched: Option<Bytes>,
-    ) -> anyhow::Result<Segment> {
+    fn decode(&mut self, file: &ArchiveFile, fetched: Option<Bytes>) -> anyhow::Result<Segment> {
         let (fetched, mut bytes) = (fetched.context("it is too long")?, Vec::new());
         let mut content = self.keys.decode(&fetched[..])?.take(SEGMENT_BYTES_MAX as u64);
         content.read_to_end(&mut bytes).context("it is truncated or damaged")?;
@@ -262,7 +260,7 @@ fn end_of(mut end: Position, segments: &[ArchiveFile]) -> Position {
 
 /// The content of each file, unless it is too long. The next ones are fetched while the caller
 /// works. A failed request is repeated alone, which also lowers the rate.
-pub(super) fn prefetched<'a>(
+fn prefetched<'a>(
     archive: &Archive,
     files: &'a [ArchiveFile],
     retries: Retries,
@@ -286,7 +284,7 @@ pub(super) fn prefetched<'a>(
     })
 }
 
-pub(super) fn segment_bar(message: &'static str, segments: usize) -> ProgressBar {
+fn segment_bar(message: &'static str, segments: usize) -> ProgressBar {
     let bar = ProgressBar::new(segments as u64).with_finish(ProgressFinish::AndClear);
     bar.with_style(style("{msg} {wide_bar} {pos}/{len} segments {eta}")).with_message(message)
 }

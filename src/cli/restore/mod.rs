@@ -8,7 +8,6 @@ mod archive;
 mod destination;
 mod fault;
 mod report;
-mod sequel;
 
 use std::{
     fs::{self, File},
@@ -31,9 +30,9 @@ use pygmy_storage::{
 };
 
 use self::{
+    archive::Sequel,
     destination::Destination,
     report::{FromArchive, Outcome, Point},
-    sequel::Sequel,
 };
 use super::{
     CommandError, CommandOutput, Exit,

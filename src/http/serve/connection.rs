@@ -27,8 +27,8 @@ use super::{
     Limits,
     admission::{Admission, RequestAdmission},
     body::{ActiveBody, TimedBody},
-    io::{Socket, raw_reply},
-    stream::{self, Offer, Stream},
+    io::Socket,
+    stream::{self, Offer, Stream, raw_reply},
     watchdog::{ActiveRequest, Activity, Verdict},
 };
 use crate::{

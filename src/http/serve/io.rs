@@ -12,7 +12,6 @@ use std::{
     time::Duration,
 };
 
-use http::StatusCode;
 use pygmy_client::api::WriteOutcome;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
@@ -20,9 +19,13 @@ use tokio::{
     time::{Sleep, sleep},
 };
 
-use super::{admission::RequestAdmission, stream::Stream, watchdog::Activity};
+use super::{
+    admission::RequestAdmission,
+    stream::{Stream, raw_reply},
+    watchdog::Activity,
+};
 use crate::{
-    problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
+    problem::{ApiError, Code},
     request_id::RequestId,
 };
 
@@ -213,25 +216,6 @@ fn unreadable(code: Code) -> ApiError {
     };
     // The request may have been a write. It has not reached a handler.
     ApiError::new(code, detail).outcome(WriteOutcome::NotApplied)
-}
-
-/// Renders an error as an HTTP/1.1 reply, for connections without a readable request.
-pub(super) fn raw_reply(error: &ApiError, id: &RequestId) -> Vec<u8> {
-    let mut problem = error.to_problem();
-    problem.instance = Some(id.as_str().to_owned());
-    let body =
-        serde_json::to_string(&problem).expect("a problem has string keys and plain values only");
-    let status: StatusCode = error.code().status();
-    let retry_after =
-        error.retry_after_s().map(|s| format!("retry-after: {s}\r\n")).unwrap_or_default();
-    format!(
-        "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-type: {CONTENT_TYPE_PROBLEM}\r\n\
-         content-length: {}\r\n{}: {}\r\n{retry_after}\r\n{body}",
-        body.len(),
-        pygmy_client::api::header::REQUEST_ID,
-        id.as_str(),
-    )
-    .into_bytes()
 }
 
 #[cfg(test)]

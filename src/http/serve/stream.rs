@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use http::StatusCode;
 use pygmy_client::{api::WriteOutcome, tls::explain};
 use tokio::{
     io::{AsyncBufRead, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf},
@@ -16,9 +17,9 @@ use tokio::{
 };
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
 
-use super::{admission::RequestAdmission, io::raw_reply};
+use super::admission::RequestAdmission;
 use crate::{
-    problem::{ApiError, Code},
+    problem::{ApiError, CONTENT_TYPE_PROBLEM, Code},
     request_id::RequestId,
     tls::Tls,
 };
@@ -150,4 +151,23 @@ impl AsyncWrite for Stream {
             Self::Tls(tls) => Pin::new(tls).poll_shutdown(cx),
         }
     }
+}
+
+/// Renders an error as an HTTP/1.1 reply, for connections without a readable request.
+pub(super) fn raw_reply(error: &ApiError, id: &RequestId) -> Vec<u8> {
+    let mut problem = error.to_problem();
+    problem.instance = Some(id.as_str().to_owned());
+    let body =
+        serde_json::to_string(&problem).expect("a problem has string keys and plain values only");
+    let status: StatusCode = error.code().status();
+    let retry_after =
+        error.retry_after_s().map(|s| format!("retry-after: {s}\r\n")).unwrap_or_default();
+    format!(
+        "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-type: {CONTENT_TYPE_PROBLEM}\r\n\
+         content-length: {}\r\n{}: {}\r\n{retry_after}\r\n{body}",
+        body.len(),
+        pygmy_client::api::header::REQUEST_ID,
+        id.as_str(),
+    )
+    .into_bytes()
 }

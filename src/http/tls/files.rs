@@ -220,7 +220,7 @@ impl Loaded {
     }
 
     /// The validity of each file with certificates, by its setting.
-    pub(super) fn validities(&self) -> impl Iterator<Item = (&str, &Validity)> {
+    pub(crate) fn validities(&self) -> impl Iterator<Item = (&str, &Validity)> {
         self.validities.iter().map(|(file, validity)| (file.setting.as_str(), validity))
     }
 

@@ -14,33 +14,21 @@ use std::{
     },
 };
 
-use jiff::Timestamp;
 use pygmy_client::tls::{explain, is_plain_reply};
 use pygmy_raft::{environment::Tokio, log_throttle::LogThrottle, network::http::PeerTls};
 use rustls::{ClientConfig, ServerConfig};
 
 pub use self::files::TlsFiles;
 pub use self::{files::Loaded, validity::Validity};
-use crate::metrics::Scrape;
 
 /// All that this process has opened, for its metrics.
 static OPEN: Mutex<Vec<Weak<Tls>>> = Mutex::new(Vec::new());
-static FAILED_HANDSHAKES: AtomicU64 = AtomicU64::new(0);
+pub(crate) static FAILED_HANDSHAKES: AtomicU64 = AtomicU64::new(0);
 
-/// Adds the metrics of the certificates and handshakes of this process.
-pub(crate) fn collect(scrape: &Scrape) {
+/// The certificates that this process uses now.
+pub(crate) fn in_use() -> Vec<Arc<Loaded>> {
     let open = OPEN.lock().unwrap_or_else(PoisonError::into_inner).clone();
-    let loaded: Vec<_> = open.iter().filter_map(Weak::upgrade).map(|tls| tls.current()).collect();
-    let times = |time: fn(&Validity) -> Timestamp| {
-        let all = loaded.iter().flat_map(|loaded| loaded.validities());
-        all.map(move |(setting, validity)| ([setting], time(validity).as_second() as f64))
-    };
-    let (name, help) = ("pygmy_certificate_start_timestamp_seconds", "The start of its validity.");
-    scrape.gauges(name, help, ["setting"], times(|validity| validity.from));
-    let (name, help) = ("pygmy_certificate_expiry_timestamp_seconds", "The end of its validity.");
-    scrape.gauges(name, help, ["setting"], times(|validity| validity.until));
-    let failed = FAILED_HANDSHAKES.load(Ordering::Relaxed) as f64;
-    scrape.counter("pygmy_tls_handshake_failures_total", "Handshakes that TLS refused.", failed);
+    open.iter().filter_map(Weak::upgrade).map(|tls| tls.current()).collect()
 }
 
 /// The current certificates of a listener or a client. Each handshake takes the newest ones.

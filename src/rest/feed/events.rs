@@ -59,7 +59,7 @@ async fn read(
     after: LogIndex,
     query: impl FnOnce(&View) -> pygmy_storage::Result<Changes> + Send + 'static,
 ) -> Result<ChangePage, ApiError> {
-    crate::node_api::check_divergence(node)?;
+    crate::errors::check_divergence(node)?;
     let view = node.view();
     let is_in_memory = view.state.changes_are_in_memory(after);
     let read = move || query(&view);

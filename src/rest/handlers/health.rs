@@ -10,10 +10,7 @@ use pygmy_raft::node::Freshness;
 use serde_json::{Map, Value, json};
 
 use crate::{
-    extract::Params,
-    node_api::{Api, check_divergence},
-    openapi,
-    render::json_reply,
+    errors::check_divergence, extract::Params, node_api::Api, openapi, render::json_reply,
 };
 
 /// The timeout of `/clusterz`. Probes often have a timeout of 1 s.

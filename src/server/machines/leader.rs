@@ -19,8 +19,15 @@ use pygmy_rest::{
 use pygmy_storage::{registry::REGISTRY, tokens::TokenChange};
 use tokio::time::Instant;
 
-use super::{WRITE_TIMEOUT, change_token, failure, member::Own};
+use super::{WRITE_TIMEOUT, change_token, failure};
 use crate::{api::MachineRole, machine::secrets::Secrets};
+
+/// What a member needs to register itself.
+pub(super) struct Own {
+    pub(super) token: String,
+    pub(super) recipient: String,
+    pub(super) authority: String,
+}
 
 /// A new member gets the secret before it joins the Raft group, so a rotation waits this long.
 const JOIN_AWAITED_MS: u64 = 30_000;

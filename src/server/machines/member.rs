@@ -12,7 +12,11 @@ use pygmy_rest::{
 use pygmy_storage::tokens::TokenHash;
 use tokio::time::{Instant, sleep};
 
-use super::{WRITE_TIMEOUT, create_token, failure, leader::Leader, with_files};
+use super::{
+    WRITE_TIMEOUT, create_token, failure,
+    leader::{Leader, Own},
+    with_files,
+};
 use crate::machine::{self, Addresses, Credentials, protocol::Caller, secrets::Secrets};
 
 /// The interval of the comparison with the cluster's record. It bounds the time of a rotation.
@@ -32,13 +36,6 @@ const FAILURE_TOLERATED: Duration = Duration::from_secs(10);
      cluster join-token`"
 )]
 pub(crate) struct Removed(String);
-
-/// What a member needs to register itself.
-pub(super) struct Own {
-    pub(super) token: String,
-    pub(super) recipient: String,
-    pub(super) authority: String,
-}
 
 /// Runs until this machine was removed, or its credentials are unreadable.
 pub(in crate::server) async fn run(node: Arc<Node>, credentials: Credentials) -> anyhow::Error {

@@ -11,7 +11,7 @@ mod values;
 
 use pygmy_client::api::ImportColumn;
 
-pub(crate) use self::{names::folded, values::FirstRows};
+pub(crate) use self::values::FirstRows;
 use self::{
     names::{NAMES, Names},
     values::Values,
@@ -21,6 +21,7 @@ use crate::{
     advice::{Advice, Question},
     cells::Cell,
     fields::{COLUMNS, Field, TOPIC_DEFAULT},
+    folded,
     map::{Map, Target},
     profiles::{Origin, Profile, Role, is_in},
 };

@@ -6,6 +6,7 @@ use std::{collections::HashSet, sync::LazyLock};
 use crate::{
     currency,
     fields::{COLUMNS, Field, Form},
+    folded,
     profiles::{SHOPS, is_in},
 };
 
@@ -70,22 +71,6 @@ pub(super) const NAMES: [Names; 10] = [
     certain(Field::BackorderLimit, "backorderlimit"),
     certain(Field::CustomerLimit, "customerlimit"),
 ];
-
-/// A name in lower case, with letters and digits only, and without accents.
-pub(crate) fn folded(name: &str) -> String {
-    let plain = |c: char| match c {
-        'à' | 'á' | 'â' | 'ä' => 'a',
-        'è' | 'é' | 'ê' | 'ë' => 'e',
-        'ì' | 'í' | 'î' | 'ï' => 'i',
-        'ò' | 'ó' | 'ô' | 'ö' => 'o',
-        'ù' | 'ú' | 'û' | 'ü' => 'u',
-        'ç' => 'c',
-        'ñ' => 'n',
-        _ => c,
-    };
-    // Separate accents, as macOS writes them, are no letters.
-    name.to_lowercase().chars().map(plain).filter(|c| c.is_alphanumeric()).collect()
-}
 
 /// A folded name without the currency that a price can name, as in `Preis (EUR)` or `Preis in €`.
 pub(super) fn bare(name: &str) -> String {

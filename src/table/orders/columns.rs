@@ -4,8 +4,8 @@
 //! name is taken only if it has one meaning. For one with several, the user is asked.
 
 use crate::{
-    columns::folded,
     currency::split_name,
+    folded,
     map::{Map, Target},
 };
 

@@ -4,8 +4,7 @@ use super::columns::{Columns, Field, Source, Use, meanings};
 use crate::{
     Refusal,
     advice::{Advice, Question, likeliest},
-    columns::folded,
-    listed,
+    folded, listed,
     map::{Map, Target},
 };
 

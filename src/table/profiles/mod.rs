@@ -1,7 +1,7 @@
 //! The programs whose tables are known. A [`Profile`] recognizes one by its whole header, and says
 //! what its columns, marks, variations and drafts mean.
 //!
-//! Names are written as [`folded`](crate::columns::folded) returns them, separated by spaces.
+//! Names are written as [`folded`](crate::folded) returns them, separated by spaces.
 //! One that ends with `*` is the beginning of a name.
 
 mod etsy;

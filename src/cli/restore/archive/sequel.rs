@@ -6,11 +6,14 @@ use pygmy_raft::archive::{Position, Until};
 use pygmy_rest::{cluster_settings::ClusterSettings, registry::Record};
 use pygmy_storage::{carry_over::CarryOver, ids::LogIndex, state::State};
 
-use super::{
-    archive::{Reader, prefetched, segment_bar},
-    fault::{Attempt, Fault},
+use super::{Reader, prefetched, segment_bar};
+use crate::{
+    backup::archive::ArchiveFile,
+    cli::{
+        backup_source::bar,
+        restore::fault::{Attempt, Fault},
+    },
 };
-use crate::{backup::archive::ArchiveFile, cli::backup_source::bar};
 
 /// The most unreadable parts that a restore names.
 const UNREAD_MAX: usize = 10;
@@ -19,14 +22,14 @@ const LATER_DIR: &str = "later";
 
 /// What followed the restored point.
 #[derive(Default)]
-pub(super) struct Sequel {
-    pub(super) carried: CarryOver,
+pub(crate) struct Sequel {
+    pub(crate) carried: CarryOver,
     /// The highest index, time and numbers in the archive.
-    pub(super) end: Position,
+    pub(crate) end: Position,
     /// The parts whose erasures and revocations are unknown.
-    pub(super) unread: Vec<String>,
+    pub(crate) unread: Vec<String>,
     /// Why an earlier base was used than the nearest one.
-    pub(super) skipped_base: Option<String>,
+    pub(crate) skipped_base: Option<String>,
 }
 
 /// Entries that no readable segment has.
