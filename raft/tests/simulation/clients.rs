@@ -20,12 +20,12 @@ use pygmy_storage::{
 
 use crate::{
     cluster::{NoAnswer, SimCluster},
-    oracle::{Delivery, ObservedOutcome, Purchase},
-    runtime::{Chance, Runtime, lock},
+    oracle::{Delivery, ITEMS, ObservedOutcome, Purchase},
+    runtime::{Chance, Runtime},
     slot::host,
+    trace::lock,
 };
 
-pub(crate) const ITEMS: u64 = 3;
 const FIRST_STOCK: u64 = 50;
 /// The timeout of a request.
 const TIMEOUT: Duration = Duration::from_millis(700);

@@ -27,12 +27,11 @@ use crate::{
     Fault,
     disk::{Disk, LOW_FREE_BYTES},
     network::{Listener, Network, SimNode, SimTransport},
-    operator,
     oracle::Oracle,
     profile::Profile,
-    runtime::{Chance, Runtime, Scope, Sim, lock},
+    runtime::{Chance, Runtime, Scope, Sim},
     slot::{Incarnation, Slot, host},
-    trace::Trace,
+    trace::{Trace, lock},
 };
 
 pub(crate) const CLUSTER_NAME: &str = "simulated";
@@ -418,6 +417,15 @@ impl SimCluster {
             raise_level_after: Duration::ZERO,
         }
     }
+
+    /// Starts a node with an empty directory and `--join`.
+    pub(crate) fn join_again(self: &Arc<Self>, slot: usize) {
+        self.kill(slot, End::Kill);
+        self.trace.event(format!("{} joins with an empty directory", host(slot)));
+        self.trace.count("joins");
+        self.slot(slot).empty();
+        self.start(slot);
+    }
 }
 
 /// Starts a node and runs it until it stops, in its own scope. Then does what its operator would.
@@ -437,7 +445,7 @@ async fn run_node(cluster: Arc<SimCluster>, slot: usize, incarnation: Incarnatio
         cluster.slot(slot).is_held_down = true;
         cluster.kill(slot, End::Kill);
     } else if is_removed && may_be_removed {
-        operator::join_again(&cluster, slot);
+        cluster.join_again(slot);
     } else if disk.has_refused_write()
         && cluster.node(slot).is_none_or(|node| node.cluster().is_none())
     {

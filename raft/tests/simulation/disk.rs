@@ -17,7 +17,7 @@ use pygmy_storage::{
     volume::{MemoryVolume, NewFile, Scratch, Space, Volume},
 };
 
-use crate::runtime::lock;
+use crate::trace::lock;
 
 /// The free space of a nearly full disk.
 pub(crate) const LOW_FREE_BYTES: u64 = 55 << 20;

@@ -16,8 +16,9 @@ use crate::{
     disk::{FULL_FREE_BYTES, LOW_FREE_BYTES},
     network::SimNode,
     operator,
-    runtime::{Runtime, lock},
+    runtime::Runtime,
     slot::host,
+    trace::lock,
 };
 
 /// The longest time until healthy members work again. It covers the detection of a hanging disk,

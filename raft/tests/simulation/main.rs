@@ -8,7 +8,6 @@
 mod clients;
 mod cluster;
 mod disk;
-mod instant;
 mod liveness;
 mod nemesis;
 mod network;
@@ -41,10 +40,10 @@ use crate::{
     nemesis::Nemesis,
     oracle::{ObservedOutcome, Purchase},
     profile::Profile,
-    runtime::{Chance, Runtime, lock, right_time_ms},
+    runtime::{Chance, Runtime, right_time_ms},
     shop::Clerk,
     slot::host,
-    trace::Run,
+    trace::{Run, lock},
 };
 
 /// The default number of seeds.

@@ -7,7 +7,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use openraft::{EntryPayload, vote::RaftLeaderId};
+use openraft::EntryPayload;
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{
     credentials::CallHeader,
@@ -26,7 +26,8 @@ use tokio::sync::oneshot;
 
 use crate::{
     oracle::Oracle,
-    runtime::{Chance, Runtime, Scope, Sim, lock},
+    runtime::{Chance, Runtime, Scope, Sim},
+    trace::lock,
 };
 
 /// The time after which a silent connection is closed.
@@ -407,34 +408,6 @@ fn is_repeatable(body: &[u8]) -> bool {
             | PeerRequest::GetProcess(()),
         )
         | Err(_) => false,
-    }
-}
-
-/// The leader that sent a request, as term and node id, for the check of election safety.
-pub(crate) fn leader_in(request: &PeerRequest<Sim>) -> Option<(u64, NodeId)> {
-    match request {
-        PeerRequest::Append(rpc, ..) => {
-            Some((rpc.vote.leader_id.term(), *rpc.vote.leader_id.node_id()))
-        }
-        PeerRequest::Snapshot(chunk) => {
-            Some((chunk.vote.leader_id.term(), *chunk.vote.leader_id.node_id()))
-        }
-        PeerRequest::Vote(_)
-        | PeerRequest::PreVote(_)
-        | PeerRequest::TransferLeader(_)
-        | PeerRequest::ReadIndex(_)
-        | PeerRequest::GetVote
-        | PeerRequest::Propose(_)
-        | PeerRequest::Status
-        | PeerRequest::Hello
-        | PeerRequest::Adopt(_)
-        | PeerRequest::Join(_)
-        | PeerRequest::Promote
-        | PeerRequest::Change(_)
-        | PeerRequest::Moved(_)
-        | PeerRequest::Control(_)
-        | PeerRequest::Remind(_)
-        | PeerRequest::GetProcess(()) => None,
     }
 }
 

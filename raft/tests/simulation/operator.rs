@@ -22,8 +22,9 @@ use pygmy_storage::{
 
 use crate::{
     cluster::{CLUSTER_NAME, End, SECRET, SimCluster},
-    runtime::{Runtime, Sim, lock},
+    runtime::{Runtime, Sim},
     slot::host,
+    trace::lock,
 };
 
 /// The timeout of a change of a member.
@@ -76,15 +77,6 @@ pub(crate) fn update_configurations(cluster: &Arc<SimCluster>, slots: &[usize]) 
     }
 }
 
-/// Starts a node with an empty directory and `--join`.
-pub(crate) fn join_again(cluster: &Arc<SimCluster>, slot: usize) {
-    cluster.kill(slot, End::Kill);
-    cluster.trace.event(format!("{} joins with an empty directory", host(slot)));
-    cluster.trace.count("joins");
-    cluster.slot(slot).empty();
-    cluster.start(slot);
-}
-
 /// Takes the right to destroy the data of a member, which one member at a time may lose. Returns
 /// its node id.
 fn begin_loss(cluster: &SimCluster, slot: usize) -> Option<NodeId> {
@@ -102,7 +94,7 @@ pub(crate) async fn lose_disk(cluster: Arc<SimCluster>, slot: usize) {
 
 /// Lets a node join again, and waits until a committed membership lacks its old id.
 async fn replace(cluster: &Arc<SimCluster>, slot: usize, old: NodeId) {
-    join_again(cluster, slot);
+    cluster.join_again(slot);
     loop {
         Runtime::sleep(4 * POLL).await;
         let is_replaced = cluster.ask(slot, |node| async move {

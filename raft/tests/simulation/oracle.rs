@@ -7,8 +7,12 @@ use std::{
     time::Duration,
 };
 
-use openraft::EntryPayload;
-use pygmy_raft::{member::NodeId, network::wire::PeerRequest};
+use openraft::{EntryPayload, vote::RaftLeaderId};
+use pygmy_raft::{
+    member::NodeId,
+    network::{Transport, wire::PeerRequest},
+    node::Node,
+};
 use pygmy_storage::{
     codec,
     command::{Outcome, Rejection},
@@ -19,11 +23,12 @@ use pygmy_storage::{
 };
 
 use crate::{
-    network::{SimNode, leader_in},
-    runtime::{Sim, lock},
-    shop,
-    trace::Trace,
+    runtime::Sim,
+    trace::{Trace, lock},
 };
+
+/// The items of the buyers, numbered from 1.
+pub(crate) const ITEMS: u64 = 3;
 
 /// The outcome of a write, as far as its client knows.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -129,7 +134,7 @@ impl Oracle {
     }
 
     /// State machine safety: all nodes have the same state at an index.
-    pub(crate) fn observe_state(&self, name: &str, node: &SimNode) {
+    pub(crate) fn observe_state(&self, name: &str, node: &Node<Sim, impl Transport>) {
         self.observe_view(name, &node.view());
     }
 
@@ -227,7 +232,7 @@ impl Oracle {
             return self.trace.violation("the orders cannot be read");
         };
         // The orders of the clerks have their own check.
-        page.rows.retain(|order| order.lines[0].item < shop::ITEM);
+        page.rows.retain(|order| order.lines[0].item <= ITEMS);
         let mut found: BTreeMap<&str, Vec<&Order>> = BTreeMap::new();
         for order in &page.rows {
             found.entry(order.reference.as_deref().unwrap_or_default()).or_default().push(order);
@@ -316,5 +321,33 @@ impl Oracle {
                 }
             }
         }
+    }
+}
+
+/// The leader that sent a request, as term and node id, for the check of election safety.
+fn leader_in(request: &PeerRequest<Sim>) -> Option<(u64, NodeId)> {
+    match request {
+        PeerRequest::Append(rpc, ..) => {
+            Some((rpc.vote.leader_id.term(), *rpc.vote.leader_id.node_id()))
+        }
+        PeerRequest::Snapshot(chunk) => {
+            Some((chunk.vote.leader_id.term(), *chunk.vote.leader_id.node_id()))
+        }
+        PeerRequest::Vote(_)
+        | PeerRequest::PreVote(_)
+        | PeerRequest::TransferLeader(_)
+        | PeerRequest::ReadIndex(_)
+        | PeerRequest::GetVote
+        | PeerRequest::Propose(_)
+        | PeerRequest::Status
+        | PeerRequest::Hello
+        | PeerRequest::Adopt(_)
+        | PeerRequest::Join(_)
+        | PeerRequest::Promote
+        | PeerRequest::Change(_)
+        | PeerRequest::Moved(_)
+        | PeerRequest::Control(_)
+        | PeerRequest::Remind(_)
+        | PeerRequest::GetProcess(()) => None,
     }
 }

@@ -2,6 +2,8 @@
 //! When a node crashes, all tasks of its scope end immediately, like the threads of a killed
 //! process.
 
+mod instant;
+
 use std::{
     any::Any,
     cell::RefCell,
@@ -11,7 +13,7 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     pin::Pin,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc, Mutex,
         atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering},
     },
     task::{Context, Poll},
@@ -23,16 +25,12 @@ use openraft_rt_sim::SimRuntime;
 use pygmy_raft::environment::{Environment, Throttle};
 use rand::{Rng, SeedableRng, rngs::StdRng};
 
-use crate::{instant::LocalInstant, trace::Trace};
+use self::instant::LocalInstant;
+use crate::trace::{Trace, lock};
 
 thread_local! {
     /// The scope of the task that is being polled.
     static CURRENT: RefCell<Option<Arc<Scope>>> = const { RefCell::new(None) };
-}
-
-/// Locks a mutex. A panic in simulated code is a violation anyway, so poisoning is ignored.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A seeded stream of random decisions. Streams are independent, so that a change in one part of
@@ -226,7 +224,7 @@ fn current() -> Arc<Scope> {
 }
 
 /// What the monotonic clock of the current scope has gained on the simulated time.
-pub(crate) fn monotonic_gain() -> Duration {
+fn monotonic_gain() -> Duration {
     let gain_ms =
         CURRENT.with_borrow(|scope| Some(scope.as_ref()?.gain_ms.load(Ordering::Relaxed)));
     Duration::from_millis(gain_ms.unwrap_or(0))

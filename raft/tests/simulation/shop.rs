@@ -30,10 +30,11 @@ use pygmy_storage::{
 
 use crate::{
     Fault,
-    clients::{ITEMS, write},
+    clients::write,
     cluster::SimCluster,
-    oracle::ObservedOutcome,
-    runtime::{Chance, Runtime, lock},
+    oracle::{ITEMS, ObservedOutcome},
+    runtime::{Chance, Runtime},
+    trace::lock,
 };
 
 pub(crate) const ITEM: ItemId = ITEMS + 1;

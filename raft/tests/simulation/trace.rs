@@ -1,11 +1,13 @@
 //! The trace of a simulation: its events in order, and the violations of invariants.
 
-use std::{collections::BTreeMap, sync::Mutex, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
 use openraft_rt::{AsyncRuntime, Instant};
 use openraft_rt_sim::SimRuntime;
-
-use crate::runtime::lock;
 
 type SimInstant = <SimRuntime as AsyncRuntime>::Instant;
 
@@ -86,4 +88,9 @@ impl Trace {
             counts: lock(&self.counts).clone(),
         }
     }
+}
+
+/// Locks a mutex. A panic in simulated code is a violation anyway, so poisoning is ignored.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -6,9 +6,9 @@ use std::{fs, path::Path};
 use anyhow::{Context, Result};
 
 use crate::{
-    document::grouped,
+    figures::grouped,
+    phase::SystemName,
     results::{Results, Summary},
-    system::SystemName,
 };
 
 const SYSTEMS: [(SystemName, &str); 3] = [

@@ -7,7 +7,7 @@ use pygmy_bench::{CART_ITEMS, Fault, Operation, Plan, Session, Target};
 
 use crate::{
     cpu_time::{self, Servers},
-    system::{Measured, measure},
+    measured::{Measured, measure},
 };
 
 /// The sums over the items and orders of a store.

@@ -19,7 +19,7 @@ use pygmy_client::{
 };
 use serde_json::json;
 
-use crate::{process::Process, secured_cluster::SecuredCluster, system::Measured};
+use crate::{measured::Measured, process::Process, secured_cluster::SecuredCluster};
 
 /// The stock of the item.
 pub const UNITS: u32 = 1000;

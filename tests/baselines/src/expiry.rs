@@ -16,8 +16,8 @@ use serde_json::json;
 
 use crate::{
     checkout::{Shop, measure_checked, measure_counted},
+    measured::Measured,
     secured_cluster::SecuredCluster,
-    system::Measured,
 };
 
 /// The holds that estimate how long the creation of all takes.

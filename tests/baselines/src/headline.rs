@@ -3,10 +3,9 @@
 use serde_json::Value;
 
 use crate::{
-    document::{cells, grouped},
-    phase::{PHASES, Work},
+    figures::{cells, grouped},
+    phase::{PHASES, SystemName, Work},
     results::{Measurement, Results, median, range},
-    system::SystemName,
 };
 
 const PYGMY: &str = SystemName::Pygmy.name();

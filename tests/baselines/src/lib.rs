@@ -17,9 +17,11 @@ mod drop_sale;
 #[cfg(feature = "baselines")]
 mod etcd;
 mod expiry;
+mod figures;
 mod headline;
 mod hello;
 pub mod machine;
+mod measured;
 mod phase;
 #[cfg(feature = "baselines")]
 mod postgres;
@@ -31,5 +33,4 @@ mod secured_cluster;
 mod system;
 
 pub use drop_sale::UNITS as DROP_UNITS;
-pub use phase::{PHASES, Phase, Route, Work};
-pub use system::SystemName;
+pub use phase::{PHASES, Phase, Route, SystemName, Work};

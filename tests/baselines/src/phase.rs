@@ -1,8 +1,47 @@
 //! The phases of a round, which are the rows of the table.
 
+use clap::ValueEnum;
 use pygmy_bench::Mix;
 
-use crate::system::SystemName;
+/// A system to measure.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub enum SystemName {
+    /// Pygmy, three nodes
+    Pygmy,
+    /// etcd, three members with default settings
+    Etcd,
+    /// PostgreSQL, a primary and two standbys, one of which must sync each commit
+    Postgres,
+    /// A bare HTTP server on one thread
+    Hello,
+}
+
+impl SystemName {
+    /// Whether this is another store, with which Pygmy is compared.
+    pub fn is_baseline(self) -> bool {
+        matches!(self, Self::Etcd | Self::Postgres)
+    }
+
+    /// The name in results.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Pygmy => "pygmy",
+            Self::Etcd => "etcd",
+            Self::Postgres => "postgres",
+            Self::Hello => "hello",
+        }
+    }
+
+    /// The name in documents.
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::Pygmy => "Pygmy",
+            Self::Etcd => "etcd",
+            Self::Postgres => "PostgreSQL",
+            Self::Hello => "bare HTTP server",
+        }
+    }
+}
 
 /// The route of operations to Pygmy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -14,9 +14,10 @@ use pygmy_bench::{End, Items, Mix, Outcome, Plan};
 
 use crate::{
     machine::{Machine, Ticks},
-    phase::{BATCH, PHASES, Phase, Work},
+    measured::Measured,
+    phase::{BATCH, PHASES, Phase, SystemName, Work},
     results::{Line, Measurement, Results, Settings},
-    system::{Measured, StartSettings, System, SystemName},
+    system::{StartSettings, System},
 };
 
 /// The timeout of one operation.
@@ -171,8 +172,9 @@ impl Systems {
                         tokio::time::sleep(PAUSE_OF_SYSTEM).await;
                     }
                     let before = Ticks::now();
-                    let measured =
-                        system.measure(phase.work, &plan(spec, phase, round), spec).await;
+                    let measured = system
+                        .measure(phase.work, &plan(spec, phase, round), spec.holds, spec.customers)
+                        .await;
                     let steal_share = before.and_then(|before| Ticks::now()?.steal_share(before));
                     match measured {
                         Ok(measured) => {

@@ -1,63 +1,21 @@
 //! The measured systems and their common operations.
 
-use std::{collections::BTreeMap, path::PathBuf, time::Duration};
+use std::{path::PathBuf, time::Duration};
 
 use anyhow::{Result, bail};
-use clap::ValueEnum;
-use pygmy_bench::{Fault, Items, Outcome, Plan, Target, prepare, run};
-use serde_json::Value;
+use pygmy_bench::{Fault, Items, Plan, prepare};
 
 use crate::{
     checkout::measure_checked,
     drop_sale, expiry,
     hello::Hello,
-    phase::{Route, Work},
+    measured::{Measured, measure},
+    phase::{Route, SystemName, Work},
     pygmy_cluster::PygmyCluster,
-    run::RunSpec,
     secured_cluster::SecuredCluster,
 };
 #[cfg(feature = "baselines")]
 use crate::{etcd::Etcd, postgres::Postgres};
-
-/// A system to measure.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
-pub enum SystemName {
-    /// Pygmy, three nodes
-    Pygmy,
-    /// etcd, three members with default settings
-    Etcd,
-    /// PostgreSQL, a primary and two standbys, one of which must sync each commit
-    Postgres,
-    /// A bare HTTP server on one thread
-    Hello,
-}
-
-impl SystemName {
-    /// Whether this is another store, with which Pygmy is compared.
-    pub fn is_baseline(self) -> bool {
-        matches!(self, Self::Etcd | Self::Postgres)
-    }
-
-    /// The name in results.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Pygmy => "pygmy",
-            Self::Etcd => "etcd",
-            Self::Postgres => "postgres",
-            Self::Hello => "hello",
-        }
-    }
-
-    /// The name in documents.
-    pub fn title(self) -> &'static str {
-        match self {
-            Self::Pygmy => "Pygmy",
-            Self::Etcd => "etcd",
-            Self::Postgres => "PostgreSQL",
-            Self::Hello => "bare HTTP server",
-        }
-    }
-}
 
 /// The settings with which all systems are started.
 #[derive(Debug, Clone)]
@@ -69,21 +27,6 @@ pub(crate) struct StartSettings {
     /// The timeout of one operation.
     pub(crate) timeout: Duration,
     pub(crate) items: Items,
-}
-
-/// The result of one measurement.
-pub(crate) struct Measured {
-    pub(crate) outcome: Outcome,
-    /// See [`Measurement::server_cpu_us`](crate::results::Measurement::server_cpu_us).
-    pub(crate) server_cpu_us: BTreeMap<String, f64>,
-    /// The figures that only its phase has.
-    pub(crate) further: Vec<(&'static str, Value)>,
-}
-
-impl From<Outcome> for Measured {
-    fn from(outcome: Outcome) -> Self {
-        Self { outcome, server_cpu_us: BTreeMap::new(), further: Vec::new() }
-    }
 }
 
 /// A running system.
@@ -163,7 +106,8 @@ impl System {
         &mut self,
         work: Work,
         plan: &Plan,
-        spec: &RunSpec,
+        holds: u32,
+        customers: u32,
     ) -> Result<Measured> {
         match self {
             Self::Pygmy(pygmy) => match work {
@@ -172,8 +116,8 @@ impl System {
                 _ => measure(&pygmy.direct, plan).await,
             },
             Self::SecuredPygmy(pygmy) => match work {
-                Work::Expiry => expiry::measure(pygmy, plan, spec.holds).await,
-                Work::Drop => drop_sale::measure(pygmy, spec.customers, plan.clients).await,
+                Work::Expiry => expiry::measure(pygmy, plan, holds).await,
+                Work::Drop => drop_sale::measure(pygmy, customers, plan.clients).await,
                 _ => measure_checked(&**pygmy, plan).await,
             },
             Self::Hello(hello) => measure(&hello.target, plan).await,
@@ -198,11 +142,4 @@ impl System {
             Self::Postgres(postgres) => postgres.stop().await,
         }
     }
-}
-
-pub(crate) async fn measure<T: Target>(target: &T, plan: &Plan) -> Result<Measured> {
-    if let Err((kind, Fault { code, detail, .. })) = plan.check(target).await {
-        bail!("the first {} failed: {detail} ({code})", kind.name());
-    }
-    Ok(run(target, plan, |_| {}, std::future::pending()).await?.into())
 }

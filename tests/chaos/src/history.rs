@@ -12,7 +12,7 @@ mod reads;
 mod time;
 mod writes;
 
-use std::fmt;
+use std::{collections::BTreeMap, fmt};
 
 pub use self::{
     carts::{CART_ITEM, CART_LIMIT, CART_STOCK, CartReply, CartRequest, CartWrite},
@@ -26,7 +26,6 @@ pub use self::{
     time::{Clock, LogTimeMs, Moment, Span},
     writes::{Attempt, BuyReply, Line, Lines, StockChange, StockOutcome},
 };
-use crate::protocol::Violations;
 
 /// An index of the replicated log.
 pub type LogIndex = u64;
@@ -104,4 +103,27 @@ pub struct History {
     pub reservation_ends: Vec<ReservationEnd>,
     /// Replies that violate the rules of the interface.
     pub violations: Violations,
+}
+
+/// The most examples of one kind of violation. Further ones are only counted.
+const EXAMPLES_MAX: usize = 5;
+
+/// Violations of the interface's rules.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Violations {
+    /// The number of checked replies.
+    pub examined: u64,
+    /// For each violated rule, the number of violations and the first examples.
+    pub kinds: BTreeMap<&'static str, (u64, Vec<String>)>,
+}
+
+impl Violations {
+    /// Records a violation.
+    pub fn add(&mut self, rule: &'static str, example: impl FnOnce() -> String) {
+        let (count, examples) = self.kinds.entry(rule).or_default();
+        *count += 1;
+        if examples.len() < EXAMPLES_MAX {
+            examples.push(example());
+        }
+    }
 }

@@ -21,30 +21,10 @@ pub use self::{
     orders::{key_of, lines_of},
     reads::ItemSeen,
 };
-use crate::client::{Failure, Reply};
-
-/// The most examples of one kind of violation. Further ones are only counted.
-const EXAMPLES_MAX: usize = 5;
-
-/// Violations of the interface's rules.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Violations {
-    /// The number of checked replies.
-    pub examined: u64,
-    /// For each violated rule, the number of violations and the first examples.
-    pub kinds: BTreeMap<&'static str, (u64, Vec<String>)>,
-}
-
-impl Violations {
-    /// Records a violation.
-    pub fn add(&mut self, rule: &'static str, example: impl FnOnce() -> String) {
-        let (count, examples) = self.kinds.entry(rule).or_default();
-        *count += 1;
-        if examples.len() < EXAMPLES_MAX {
-            examples.push(example());
-        }
-    }
-}
+use crate::{
+    client::{Failure, Reply},
+    history::Violations,
+};
 
 /// Counts, checks and interprets every reply.
 #[derive(Debug, Default)]

@@ -95,7 +95,7 @@ fn hanging_leader_yields_to_majority_with_laggard() {
 fn join_with_wrong_address_warns_and_can_be_corrected() {
     check(Profile::quiet(3), |cluster| async move {
         cluster.slot(2).has_wrong_address = true;
-        operator::join_again(&cluster, 2);
+        cluster.join_again(2);
         within(10, "a warning", || warns(&cluster, 2, "the leader does not reach node3")).await;
         cluster.kill(2, End::Kill);
         cluster.slot(2).has_wrong_address = false;
@@ -108,7 +108,7 @@ fn join_with_wrong_address_warns_and_can_be_corrected() {
 fn removed_member_with_empty_log_stops() {
     check(Profile::quiet(3), |cluster| async move {
         cluster.slot(2).has_wrong_address = true;
-        operator::join_again(&cluster, 2);
+        cluster.join_again(2);
         within(10, "it has joined", || async { cluster.node(2).is_some() }).await;
         let (member, starts) = (cluster.node(2).unwrap().id().to_string(), cluster.slot(2).starts);
         let remove = MemberChange { action: Action::Remove, member, force: true };
@@ -125,7 +125,7 @@ fn larger_disk_replaces_one_of_full_disks() {
         cluster.slots().for_each(|slot| cluster.set_free_bytes(slot, Some(FULL_FREE_BYTES[1])));
         within(5, "the disks are full", || warns(&cluster, 0, "node3 is full")).await;
         cluster.set_free_bytes(2, None);
-        operator::join_again(&cluster, 2);
+        cluster.join_again(2);
         await_voter(&cluster, 2).await;
     });
 }
@@ -167,7 +167,7 @@ fn demotion_of_joining_member_is_refused() {
         buy_many(&cluster, 0, "before", 200).await;
         cluster.slot(4).may_be_removed = true;
         change(&cluster, Action::Remove, 4).await.unwrap();
-        operator::join_again(&cluster, 4);
+        cluster.join_again(4);
         within(10, "it has joined", || async { cluster.node(4).is_some() }).await;
         Runtime::sleep(Duration::from_millis(100)).await;
         let result = change(&cluster, Action::Demote, 4).await;
@@ -183,7 +183,7 @@ fn demotion_of_silent_joining_member_lasts() {
     check(Profile::quiet(5), |cluster| async move {
         change(&cluster, Action::Remove, 4).await.unwrap();
         cluster.slot(4).has_wrong_address = true;
-        operator::join_again(&cluster, 4);
+        cluster.join_again(4);
         within(10, "it has joined", || async { cluster.node(4).is_some() }).await;
         change(&cluster, Action::Demote, 4).await.unwrap();
         change(&cluster, Action::Transfer, 1).await.unwrap();
@@ -253,7 +253,7 @@ fn join_waits_for_space_on_its_own_disk() {
             change(&cluster, Action::Remove, slot).await.unwrap();
         }
         [2, 3].into_iter().for_each(|n| cluster.set_free_bytes(n, Some(FULL_FREE_BYTES[1])));
-        operator::join_again(&cluster, 3);
+        cluster.join_again(3);
         Runtime::sleep(5 * SECOND).await;
         buy_many(&cluster, 0, "after", 3).await;
         cluster.set_free_bytes(3, None);
@@ -352,7 +352,7 @@ pub(super) fn from_first_slot(node: &SimNode, request: &PeerRequest<Sim>) -> (Ca
 #[test]
 fn join_does_not_complete_interrupted_replacement() {
     check(Profile::quiet(5), |cluster| async move {
-        operator::join_again(&cluster, 4);
+        cluster.join_again(4);
         within(10, "it has joined", || async { cluster.node(4).is_some() }).await;
         Runtime::sleep(Duration::from_millis(100)).await;
         cluster.network.cut_at_membership(host(0), (2..4).map(host).collect());
@@ -373,7 +373,7 @@ fn interrupted_join_frees_no_id() {
     check(Profile::quiet(5), |cluster| async move {
         change(&cluster, Action::Demote, 4).await.unwrap();
         cluster.network.cut_at_membership(host(0), (2..4).map(host).collect());
-        operator::join_again(&cluster, 4);
+        cluster.join_again(4);
         within(10, "the removal arrives", || async {
             cluster.node(1).unwrap().members().len() < 5
         })

@@ -10,7 +10,6 @@ use super::{
 };
 use crate::{
     cluster::{End, SimCluster},
-    operator,
     profile::Profile,
     runtime::Runtime,
     slot::host,
@@ -130,7 +129,7 @@ async fn copy_before_joins(cluster: &Cluster) -> MemoryVolume {
         cluster.kill(slot, End::Kill);
     }
     let copy = cluster.slot(0).volume.fork();
-    [1, 2].into_iter().for_each(|slot| operator::join_again(cluster, slot));
+    [1, 2].into_iter().for_each(|slot| cluster.join_again(slot));
     for slot in [1, 2] {
         await_voter(cluster, slot).await;
     }
@@ -170,7 +169,7 @@ fn copy_from_before_joins_sells_nothing() {
 fn copy_with_former_id_sells_nothing() {
     check(Profile::quiet(3), |cluster| async move {
         let copy = copy_before_joins(&cluster).await;
-        operator::join_again(&cluster, 0);
+        cluster.join_again(0);
         await_voter(&cluster, 0).await;
         cluster.kill(0, End::Kill);
         cluster.slot(0).lists_only_itself = true;
@@ -212,7 +211,7 @@ fn copy_that_reaches_no_member_is_told() {
         let copy = cluster.slot(0).volume.fork();
         for slot in [1, 2] {
             cluster.slot(slot).moves += 1;
-            operator::join_again(&cluster, slot);
+            cluster.join_again(slot);
             Runtime::sleep(5 * SECOND).await;
             await_voter(&cluster, slot).await;
         }

@@ -10,7 +10,7 @@ use crate::{cluster::End, operator, profile::Profile, runtime::Runtime, slot::ho
 fn moved_member_finds_leader_that_joined_meanwhile() {
     check(Profile::quiet(5), |cluster| async move {
         cluster.kill(2, End::Kill);
-        operator::join_again(&cluster, 1);
+        cluster.join_again(1);
         await_voter(&cluster, 1).await;
         change(&cluster, Action::Transfer, 1).await.unwrap();
         cluster.slot(2).moves += 1;
@@ -26,7 +26,7 @@ fn join_finds_moved_leader_despite_stale_hint() {
         cluster.set_hanging(4, true);
         buy_many(&cluster, 0, "before", 3).await;
         cluster.isolate(1, true, true);
-        operator::join_again(&cluster, 1);
+        cluster.join_again(1);
         Runtime::sleep(SECOND).await;
         operator::move_node(&cluster, 0);
         buy_many(&cluster, 0, "moved", 1).await;
@@ -63,7 +63,7 @@ fn move_is_announced_again_if_its_entry_is_lost() {
 fn moved_member_reaches_unknown_member_without_leader() {
     check(Profile::quiet(5), |cluster| async move {
         cluster.kill(4, End::Kill);
-        operator::join_again(&cluster, 1);
+        cluster.join_again(1);
         await_voter(&cluster, 1).await;
         buy_many(&cluster, 0, "before", 1).await;
         cluster.kill(3, End::Kill);

@@ -15,10 +15,7 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-use super::{
-    Extent, FaultKind, Variant,
-    plan::{PlannedFault, minority},
-};
+use super::{Extent, FaultKind, Variant, partition::minority, plan::PlannedFault};
 use crate::{
     cluster::{Cluster, Storage},
     history::{Clock, Moment},

@@ -5,7 +5,7 @@ use std::fmt;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use super::{Extent, plan::minority};
+use super::Extent;
 
 /// The shape of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -89,6 +89,11 @@ impl fmt::Display for Partition {
             Self::Bridge => "bridge",
         })
     }
+}
+
+/// The most nodes that can fail while the others are a quorum.
+pub fn minority(nodes: usize) -> usize {
+    nodes.saturating_sub(1) / 2
 }
 
 #[cfg(test)]

@@ -11,7 +11,10 @@ use anyhow::{Result, bail};
 use rand::{Rng, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
 
-use super::{Extent, FaultKind, Variant, partition::Partition};
+use super::{
+    Extent, FaultKind, Variant,
+    partition::{Partition, minority},
+};
 
 /// Faults that do not fit into the run are shortened, but not below this part of their full length.
 const SCALE_MIN: f64 = 0.2;
@@ -63,11 +66,6 @@ impl fmt::Display for Slow {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "{} ms{}", self.delay_ms, if self.everywhere { " everywhere" } else { "" })
     }
-}
-
-/// The most nodes that can fail while the others are a quorum.
-pub fn minority(nodes: usize) -> usize {
-    nodes.saturating_sub(1) / 2
 }
 
 /// Plans the faults of a run of this length.

@@ -8,7 +8,7 @@ use std::{
 use openraft_rt::{AsyncRuntime, Instant};
 use openraft_rt_sim::SimRuntime;
 
-use crate::runtime::monotonic_gain;
+use super::monotonic_gain;
 
 type SimInstant = <SimRuntime as AsyncRuntime>::Instant;
 
