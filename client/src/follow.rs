@@ -18,7 +18,7 @@ use reqwest::Url;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, HeaderValue};
 
 use crate::{
-    Client, add_query,
+    ChangeQuery, Client, add_query,
     api::{Change, ChangeDetails, ChangeDetailsPage, ChangePage, Problem, header},
     error::{ClientError, Failure},
     event_stream::{CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
@@ -33,18 +33,6 @@ const SILENCE_MAX: Duration = Duration::from_secs(35);
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 /// The longest pause before a new connection.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
-
-/// The changes that [`Client::changes`] lists.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ChangeQuery {
-    /// Only changes after this log index. Without it the page is empty, and its `next_after` is the
-    /// present end of the log.
-    pub after: Option<u64>,
-    /// Only these kinds: `item`, `order`, `reservation`, `policy`. Empty for all kinds.
-    pub kinds: Vec<String>,
-    /// Rows of the page, 1 to 1000; 100 by default. All changes of one log index are on one page.
-    pub limit: Option<usize>,
-}
 
 /// A subscription to the change feed of a store, from [`Client::follow`].
 ///

@@ -3,7 +3,7 @@
 use reqwest::{Method, Url};
 
 use crate::{
-    Client, ClientError, Precondition, add_query,
+    Client, ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, add_query,
     api::{
         ChangeStock, ItemDetails, ItemDetailsPage, LedgerPage, NewItemBody, PAGE_LIMIT_MAX,
         PatchItemBody, PricesDetails, PutItemBody, Topics,
@@ -11,59 +11,6 @@ use crate::{
     condition_headers,
     send::Call,
 };
-
-/// The items that [`Client::items`] lists.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ItemQuery {
-    /// Only items of this topic.
-    pub topic: Option<String>,
-    /// Only items with words that begin with each of these, in any order, in title or topic.
-    pub q: Option<String>,
-    /// Only available items, or only sold-out ones.
-    pub in_stock: Option<bool>,
-    /// `id`, `title`, `price` or `updated`; with a leading `-` in descending order.
-    pub sort: Option<String>,
-    /// Rows of the page, 1 to 1000; 100 by default.
-    pub limit: Option<usize>,
-    /// The `next_cursor` of the previous page.
-    pub cursor: Option<String>,
-}
-
-/// The items that [`Client::items_details`] lists: [`ItemQuery`] with all filters.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct ItemFilter {
-    /// The filters of the first release, the sort order and the page.
-    pub query: ItemQuery,
-    /// Only the item with exactly this SKU.
-    pub sku: Option<String>,
-    /// Only items with fewer available units.
-    pub available_below: Option<u64>,
-    /// Only items that are for sale, or only the others.
-    pub active: Option<bool>,
-}
-
-impl ItemFilter {
-    /// The item with a SKU.
-    pub fn of_sku(sku: impl Into<String>) -> Self {
-        Self { sku: Some(sku.into()), ..Self::default() }
-    }
-}
-
-impl From<ItemQuery> for ItemFilter {
-    fn from(query: ItemQuery) -> Self {
-        Self { query, ..Self::default() }
-    }
-}
-
-/// The page that [`Client::ledger`] returns.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct LedgerQuery {
-    /// Rows of the page, 1 to 1000; 100 by default.
-    pub limit: Option<usize>,
-    /// The `next_cursor` of the previous page.
-    pub cursor: Option<String>,
-}
 
 impl Client {
     /// [`Client::items`] with all filters, and all fields of the items.

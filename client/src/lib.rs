@@ -46,6 +46,7 @@ mod echo;
 mod error;
 mod events;
 mod files;
+mod filters;
 mod follow;
 mod items;
 mod legacy;
@@ -53,6 +54,7 @@ mod liveness;
 mod lookups;
 mod orders;
 mod pending;
+mod request_error;
 mod reservations;
 mod send;
 #[cfg(test)]
@@ -89,15 +91,16 @@ pub use self::{
     cluster::{PolicyInForce, Readiness},
     error::{ClientError, Failure},
     files::{ExportFile, Exported, FileFormat, ImportFile, ImportOptions},
-    follow::{ChangeQuery, Follow, FollowDetails},
-    items::{ItemFilter, ItemQuery, LedgerQuery},
+    filters::{
+        ChangeQuery, ItemFilter, ItemQuery, LedgerQuery, OrderFilter, OrderQuery,
+        ReservationFilter, ReservationQuery,
+    },
+    follow::{Follow, FollowDetails},
     legacy::{Lookup, Purchase, SearchReply},
-    orders::{OrderFilter, OrderQuery},
-    pending::Pending,
-    reservations::{ReservationFilter, ReservationQuery},
     send::Timeouts,
     tls::Trust,
     tokens::Bearer,
+    unsettled::Pending,
 };
 
 /// Timeout of a request for the cluster's status, which names the leader.

@@ -3,7 +3,7 @@
 use reqwest::Method;
 
 use crate::{
-    Client, ClientError, Failure, Precondition,
+    Client, ClientError, Failure, OrderFilter, Precondition,
     api::{
         CancelOrder, EraseCustomer, ErasedCustomer, NewOrderBatchBody, NewOrderBody,
         OrderBatchDetails, OrderDetails, OrderDetailsPage, PatchOrder, ReturnOrder,
@@ -11,67 +11,6 @@ use crate::{
     attempts::without_assurance,
     request::{self, GetOrder, ListOrders, PlaceOrder, PlaceOrders, Request},
 };
-
-/// The orders that [`Client::orders`] lists.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct OrderQuery {
-    /// Only orders with a line of this item.
-    pub item: Option<u64>,
-    /// Only orders of this customer.
-    pub customer: Option<String>,
-    /// Only orders with this status: `placed` or `cancelled`.
-    pub status: Option<String>,
-    /// Only orders placed at this time or later, in RFC 3339.
-    pub from: Option<String>,
-    /// Only orders placed before this time, in RFC 3339.
-    pub to: Option<String>,
-    /// Rows of the page, 1 to 1000; 100 by default.
-    pub limit: Option<usize>,
-    /// The `next_cursor` of the previous page.
-    pub cursor: Option<String>,
-}
-
-/// The orders that [`Client::orders_details`] lists: [`OrderQuery`] with all filters.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct OrderFilter {
-    /// The filters of the first release, and the page. Its times can also be dates, like
-    /// `2026-12-18`.
-    pub query: OrderQuery,
-    /// Only orders with exactly this reference.
-    pub reference: Option<String>,
-    /// Only orders with exactly this label.
-    pub label: Option<String>,
-    /// The newest orders first.
-    pub newest_first: bool,
-    /// Only orders with a line of the item that has this SKU.
-    pub sku: Option<String>,
-    /// Only open orders in this state: `ready` or `waiting`.
-    pub fulfillment: Option<String>,
-    /// Only orders whose customer contains each word of this text, whatever its case and accents.
-    pub customer_contains: Option<String>,
-    /// The time zone of dates, such as `Europe/Berlin`. `None` means UTC.
-    pub time_zone: Option<String>,
-}
-
-impl OrderFilter {
-    /// The orders of one customer. Unlike the optional field, it cannot list those of all customers
-    /// by mistake, not even with an empty name.
-    pub fn of_customer(customer: impl Into<String>) -> Self {
-        OrderQuery { customer: Some(customer.into()), ..OrderQuery::default() }.into()
-    }
-
-    /// The orders with a reference, newest first.
-    pub fn of_reference(reference: impl Into<String>) -> Self {
-        Self { reference: Some(reference.into()), newest_first: true, ..Self::default() }
-    }
-}
-
-impl From<OrderQuery> for OrderFilter {
-    fn from(query: OrderQuery) -> Self {
-        Self { query, ..Self::default() }
-    }
-}
 
 impl Client {
     /// [`Client::place_order_with_key`] with all fields.

@@ -1,34 +1,10 @@
 //! Writes that outlive their process.
 
-use serde::{Deserialize, Serialize};
-
 use crate::{
     Client, ClientError, Failure, is_key,
     request::{Request, RequestError},
+    unsettled::Pending,
 };
-
-/// What any process needs, besides the request, to retry a write safely. Store both together.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Pending {
-    /// The idempotency key.
-    pub key: String,
-    /// A log index from before the first attempt.
-    pub since: u64,
-    /// The only cluster that may apply the write; `None` if no server has named one.
-    pub cluster: Option<String>,
-}
-
-impl Pending {
-    /// Combines it with what another call knows of the same key.
-    pub(super) fn with_known(mut self, known: Option<Self>) -> Self {
-        if let Some(known) = known {
-            self.since = self.since.min(known.since);
-            self.cluster = self.cluster.or(known.cluster);
-        }
-        self
-    }
-}
 
 impl Client {
     /// Dates a write with a new key, so that it can be stored before its first attempt. Send it

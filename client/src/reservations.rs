@@ -1,41 +1,13 @@
 //! Reservations.
 
 use crate::{
-    Client, ClientError,
+    Client, ClientError, ReservationFilter,
     api::{
         ConfirmReservation, ExtendReservation, NewReservationBody, OrderDetails,
         ReservationDetails, ReservationDetailsPage,
     },
     request::{Confirm, Extend, GetReservation, ListReservations, Release, Request, Reserve},
 };
-
-/// The reservations that [`Client::reservations`] lists.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ReservationQuery {
-    /// Only reservations with this status: `held`, `confirmed`, `released` or `expired`.
-    pub status: Option<String>,
-    /// Rows of the page, 1 to 1000; 100 by default.
-    pub limit: Option<usize>,
-    /// The `next_cursor` of the previous page.
-    pub cursor: Option<String>,
-}
-
-/// The reservations that [`Client::reservations_details`] lists: [`ReservationQuery`] with all
-/// filters.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct ReservationFilter {
-    /// The filter of the first release, and the page.
-    pub query: ReservationQuery,
-    /// Only reservations of this customer.
-    pub customer: Option<String>,
-}
-
-impl From<ReservationQuery> for ReservationFilter {
-    fn from(query: ReservationQuery) -> Self {
-        Self { query, ..Self::default() }
-    }
-}
 
 impl Client {
     /// [`Client::reserve_with_key`] with all fields.

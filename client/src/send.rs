@@ -17,7 +17,7 @@ use crate::{
     attempts::{Answered, Attempt, without_assurance},
     echo::{Echo, is_of_store},
     error::{ClientError, Failure},
-    request::RequestError,
+    request_error::RequestError,
     unsettled::{PendingWrite, Succeeded},
 };
 

@@ -8,13 +8,37 @@ use std::{
 };
 
 use reqwest::header::{HeaderMap, HeaderValue};
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use crate::{
-    Client, Pending,
+    Client,
     api::header,
     attempts::{Attempt, WriteAttempts},
 };
+
+/// What any process needs, besides the request, to retry a write safely. Store both together.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Pending {
+    /// The idempotency key.
+    pub key: String,
+    /// A log index from before the first attempt.
+    pub since: u64,
+    /// The only cluster that may apply the write; `None` if no server has named one.
+    pub cluster: Option<String>,
+}
+
+impl Pending {
+    /// Combines it with what another call knows of the same key.
+    fn with_known(mut self, known: Option<Self>) -> Self {
+        if let Some(known) = known {
+            self.since = self.since.min(known.since);
+            self.cluster = self.cluster.or(known.cluster);
+        }
+        self
+    }
+}
 
 /// A log index is recent for this time. With an old one, the store may refuse a retry although it
 /// has all keys since the first attempt.

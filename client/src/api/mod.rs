@@ -6,6 +6,7 @@
 mod amendments;
 mod batches;
 mod changes;
+mod closed;
 mod cluster;
 mod cluster_settings;
 mod confirmations;
@@ -72,7 +73,7 @@ pub use reservations::{
 pub use stock::{ChangeStock, LedgerPage, LedgerRow, StockPolicy};
 pub use tokens::{CreateToken, CreatedToken, Identity, Scope, Token, Tokens};
 
-pub use crate::compat::{
+pub use closed::{
     amendments::{CancelOrder, ReturnOrder, ReturnedLine},
     batches::{NewBatchOrder, NewOrderBatch, OrderBatch, OrderResult},
     changes::{Change, ChangePage},

@@ -1,85 +1,34 @@
-//! Rows and results of imports.
+//! Imports.
 
-use serde::{Deserialize, Serialize};
+use std::io;
 
-use crate::api::{ImportReport, ItemFileRow, RowProblem};
+use bytes::Bytes;
+use futures_util::Stream;
 
-/// A row of an import or export of items.
-///
-/// [`ItemFileRow`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct ItemRow {
-    /// The item number.
-    pub id: u64,
-    /// The title.
-    pub title: String,
-    /// The topic it is listed under.
-    pub topic: String,
-    /// Price in cents.
-    pub price_cents: u64,
-    /// Units in stock.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub stock: Option<u64>,
-}
+use crate::{
+    Client, ClientError, Failure, ImportFile, ImportOptions,
+    api::{Import, WriteOutcome},
+};
 
-impl From<ItemRow> for ItemFileRow {
-    fn from(ItemRow { id, title, topic, price_cents, stock }: ItemRow) -> Self {
-        Self { id: Some(id), title, topic, price_cents, stock, ..Self::default() }
-    }
-}
-
-/// The result of `POST /v1/import`.
-///
-/// [`ImportReport`] also has the fields that later versions added.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Import {
-    /// Whether this was a dry run, which changes nothing.
-    pub dry_run: bool,
-    /// Rows of the file, without the header line and empty lines.
-    pub rows: u64,
-    /// Created items.
-    pub created: u64,
-    /// Replaced items that differ from before.
-    pub replaced: u64,
-    /// Rows that equal the present item.
-    pub unchanged: u64,
-    /// Refused rows; the others were imported.
-    pub refused: u64,
-    /// The problems of refused rows, by line.
-    pub problems: Vec<RowProblem>,
-    /// Refused rows that `problems` leaves out.
-    pub problems_left_out: u64,
-}
-
-impl From<Import> for ImportReport {
-    fn from(import: Import) -> Self {
-        Self {
-            dry_run: import.dry_run,
-            rows: import.rows,
-            created: import.created,
-            replaced: import.replaced,
-            unchanged: import.unchanged,
-            refused: import.refused,
-            problems: import.problems,
-            problems_left_out: import.problems_left_out,
-            ..Self::default()
-        }
-    }
-}
-
-impl From<ImportReport> for Import {
-    fn from(report: ImportReport) -> Self {
-        Self {
-            dry_run: report.dry_run,
-            rows: report.rows,
-            created: report.created,
-            replaced: report.replaced,
-            unchanged: report.unchanged,
-            refused: report.refused,
-            problems: report.problems,
-            problems_left_out: report.problems_left_out,
+impl Client {
+    /// Creates or replaces items from a file. It is not retried: after an error a part of the rows
+    /// may have been imported. Another import of the same file with the same key continues, and
+    /// repeats no row.
+    pub async fn import(
+        &self,
+        file: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
+        options: ImportOptions,
+        key: &str,
+    ) -> Result<Import, ClientError> {
+        match self.import_file(file, &ImportFile::from(options), key).await {
+            Ok(report) => Ok(report.into()),
+            // An error within the file: the rows before it were imported.
+            Err(ClientError::Refused(problem))
+                if problem.outcome == Some(WriteOutcome::Unknown) =>
+            {
+                Err(self.unknown(key, Failure::Problem(problem)))
+            }
+            Err(error) => Err(error),
         }
     }
 }

@@ -1,252 +1,143 @@
-//! Items and their prices.
+//! Items.
 
-use serde::{Deserialize, Serialize};
-
-#[cfg(doc)]
-use crate::api::ItemDetailsPage;
-use crate::api::{
-    ItemDetails, Metadata, NewItemBody, PatchItemBody, Price, PricesDetails, PutItemBody, object,
+use crate::{
+    Client, ClientError, ItemQuery, Precondition,
+    api::{ChangeStock, Item, ItemPage, NewItem, PatchItem, Prices, PutItem},
 };
 
-/// An item.
-///
-/// [`ItemDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Item {
-    /// The item number.
-    pub id: u64,
-    /// The title.
-    pub title: String,
-    /// The topic it is listed under.
-    pub topic: String,
-    /// Price in cents.
-    pub price_cents: u64,
-    /// Units in stock, including reserved ones.
-    pub stock: u64,
-    /// Units held by reservations.
-    pub reserved: u64,
-    /// `stock - reserved`: units that can be sold now.
-    pub available: u64,
-    /// Log index of the last change; the item's ETag.
-    pub version: u64,
-    /// When the item was created: log time, RFC 3339 UTC.
-    pub created_at: String,
-    /// When the item last changed: log time, RFC 3339 UTC.
-    pub updated_at: String,
-}
-
-impl ItemDetails {
-    /// The item with a SKU, and without the other fields that later versions added.
-    #[doc(hidden)]
-    pub fn new(item: Item, sku: Option<String>) -> Self {
-        let Item { id, title, topic, price_cents, stock, reserved, available, .. } = item;
-        let Item { version, created_at, updated_at, .. } = item;
-        Self {
-            id,
-            sku,
-            title,
-            topic,
-            price_cents,
-            stock,
-            reserved,
-            available,
-            version,
-            created_at,
-            updated_at,
-            metadata: Metadata::default(),
-            backorder_limit: 0,
-            customer_limit: 0,
-            backordered: 0,
-            ..Default::default()
-        }
+impl Client {
+    /// A page of items.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::ItemQuery;
+    /// let query = ItemQuery { topic: Some("Misc".into()), ..ItemQuery::default() };
+    /// for item in store.items(&query).await?.items {
+    ///     println!("{} {} ({} left)", item.id, item.title, item.available);
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn items(&self, query: &ItemQuery) -> Result<ItemPage, ClientError> {
+        self.read(self.items_url(query)).await
     }
-}
 
-impl From<ItemDetails> for Item {
-    fn from(item: ItemDetails) -> Self {
-        let ItemDetails { id, title, topic, price_cents, stock, reserved, available, .. } = item;
-        let ItemDetails { version, created_at, updated_at, .. } = item;
-        Self {
-            id,
-            title,
-            topic,
-            price_cents,
-            stock,
-            reserved,
-            available,
-            version,
-            created_at,
-            updated_at,
-        }
+    /// One item.
+    pub async fn item(&self, id: u64) -> Result<Item, ClientError> {
+        self.item_details(id).await.map(Item::from)
     }
-}
 
-/// `PUT /v1/items/{id}`.
-///
-/// [`PutItemBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct PutItem {
-    /// The title.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 1000, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub title: String,
-    /// The topic it is listed under.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub topic: String,
-    /// Price in cents.
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub price_cents: u64,
-    /// Units in stock. Without it, a new item has 0, and an item that is replaced keeps its own.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub stock: Option<u64>,
-}
-
-impl From<PutItem> for PutItemBody {
-    fn from(PutItem { title, topic, price_cents, stock }: PutItem) -> Self {
-        let mut item = Self::new(title, topic, price_cents);
-        item.stock = stock;
-        item
+    /// Creates or replaces an item.
+    pub async fn put_item(
+        &self,
+        id: u64,
+        item: &PutItem,
+        condition: Precondition,
+    ) -> Result<Item, ClientError> {
+        self.put_item_with_key(id, item, condition, &self.unused_key()).await
     }
-}
 
-/// `POST /v1/items`.
-///
-/// [`NewItemBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct NewItem {
-    /// The title.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 1000, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub title: String,
-    /// The topic it is listed under.
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub topic: String,
-    /// Price in cents.
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub price_cents: u64,
-    /// Units in stock; 0 if left out.
-    #[serde(default)]
-    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
-    pub stock: u64,
-}
-
-impl From<NewItem> for NewItemBody {
-    fn from(NewItem { title, topic, price_cents, stock }: NewItem) -> Self {
-        Self::new(title, topic, price_cents).stock(stock)
+    /// [`Client::put_item`] with the caller's own idempotency key.
+    pub async fn put_item_with_key(
+        &self,
+        id: u64,
+        item: &PutItem,
+        condition: Precondition,
+        key: &str,
+    ) -> Result<Item, ClientError> {
+        self.put_item_details(id, &item.clone().into(), condition, key).await.map(Item::from)
     }
-}
 
-/// `PATCH /v1/items/{id}`: a JSON merge patch (RFC 7396). Fields that are left out keep their
-/// values. None can be null, because every item has all of them.
-///
-/// [`PatchItemBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct PatchItem {
-    /// The new title.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(
-            nullable = false,
-            min_length = 1,
-            max_length = 1000,
-            pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-        )
-    )]
-    pub title: Option<String>,
-    /// The new topic.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(
-            nullable = false,
-            min_length = 1,
-            max_length = 200,
-            pattern = r"^[^\x00-\x1f\x7f-\x9f]+$"
-        )
-    )]
-    pub topic: Option<String>,
-    /// The new price in cents.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
-    #[cfg_attr(feature = "openapi", schema(nullable = false, maximum = 1_000_000_000_000u64))]
-    pub price_cents: Option<u64>,
-}
-
-impl From<PatchItem> for PatchItemBody {
-    fn from(PatchItem { title, topic, price_cents }: PatchItem) -> Self {
-        let mut patch = Self::default();
-        (patch.title, patch.topic, patch.price_cents) = (title, topic, price_cents);
-        patch
+    /// Changes an item's stock.
+    pub async fn change_stock(
+        &self,
+        id: u64,
+        change: &ChangeStock,
+        condition: Precondition,
+    ) -> Result<Item, ClientError> {
+        self.change_stock_with_key(id, change, condition, &self.unused_key()).await
     }
-}
 
-/// `GET /v1/items/{id}/prices`.
-///
-/// [`PricesDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Prices {
-    /// The retained prices, oldest first; the last one is in force.
-    pub prices: Vec<Price>,
-    /// The lowest price of the last 30 days. Null if the retained prices reach back neither 30 days
-    /// nor to the item's creation.
-    pub lowest_30_days_cents: Option<u64>,
-}
-
-impl PricesDetails {
-    /// The prices with all fields.
-    #[doc(hidden)]
-    pub fn new(prices: Prices, lowest_before_reduction_cents: Option<u64>) -> Self {
-        let Prices { prices, lowest_30_days_cents } = prices;
-        Self { prices, lowest_30_days_cents, lowest_before_reduction_cents }
+    /// [`Client::change_stock`] with the caller's own idempotency key.
+    pub async fn change_stock_with_key(
+        &self,
+        id: u64,
+        change: &ChangeStock,
+        condition: Precondition,
+        key: &str,
+    ) -> Result<Item, ClientError> {
+        self.change_stock_details(id, change, condition, key).await.map(Item::from)
     }
-}
 
-impl From<PricesDetails> for Prices {
-    fn from(prices: PricesDetails) -> Self {
-        let PricesDetails { prices, lowest_30_days_cents, .. } = prices;
-        Self { prices, lowest_30_days_cents }
+    /// Creates an item. The store assigns its number.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::api::NewItem;
+    /// let (title, topic) = ("Raft in Rhymes".into(), "Misc".into());
+    /// let item = NewItem { title, topic, price_cents: 1250, stock: 40 };
+    /// let item = store.create_item(&item).await?;
+    /// println!("item {} has version {}", item.id, item.version);
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn create_item(&self, item: &NewItem) -> Result<Item, ClientError> {
+        self.create_item_with_key(item, &self.unused_key()).await
     }
-}
 
-/// `GET /v1/items`.
-///
-/// [`ItemDetailsPage`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct ItemPage {
-    /// The rows.
-    pub items: Vec<Item>,
-    /// The `cursor` of the next page; null on the last page.
-    pub next_cursor: Option<String>,
+    /// [`Client::create_item`] with the caller's own idempotency key.
+    pub async fn create_item_with_key(
+        &self,
+        item: &NewItem,
+        key: &str,
+    ) -> Result<Item, ClientError> {
+        self.create_item_details(&item.clone().into(), key).await.map(Item::from)
+    }
+
+    /// Changes attributes of an item. Those that are `None` keep their values.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::api::PatchItem;
+    /// use pygmy_client::Precondition;
+    /// let item = store.item(5).await?;
+    /// let cheaper = PatchItem { price_cents: Some(item.price_cents / 2), ..PatchItem::default() };
+    /// // Refused if the item has changed since it was read.
+    /// store.patch_item(5, &cheaper, Precondition::Version(item.version)).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn patch_item(
+        &self,
+        id: u64,
+        patch: &PatchItem,
+        condition: Precondition,
+    ) -> Result<Item, ClientError> {
+        self.patch_item_with_key(id, patch, condition, &self.unused_key()).await
+    }
+
+    /// [`Client::patch_item`] with the caller's own idempotency key.
+    pub async fn patch_item_with_key(
+        &self,
+        id: u64,
+        patch: &PatchItem,
+        condition: Precondition,
+        key: &str,
+    ) -> Result<Item, ClientError> {
+        self.patch_item_details(id, &patch.clone().into(), condition, key).await.map(Item::from)
+    }
+
+    /// The price history of an item, and its lowest price of the last 30 days.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// for price in store.prices(5).await?.prices {
+    ///     println!("{} cents from {}", price.price_cents, price.from);
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn prices(&self, id: u64) -> Result<Prices, ClientError> {
+        self.prices_details(id).await.map(Prices::from)
+    }
 }

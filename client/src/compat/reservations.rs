@@ -1,134 +1,80 @@
 //! Reservations.
 
-use serde::{Deserialize, Serialize};
-
-#[cfg(doc)]
-use crate::api::ReservationDetailsPage;
-use crate::api::{
-    Metadata, NewOrderLine, NewOrderLineBody, NewReservationBody, OrderLine, OrderLineDetails,
-    ReservationDetails, object, reservation_ttl_default,
+use crate::{
+    Client, ClientError, ReservationQuery,
+    api::{ExtendReservation, NewReservation, Order, Reservation, ReservationPage},
+    request::{Confirm, Request},
 };
 
-/// `POST /v1/reservations`.
-///
-/// [`NewReservationBody`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct NewReservation {
-    /// The reserved items; all lines are reserved, or none.
-    #[serde(deserialize_with = "object::list")]
-    #[cfg_attr(feature = "openapi", schema(min_items = 1, max_items = 100))]
-    pub lines: Vec<NewOrderLine>,
-    /// Seconds until it expires. The policy sets the maximum.
-    #[serde(default = "reservation_ttl_default")]
-    #[cfg_attr(feature = "openapi", schema(minimum = 1, default = 900))]
-    pub ttl_seconds: u64,
-    /// The customer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub customer: Option<String>,
-    /// The caller's own reference.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(
-        feature = "openapi",
-        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
-    )]
-    pub reference: Option<String>,
-}
-
-impl From<NewReservation> for NewReservationBody {
-    fn from(new: NewReservation) -> Self {
-        let NewReservation { lines, ttl_seconds, customer, reference } = new;
-        let lines = lines.into_iter().map(NewOrderLineBody::from).collect();
-        Self { lines, ttl_seconds, customer, reference, metadata: None, separate_lines: false }
+impl Client {
+    /// Reserves units until the reservation is confirmed, released or expired.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::api::{NewOrderLine, NewReservation};
+    /// let cart = NewReservation {
+    ///     lines: vec![NewOrderLine { item: 5, quantity: 1, expected_price_cents: None }],
+    ///     ttl_seconds: 600,
+    ///     customer: Some("ada".into()),
+    ///     reference: None,
+    /// };
+    /// let held = store.reserve(&cart).await?;
+    /// // After the payment, the units are sold at the price of the reservation.
+    /// let order = store.confirm(held.id).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn reserve(&self, wanted: &NewReservation) -> Result<Reservation, ClientError> {
+        self.reserve_with_key(wanted, &self.unused_key()).await
     }
-}
 
-/// A reservation: it holds units until it is confirmed, released or expired.
-///
-/// [`ReservationDetails`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Reservation {
-    /// The reservation number: from 1, in log order. Only a restore skips numbers.
-    pub id: u64,
-    /// The reserved items, with their titles and prices at the time of the reservation.
-    pub lines: Vec<OrderLine>,
-    /// Sum of the lines, in cents.
-    pub total_cents: u64,
-    /// `held`, `confirmed`, `released` or `expired`.
-    pub status: String,
-    /// `confirmed`: the order.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub order: Option<u64>,
-    /// The customer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub customer: Option<String>,
-    /// The caller's own reference.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reference: Option<String>,
-    /// Log time of the creation, RFC 3339 UTC.
-    pub created_at: String,
-    /// Log time at which it expires, RFC 3339 UTC.
-    pub expires_at: String,
-    /// Log time of its end, RFC 3339 UTC; missing while it is `held`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ended_at: Option<String>,
-    /// Log index of the creation.
-    pub index: u64,
-}
-
-/// `GET /v1/reservations`.
-///
-/// [`ReservationDetailsPage`] also has the fields that later versions added.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct ReservationPage {
-    /// The rows.
-    pub reservations: Vec<Reservation>,
-    /// The `cursor` of the next page; null on the last page.
-    pub next_cursor: Option<String>,
-}
-
-impl From<Reservation> for ReservationDetails {
-    fn from(reservation: Reservation) -> Self {
-        Self {
-            id: reservation.id,
-            lines: reservation.lines.into_iter().map(OrderLineDetails::from).collect(),
-            total_cents: reservation.total_cents,
-            status: reservation.status,
-            order: reservation.order,
-            customer: reservation.customer,
-            reference: reservation.reference,
-            metadata: Metadata::default(),
-            created_at: reservation.created_at,
-            expires_at: reservation.expires_at,
-            ended_at: reservation.ended_at,
-            index: reservation.index,
-            currency_decimals: None,
-            version: 0,
-        }
+    /// [`Client::reserve`] with the caller's own idempotency key.
+    pub async fn reserve_with_key(
+        &self,
+        wanted: &NewReservation,
+        key: &str,
+    ) -> Result<Reservation, ClientError> {
+        self.reserve_details(&wanted.clone().into(), key).await.map(Reservation::from)
     }
-}
 
-impl From<ReservationDetails> for Reservation {
-    fn from(reservation: ReservationDetails) -> Self {
-        Self {
-            id: reservation.id,
-            lines: reservation.lines.into_iter().map(OrderLine::from).collect(),
-            total_cents: reservation.total_cents,
-            status: reservation.status,
-            order: reservation.order,
-            customer: reservation.customer,
-            reference: reservation.reference,
-            created_at: reservation.created_at,
-            expires_at: reservation.expires_at,
-            ended_at: reservation.ended_at,
-            index: reservation.index,
-        }
+    /// Prolongs a reservation: it expires after this time, but never earlier than before.
+    pub async fn extend(&self, id: u64, ttl_seconds: u64) -> Result<Reservation, ClientError> {
+        let extension = ExtendReservation::new(ttl_seconds);
+        self.extend_details(id, &extension, &self.unused_key()).await.map(Reservation::from)
+    }
+
+    /// Sells the reserved units: the reservation becomes an order.
+    pub async fn confirm(&self, id: u64) -> Result<Order, ClientError> {
+        self.confirm_with_key(id, &self.unused_key()).await
+    }
+
+    /// [`Client::confirm`] with the caller's own idempotency key.
+    pub async fn confirm_with_key(&self, id: u64, key: &str) -> Result<Order, ClientError> {
+        Ok(self.execute(Confirm::new(id).with_key(key)).await?.into())
+    }
+
+    /// Releases a reservation, which makes its units available again.
+    pub async fn release(&self, id: u64) -> Result<Reservation, ClientError> {
+        self.release_with_key(id, &self.unused_key()).await
+    }
+
+    /// [`Client::release`] with the caller's own idempotency key.
+    pub async fn release_with_key(&self, id: u64, key: &str) -> Result<Reservation, ClientError> {
+        self.release_details(id, key).await.map(Reservation::from)
+    }
+
+    /// One reservation.
+    pub async fn reservation(&self, id: u64) -> Result<Reservation, ClientError> {
+        self.reservation_details(id).await.map(Reservation::from)
+    }
+
+    /// A page of reservations, in the order of their numbers.
+    pub async fn reservations(
+        &self,
+        query: &ReservationQuery,
+    ) -> Result<ReservationPage, ClientError> {
+        let page = self.reservations_details(&query.clone().into()).await?;
+        let reservations = page.reservations.into_iter().map(Reservation::from).collect();
+        Ok(ReservationPage { reservations, next_cursor: page.next_cursor })
     }
 }

@@ -4,7 +4,6 @@
 
 mod cluster_settings;
 mod currency;
-mod error;
 mod journal;
 mod machines;
 mod order_changes;
@@ -26,7 +25,6 @@ use self::sealed::Parts;
 pub use self::{
     cluster_settings::{GetClusterSettings, PatchClusterSettings},
     currency::{GetCurrency, SetCurrency},
-    error::RequestError,
     journal::{JournalFilter, ListJournal, ListJournalDays},
     machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
     order_changes::{Cancel, EraseOrder, Return, Ship},
@@ -38,6 +36,7 @@ pub use self::{
     },
     stock::{ChangeStockOfSku, GetItems, GetStockPolicy, PutStockPolicy},
 };
+pub use crate::request_error::RequestError;
 use crate::{Client, Pending, decode, send::Call};
 
 /// A request to one endpoint. Only this crate implements it.

@@ -1,0 +1,155 @@
+//! The filters and pages of listings.
+
+/// The items that [`crate::Client::items`] lists.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ItemQuery {
+    /// Only items of this topic.
+    pub topic: Option<String>,
+    /// Only items with words that begin with each of these, in any order, in title or topic.
+    pub q: Option<String>,
+    /// Only available items, or only sold-out ones.
+    pub in_stock: Option<bool>,
+    /// `id`, `title`, `price` or `updated`; with a leading `-` in descending order.
+    pub sort: Option<String>,
+    /// Rows of the page, 1 to 1000; 100 by default.
+    pub limit: Option<usize>,
+    /// The `next_cursor` of the previous page.
+    pub cursor: Option<String>,
+}
+
+/// The items that [`crate::Client::items_details`] lists: [`ItemQuery`] with all filters.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ItemFilter {
+    /// The filters of the first release, the sort order and the page.
+    pub query: ItemQuery,
+    /// Only the item with exactly this SKU.
+    pub sku: Option<String>,
+    /// Only items with fewer available units.
+    pub available_below: Option<u64>,
+    /// Only items that are for sale, or only the others.
+    pub active: Option<bool>,
+}
+
+impl ItemFilter {
+    /// The item with a SKU.
+    pub fn of_sku(sku: impl Into<String>) -> Self {
+        Self { sku: Some(sku.into()), ..Self::default() }
+    }
+}
+
+impl From<ItemQuery> for ItemFilter {
+    fn from(query: ItemQuery) -> Self {
+        Self { query, ..Self::default() }
+    }
+}
+
+/// The page that [`crate::Client::ledger`] returns.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct LedgerQuery {
+    /// Rows of the page, 1 to 1000; 100 by default.
+    pub limit: Option<usize>,
+    /// The `next_cursor` of the previous page.
+    pub cursor: Option<String>,
+}
+
+/// The orders that [`crate::Client::orders`] lists.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OrderQuery {
+    /// Only orders with a line of this item.
+    pub item: Option<u64>,
+    /// Only orders of this customer.
+    pub customer: Option<String>,
+    /// Only orders with this status: `placed` or `cancelled`.
+    pub status: Option<String>,
+    /// Only orders placed at this time or later, in RFC 3339.
+    pub from: Option<String>,
+    /// Only orders placed before this time, in RFC 3339.
+    pub to: Option<String>,
+    /// Rows of the page, 1 to 1000; 100 by default.
+    pub limit: Option<usize>,
+    /// The `next_cursor` of the previous page.
+    pub cursor: Option<String>,
+}
+
+/// The orders that [`crate::Client::orders_details`] lists: [`OrderQuery`] with all filters.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct OrderFilter {
+    /// The filters of the first release, and the page. Its times can also be dates, like
+    /// `2026-12-18`.
+    pub query: OrderQuery,
+    /// Only orders with exactly this reference.
+    pub reference: Option<String>,
+    /// Only orders with exactly this label.
+    pub label: Option<String>,
+    /// The newest orders first.
+    pub newest_first: bool,
+    /// Only orders with a line of the item that has this SKU.
+    pub sku: Option<String>,
+    /// Only open orders in this state: `ready` or `waiting`.
+    pub fulfillment: Option<String>,
+    /// Only orders whose customer contains each word of this text, whatever its case and accents.
+    pub customer_contains: Option<String>,
+    /// The time zone of dates, such as `Europe/Berlin`. `None` means UTC.
+    pub time_zone: Option<String>,
+}
+
+impl OrderFilter {
+    /// The orders of one customer. Unlike the optional field, it cannot list those of all customers
+    /// by mistake, not even with an empty name.
+    pub fn of_customer(customer: impl Into<String>) -> Self {
+        OrderQuery { customer: Some(customer.into()), ..OrderQuery::default() }.into()
+    }
+
+    /// The orders with a reference, newest first.
+    pub fn of_reference(reference: impl Into<String>) -> Self {
+        Self { reference: Some(reference.into()), newest_first: true, ..Self::default() }
+    }
+}
+
+impl From<OrderQuery> for OrderFilter {
+    fn from(query: OrderQuery) -> Self {
+        Self { query, ..Self::default() }
+    }
+}
+
+/// The reservations that [`crate::Client::reservations`] lists.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ReservationQuery {
+    /// Only reservations with this status: `held`, `confirmed`, `released` or `expired`.
+    pub status: Option<String>,
+    /// Rows of the page, 1 to 1000; 100 by default.
+    pub limit: Option<usize>,
+    /// The `next_cursor` of the previous page.
+    pub cursor: Option<String>,
+}
+
+/// The reservations that [`crate::Client::reservations_details`] lists: [`ReservationQuery`] with all
+/// filters.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ReservationFilter {
+    /// The filter of the first release, and the page.
+    pub query: ReservationQuery,
+    /// Only reservations of this customer.
+    pub customer: Option<String>,
+}
+
+impl From<ReservationQuery> for ReservationFilter {
+    fn from(query: ReservationQuery) -> Self {
+        Self { query, ..Self::default() }
+    }
+}
+
+/// The changes that [`crate::Client::changes`] lists.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ChangeQuery {
+    /// Only changes after this log index. Without it the page is empty, and its `next_after` is the
+    /// present end of the log.
+    pub after: Option<u64>,
+    /// Only these kinds: `item`, `order`, `reservation`, `policy`. Empty for all kinds.
+    pub kinds: Vec<String>,
+    /// Rows of the page, 1 to 1000; 100 by default. All changes of one log index are on one page.
+    pub limit: Option<usize>,
+}
