@@ -40,6 +40,16 @@ pub(super) fn sparse_table(
     table(&headings, rows.iter().map(cells))
 }
 
+/// A heading, and the cell below it for a row.
+type Column<'a, T> = (&'a str, &'a dyn Fn(&T) -> String);
+
+/// A [`sparse_table`] with these columns.
+fn table_of<T>(rows: &[T], always: &[Column<'_, T>], optional: &[Column<'_, T>]) -> String {
+    let (headings, cells): (Vec<_>, Vec<_>) = [always, optional].concat().into_iter().unzip();
+    let rows = rows.iter().map(|row| cells.iter().map(|cell| cell(row)).collect());
+    sparse_table(&headings[..always.len()], &headings[always.len()..], rows)
+}
+
 /// A number; an empty cell for none or 0.
 fn units(units: impl Into<Option<u64>>) -> String {
     units.into().filter(|units| *units > 0).map(|units| units.to_string()).unwrap_or_default()
@@ -52,74 +62,50 @@ fn switch(is_on: Option<bool>) -> String {
 /// A table of items.
 pub(super) fn items(items: &[ItemDetails], decimals: u8) -> String {
     let has_committed = items.iter().any(|item| item.committed > Some(0));
-    let row = |item: &ItemDetails| {
-        vec![
-            item.id.to_string(),
-            item.title.clone(),
-            item.topic.clone(),
-            amount::format(item.price_cents, decimals),
-            item.available.to_string(),
-            item.version.to_string(),
-            item.sku.clone().unwrap_or_default(),
-            if has_committed { item.stock.to_string() } else { String::new() },
-            units(item.committed),
-            switch(item.active),
-            switch(item.track_stock),
-        ]
-    };
-    let headings = ["#item", "title", "topic", "#price", "#available", "#version"];
-    let optional = ["sku", "#on hand", "#committed", "active", "track stock"];
-    sparse_table(&headings, &optional, items.iter().map(row))
+    let always: &[Column<'_, ItemDetails>] = &[
+        ("#item", &|item| item.id.to_string()),
+        ("title", &|item| item.title.clone()),
+        ("topic", &|item| item.topic.clone()),
+        ("#price", &|item| amount::format(item.price_cents, decimals)),
+        ("#available", &|item| item.available.to_string()),
+        ("#version", &|item| item.version.to_string()),
+    ];
+    let optional: &[Column<'_, ItemDetails>] = &[
+        ("sku", &|item| item.sku.clone().unwrap_or_default()),
+        ("#on hand", &|item| if has_committed { item.stock.to_string() } else { String::new() }),
+        ("#committed", &|item| units(item.committed)),
+        ("active", &|item| switch(item.active)),
+        ("track stock", &|item| switch(item.track_stock)),
+    ];
+    table_of(items, always, optional)
 }
 
 /// A table of items with all their fields.
 pub(super) fn whole_items(items: &[ItemDetails], decimals: u8) -> String {
     let has_committed = items.iter().any(|item| item.committed > Some(0));
-    let row = |item: &ItemDetails| {
-        vec![
-            item.id.to_string(),
-            item.title.clone(),
-            item.topic.clone(),
-            amount::format(item.price_cents, decimals),
-            item.stock.to_string(),
-            item.reserved.to_string(),
-            item.available.to_string(),
-            item.version.to_string(),
-            time(&item.created_at),
-            time(&item.updated_at),
-            item.sku.clone().unwrap_or_default(),
-            units(item.committed),
-            units(item.backorder_limit),
-            units(item.backordered),
-            units(item.customer_limit),
-            switch(item.active),
-            switch(item.track_stock),
-            entries(&item.metadata),
-        ]
-    };
-    let headings = [
-        "#item",
-        "title",
-        "topic",
-        "#price",
-        if has_committed { "#on hand" } else { "#stock" },
-        "#reserved",
-        "#available",
-        "#version",
-        "created at",
-        "updated at",
-        "sku",
+    let always: &[Column<'_, ItemDetails>] = &[
+        ("#item", &|item| item.id.to_string()),
+        ("title", &|item| item.title.clone()),
+        ("topic", &|item| item.topic.clone()),
+        ("#price", &|item| amount::format(item.price_cents, decimals)),
+        (if has_committed { "#on hand" } else { "#stock" }, &|item| item.stock.to_string()),
+        ("#reserved", &|item| item.reserved.to_string()),
+        ("#available", &|item| item.available.to_string()),
+        ("#version", &|item| item.version.to_string()),
+        ("created at", &|item| time(&item.created_at)),
+        ("updated at", &|item| time(&item.updated_at)),
+        ("sku", &|item| item.sku.clone().unwrap_or_default()),
     ];
-    let optional = [
-        "#committed",
-        "#backorder limit",
-        "#backordered",
-        "#customer limit",
-        "active",
-        "track stock",
-        "metadata",
+    let optional: &[Column<'_, ItemDetails>] = &[
+        ("#committed", &|item| units(item.committed)),
+        ("#backorder limit", &|item| units(item.backorder_limit)),
+        ("#backordered", &|item| units(item.backordered)),
+        ("#customer limit", &|item| units(item.customer_limit)),
+        ("active", &|item| switch(item.active)),
+        ("track stock", &|item| switch(item.track_stock)),
+        ("metadata", &|item| entries(&item.metadata)),
     ];
-    sparse_table(&headings, &optional, items.iter().map(row))
+    table_of(items, always, optional)
 }
 
 /// Metadata as `colour=red`, with an entry on each line.
@@ -131,24 +117,23 @@ fn entries(metadata: &Metadata) -> String {
 /// A table of rows of an import, as they would be stored.
 pub(super) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>) -> String {
     let number = |number: Option<u64>| number.map(|number| number.to_string()).unwrap_or_default();
-    let rows = rows.iter().map(|row| {
-        vec![
-            number(row.id),
-            row.title.clone().unwrap_or_default(),
-            row.topic.clone().unwrap_or_default(),
-            row.price_cents.map(|cents| money(cents, currency_decimals)).unwrap_or_default(),
-            number(row.stock),
-            row.sku.clone().unwrap_or_default(),
-            number(row.backorder_limit),
-            row.metadata.as_ref().map(entries).unwrap_or_default(),
-            switch(row.active),
-            switch(row.track_stock),
-            number(row.customer_limit),
-        ]
-    });
-    let headings = ["#item", "title", "topic", "#price", "#stock", "sku"];
-    let optional = ["#backorder limit", "metadata", "active", "track stock", "#customer limit"];
-    sparse_table(&headings, &optional, rows)
+    let price = |cents| money(cents, currency_decimals);
+    let always: &[Column<'_, PreviewRow>] = &[
+        ("#item", &|row| number(row.id)),
+        ("title", &|row| row.title.clone().unwrap_or_default()),
+        ("topic", &|row| row.topic.clone().unwrap_or_default()),
+        ("#price", &|row| row.price_cents.map(price).unwrap_or_default()),
+        ("#stock", &|row| number(row.stock)),
+        ("sku", &|row| row.sku.clone().unwrap_or_default()),
+    ];
+    let optional: &[Column<'_, PreviewRow>] = &[
+        ("#backorder limit", &|row| number(row.backorder_limit)),
+        ("metadata", &|row| row.metadata.as_ref().map(entries).unwrap_or_default()),
+        ("active", &|row| switch(row.active)),
+        ("track stock", &|row| switch(row.track_stock)),
+        ("#customer limit", &|row| number(row.customer_limit)),
+    ];
+    table_of(rows, always, optional)
 }
 
 /// Columns of [`orders`] that are left out if no order has a value.

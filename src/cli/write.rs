@@ -1,10 +1,12 @@
 //! Subcommands that write: new orders, reservations and items.
 
+use pygmy_table::HasOptionalFields;
+
 use super::{
     CommandError, CommandOutput, Exit, amounts,
     args::{
-        Buy, Conditional, Confirm, CreateItem, DeleteItem, Extend, ItemName, OptionalFields,
-        PatchItem, PutItem, Release, ReplaceLines, Reserve, Stock,
+        Buy, Conditional, Confirm, CreateItem, DeleteItem, Extend, ItemName, PatchItem, PutItem,
+        Release, ReplaceLines, Reserve, Stock,
     },
     charges, named_items,
     pending_write::PendingWrite,
@@ -144,20 +146,10 @@ pub(super) async fn put_item(args: PutItem) -> Result<CommandOutput, CommandErro
     let decimals = amounts::decimals(&write.client).await?;
     let mut item = api::PutItemBody::new(args.title, args.topic, args.price.cents(decimals)?);
     (item.stock, item.sku) = (args.stock, args.sku);
-    (item.metadata, item.backorder_limit, item.customer_limit) = optional_fields(args.optional);
-    (item.active, item.track_stock) = (args.switches.active, args.switches.track_stock);
+    item.replace_optional(args.optional.into());
     let item = write
         .finish(write.client.put_item_details(args.number, &item, condition, &write.key).await)?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
-}
-
-fn optional_fields(args: OptionalFields) -> (Option<api::Metadata>, Option<u64>, Option<u64>) {
-    let OptionalFields { metadata, backorder_limit, customer_limit } = args;
-    (
-        (!metadata.is_empty()).then(|| metadata.into_iter().collect()),
-        backorder_limit,
-        customer_limit,
-    )
 }
 
 pub(super) async fn stock(args: Stock) -> Result<CommandOutput, CommandError> {
@@ -193,8 +185,7 @@ pub(super) async fn create_item(args: CreateItem) -> Result<CommandOutput, Comma
     let price = args.price.cents(decimals)?;
     let mut item = api::NewItemBody::new(args.title, args.topic, price).stock(args.stock);
     item.sku = args.sku;
-    (item.metadata, item.backorder_limit, item.customer_limit) = optional_fields(args.optional);
-    (item.active, item.track_stock) = (args.switches.active, args.switches.track_stock);
+    item.replace_optional(args.optional.into());
     let item = write.finish(write.client.create_item_details(&item, &write.key).await)?;
     Ok(show_item(&item, decimals, args.writing.reading.json))
 }
@@ -204,14 +195,8 @@ pub(super) async fn patch_item(args: PatchItem) -> Result<CommandOutput, Command
     let condition = args.if_version.map_or(Precondition::None, Precondition::Version);
     let has_amount = args.price.is_some() || !args.writing.reading.json;
     let decimals = amounts::decimals_if(has_amount, &write.client).await?;
-    let price_cents = amounts::cents(args.price.as_ref(), decimals)?;
-    let patch = api::PatchItem { title: args.title, topic: args.topic, price_cents };
-    let mut patch = api::PatchItemBody::from(patch);
-    patch.sku = args.sku.map(|sku| Some(sku).filter(|sku| !sku.is_empty()));
-    patch.metadata = (!args.metadata.is_empty()).then(|| Some(args.metadata.into_iter().collect()));
-    patch.backorder_limit = args.backorder_limit.map(Some);
-    patch.customer_limit = args.customer_limit.map(Some);
-    (patch.active, patch.track_stock) = (args.switches.active, args.switches.track_stock);
+    let mut patch = args.body();
+    patch.price_cents = amounts::cents(args.price.as_ref(), decimals)?;
     let number = named_items::number(&write.client, &args.item).await?;
     let item = write
         .finish(write.client.patch_item_details(number, &patch, condition, &write.key).await)

@@ -1,7 +1,7 @@
 //! Converts the fields of an item: from requests and files to commands, and from the state to
-//! replies and files.
+//! replies and files. No other file of this crate names each optional field.
 
-use pygmy_client::api::{self, AMOUNT_MAX, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX};
+use pygmy_client::api::{self, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX};
 use pygmy_http::problem::ApiError;
 use pygmy_storage::{
     catalog::Item,
@@ -10,9 +10,42 @@ use pygmy_storage::{
     },
     level::{Level, STOCK_AND_MONEY},
 };
-use pygmy_table::{ItemValues, TOPIC_DEFAULT};
+use pygmy_table::{HasOptionalFields, ItemValues, OptionalFields, TOPIC_DEFAULT};
+use serde_json::Value;
 
-use crate::{charges, render::time, validation::Validator};
+use crate::{charges::check_amount, render::time, validation::Validator};
+
+/// The name of a column, its value in an item, and the value that a row of an import sets.
+type Column = (&'static str, fn(&Item) -> Value, fn(&PutItemsRow) -> Option<Value>);
+
+/// The columns that a file need not have. Imports compare them, and exports omit unused ones.
+pub(super) const OPTIONAL_COLUMNS: &[Column] = &[
+    ("sku", |item| item.sku.as_deref().into(), |row| Some(row.sku.as_deref()?.into())),
+    (
+        "metadata",
+        |item| item.metadata.entries().collect(),
+        |row| Some(row.metadata.as_ref()?.entries().collect()),
+    ),
+    (
+        "backorder_limit",
+        |item| item.backorder_limit.unwrap_or(0).into(),
+        |row| Some(row.backorder_limit?.into()),
+    ),
+    ("active", |item| (!item.is_inactive).into(), |row| Some(row.flags.is_active?.into())),
+    ("track_stock", |item| (!item.is_untracked).into(), |row| Some(row.flags.is_tracked?.into())),
+    ("customer_limit", |item| item.customer_limit.into(), |row| Some(row.customer_limit?.into())),
+];
+
+/// The fields of an item in an export. If any item uses a switch, each row has it.
+pub(super) fn exported(item: &Item, unused: &[&str]) -> OptionalFields {
+    OptionalFields {
+        metadata: (!item.metadata.is_empty()).then(|| item.metadata.entries().collect()),
+        backorder_limit: item.backorder_limit.filter(|limit| *limit > 0),
+        active: (!unused.contains(&"active")).then_some(!item.is_inactive),
+        track_stock: (!unused.contains(&"track_stock")).then_some(!item.is_untracked),
+        customer_limit: Some(item.customer_limit).filter(|limit| *limit > 0),
+    }
+}
 
 /// An item in a cluster of this level. Members of earlier versions refuse the later fields in an
 /// item that is sent back.
@@ -42,13 +75,12 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details
 }
 
-pub(super) fn create(body: api::NewItemBody) -> Result<Command, ApiError> {
+pub(super) fn create(mut body: api::NewItemBody) -> Result<Command, ApiError> {
+    let optional = body.take_optional();
     let api::NewItemBody { title, topic, price_cents, stock, sku, .. } = body;
-    let (metadata, backorder_limit) = (body.metadata.unwrap_or_default(), body.backorder_limit);
     let mut validator =
         validate_item(Some(&title), Some(&topic), Some(price_cents), Some(stock), sku.as_deref());
-    validator.check_metadata(&metadata, "/metadata");
-    check_limits(backorder_limit, body.customer_limit, &mut validator);
+    check_optional(&optional, &mut validator);
     validator.finish()?;
     Ok(Command::CreateItem(CreateItem {
         title,
@@ -56,28 +88,26 @@ pub(super) fn create(body: api::NewItemBody) -> Result<Command, ApiError> {
         price_cents,
         stock,
         sku,
-        metadata: metadata.into_iter().collect(),
-        backorder_limit: backorder_limit.unwrap_or(0),
-        customer_limit: body.customer_limit.unwrap_or(0),
-        flags: ItemFlags::new(body.active, body.track_stock),
+        metadata: optional.metadata.into_iter().flatten().collect(),
+        backorder_limit: optional.backorder_limit.unwrap_or(0),
+        customer_limit: optional.customer_limit.unwrap_or(0),
+        flags: ItemFlags::new(optional.active, optional.track_stock),
     }))
 }
 
 pub(super) fn put(
     id: u64,
-    body: api::PutItemBody,
+    mut body: api::PutItemBody,
     precondition: Result<Precondition, ApiError>,
 ) -> Result<Command, ApiError> {
-    let api::PutItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
+    let optional = body.take_optional();
+    let api::PutItemBody { title, topic, price_cents, stock, sku, .. } = body;
     let (stock, on_hand) = stock_and_on_hand(stock, body.on_hand);
     let mut validator =
         validate_item(Some(&title), Some(&topic), Some(price_cents), stock, sku.as_deref());
-    if let Some(metadata) = &metadata {
-        validator.check_metadata(metadata, "/metadata");
-    }
-    check_limits(body.backorder_limit, body.customer_limit, &mut validator);
+    check_optional(&optional, &mut validator);
     check_id(body.id, id, &mut validator);
-    charges::check_amount(on_hand, format_args!("/on_hand"), &mut validator);
+    check_amount(on_hand, format_args!("/on_hand"), &mut validator);
     validator.finish()?;
     Ok(Command::PutItem(PutItem {
         id,
@@ -87,10 +117,10 @@ pub(super) fn put(
         stock,
         precondition: or_version(precondition?, body.version),
         sku,
-        metadata: metadata.map(|metadata| metadata.into_iter().collect()),
-        backorder_limit: body.backorder_limit,
-        customer_limit: body.customer_limit,
-        flags: ItemFlags::new(body.active, body.track_stock),
+        metadata: optional.metadata.map(|metadata| metadata.into_iter().collect()),
+        backorder_limit: optional.backorder_limit,
+        customer_limit: optional.customer_limit,
+        flags: ItemFlags::new(optional.active, optional.track_stock),
         on_hand,
     }))
 }
@@ -108,11 +138,16 @@ pub(super) fn patch(
     if let Some(Some(patch)) = &metadata {
         validator.check_metadata_patch(patch, "/metadata");
     }
-    let backorder_limit = body.backorder_limit.map(Option::unwrap_or_default);
-    let customer_limit = body.customer_limit.map(Option::unwrap_or_default);
-    check_limits(backorder_limit, customer_limit, &mut validator);
+    let optional = OptionalFields {
+        metadata: None,
+        backorder_limit: body.backorder_limit.map(Option::unwrap_or_default),
+        active: body.active,
+        track_stock: body.track_stock,
+        customer_limit: body.customer_limit.map(Option::unwrap_or_default),
+    };
+    check_optional(&optional, &mut validator);
     check_id(body.id, id, &mut validator);
-    charges::check_amount(on_hand, format_args!("/on_hand"), &mut validator);
+    check_amount(on_hand, format_args!("/on_hand"), &mut validator);
     let precondition = precondition.map(|condition| or_version(condition, body.version));
     // It would undo the sales since the item was read.
     let is_blind = matches!(precondition, Ok(Precondition::None | Precondition::Exists));
@@ -128,30 +163,18 @@ pub(super) fn patch(
         precondition: precondition?,
         sku,
         metadata: metadata.map(|patch| patch.map(Into::into)),
-        backorder_limit,
-        customer_limit,
+        backorder_limit: optional.backorder_limit,
+        customer_limit: optional.customer_limit,
         stock,
-        flags: ItemFlags::new(body.active, body.track_stock),
+        flags: ItemFlags::new(optional.active, optional.track_stock),
         on_hand,
     }))
 }
 
 /// The row of a log entry.
 pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
-    let ItemValues {
-        id,
-        sku,
-        title,
-        topic,
-        has_default_topic,
-        price_cents,
-        stock,
-        metadata,
-        backorder_limit,
-        active,
-        track_stock,
-        customer_limit,
-    } = values;
+    let ItemValues { id, sku, title, topic, has_default_topic, price_cents, stock, optional } =
+        values;
     let absent = AbsentFields {
         title: title.is_none(),
         topic: topic.is_none(),
@@ -166,24 +189,22 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
         stock,
         sku,
         by_sku: id.is_none(),
-        metadata: metadata.map(|metadata| metadata.into_iter().collect()),
-        backorder_limit,
+        metadata: optional.metadata.map(|metadata| metadata.into_iter().collect()),
+        backorder_limit: optional.backorder_limit,
         absent,
-        flags: ItemFlags::new(active, track_stock),
-        customer_limit,
+        flags: ItemFlags::new(optional.active, optional.track_stock),
+        customer_limit: optional.customer_limit,
     }
 }
 
-/// Checks the units that may be sold beyond the stock, and those for one customer.
-pub(super) fn check_limits(
-    backorder: Option<u64>,
-    customer: Option<u64>,
-    validator: &mut Validator,
-) {
-    for (units, pointer) in [(backorder, "/backorder_limit"), (customer, "/customer_limit")] {
-        let detail = format_args!("must be at most {AMOUNT_MAX}");
-        validator.check(units.unwrap_or(0) <= AMOUNT_MAX, pointer, detail);
+pub(super) fn check_optional(fields: &OptionalFields, validator: &mut Validator) {
+    let OptionalFields { metadata, backorder_limit, customer_limit, active: _, track_stock: _ } =
+        fields;
+    if let Some(metadata) = metadata {
+        validator.check_metadata(metadata, "/metadata");
     }
+    check_amount(*backorder_limit, format_args!("/backorder_limit"), validator);
+    check_amount(*customer_limit, format_args!("/customer_limit"), validator);
 }
 
 /// The two names of the stock, as a command has them: `on_hand` only if it differs.
@@ -227,9 +248,8 @@ pub(super) fn validate_item(
     if let Some(sku) = sku {
         validator.check_text(sku, 1, SKU_BYTES_MAX, "/sku");
     }
-    let detail = format_args!("must be at most {AMOUNT_MAX}");
-    validator.check(price_cents.unwrap_or(0) <= AMOUNT_MAX, "/price_cents", detail);
-    validator.check(stock.unwrap_or(0) <= AMOUNT_MAX, "/stock", detail);
+    check_amount(price_cents, format_args!("/price_cents"), &mut validator);
+    check_amount(stock, format_args!("/stock"), &mut validator);
     validator
 }
 

@@ -1,9 +1,9 @@
 //! The fields of an item in a file: one description of each column, and the conversions between the
 //! values of a row and the types of the API.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, mem::replace};
 
-use pygmy_client::api::{ItemFileRow, Metadata, PreviewRow, PutItemBody};
+use pygmy_client::api::{ItemFileRow, Metadata, NewItemBody, PreviewRow, PutItemBody};
 
 use crate::{amount::DecimalMark, cells::line_breaks, number, short};
 
@@ -21,12 +21,45 @@ pub struct ItemValues {
     pub has_default_topic: bool,
     pub price_cents: Option<u64>,
     pub stock: Option<u64>,
+    pub optional: OptionalFields,
+}
+
+/// The fields that an item need not have. With `None`, an existing item keeps its value.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OptionalFields {
     pub metadata: Option<Metadata>,
     pub backorder_limit: Option<u64>,
     pub active: Option<bool>,
     pub track_stock: Option<bool>,
     pub customer_limit: Option<u64>,
 }
+
+/// A type of the API with all [`OptionalFields`]. It has them one by one, as it was released.
+pub trait HasOptionalFields {
+    /// Sets the fields, and returns their earlier values.
+    fn replace_optional(&mut self, new: OptionalFields) -> OptionalFields;
+
+    fn take_optional(&mut self) -> OptionalFields {
+        self.replace_optional(OptionalFields::default())
+    }
+}
+
+macro_rules! has_optional_fields {
+    ($($name:ty),*) => {$(
+        impl HasOptionalFields for $name {
+            fn replace_optional(&mut self, new: OptionalFields) -> OptionalFields {
+                OptionalFields {
+                    metadata: replace(&mut self.metadata, new.metadata),
+                    backorder_limit: replace(&mut self.backorder_limit, new.backorder_limit),
+                    active: replace(&mut self.active, new.active),
+                    track_stock: replace(&mut self.track_stock, new.track_stock),
+                    customer_limit: replace(&mut self.customer_limit, new.customer_limit),
+                }
+            }
+        }
+    )*};
+}
+has_optional_fields!(NewItemBody, PutItemBody, ItemFileRow, PreviewRow);
 
 /// A column of an item, in the order of [`COLUMNS`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,8 +124,22 @@ pub(crate) struct Column {
     write: Option<Write>,
 }
 
+/// The column of one of the [`OptionalFields`], with the functions that read and write a cell.
+macro_rules! optional {
+    ($field:ident, $name:ident, $form:ident, $read:ident, $write:ident) => {
+        Column {
+            field: Field::$field,
+            name: stringify!($name),
+            pointer: concat!("/", stringify!($name)),
+            form: Form::$form,
+            read: |value, item| $read(value).map(|value| item.optional.$name = value),
+            write: Some(|item| $write(item.$name.as_ref())),
+        }
+    };
+}
+
 /// The columns, in the order of an export.
-pub(crate) static COLUMNS: [Column; 12] = [
+pub(crate) static COLUMNS: &[Column] = &[
     Column {
         field: Field::Id,
         name: "id",
@@ -152,49 +199,11 @@ pub(crate) static COLUMNS: [Column; 12] = [
         },
         write: None,
     },
-    Column {
-        field: Field::Metadata,
-        name: "metadata",
-        pointer: "/metadata",
-        form: Form::Text,
-        read: |value, item| metadata(value).map(|metadata| item.metadata = metadata),
-        write: Some(|item| {
-            let json = item.metadata.as_ref().map(serde_json::to_string).transpose();
-            json.expect("a map of strings is JSON").unwrap_or_default().into()
-        }),
-    },
-    Column {
-        field: Field::BackorderLimit,
-        name: "backorder_limit",
-        pointer: "/backorder_limit",
-        form: Form::Count,
-        read: |value, item| count(value).map(|limit| item.backorder_limit = limit),
-        write: Some(|item| digits(item.backorder_limit)),
-    },
-    Column {
-        field: Field::Active,
-        name: "active",
-        pointer: "/active",
-        form: Form::Switch,
-        read: |value, item| switch(value).map(|is_on| item.active = is_on),
-        write: Some(|item| word(item.active)),
-    },
-    Column {
-        field: Field::TrackStock,
-        name: "track_stock",
-        pointer: "/track_stock",
-        form: Form::Switch,
-        read: |value, item| switch(value).map(|is_on| item.track_stock = is_on),
-        write: Some(|item| word(item.track_stock)),
-    },
-    Column {
-        field: Field::CustomerLimit,
-        name: "customer_limit",
-        pointer: "/customer_limit",
-        form: Form::Count,
-        read: |value, item| count(value).map(|limit| item.customer_limit = limit),
-        write: Some(|item| digits(item.customer_limit)),
-    },
+    optional!(Metadata, metadata, Text, metadata, json),
+    optional!(BackorderLimit, backorder_limit, Count, count, digits),
+    optional!(Active, active, Switch, switch, word),
+    optional!(TrackStock, track_stock, Switch, switch, word),
+    optional!(CustomerLimit, customer_limit, Count, count, digits),
 ];
 
 impl Field {
@@ -232,8 +241,9 @@ impl ItemColumns {
 }
 
 impl From<ItemFileRow> for ItemValues {
-    fn from(row: ItemFileRow) -> Self {
+    fn from(mut row: ItemFileRow) -> Self {
         Self {
+            optional: row.take_optional(),
             id: row.id,
             sku: row.sku,
             title: Some(row.title),
@@ -241,37 +251,17 @@ impl From<ItemFileRow> for ItemValues {
             has_default_topic: false,
             price_cents: Some(row.price_cents),
             stock: row.stock,
-            metadata: row.metadata,
-            backorder_limit: row.backorder_limit,
-            active: row.active,
-            track_stock: row.track_stock,
-            customer_limit: row.customer_limit,
         }
     }
 }
 
 impl From<ItemValues> for PreviewRow {
     fn from(values: ItemValues) -> Self {
-        let ItemValues {
-            id,
-            sku,
-            title,
-            topic,
-            price_cents,
-            stock,
-            metadata,
-            backorder_limit,
-            active,
-            track_stock,
-            customer_limit,
-            has_default_topic: _,
-        } = values;
+        let ItemValues { id, sku, title, topic, price_cents, stock, optional, .. } = values;
         let mut row = Self::default();
         (row.id, row.sku, row.title, row.topic) = (id, sku, title, topic);
         (row.price_cents, row.stock) = (price_cents, stock);
-        (row.metadata, row.backorder_limit) = (metadata, backorder_limit);
-        (row.active, row.track_stock) = (active, track_stock);
-        row.customer_limit = customer_limit;
+        row.replace_optional(optional);
         row
     }
 }
@@ -279,36 +269,25 @@ impl From<ItemValues> for PreviewRow {
 impl ItemValues {
     /// The body that creates the item. `None` without a title, a topic or a price.
     pub fn into_body(self) -> Option<PutItemBody> {
-        let Self {
-            id: _,
-            sku,
-            title,
-            topic,
-            price_cents,
-            stock,
-            metadata,
-            backorder_limit,
-            active,
-            track_stock,
-            customer_limit,
-            has_default_topic,
-        } = self;
-        let topic = topic.or(has_default_topic.then(|| TOPIC_DEFAULT.to_owned()));
-        let mut body = PutItemBody::new(title?, topic?, price_cents?);
-        (body.stock, body.sku) = (stock, sku);
-        (body.metadata, body.backorder_limit) = (metadata, backorder_limit);
-        (body.active, body.track_stock) = (active, track_stock);
-        body.customer_limit = customer_limit;
+        let topic = self.topic.or(self.has_default_topic.then(|| TOPIC_DEFAULT.to_owned()));
+        let mut body = PutItemBody::new(self.title?, topic?, self.price_cents?);
+        (body.stock, body.sku) = (self.stock, self.sku);
+        body.replace_optional(self.optional);
         Some(body)
     }
 }
 
-fn digits(number: Option<u64>) -> Cow<'static, str> {
+fn json(metadata: Option<&Metadata>) -> Cow<'static, str> {
+    let json = metadata.map(serde_json::to_string).transpose();
+    json.expect("a map of strings is JSON").unwrap_or_default().into()
+}
+
+fn digits(number: Option<impl ToString>) -> Cow<'static, str> {
     number.map(|number| number.to_string()).unwrap_or_default().into()
 }
 
-fn word(is_on: Option<bool>) -> Cow<'static, str> {
-    is_on.map_or("", |is_on| if is_on { "true" } else { "false" }).into()
+fn word(is_on: Option<&bool>) -> Cow<'static, str> {
+    is_on.map_or("", |is_on| if *is_on { "true" } else { "false" }).into()
 }
 
 /// The state of a switch, or an empty cell.

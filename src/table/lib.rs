@@ -48,7 +48,7 @@ use pygmy_client::api::ImportColumn;
 pub use self::{
     amount::DecimalMark,
     columns::ColumnMap,
-    fields::{ItemColumns, ItemValues, TOPIC_DEFAULT},
+    fields::{HasOptionalFields, ItemColumns, ItemValues, OptionalFields, TOPIC_DEFAULT},
     json::locate_error,
     reader::{Reader, Step},
     sample::{Sample, open, open_shared},

@@ -27,6 +27,7 @@ const ROW_WORK_BYTES: usize = 256;
 const START_CHARS: usize = 40;
 
 /// The result of one step of a [`Reader`].
+#[allow(clippy::large_enum_variant, reason = "most steps are rows")]
 pub enum Step {
     Row(Row),
     /// The reader has worked through `WORK_BYTES_MAX`, so a server should let other tasks run. A

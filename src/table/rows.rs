@@ -217,7 +217,7 @@ impl RowReader {
         if self.decimal.is_none() && self.decided.is_none() {
             self.decided = ambiguous(row).map(|number| (line, number.to_owned()));
         }
-        let is_counted = self.is_catalog && values.track_stock != Some(false);
+        let is_counted = self.is_catalog && values.optional.track_stock != Some(false);
         let lacks_stock = is_counted && row.field(Field::Stock) == Some("");
         row.remarks.extend(lacks_stock.then_some(WITHOUT_STOCK));
         Ok(Some(values))

@@ -301,7 +301,7 @@ fn metadata_and_backorder_limit_are_read() {
     let file = "id;Metadata;backorder_limit\n1;\"{\"\"size\"\":\"\"M\"\"}\";5\n2;;\n3;red;1\n";
     let (rows, _) = read(file.as_bytes(), options()).unwrap();
     let values = |row: &Row| match &row.content {
-        Ok(Content::Item(item)) => (item.metadata.clone(), item.backorder_limit),
+        Ok(Content::Item(item)) => (item.optional.metadata.clone(), item.optional.backorder_limit),
         other => panic!("{other:?}"),
     };
     let metadata: pygmy_client::api::Metadata = [("size", "M")].into_iter().collect();
@@ -315,7 +315,9 @@ fn switches_are_read_under_exact_names() {
     let values = |file: &str, row: usize| {
         let (rows, _) = read(file.as_bytes(), options()).unwrap();
         match &rows[row].content {
-            Ok(Content::Item(item)) => Ok((item.stock, item.active, item.track_stock)),
+            Ok(Content::Item(item)) => {
+                Ok((item.stock, item.optional.active, item.optional.track_stock))
+            }
             _ => Err(shown(&rows)[row].clone()),
         }
     };

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 
-use super::{Metadata, MetadataPatch, object};
+use super::{Metadata, MetadataPatch, object::present};
 
 /// `PUT /v1/items/{id}`.
 ///
@@ -268,11 +268,7 @@ impl NewItemBody {
 #[non_exhaustive]
 pub struct PatchItemBody {
     /// The new title.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(
         feature = "openapi",
         schema(
@@ -284,11 +280,7 @@ pub struct PatchItemBody {
     )]
     pub title: Option<String>,
     /// The new topic.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(
         feature = "openapi",
         schema(
@@ -300,19 +292,11 @@ pub struct PatchItemBody {
     )]
     pub topic: Option<String>,
     /// The new price in cents.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false, maximum = 1_000_000_000_000u64))]
     pub price_cents: Option<u64>,
     /// The new SKU; null removes it.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(
         value_type = Option<String>,
         min_length = 1,
@@ -322,19 +306,11 @@ pub struct PatchItemBody {
     pub sku: Option<Option<String>>,
     /// Changes of the metadata: null removes a key, others keep their values. Null in place of the
     /// object removes all of them.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<MetadataPatch>))]
     pub metadata: Option<Option<MetadataPatch>>,
     /// The new number of units that may be sold beyond the stock; null or 0 allows none.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(
         feature = "openapi",
         schema(value_type = Option<u64>, maximum = 1_000_000_000_000u64)
@@ -342,11 +318,7 @@ pub struct PatchItemBody {
     pub backorder_limit: Option<Option<u64>>,
     /// The units on hand. Needs `version` or `If-Match`: otherwise it would undo the sales
     /// since the item was read. `POST /v1/items/{id}/stock` adds and removes units.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(nullable = false, maximum = 1_000_000_000_000u64))]
     pub stock: Option<u64>,
     /// The item number, as in the path. Can be left out.
@@ -380,11 +352,7 @@ pub struct PatchItemBody {
     committed: Computed,
     /// The most units that one customer may have in orders and reservations; null or 0 removes the
     /// limit and its counts.
-    #[serde(
-        default,
-        deserialize_with = "object::present",
-        skip_serializing_if = "Option::is_none"
-    )]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(
         feature = "openapi",
         schema(value_type = Option<u64>, maximum = 1_000_000_000_000u64)

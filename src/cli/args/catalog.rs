@@ -4,14 +4,14 @@ use std::path::PathBuf;
 
 use clap::{Args, builder::BoolishValueParser, value_parser};
 use pygmy_storage::search::Sort;
-use pygmy_table::DecimalMark;
+use pygmy_table::{DecimalMark, OptionalFields};
 
 use super::{
     Page, Reading, Remote, Writing,
     item_name::{ITEM_HELP, ItemName},
     values::{parse_entry, parse_entry_change, parse_local_time},
 };
-use crate::api::AMOUNT_MAX;
+use crate::api::{AMOUNT_MAX, PatchItemBody};
 use crate::cli::amounts::TypedAmount;
 
 /// Reasons for stock changes.
@@ -117,9 +117,7 @@ pub(in crate::cli) struct PutItem {
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
     #[command(flatten)]
-    pub(in crate::cli) optional: OptionalFields,
-    #[command(flatten)]
-    pub(in crate::cli) switches: Switches,
+    pub(in crate::cli) optional: OptionalFlags,
     /// Only create; an existing item stays unchanged
     #[arg(long, conflicts_with = "if_version")]
     pub(in crate::cli) create: bool,
@@ -132,7 +130,7 @@ pub(in crate::cli) struct PutItem {
 
 /// The fields that an item need not have.
 #[derive(Debug, Args)]
-pub(in crate::cli) struct OptionalFields {
+pub(in crate::cli) struct OptionalFlags {
     /// A string of your own under a key, for example colour=red. Can be repeated; replaces all
     /// others
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse_entry)]
@@ -143,6 +141,17 @@ pub(in crate::cli) struct OptionalFields {
     /// The most units that one customer may have in orders and reservations; 0 for no limit
     #[arg(long, value_name = "UNITS")]
     pub(in crate::cli) customer_limit: Option<u64>,
+    #[command(flatten)]
+    switches: Switches,
+}
+
+impl From<OptionalFlags> for OptionalFields {
+    fn from(flags: OptionalFlags) -> Self {
+        let OptionalFlags { metadata, backorder_limit, customer_limit, switches } = flags;
+        let Switches { active, track_stock } = switches;
+        let metadata = (!metadata.is_empty()).then(|| metadata.into_iter().collect());
+        Self { metadata, backorder_limit, active, track_stock, customer_limit }
+    }
 }
 
 /// The switches of an item.
@@ -209,9 +218,7 @@ pub(in crate::cli) struct CreateItem {
     #[arg(long)]
     pub(in crate::cli) sku: Option<String>,
     #[command(flatten)]
-    pub(in crate::cli) optional: OptionalFields,
-    #[command(flatten)]
-    pub(in crate::cli) switches: Switches,
+    pub(in crate::cli) optional: OptionalFlags,
     #[command(flatten)]
     pub(in crate::cli) writing: Writing,
 }
@@ -257,6 +264,21 @@ pub(in crate::cli) struct PatchItem {
     pub(in crate::cli) if_version: Option<u64>,
     #[command(flatten)]
     pub(in crate::cli) writing: Writing,
+}
+
+impl PatchItem {
+    /// The changes, without the price, which depends on the currency.
+    pub(in crate::cli) fn body(&self) -> PatchItemBody {
+        let mut patch = PatchItemBody::default();
+        (patch.title, patch.topic) = (self.title.clone(), self.topic.clone());
+        patch.sku = self.sku.clone().map(|sku| Some(sku).filter(|sku| !sku.is_empty()));
+        patch.metadata =
+            (!self.metadata.is_empty()).then(|| Some(self.metadata.iter().cloned().collect()));
+        patch.backorder_limit = self.backorder_limit.map(Some);
+        patch.customer_limit = self.customer_limit.map(Some);
+        (patch.active, patch.track_stock) = (self.switches.active, self.switches.track_stock);
+        patch
+    }
 }
 
 #[derive(Debug, Args)]

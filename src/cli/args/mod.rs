@@ -21,8 +21,8 @@ use clap::{Args, Parser, Subcommand, builder::RangedU64ValueParser, value_parser
 
 pub(super) use self::{
     catalog::{
-        CreateItem, DeleteItem, Export, FileForm, Import, Item, Items, Ledger, Load,
-        OptionalFields, PatchItem, PutItem, ReadItem, Search, Stock,
+        CreateItem, DeleteItem, Export, FileForm, Import, Item, Items, Ledger, Load, PatchItem,
+        PutItem, ReadItem, Search, Stock,
     },
     cluster_settings::Settings,
     item_name::ItemName,

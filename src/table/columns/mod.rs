@@ -213,8 +213,8 @@ impl Columns {
                 found.map(|names| names.field)
             };
             let of_profile = own.iter().position(|(_, names)| is_in(names, &column.bare));
-            let exact = || Field::parse(&column.name).filter(is_same);
-            let certain = exact().or_else(|| listed(|names| names.certain));
+            let named = Field::parse(&column.name).or_else(|| names::own_field(&column.bare));
+            let certain = named.filter(is_same).or_else(|| listed(|names| names.certain));
             (of_profile.map(|rank| (rank, own[rank].0)))
                 .or(certain.map(|field| (own.len(), field)))
                 .or(listed(|names| names.usual).map(|field| (own.len() + 1, field)))

@@ -27,8 +27,8 @@ const fn certain(field: Field, certain: &'static str) -> Names {
     Names { field, certain, usual: "", doubtful: "", hints: "" }
 }
 
-/// The switches are missing: other programs use their names with other meanings.
-pub(super) const NAMES: [Names; 10] = [
+/// The fields that have more names than [`own_field`] knows.
+pub(super) const NAMES: [Names; 7] = [
     certain(Field::Id, "id itemnumber"),
     Names {
         usual: "productcode itemcode articlenumber",
@@ -67,10 +67,14 @@ pub(super) const NAMES: [Names; 10] = [
         doubtful: "lager menge anzahl quantite cantidad aantal",
         hints: "stock qty quantit bestand lager menge voorraad cantidad inventor",
     },
-    certain(Field::Metadata, "metadata"),
-    certain(Field::BackorderLimit, "backorderlimit"),
-    certain(Field::CustomerLimit, "customerlimit"),
 ];
+
+/// The field with this folded name in the interface. The switches are missing: other programs use
+/// their names with other meanings.
+pub(super) fn own_field(name: &str) -> Option<Field> {
+    let mut columns = COLUMNS.iter().filter(|column| column.form != Form::Switch);
+    Some(columns.find(|column| column.name.chars().filter(|c| *c != '_').eq(name.chars()))?.field)
+}
 
 /// A folded name without the currency that a price can name, as in `Preis (EUR)` or `Preis in €`.
 pub(super) fn bare(name: &str) -> String {
@@ -90,7 +94,8 @@ pub(super) fn is_known(name: &str) -> bool {
         let of_shops = SHOPS.iter().flat_map(|shop| shop.fields).map(|(_, names)| *names);
         usual.chain(of_shops).chain(["handle urlhandle"]).flat_map(str::split_whitespace).collect()
     });
-    !name.is_empty() && (Field::parse(name).is_some() || ALL.contains(&*bare(name)))
+    let is_usual = |bare: &str| ALL.contains(bare) || own_field(bare).is_some();
+    !name.is_empty() && (Field::parse(name).is_some() || is_usual(&bare(name)))
 }
 
 /// The fields whose own name differs from a folded one by a typing error.

@@ -16,8 +16,8 @@ fn items(file: &str, map: &str) -> (Vec<String>, String) {
     let (rows, notes) = read(file.as_bytes(), options).unwrap();
     let items = rows.iter().zip(shown(&rows)).map(|(row, mut text)| {
         if let Ok(Content::Item(item)) = &row.content {
-            text += if item.active == Some(false) { " inactive" } else { "" };
-            text += if item.track_stock == Some(false) { " untracked" } else { "" };
+            text += if item.optional.active == Some(false) { " inactive" } else { "" };
+            text += if item.optional.track_stock == Some(false) { " untracked" } else { "" };
         }
         text
     });

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 #[cfg(doc)]
 use crate::api::ItemDetailsPage;
 use crate::api::{
-    ItemDetails, Metadata, NewItemBody, PatchItemBody, Price, PricesDetails, PutItemBody, object,
+    ItemDetails, NewItemBody, PatchItemBody, Price, PricesDetails, PutItemBody, object,
 };
 
 /// An item.
@@ -54,10 +54,6 @@ impl ItemDetails {
             version,
             created_at,
             updated_at,
-            metadata: Metadata::default(),
-            backorder_limit: 0,
-            customer_limit: 0,
-            backordered: 0,
             ..Default::default()
         }
     }

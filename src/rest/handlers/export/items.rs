@@ -2,49 +2,40 @@
 
 use bytes::Bytes;
 use pygmy_client::api::{ItemFileRow, ItemRow, PAGE_LIMIT_MAX};
-use pygmy_storage::query::{UsedItemFields, View};
-use pygmy_table::{ItemColumns, TableWriter};
+use pygmy_storage::{catalog::Item, query::View};
+use pygmy_table::{HasOptionalFields, ItemColumns, TableWriter};
 
 use super::{
     Source,
     row_writer::{Format, RowWriter},
 };
+use crate::item_fields::{self, OPTIONAL_COLUMNS};
 
 /// The items that are not exported yet.
 #[derive(Default)]
 pub(super) struct Items {
     columns: ItemColumns,
-    /// Whether an item is not for sale. Then each row has the switch.
-    has_inactive: bool,
-    /// Likewise for an item without stock.
-    has_untracked: bool,
+    /// The optional columns in which all items have the default.
+    unused: Vec<&'static str>,
     after: Option<u64>,
 }
 
 impl Source for Items {
     fn begin(&mut self, view: &View, out: &mut RowWriter) {
-        let mut after = None;
+        let (mut unused, mut after) = (OPTIONAL_COLUMNS.to_vec(), None);
         loop {
             let page = view.items(None, after, PAGE_LIMIT_MAX);
-            self.has_inactive |= page.rows.iter().any(|item| item.is_inactive);
-            self.has_untracked |= page.rows.iter().any(|item| item.is_untracked);
+            unused.retain(|(_, value, _)| {
+                let default = value(&Item::default());
+                page.rows.iter().all(|item| value(item) == default)
+            });
             after = page.next_after;
             if after.is_none() {
                 break;
             }
         }
-        // The columns of the first release always exist.
-        let UsedItemFields { sku, metadata, backorder_limit, customer_limit } = view.item_fields();
-        let optional = [
-            ("sku", sku),
-            ("metadata", metadata),
-            ("backorder_limit", backorder_limit),
-            ("active", self.has_inactive),
-            ("track_stock", self.has_untracked),
-            ("customer_limit", customer_limit),
-        ];
-        let unused = optional.into_iter().filter(|(_, is_used)| !is_used).map(|(name, _)| name);
-        self.columns = ItemColumns::without(&unused.collect::<Vec<_>>());
+        self.unused = unused.iter().map(|(name, ..)| *name).collect();
+        self.columns = ItemColumns::without(&self.unused);
         out.cells(self.columns.names());
     }
 
@@ -59,12 +50,7 @@ impl Source for Items {
                 stock: Some(item.on_hand()),
             });
             row.sku = item.sku.as_deref().map(str::to_owned);
-            let metadata = Some(&item.metadata).filter(|metadata| !metadata.is_empty());
-            row.metadata = metadata.map(|metadata| metadata.entries().collect());
-            row.backorder_limit = item.backorder_limit.filter(|limit| *limit > 0);
-            row.active = self.has_inactive.then_some(!item.is_inactive);
-            row.track_stock = self.has_untracked.then_some(!item.is_untracked);
-            row.customer_limit = Some(item.customer_limit).filter(|limit| *limit > 0);
+            row.replace_optional(item_fields::exported(item, &self.unused));
             match out.is_csv() {
                 true => out.cells(self.columns.cells(&row)),
                 false => out.row(&row),

@@ -3,8 +3,10 @@
 use std::sync::Arc;
 
 use pygmy_client::api::{IMPORT_CHANGES_MAX, ImportChange, PreviewRow};
-use pygmy_storage::{catalog::Item, command::PutItemsRow, metadata::Metadata, query::View};
+use pygmy_storage::{catalog::Item, command::PutItemsRow, query::View};
 use serde_json::Value;
+
+use crate::item_fields::OPTIONAL_COLUMNS;
 
 /// The existing item that a row is for.
 pub(super) fn item_of<'a>(view: &'a View, row: &PutItemsRow) -> Option<&'a Arc<Item>> {
@@ -34,20 +36,14 @@ pub(super) fn differences(row: &PutItemsRow, item: &Item, stock: Option<u64>) ->
     ) -> Option<Difference> {
         new.filter(|new| *new != old).map(|new| (field, old.into(), new.into()))
     }
-    let object = |metadata: &Metadata| metadata.entries().collect::<Value>();
-    let all = [
+    let required = [
         of("price_cents", item.price_cents, (!row.absent.price).then_some(row.price_cents)),
         of("title", &*item.title, (!row.absent.title).then_some(&row.title)),
         of("topic", &*item.topic, (!row.absent.topic).then_some(&row.topic)),
         of("stock", item.on_hand(), stock),
-        of("sku", item.sku.as_deref(), row.sku.as_deref().map(Some)),
-        of("metadata", object(&item.metadata), row.metadata.as_ref().map(object)),
-        of("backorder_limit", item.backorder_limit.unwrap_or(0), row.backorder_limit),
-        of("active", !item.is_inactive, row.flags.is_active),
-        of("track_stock", !item.is_untracked, row.flags.is_tracked),
-        of("customer_limit", item.customer_limit, row.customer_limit),
     ];
-    all.into_iter().flatten().collect()
+    let optional = OPTIONAL_COLUMNS.iter().map(|(name, old, new)| of(name, old(item), new(row)));
+    required.into_iter().chain(optional).flatten().collect()
 }
 
 /// The first changes in the order of a report, and the number of all.

@@ -37,7 +37,7 @@ use pygmy_storage::{
     currency::Currency,
     level::STOCK_AND_MONEY,
 };
-use pygmy_table::HeaderReport;
+use pygmy_table::{HeaderReport, ItemColumns};
 use tokio::sync::mpsc;
 
 pub use self::read::{ParsedItems, parse_items};
@@ -123,8 +123,7 @@ impl Problems {
     operation_id = "import_items",
     tag = "files",
     summary = "Creates or replaces items from a file",
-    description = "CSV with a header line (`id,title,topic,price_cents,stock,sku,metadata,\
-        backorder_limit,active,track_stock,customer_limit` in any order; those from `stock` on are \
+    description = format!("CSV with a header line (`{}` in any order; those from `stock` on are \
         optional) or NDJSON with these fields on each line. `stock` has the units on hand, and can \
         be named `on_hand`. A column `price` has amounts such as 19.99, in place of \
         `price_cents`. Tables of spreadsheets are accepted with any separator, encoding and mark \
@@ -141,6 +140,7 @@ impl Problems {
         To continue an interrupted import, send the file again \
         with the same `Idempotency-Key`: no row is stored twice. A dry run compares each row \
         with the store at the beginning of the import. A JSON array of rows is accepted as NDJSON.",
+        ItemColumns::without(&[]).names().collect::<Vec<_>>().join(",")),
     params(openapi::Import, openapi::Write),
     request_body(content((String = "text/csv"), (String = "application/x-ndjson"))),
     responses(

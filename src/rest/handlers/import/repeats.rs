@@ -12,6 +12,8 @@ use std::{
 use pygmy_client::api::{IMPORT_REPEATED_MAX, RowProblem};
 use pygmy_storage::command::PutItemsRow;
 
+use crate::item_fields::OPTIONAL_COLUMNS;
+
 /// The most items that are compared. They fill a map of 25 MiB.
 const ITEMS_MAX: usize = 900_000;
 
@@ -48,11 +50,8 @@ impl Repeats {
     pub(super) fn check(&mut self, line: u64, row: &PutItemsRow) -> Result<Occurrence, RowProblem> {
         let sku = row.sku.as_deref().filter(|_| row.by_sku);
         let key = self.hasher.hash_one((row.id, sku));
-        let metadata = row.metadata.as_ref().map(|all| all.entries().collect::<Vec<_>>());
-        let switches = (row.flags.is_active, row.flags.is_tracked);
-        let texts = (&row.title, &row.topic, &row.sku, metadata);
-        let limits = (row.backorder_limit, row.customer_limit);
-        let fields = self.hasher.hash_one((texts, row.price_cents, limits, switches));
+        let optional: Vec<_> = OPTIONAL_COLUMNS.iter().map(|(_, _, value)| value(row)).collect();
+        let fields = self.hasher.hash_one((&row.title, &row.topic, row.price_cents, optional));
         #[allow(clippy::cast_possible_truncation, reason = "any bits of a hash serve")]
         let (stock, fields) = (self.hasher.hash_one(row.stock) as u32, fields as u32);
         let Some(earlier) = self.seen.get_mut(&key) else {

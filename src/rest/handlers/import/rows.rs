@@ -5,7 +5,7 @@ use pygmy_table::{Content, Fault, ItemValues, Reader, Row};
 
 use crate::{
     extract::parse_json_in_file,
-    item_fields::{check_limits, validate_item},
+    item_fields::{check_optional, validate_item},
 };
 
 /// The checked values of a row, or its problem.
@@ -30,14 +30,10 @@ fn json_values(json: &[u8], line: u64) -> Result<ItemValues, Fault> {
 /// Checks the values. A number or a SKU is required. Without a column for the title, the topic or
 /// the price, the row changes an existing item, which keeps its own.
 fn check(values: &ItemValues, file: &Reader) -> Result<(), Fault> {
-    let ItemValues { id, sku, title, topic, price_cents, stock, metadata, backorder_limit, .. } =
-        values;
+    let ItemValues { id, sku, title, topic, price_cents, stock, optional, .. } = values;
     let mut validator =
         validate_item(title.as_deref(), topic.as_deref(), *price_cents, *stock, sku.as_deref());
-    if let Some(metadata) = metadata {
-        validator.check_metadata(metadata, "/metadata");
-    }
-    check_limits(*backorder_limit, values.customer_limit, &mut validator);
+    check_optional(optional, &mut validator);
     let has_key = id.is_some() || sku.is_some();
     validator.check(has_key, "/id", "is missing, and the row has no SKU; give it one of them");
     if let Some(first) = validator.first_error() {
