@@ -5,8 +5,8 @@ use std::fs;
 use pygmy_harness::{
     cluster::{CATALOG, Cluster, SMALL_STORAGE, Spec},
     load::Buyers,
-    ports::free_port,
-    process::{Process, pygmy, pygmy_ok},
+    process::{pygmy, pygmy_ok},
+    single::Single,
     until,
 };
 use serde_json::{Value, json};
@@ -149,19 +149,11 @@ async fn backup_under_load_restores_cluster() {
 
 #[tokio::test]
 async fn single_node_restores_backup() {
-    let directory = tempfile::tempdir().unwrap();
-    let (data, new) = (directory.path().join("data"), directory.path().join("new"));
-    let port = free_port();
-    let (listen, url) = (format!("127.0.0.1:{port}"), format!("http://127.0.0.1:{port}"));
-    let serve = |data: &std::path::Path| {
-        let args = ["serve", "--single", "--listen", &listen, "--data", data.to_str().unwrap()];
-        Process::start(args, &directory.path().join("log"))
-    };
-    let process = serve(&data);
-    pygmy_ok(&["wait", "--url", &url, "--timeout", "60"]).await;
+    let mut node = Single::prepare();
+    let (process, url) = (node.start().await, node.url.clone());
     pygmy_ok(&["load", CATALOG, "--url", &url]).await;
     pygmy_ok(&["buy", "5", "--key", "mine", "--url", &url]).await;
-    let file = directory.path().join("store.backup");
+    let file = node.directory.path().join("store.backup");
     let file = file.to_str().unwrap();
     pygmy_ok(&["backup", file, "--url", &url]).await;
     assert!(process.stop().await.success());
@@ -169,16 +161,17 @@ async fn single_node_restores_backup() {
     assert!(checked.contains("1 orders"), "{checked}");
 
     // A restore that was interrupted at its very end is refused until it is repeated.
+    node.data.set_file_name("new");
+    let new = &node.data;
     let output = pygmy_ok(&["restore", "--single", "--data", new.to_str().unwrap(), file]).await;
     assert!(output.contains("pygmy serve --single"), "{output}");
     fs::write(new.join("files/restoring"), "").unwrap();
-    let mut refused = serve(&new);
+    let mut refused = node.spawn(&[]);
     assert_eq!(refused.wait().await.code(), Some(1));
-    let log = fs::read_to_string(directory.path().join("log")).unwrap();
+    let log = fs::read_to_string(&node.log).unwrap();
     assert!(log.contains("`pygmy restore`") && log.contains("Run it again"), "{log}");
     pygmy_ok(&["restore", "--single", "--data", new.to_str().unwrap(), file]).await;
-    let process = serve(&new);
-    pygmy_ok(&["wait", "--url", &url, "--timeout", "60"]).await;
+    let process = node.start().await;
     let again = pygmy_ok(&["buy", "5", "--key", "mine", "--json", "--url", &url]).await;
     let again: Value = serde_json::from_str(&again).unwrap();
     assert_eq!(again["id"], 1, "{again}");

@@ -6,8 +6,8 @@ use pygmy_harness::{
     DEADLINE,
     cluster::{CATALOG, Cluster, SLOW_ELECTIONS, Spec},
     http::Http,
-    ports::free_port,
-    process::{Process, pygmy_ok},
+    process::pygmy_ok,
+    single::Single,
     until,
 };
 use tokio::{
@@ -75,18 +75,14 @@ async fn connections_leave_files_for_storage_and_members() {
 
 #[tokio::test]
 async fn health_is_answered_without_free_files() {
-    let directory = tempfile::tempdir().unwrap();
-    let address = format!("127.0.0.1:{}", free_port());
-    let data = directory.path().join("data");
-    let args = ["serve", "--single", "--data", data.to_str().unwrap(), "--listen", &address];
-    let mut process = Process::start(args, &directory.path().join("log"));
-    pygmy_ok(&["wait", "--url", &format!("http://{address}"), "--timeout", "60"]).await;
+    let node = Single::prepare();
+    let (mut process, address) = (node.start().await, &node.listen);
     // Lowers the limit to the files in use. The last of them are the server's reserve.
     let last = process.files_at("/dev/null").into_iter().max().unwrap();
     process.limit_files(last + 1);
     let mut open = Vec::new();
     loop {
-        let (stream, status) = ask(&address, "/v1/items", "*/*").await;
+        let (stream, status) = ask(address, "/v1/items", "*/*").await;
         open.push(stream);
         if status == 503 {
             break;
@@ -94,8 +90,8 @@ async fn health_is_answered_without_free_files() {
         assert!(open.len() < 200, "files never run out");
     }
     for _ in 0..20 {
-        assert_eq!(ask(&address, "/livez", "*/*").await.1, 200);
-        assert_eq!(ask(&address, "/v1/items", "*/*").await.1, 503);
+        assert_eq!(ask(address, "/livez", "*/*").await.1, 200);
+        assert_eq!(ask(address, "/v1/items", "*/*").await.1, 503);
     }
     assert!(process.exit_status().is_none());
     process.limit_files(1000);

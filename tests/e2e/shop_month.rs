@@ -9,9 +9,8 @@ use std::{collections::BTreeMap, fs, path::Path};
 use pygmy_harness::{
     clock::Clock,
     http::Http,
-    ports::free_port,
-    preload::Preload,
     process::{Process, pygmy_ok},
+    single::Single,
 };
 use serde_json::{Value, json};
 
@@ -35,16 +34,14 @@ const ID_MAX: u64 = 9;
 
 #[tokio::test]
 async fn shop_month_adds_up() {
-    let directory = tempfile::tempdir().unwrap();
-    let clock = Clock::new(&directory.path().join("clock"));
     let mut shop = Shop::new();
 
-    let november = shop.open(directory.path(), &clock, "2026-11-28T09:00:00Z").await;
+    let november = shop.open("2026-11-28T09:00:00Z").await;
     import_goods(&mut shop).await;
     end_promotion(&mut shop).await;
     assert!(november.stop().await.success());
 
-    let december = shop.open(directory.path(), &clock, "2026-12-02T09:00:00Z").await;
+    let december = shop.open("2026-12-02T09:00:00Z").await;
     let order = sell_with_discounts(&mut shop).await;
     sell_reserved_units(&mut shop).await;
     refund_returned_units(&mut shop, &order).await;
@@ -52,14 +49,15 @@ async fn shop_month_adds_up() {
     reduce_prices(&mut shop).await;
     reorder_scarce_goods(&mut shop).await;
     erase_customer(&shop).await;
-    compare_books(&shop, &directory.path().join("december.csv")).await;
+    compare_books(&shop, &shop.node.directory.path().join("december.csv")).await;
     compare_stock(&shop).await;
     assert!(december.stop().await.success());
 }
 
 /// The store, and the owner's own notes.
 struct Shop {
-    url: String,
+    node: Single,
+    clock: Clock,
     http: Http,
     /// The sums of December by their column in the table for the books, in cents or units.
     books: BTreeMap<&'static str, u64>,
@@ -69,26 +67,22 @@ struct Shop {
 
 impl Shop {
     fn new() -> Self {
-        let url = format!("http://127.0.0.1:{}", free_port());
+        let mut node = Single::prepare();
+        let clock = Clock::new(&node.directory.path().join("clock"));
+        node.preload.set_clock(clock.path());
         let units = GOODS.iter().map(|(sku, _, _, units)| (*sku, *units)).collect();
-        Self { url, http: Http::new(), books: BTreeMap::new(), units }
+        Self { node, clock, http: Http::new(), books: BTreeMap::new(), units }
     }
 
     /// Starts the store at this time.
-    async fn open(&self, directory: &Path, clock: &Clock, time: &str) -> Process {
-        clock.set(time.parse().unwrap());
-        let mut preload = Preload::default();
-        preload.set_clock(clock.path());
-        let (data, listen) = (directory.join("data"), self.url.trim_start_matches("http://"));
-        let args = ["serve", "--single", "--data", data.to_str().unwrap(), "--listen", listen];
-        let process = Process::start_with(args, &directory.join("log"), &preload);
-        self.run(&["wait", "--timeout", "60"]).await;
-        process
+    async fn open(&self, time: &str) -> Process {
+        self.clock.set(time.parse().unwrap());
+        self.node.start().await
     }
 
     /// The output of a command that must succeed.
     async fn run(&self, line: &[&str]) -> String {
-        let url = ["--url", self.url.as_str()];
+        let url = ["--url", self.node.url.as_str()];
         pygmy_ok(&[line, &url].concat()).await
     }
 
@@ -99,13 +93,13 @@ impl Shop {
     }
 
     async fn get(&self, path: &str) -> Value {
-        let reply = self.http.get(&format!("{}{path}", self.url)).await;
+        let reply = self.http.get(&format!("{}{path}", self.node.url)).await;
         assert_eq!(reply.status, 200, "{path}: {reply:?}");
         reply.json()
     }
 
     async fn post(&self, path: &str, body: &Value) -> Value {
-        let reply = self.http.post(&format!("{}{path}", self.url), body, None).await;
+        let reply = self.http.post(&format!("{}{path}", self.node.url), body, None).await;
         assert!([200, 201].contains(&reply.status), "{path}: {reply:?}");
         reply.json()
     }
@@ -282,7 +276,7 @@ async fn mentions(shop: &Shop) -> Vec<String> {
     }
     let mut found = Vec::new();
     for path in paths {
-        let reply = shop.http.get(&format!("{}{path}", shop.url)).await;
+        let reply = shop.http.get(&format!("{}{path}", shop.node.url)).await;
         assert!([200, 404].contains(&reply.status), "{path}: {reply:?}");
         if reply.body.contains(CUSTOMER) {
             found.push(path);

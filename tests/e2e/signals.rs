@@ -5,19 +5,9 @@ use std::time::{Duration, Instant};
 use pygmy_harness::{
     cluster::{Cluster, Spec},
     http::Http,
-    ports::free_port,
-    process::Process,
+    single::Single,
     until,
 };
-
-/// Starts a single node with its data in `directory`. Returns its URL too.
-fn single(directory: &std::path::Path, further: &[&str]) -> (Process, String) {
-    let listen = format!("127.0.0.1:{}", free_port());
-    let data = directory.join("data");
-    let mut args = vec!["serve", "--single", "--data", data.to_str().unwrap(), "--listen", &listen];
-    args.extend(further);
-    (Process::start(args, &directory.join("log")), format!("http://{listen}"))
-}
 
 async fn await_status(http: &Http, url: &str, status: u16) -> pygmy_harness::http::Reply {
     until(&format!("{url} answers {status}"), async || {
@@ -41,8 +31,8 @@ async fn joining_node_answers_health_and_stops_at_once() {
 
 #[tokio::test]
 async fn readiness_fails_before_port_closes() {
-    let directory = tempfile::tempdir().unwrap();
-    let (mut process, url) = single(directory.path(), &["--set", "api.shutdown_delay_ms=600000"]);
+    let node = Single::prepare();
+    let (mut process, url) = (node.spawn(&["--set", "api.shutdown_delay_ms=600000"]), &node.url);
     let (http, readyz) = (Http::new(), format!("{url}/readyz"));
     // Probes like a load balancer.
     for _ in 0..4 {
@@ -62,20 +52,20 @@ async fn readiness_fails_before_port_closes() {
 
 #[tokio::test]
 async fn stop_without_load_balancer_has_no_delay() {
-    let directory = tempfile::tempdir().unwrap();
-    let (process, url) = single(directory.path(), &["--set", "api.shutdown_delay_ms=600000"]);
+    let node = Single::prepare();
+    let (process, url) = (node.spawn(&["--set", "api.shutdown_delay_ms=600000"]), &node.url);
     await_status(&Http::new(), &format!("{url}/readyz"), 200).await;
     assert!(process.stop().await.success());
 }
 
 #[tokio::test]
 async fn hang_up_does_not_stop_server() {
-    let directory = tempfile::tempdir().unwrap();
-    let (mut process, url) = single(directory.path(), &[]);
+    let node = Single::prepare();
+    let (mut process, url) = (node.spawn(&[]), &node.url);
     await_status(&Http::new(), &format!("{url}/readyz"), 200).await;
     process.hang_up();
     until("the signal is logged", async || {
-        let log = std::fs::read_to_string(directory.path().join("log")).unwrap();
+        let log = std::fs::read_to_string(&node.log).unwrap();
         log.contains("SIGHUP").then_some(())
     })
     .await;

@@ -1,24 +1,17 @@
 //! A single node without a configuration file.
 
-use std::path::Path;
-
 use pygmy_harness::{
     cluster::CATALOG,
-    ports::free_port,
-    process::{Process, pygmy, pygmy_ok},
+    process::{pygmy, pygmy_ok},
+    single::Single,
 };
 use serde_json::Value;
 
 #[tokio::test]
 async fn single_node_serves_all_client_commands() {
-    let directory = tempfile::tempdir().unwrap();
-    let (data, log) = (directory.path().join("data"), directory.path().join("log"));
-    let listen = format!("127.0.0.1:{}", free_port());
-    let url = format!("http://{listen}");
-    let args = ["serve", "--single", "--data", data.to_str().unwrap(), "--listen", &listen];
-    let process = Process::start(args, &log);
-    pygmy_ok(&["wait", "--url", &url, "--timeout", "60"]).await;
-    let url = ["--url", &url];
+    let node = Single::prepare();
+    let process = node.start().await;
+    let url = ["--url", &node.url];
     let ask = async |line: &[&str]| pygmy_ok(&[line, &url].concat()).await;
 
     ask(&["load", CATALOG]).await;
@@ -38,8 +31,7 @@ async fn single_node_serves_all_client_commands() {
     // The data survives a restart, and loading the catalog again changes nothing.
     let ended = process.stop().await;
     assert!(ended.success(), "{ended}");
-    let process = Process::start(args, &log);
-    pygmy_ok(&["wait", url[0], url[1], "--timeout", "60"]).await;
+    let process = node.start().await;
     ask(&["load", CATALOG]).await;
     assert!(ask(&["lookup", "5"]).await.contains("98"));
     assert_eq!(
@@ -55,13 +47,8 @@ async fn single_node_serves_all_client_commands() {
 /// The log is often on the same disk as the data.
 #[tokio::test]
 async fn node_serves_without_disk_space_for_its_log() {
-    let directory = tempfile::tempdir().unwrap();
-    let data = directory.path().join("data");
-    let listen = format!("127.0.0.1:{}", free_port());
-    let args = ["serve", "--single", "--data", data.to_str().unwrap(), "--listen", &listen];
-    let process = Process::start(args, Path::new("/dev/full"));
-    let url = format!("http://{listen}");
-    pygmy_ok(&["wait", "--url", &url, "--timeout", "30"]).await;
-    pygmy_ok(&["load", CATALOG, "--url", &url]).await;
+    let node = Single { log: "/dev/full".into(), ..Single::prepare() };
+    let process = node.start().await;
+    pygmy_ok(&["load", CATALOG, "--url", &node.url]).await;
     assert!(process.stop().await.success());
 }

@@ -4,11 +4,11 @@ use axum::Router;
 use clap::{Arg, Command, CommandFactory, Parser};
 use http::{StatusCode, header::CONTENT_TYPE};
 use pygmy::cli::Cli;
-use pygmy_harness::{ports::free_port, process::pygmy};
+use pygmy_harness::{ports::free_port, process::pygmy, single::Single};
 use serde_json::json;
 use tokio::net::TcpListener;
 
-use super::{expect_no_breaks, node::Single, released_lines};
+use super::{expect_no_breaks, released_lines};
 
 /// The recorded file has a line for each command, each of its flags and values, and each example in
 /// the help.
@@ -79,7 +79,8 @@ async fn start_uncertain_server() -> String {
 
 #[tokio::test]
 async fn exit_codes_keep_their_meaning() {
-    let node = Single::start().await;
+    let node = Single::prepare();
+    let _process = node.start().await;
     let (store, uncertain) = (&*node.listen, &*start_uncertain_server().await);
     let closed = &*format!("127.0.0.1:{}", free_port());
     // The path of the data directory is a file.

@@ -9,10 +9,11 @@ use pygmy_harness::{
     http::{Http, Reply},
     ports::free_port,
     process::{Process, pygmy_ok},
+    single::Single,
 };
 use serde_json::Value;
 
-use super::{node::Single, released};
+use super::released;
 
 /// The headers that clients of these endpoints depend on.
 const HEADERS: [&str; 6] =
@@ -22,7 +23,8 @@ const PROBLEM_FIELDS: [&str; 5] = ["type", "status", "code", "outcome", "retryab
 
 #[tokio::test]
 async fn legacy_replies_are_unchanged() {
-    let node = Single::start().await;
+    let node = Single::prepare();
+    let _process = node.start().await;
     expect_released_replies("legacy-node.txt", &node.listen).await;
 
     let listen = format!("127.0.0.1:{}", free_port());

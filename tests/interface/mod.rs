@@ -12,7 +12,6 @@ mod configuration;
 mod legacy;
 mod make;
 mod metrics;
-mod node;
 mod openapi;
 mod output;
 

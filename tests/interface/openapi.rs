@@ -1,9 +1,9 @@
 //! Compares the current OpenAPI document with the released ones.
 
-use pygmy_harness::http::Http;
+use pygmy_harness::{http::Http, single::Single};
 use serde_json::{Value, json};
 
-use super::{comparison::breaks, expect_no_breaks, node::Single, released};
+use super::{comparison::breaks, expect_no_breaks, released};
 
 /// The document of the first release, for the tests of the comparison.
 fn released_document() -> Value {
@@ -12,7 +12,8 @@ fn released_document() -> Value {
 
 #[tokio::test]
 async fn openapi_document_is_compatible_with_release() {
-    let node = Single::start().await;
+    let node = Single::prepare();
+    let _process = node.start().await;
     let today = Http::new().get(&format!("http://{}/openapi.json", node.listen)).await.json();
     let mut found = Vec::new();
     for (commit, document) in released("openapi.json.gz") {

@@ -5,10 +5,10 @@
 
 use std::{fs, path::Path};
 
-use pygmy_harness::process::pygmy;
+use pygmy_harness::{process::pygmy, single::Single};
 use serde_json::Value;
 
-use super::{expect_no_breaks, node::Single, released};
+use super::{expect_no_breaks, released};
 
 #[tokio::test]
 async fn released_output_keeps_its_fields() {
@@ -18,7 +18,8 @@ async fn released_output_keeps_its_fields() {
 }
 
 async fn expect_fields(commit: &str, released: &str) {
-    let node = Single::start().await;
+    let node = Single::prepare();
+    let _process = node.start().await;
     let directory = node.directory.path().display().to_string();
     let file = |name: &str, text: &str| fs::write(node.directory.path().join(name), text).unwrap();
     file("items.csv", "id,title,topic,price_cents,stock\n7,Gossip,Misc,100,5\n7,,,,\n");

@@ -1,8 +1,8 @@
 //! Real processes of Pygmy on free loopback ports, for the tests that run the program.
 //!
 //! [`ports`], [`config`], [`launch`] and [`preload`] also serve the chaos test, and take the path
-//! of any build. [`cluster`] and [`process`] run the program that cargo has built, and panic on an
-//! error. All processes of a test end with it.
+//! of any build. [`cluster`], [`single`] and [`process`] run the program that cargo has built, and
+//! panic on an error. All processes of a test end with it.
 
 #![allow(missing_docs, clippy::new_without_default, clippy::unwrap_used)]
 
@@ -15,6 +15,7 @@ pub mod load;
 pub mod ports;
 pub mod preload;
 pub mod process;
+pub mod single;
 pub mod skipped;
 
 use std::time::Duration;
