@@ -14,7 +14,7 @@ use tokio::process::{Child, Command};
 /// For the shutdown of a process. Afterwards it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 /// For each step of a start.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const START_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The error for an ended process contains this many lines from the end of its log.
 const LOG_LINES: usize = 15;

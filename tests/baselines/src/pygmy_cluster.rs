@@ -1,19 +1,12 @@
 //! A Pygmy cluster: three nodes with the default configuration, and a facade.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{path::Path, time::Duration};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use pygmy_bench::Store;
-use pygmy_chaos::cluster::{Cluster, ClusterSpec, Storage};
-use pygmy_client::Client;
-use pygmy_harness::ports::free_ports;
-use rustix::process::Signal;
+use pygmy_chaos::cluster::{Cluster, ClusterSpec, Facade, Storage};
 
-use crate::process::Process;
+use crate::process::START_TIMEOUT;
 
 const NODES: usize = 3;
 
@@ -21,7 +14,7 @@ const NODES: usize = 3;
 #[derive(Debug)]
 pub(crate) struct PygmyCluster {
     // Declared first, so that it ends before the nodes.
-    facade: Process,
+    facade: Facade,
     cluster: Cluster,
     pub(crate) direct: Store,
     pub(crate) any_node: Store,
@@ -38,22 +31,9 @@ impl PygmyCluster {
             environment: Vec::new(),
         })
         .await?;
-        let program: PathBuf =
-            program.canonicalize().with_context(|| format!("cannot find {}", program.display()))?;
-        let listen = format!("127.0.0.1:{}", free_ports(1)?[0]);
-        let config = directory.join("facade.toml");
-        let seed = cluster.api(0);
-        fs::write(&config, format!("[facade]\nlisten = \"{listen}\"\nseeds = [\"{seed}\"]\n"))
-            .context("cannot write the facade's configuration")?;
-        let args = ["facade", "--config"].map(str::to_owned).into_iter();
-        let args: Vec<_> = args.chain([config.display().to_string()]).collect();
-        let log = directory.join("facade.log");
-        let mut facade = Process::start("the facade", &program, &args, None, &log)?;
-        let url = format!("http://{listen}");
-        let client = Client::new(&url)?;
-        let is_ready = async |_: &str| client.cluster_ready().await.ok().filter(|one| one.ready);
-        facade.until("is ready", is_ready).await?;
-        let seed = format!("http://{seed}");
+        let facade = Facade::start_with(&cluster, "facade", program.canonicalize()?, vec![], "")?;
+        facade.await_serving(START_TIMEOUT).await?;
+        let [seed, url] = [cluster.api(0), facade.address()].map(|api| format!("http://{api}"));
         let direct = Store::direct(&seed, timeout).await?;
         let any_node = Store::direct(&seed, timeout).await?.spread_writes();
         let through_facade = Store::at(&url, timeout).await?;
@@ -62,7 +42,8 @@ impl PygmyCluster {
 
     pub(crate) async fn stop(self) -> Result<()> {
         let Self { facade, cluster, .. } = self;
-        facade.stop(Signal::TERM).await?;
+        facade.process().terminate();
+        facade.process().exited().await?;
         cluster.stop().await
     }
 }

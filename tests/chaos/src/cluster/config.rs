@@ -75,16 +75,13 @@ pub(super) fn write(
 /// Writes the configuration of a facade of these members and returns its path.
 pub(super) fn write_facade(
     directory: &Path,
-    name: &str,
+    further: &str,
     listen: SocketAddr,
     members: &[Address],
 ) -> Result<PathBuf> {
     let path = directory.join("facade.toml");
-    let further = format!(
-        "name = {name:?}\nbatch_scheduling = false\nattempt_timeout_ms = 8000\ndeadline_ms = 11000"
-    );
     let members: Vec<_> = members.iter().map(member).collect();
-    let text = config::facade(&listen.to_string(), &members, &further);
+    let text = config::facade(&listen.to_string(), &members, further);
     fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
     Ok(path)
 }

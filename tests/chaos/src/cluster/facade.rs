@@ -32,13 +32,28 @@ impl Facade {
         program: PathBuf,
         environment: Vec<(OsString, OsString)>,
     ) -> Result<Self> {
+        let keys = format!(
+            "name = {name:?}\nbatch_scheduling = false\nattempt_timeout_ms = 8000\n\
+             deadline_ms = 11000"
+        );
+        Self::start_with(cluster, name, program, environment, &keys)
+    }
+
+    /// [`Self::start`] with these keys in the configuration, in place of those for a busy machine.
+    pub fn start_with(
+        cluster: &Cluster,
+        name: &str,
+        program: PathBuf,
+        environment: Vec<(OsString, OsString)>,
+        keys: &str,
+    ) -> Result<Self> {
         let home = cluster.directory().join(name);
         std::fs::create_dir_all(&home).context("cannot create the facade's directory")?;
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, free_ports(1)?[0]));
         let process = NodeProcess::new(Launch {
             program,
             command: "facade",
-            config: config::write_facade(&home, name, address, &cluster.addresses)?,
+            config: config::write_facade(&home, keys, address, &cluster.addresses)?,
             log: home.join("log"),
             environment,
             open_files_max: None,

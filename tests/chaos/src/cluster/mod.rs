@@ -32,9 +32,9 @@ pub use self::{
     controls::Controls,
     disk::Disk,
     facade::Facade,
-    lossy_facade::{LossyFacade, Relaying},
+    lossy_facade::LossyFacade,
     process::{Condition, NodeProcess},
-    proxy::Proxies,
+    proxy::{Proxies, Relaying},
 };
 use crate::client::Client;
 

@@ -1,5 +1,5 @@
 //! TCP proxies between the members: one for each ordered pair. Faults cut or delay each direction
-//! while connections are open.
+//! while connections are open. Those of a [`LossyFacade`](super::LossyFacade) lose answers.
 //!
 //! `LD_PRELOAD` redirects a node's connections to the proxies, see [`preload`](super::preload). So
 //! the configuration and the membership contain the real addresses. Proxies need no root and can
@@ -38,13 +38,27 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// process closes its sockets one after the other.
 const CHECK_DELAY: Duration = Duration::from_millis(5);
 
-/// The faults of one direction between two members.
+/// What a proxy does with its connections.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Relaying {
+    /// Both directions work.
+    #[default]
+    Everything,
+    /// Requests arrive. A connection is closed in place of its next answer.
+    RequestsOnly,
+    /// All connections are closed, also new ones.
+    Nothing,
+}
+
+/// The faults of one direction between two processes.
 #[derive(Debug, Clone, Copy, Default)]
-struct Direction {
+pub(super) struct Direction {
     /// The number of faults that cut it.
     cuts: u32,
     /// The minimum delay. The maximum is twice as long.
     delay_ms: u64,
+    /// Only set in the direction of the replies.
+    pub(super) relaying: Relaying,
 }
 
 impl Direction {
@@ -87,13 +101,7 @@ impl Proxies {
             let mut pairs = Vec::with_capacity(count);
             for (to, member) in members.iter().enumerate().filter(|(to, _)| *to != from) {
                 let port = ports.next().context("too few free ports")?;
-                let proxy = Proxy {
-                    listen: SocketAddr::from((Ipv4Addr::LOCALHOST, port)),
-                    target: member.peer,
-                    requests: outgoing[to].subscribe(),
-                    replies: directions[to][from].subscribe(),
-                    ended: Arc::default(),
-                };
+                let proxy = Proxy::new(port, member.peer, &outgoing[to], &directions[to][from]);
                 runtime.spawn(proxy.serve());
                 pairs.push(format!("{}={port}", member.peer.port()));
             }
@@ -136,9 +144,9 @@ impl Proxies {
     }
 }
 
-/// The proxy for the connections from one member to another.
+/// The proxy for the connections from one process to another.
 #[derive(Clone)]
-struct Proxy {
+pub(super) struct Proxy {
     listen: SocketAddr,
     target: SocketAddr,
     /// From the caller to the target.
@@ -150,7 +158,18 @@ struct Proxy {
 }
 
 impl Proxy {
-    async fn serve(mut self) {
+    pub(super) fn new(
+        port: u16,
+        target: SocketAddr,
+        requests: &watch::Sender<Direction>,
+        replies: &watch::Sender<Direction>,
+    ) -> Self {
+        let (requests, replies) = (requests.subscribe(), replies.subscribe());
+        let listen = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+        Self { listen, target, requests, replies, ended: Arc::default() }
+    }
+
+    pub(super) async fn serve(mut self) {
         loop {
             while !is_listening(self.target) {
                 sleep(CHECK_INTERVAL).await;
@@ -182,9 +201,13 @@ impl Proxy {
     }
 
     async fn relay(self, caller: TcpStream) {
-        let ended = Arc::clone(&self.ended);
-        // An error closes both connections, and so the members detect it.
-        let _ = self.forward_both(caller).await;
+        let (ended, mut replies) = (Arc::clone(&self.ended), self.replies.clone());
+        tokio::select! {
+            biased;
+            _ = replies.wait_for(|replies| replies.relaying == Relaying::Nothing) => {}
+            // An error closes both connections, and so the members detect it.
+            _ = self.forward_both(caller) => {}
+        }
         ended.notify_one();
     }
 
@@ -224,7 +247,10 @@ async fn forward(
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
         let count = from.read(&mut buffer).await?;
-        let delay_ms = direction.borrow().delay_ms;
+        let Direction { delay_ms, relaying, .. } = *direction.borrow();
+        if relaying != Relaying::Everything {
+            return Err(io::ErrorKind::ConnectionAborted.into());
+        }
         if delay_ms > 0 {
             let delay_ms = rand::rng().random_range(delay_ms..=delay_ms * 2);
             sleep(Duration::from_millis(delay_ms)).await;
@@ -291,6 +317,24 @@ mod tests {
             expect_arrival(&mut target, &mut caller).await;
             proxies.restore(&[(0, 1)]);
             assert_eq!(target.read_u8().await.unwrap(), 8);
+        };
+        timeout(TIMEOUT, test).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn lost_answer_closes_connection() {
+        let members = addresses(2).unwrap();
+        let proxies = Proxies::start(&members).unwrap();
+        let listener = TcpListener::bind(members[1].peer).await.unwrap();
+        let test = async {
+            let (mut caller, mut target) = connect(&proxies, &listener).await;
+            let (mut idle, _idle_target) = connect(&proxies, &listener).await;
+            proxies.change(&[(1, 0)], |replies| replies.relaying = Relaying::RequestsOnly);
+            expect_arrival(&mut caller, &mut target).await;
+            target.write_u8(8).await.unwrap();
+            assert!(caller.read_u8().await.is_err());
+            proxies.change(&[(1, 0)], |replies| replies.relaying = Relaying::Nothing);
+            assert!(idle.read_u8().await.is_err());
         };
         timeout(TIMEOUT, test).await.unwrap();
     }
