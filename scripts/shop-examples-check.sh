@@ -63,7 +63,8 @@ for language in "${languages[@]}"; do
 done
 
 cluster
-python3 scripts/shop_examples.py "$URL" "$DIR" "$CUSTOMERS" "${programs[@]}" &
+PYTHONPATH=tests/clients \
+    python3 -B scripts/shop_examples.py "$URL" "$DIR" "$CUSTOMERS" "${programs[@]}" &
 PIDS[shop]=$!
 orders=$((CUSTOMERS * ${#languages[@]}))
 if await_order $((orders / 4)); then

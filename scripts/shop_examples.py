@@ -14,12 +14,12 @@ import os
 import signal
 import subprocess
 import sys
-import threading
 import time
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor, as_completed
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from proxy import Proxy
 
 # Customers of a language who buy at the same time.
 PARALLEL = 2
@@ -39,6 +39,7 @@ PAST_ORDER = {
     "lines": [{"item": 5, "quantity": 1, "unit_price_cents": 999}],
 }
 started = []
+replies = itertools.count()
 
 
 def expect(holds, what):
@@ -62,54 +63,13 @@ def start(command, log):
     return started[-1]
 
 
-class LossyProxy(BaseHTTPRequestHandler):
-    """Forwards requests to a store, and loses some of the replies."""
-
-    replies = itertools.count()
-
-    def do_POST(self):
-        """Forwards a request. A lost reply is a closed connection."""
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0))) or None
-        names = {"Content-Type", "Idempotency-Key", "Pygmy-Since", "Pygmy-Retry-Since"}
-        headers = {name: self.headers[name] for name in names if name in self.headers}
-        url = self.server.store + self.path
-        request = urllib.request.Request(url, body, headers, method=self.command)
-        try:
-            reply = urllib.request.urlopen(request, timeout=TIMEOUT_S)
-        except urllib.error.HTTPError as error:
-            reply = error
-        with reply:
-            body = reply.read()
-        if next(self.replies) % LOST_REPLY > 0:
-            self.send_response(reply.status)
-            self.send_header("Content-Length", str(len(body)))
-            self.send_header("Retry-After", reply.headers.get("Retry-After", "0"))
-            for name, value in reply.headers.items():
-                if name.lower().startswith("pygmy-"):
-                    self.send_header(name, value)
-            self.end_headers()
-            self.wfile.write(body)
-
-    do_GET = do_POST
-
-    def do_HEAD(self):
-        """Forwards the request for a log index, which dates the writes of a client."""
-        request = urllib.request.Request(self.server.store + self.path, method="HEAD")
-        with urllib.request.urlopen(request, timeout=TIMEOUT_S) as reply:
-            self.send_response(reply.status)
-            self.send_header("Pygmy-Index", reply.headers.get("Pygmy-Index", "0"))
-        self.end_headers()
-
-    def log_message(self, format, *args):
-        """Logs nothing."""
-
-    @classmethod
-    def start(cls, store):
-        """Starts a proxy of the store, and returns its address."""
-        server = ThreadingHTTPServer(("127.0.0.1", 0), cls)
-        server.store = store
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        return f"http://127.0.0.1:{server.server_port}"
+def lose_some_replies(request):
+    """Forwards a request. A lost reply is a closed connection."""
+    if request.command == "HEAD" or next(replies) % LOST_REPLY > 0:
+        request.relay()
+    else:
+        with request.forward() as reply:
+            reply.read()
 
 
 class Consumer:
@@ -214,7 +174,7 @@ def main(url, directory, count, *programs):
     for consumer in consumers:
         consumer.await_orders([])
 
-    proxy, log = LossyProxy.start(url), f"{directory}/customers.log"
+    proxy, log = Proxy(url, [], otherwise=lose_some_replies).url, f"{directory}/customers.log"
     customers = [(name, f"{name}-{number}") for number in range(int(count)) for name in commands]
     pool = ThreadPoolExecutor(PARALLEL * len(commands))
     try:

@@ -34,23 +34,6 @@ stop() {
 trap stop EXIT
 trap 'exit 130' INT TERM
 
-# Prints seven free ports below the range of ephemeral ports.
-free_ports() {
-    python3 - <<'END'
-import random, socket
-
-held = []
-while len(held) < 7:
-    candidate = socket.socket()
-    try:
-        candidate.bind(("127.0.0.1", random.randrange(10_000, 32_000)))
-    except OSError:
-        continue
-    held.append(candidate)
-print(*(s.getsockname()[1] for s in held))
-END
-}
-
 # start KIND NAME [--set KEY=VALUE]...
 start() {
     local kind=$1 name=$2
@@ -75,20 +58,10 @@ kill_leader() {
 
 cluster() {
     local n
-    local -a ports=()
-    read -ra ports < <(free_ports)
-    # The files of the profile "cluster", with other ports.
-    for n in node1 node2 node3 facade; do
-        sed -e "s/127.0.0.1:8101/127.0.0.1:${ports[0]}/; s/127.0.0.1:8102/127.0.0.1:${ports[1]}/" \
-            -e "s/127.0.0.1:8103/127.0.0.1:${ports[2]}/; s/127.0.0.1:9101/127.0.0.1:${ports[3]}/" \
-            -e "s/127.0.0.1:9102/127.0.0.1:${ports[4]}/; s/127.0.0.1:9103/127.0.0.1:${ports[5]}/" \
-            -e "s/127.0.0.1:8080/127.0.0.1:${ports[6]}/; s|run/|$DIR/|" \
-            "config/cluster/$n.toml" >"$DIR/$n.toml"
-    done
+    URL=$(python3 tests/clients/loopback.py "$DIR")
     for n in node1 node2 node3; do start_node "$n"; done
     start facade facade --set facade.deadline_ms=$((REQUEST_MS + 1000)) \
         --set facade.attempt_timeout_ms=$((REQUEST_MS + 500))
-    URL="http://127.0.0.1:${ports[6]}"
     if ! "$BIN" wait --timeout 60 --url "$URL" ||
         ! "$BIN" load config/catalog.csv --url "$URL"; then
         tail -n 5 "$DIR"/*.log >&2

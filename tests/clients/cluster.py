@@ -3,55 +3,17 @@
 import http.client
 import json
 import os
-import random
-import re
-import socket
 import subprocess
-import time
 import uuid
 from pathlib import Path
 from urllib.parse import urlsplit
 
-# Bounds each wait. Only a failing test reaches it.
-TIMEOUT_S = 60
-POLL_S = 0.02
-NODES = ("node1", "node2", "node3")
-ROOT = Path(__file__).parents[2]
+from loopback import NODES, ROOT, TIMEOUT_S, free_address, send, until, write_profile
+
 BIN = os.path.abspath(os.environ["PYGMY_BIN"])
 INSTALLED = Path(os.environ["CLIENTS_DIR"])
 RUST_PROGRAM = Path(os.environ["RUST_PROGRAM"]).absolute()
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("PYGMY_")}
-_used_ports = set()
-
-
-def until(condition, what):
-    """Returns the first true result of a condition."""
-    deadline = time.monotonic() + TIMEOUT_S
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"not within {TIMEOUT_S} s: {what}"
-        time.sleep(POLL_S)
-    return result
-
-
-def free_address():
-    """The port is below the ephemeral ones, so no connection takes it while its server restarts."""
-    while True:
-        port = random.randrange(10_000, 32_000)
-        with socket.socket() as candidate:
-            try:
-                candidate.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        if port not in _used_ports:
-            _used_ports.add(port)
-            return f"127.0.0.1:{port}"
-
-
-def send(url, method, path, body=None, headers=()):
-    """Sends one request, and returns the reply before its body."""
-    connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=TIMEOUT_S)
-    connection.request(method, path, body, {**dict(headers), "Connection": "close"})
-    return connection.getresponse()
 
 
 def pygmy(*arguments, check=True):
@@ -85,17 +47,8 @@ class Store:
         process.wait()
 
     def start_cluster(self):
-        """Three nodes and a facade: the profile "cluster", with other ports."""
-        addresses = {}
-
-        def replace(match):
-            return addresses.setdefault(match[0], free_address())
-
-        for name, port in zip((*NODES, "facade"), (8101, 8102, 8103, 8080), strict=True):
-            text = (ROOT / f"config/cluster/{name}.toml").read_text()
-            text = re.sub(r"127\.0\.0\.1:\d+", replace, text).replace("run/", f"{self.directory}/")
-            (self.directory / f"{name}.toml").write_text(text)
-            self.urls[name] = "http://" + addresses[f"127.0.0.1:{port}"]
+        """Three nodes and a facade."""
+        self.urls = write_profile(self.directory)
         self.url = self.urls["facade"]
         self.start("facade", "facade", "--config", self.directory / "facade.toml")
         self.start_nodes()

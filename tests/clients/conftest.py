@@ -27,7 +27,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster import INSTALLED, RUST_PROGRAM, TIMEOUT_S, Store, pygmy
+from cluster import INSTALLED, RUST_PROGRAM, Store, pygmy
+from loopback import TIMEOUT_S
 from proxy import Proxy
 
 PYTHON = [INSTALLED / "python/bin/python", "-I", Path(__file__).with_name("program.py")]

@@ -8,7 +8,7 @@ import socket
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from cluster import POLL_S, free_address, send, until
+from loopback import POLL_S, free_address, send, until
 
 
 def lose_reply(then=lambda: None):
@@ -72,7 +72,7 @@ class Request(BaseHTTPRequestHandler):
         fault = proxy.routes.get(self.path.partition("?")[0], fault)
         # A store that is down, and a client that has left, close the connection.
         with contextlib.suppress(OSError, http.client.HTTPException):
-            (fault or Request.relay)(self)
+            (fault or proxy.otherwise)(self)
 
     do_GET = do_HEAD = do_POST = serve
 
@@ -95,11 +95,15 @@ class Request(BaseHTTPRequestHandler):
 
 
 class Proxy(ThreadingHTTPServer):
-    """`script` has the faults of the next writes, and `routes` those of all requests to a path."""
+    """`script` has the faults of the next writes, and `routes` those of all requests to a path.
 
-    def __init__(self, target, script, tls=None, port=None):
+    `otherwise` serves all other requests.
+    """
+
+    def __init__(self, target, script, tls=None, port=None, otherwise=Request.relay):
         super().__init__(("127.0.0.1", port or int(free_address().split(":")[1])), Request)
         self.target, self.script, self.routes, self.requests = target, iter(script), {}, []
+        self.otherwise = otherwise
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"

@@ -5,7 +5,8 @@ import threading
 
 import pytest
 
-from cluster import INSTALLED, ROOT, RUST_PROGRAM, TIMEOUT_S, until
+from cluster import INSTALLED, RUST_PROGRAM
+from loopback import ROOT, TIMEOUT_S, until
 from proxy import Proxy, answer, lose_reply, refuse, replay
 
 EXAMPLES = {

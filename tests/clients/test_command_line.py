@@ -2,7 +2,8 @@
 
 import pytest
 
-from cluster import TIMEOUT_S, pygmy
+from cluster import pygmy
+from loopback import TIMEOUT_S
 from proxy import lose_reply, refuse
 
 USAGE, UNAVAILABLE, UNKNOWN = 2, 3, 4

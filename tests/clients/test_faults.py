@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from cluster import NODES, until
+from loopback import NODES, until
 from proxy import answer, lose_reply, lose_request, refuse, replay
 
 FORGOTTEN = "idempotency_key_forgotten"

@@ -11,7 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster import INSTALLED, TIMEOUT_S, free_address, pygmy, send, until
+from cluster import INSTALLED, pygmy
+from loopback import TIMEOUT_S, free_address, send, until
 from proxy import lose_reply
 
 PYTHON = INSTALLED / "python/bin/python"

@@ -7,7 +7,8 @@ import tomllib
 
 import pytest
 
-from cluster import ROOT, TIMEOUT_S, pygmy
+from cluster import pygmy
+from loopback import ROOT, TIMEOUT_S
 from proxy import answer, break_tls, lose_reply, refuse
 
 

@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from cluster import NODES, ROOT, Store
+from cluster import Store
+from loopback import NODES, ROOT
 
 LANGUAGES = ("rust", "python", "asyncio", "typescript")
 
