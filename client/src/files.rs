@@ -154,7 +154,7 @@ impl ImportFile {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ExportFile {
-    what: &'static str,
+    pub(crate) what: &'static str,
     /// The format of the file. One for spreadsheets is always CSV.
     pub format: FileFormat,
     /// Orders or rows of the journal from this time or date on, like `2026-12-18`.
@@ -248,45 +248,6 @@ impl Client {
     pub(super) fn unknown(&self, key: &str, last: Failure) -> ClientError {
         let (url, key) = (self.url().to_owned(), key.to_owned());
         ClientError::OutcomeUnknown { url, key, attempts: 1, waited_ms: 0, last }
-    }
-
-    /// All items or all orders as of one log index, in chunks. After an error the file is
-    /// incomplete.
-    pub async fn export(
-        &self,
-        what: Exported,
-        format: FileFormat,
-    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
-        self.export_between(what, format, None, None).await
-    }
-
-    /// [`Client::export`] of the orders that were placed at `from` or later, and before `to`: times
-    /// in RFC 3339, or dates like `2026-12-18`.
-    pub async fn export_between(
-        &self,
-        what: Exported,
-        format: FileFormat,
-        from: Option<&str>,
-        to: Option<&str>,
-    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
-        let (from, to) = (from.map(str::to_owned), to.map(str::to_owned));
-        self.export_file(&ExportFile { format, from, to, ..what.into() }).await
-    }
-
-    /// [`Client::export`] as a table for spreadsheets: CSV with a byte order mark, amounts in place
-    /// of cents, and `'` before texts that a spreadsheet would change. `decimal` is the mark before
-    /// decimals: `point` or `comma`. `from` and `to` select orders, as in
-    /// [`Client::export_between`].
-    pub async fn export_for_spreadsheet(
-        &self,
-        what: Exported,
-        decimal: &str,
-        from: Option<&str>,
-        to: Option<&str>,
-    ) -> Result<impl Stream<Item = Result<Bytes, ClientError>> + use<>, ClientError> {
-        let (from, to) = (from.map(str::to_owned), to.map(str::to_owned));
-        let spreadsheet_decimal = Some(decimal.to_owned());
-        self.export_file(&ExportFile { from, to, spreadsheet_decimal, ..what.into() }).await
     }
 
     /// [`Client::export`] with all options, also of the journal.

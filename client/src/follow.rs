@@ -18,8 +18,8 @@ use reqwest::Url;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, HeaderValue};
 
 use crate::{
-    ChangeQuery, Client, add_query,
-    api::{Change, ChangeDetails, ChangeDetailsPage, ChangePage, Problem, header},
+    Client, add_query,
+    api::{Change, ChangeDetails, Problem, header},
     error::{ClientError, Failure},
     event_stream::{CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
     events::{Event, Events},
@@ -380,27 +380,6 @@ impl Client {
             1 => std::future::pending().await,
             _ => self.until_silent(livez, || 0).await,
         }
-    }
-
-    /// A page of changes.
-    pub async fn changes(&self, query: &ChangeQuery) -> Result<ChangePage, ClientError> {
-        self.read_default(self.changes_url(query)).await
-    }
-
-    /// [`Client::changes`] with all fields.
-    pub async fn changes_details(
-        &self,
-        query: &ChangeQuery,
-    ) -> Result<ChangeDetailsPage, ClientError> {
-        self.read_default(self.changes_url(query)).await
-    }
-
-    fn changes_url(&self, query: &ChangeQuery) -> Url {
-        let mut url = self.path(&["v1", "changes"]);
-        add_query(&mut url, "after", query.after);
-        add_query(&mut url, "kinds", (!query.kinds.is_empty()).then(|| query.kinds.join(",")));
-        add_query(&mut url, "limit", query.limit);
-        url
     }
 
     /// Subscribes to the changes after a log index, or to those from now on. Without `kinds` it

@@ -40,22 +40,19 @@ pub mod request;
 pub mod tls;
 
 mod addresses;
-mod cluster;
 mod compat;
+mod customers;
 mod echo;
 mod error;
 mod events;
 mod files;
 mod filters;
 mod follow;
-mod items;
-mod legacy;
 mod liveness;
 mod lookups;
-mod orders;
 mod pending;
+mod readiness;
 mod request_error;
-mod reservations;
 mod send;
 #[cfg(test)]
 mod tests;
@@ -88,7 +85,10 @@ use self::{
     unsettled::Unsettled,
 };
 pub use self::{
-    cluster::{PolicyInForce, Readiness},
+    compat::{
+        cluster::PolicyInForce,
+        legacy::{Lookup, Purchase, SearchReply},
+    },
     error::{ClientError, Failure},
     files::{ExportFile, Exported, FileFormat, ImportFile, ImportOptions},
     filters::{
@@ -96,7 +96,7 @@ pub use self::{
         ReservationFilter, ReservationQuery,
     },
     follow::{Follow, FollowDetails},
-    legacy::{Lookup, Purchase, SearchReply},
+    readiness::Readiness,
     send::Timeouts,
     tls::Trust,
     tokens::Bearer,

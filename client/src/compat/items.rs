@@ -1,8 +1,16 @@
 //! Items.
 
+use reqwest::{Method, Url};
+
 use crate::{
-    Client, ClientError, ItemQuery, Precondition,
-    api::{ChangeStock, Item, ItemPage, NewItem, PatchItem, Prices, PutItem},
+    Client, ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, add_query,
+    api::{
+        ChangeStock, Item, ItemDetails, ItemDetailsPage, ItemPage, LedgerPage, NewItem,
+        NewItemBody, PAGE_LIMIT_MAX, PatchItem, PatchItemBody, Prices, PricesDetails, PutItem,
+        PutItemBody, Topics,
+    },
+    condition_headers,
+    send::Call,
 };
 
 impl Client {
@@ -139,5 +147,150 @@ impl Client {
     /// ```
     pub async fn prices(&self, id: u64) -> Result<Prices, ClientError> {
         self.prices_details(id).await.map(Prices::from)
+    }
+
+    /// [`Client::items`] with all filters, and all fields of the items.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::ItemFilter;
+    /// let found = store.items_details(&ItemFilter::of_sku("RR-1")).await?.items;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn items_details(&self, filter: &ItemFilter) -> Result<ItemDetailsPage, ClientError> {
+        let mut url = self.items_url(&filter.query);
+        add_query(&mut url, "sku", filter.sku.as_deref());
+        add_query(&mut url, "available_below", filter.available_below);
+        add_query(&mut url, "active", filter.active);
+        self.read(url).await
+    }
+
+    /// All items of a topic, by number, also those with the same title. [`Client::search`] has one
+    /// item for each title.
+    pub async fn items_of_topic(&self, topic: &str) -> Result<Vec<ItemDetails>, ClientError> {
+        let topic = Some(topic.to_owned());
+        let mut query = ItemQuery { topic, limit: Some(PAGE_LIMIT_MAX), ..ItemQuery::default() };
+        let mut items = Vec::new();
+        loop {
+            let page = self.items_details(&query.clone().into()).await?;
+            items.extend(page.items);
+            query.cursor = page.next_cursor;
+            if query.cursor.is_none() {
+                return Ok(items);
+            }
+        }
+    }
+
+    pub(crate) fn items_url(&self, query: &ItemQuery) -> Url {
+        let mut url = self.path(&["v1", "items"]);
+        add_query(&mut url, "topic", query.topic.as_deref());
+        add_query(&mut url, "q", query.q.as_deref());
+        add_query(&mut url, "in_stock", query.in_stock);
+        add_query(&mut url, "sort", query.sort.as_deref());
+        add_query(&mut url, "limit", query.limit);
+        add_query(&mut url, "cursor", query.cursor.as_deref());
+        url
+    }
+
+    /// [`Client::item`] with all fields.
+    pub async fn item_details(&self, id: u64) -> Result<ItemDetails, ClientError> {
+        self.read(self.path(&["v1", "items", &id.to_string()])).await
+    }
+
+    /// All topics.
+    pub async fn topics(&self) -> Result<Topics, ClientError> {
+        self.read(self.path(&["v1", "topics"])).await
+    }
+
+    /// [`Client::put_item_with_key`] with all fields.
+    pub async fn put_item_details(
+        &self,
+        id: u64,
+        item: &PutItemBody,
+        condition: Precondition,
+        key: &str,
+    ) -> Result<ItemDetails, ClientError> {
+        let url = self.path(&["v1", "items", &id.to_string()]);
+        self.write(Method::PUT, url, item, condition, key).await
+    }
+
+    /// [`Client::change_stock_with_key`] with all fields of the item.
+    pub async fn change_stock_details(
+        &self,
+        id: u64,
+        change: &ChangeStock,
+        condition: Precondition,
+        key: &str,
+    ) -> Result<ItemDetails, ClientError> {
+        let url = self.path(&["v1", "items", &id.to_string(), "stock"]);
+        self.write(Method::POST, url, change, condition, key).await
+    }
+
+    /// A page of the changes of an item's stock, including sales, newest first. A page may have
+    /// fewer rows than its limit, and still have a next one.
+    pub async fn ledger(&self, id: u64, query: &LedgerQuery) -> Result<LedgerPage, ClientError> {
+        let mut url = self.path(&["v1", "items", &id.to_string(), "ledger"]);
+        add_query(&mut url, "limit", query.limit);
+        add_query(&mut url, "cursor", query.cursor.as_deref());
+        self.read(url).await
+    }
+
+    /// [`Client::create_item_with_key`] with all fields.
+    pub async fn create_item_details(
+        &self,
+        item: &NewItemBody,
+        key: &str,
+    ) -> Result<ItemDetails, ClientError> {
+        self.write(Method::POST, self.path(&["v1", "items"]), item, Precondition::None, key).await
+    }
+
+    /// [`Client::patch_item_with_key`] with all fields.
+    pub async fn patch_item_details(
+        &self,
+        id: u64,
+        patch: &PatchItemBody,
+        condition: Precondition,
+        key: &str,
+    ) -> Result<ItemDetails, ClientError> {
+        let url = self.path(&["v1", "items", &id.to_string()]);
+        self.write(Method::PATCH, url, patch, condition, key).await
+    }
+
+    /// Deletes an item from the catalog. Refused while reservations hold units of it. Orders keep
+    /// their copy of its title and price.
+    ///
+    /// ```no_run
+    /// # async fn example(store: pygmy_client::Client) -> Result<(), pygmy_client::ClientError> {
+    /// use pygmy_client::Precondition;
+    /// store.delete_item(5, Precondition::None).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn delete_item(&self, id: u64, condition: Precondition) -> Result<(), ClientError> {
+        self.delete_item_with_key(id, condition, &self.unused_key()).await
+    }
+
+    /// [`Client::delete_item`] with the caller's own idempotency key.
+    pub async fn delete_item_with_key(
+        &self,
+        id: u64,
+        condition: Precondition,
+        key: &str,
+    ) -> Result<(), ClientError> {
+        let call = Call {
+            method: Method::DELETE,
+            url: self.path(&["v1", "items", &id.to_string()]),
+            headers: condition_headers(condition),
+            body: None,
+            key: Some(key.into()),
+        };
+        self.send(call).await?;
+        Ok(())
+    }
+
+    /// [`Client::prices`] with all fields, such as the lowest price before a reduction.
+    pub async fn prices_details(&self, id: u64) -> Result<PricesDetails, ClientError> {
+        self.read(self.path(&["v1", "items", &id.to_string(), "prices"])).await
     }
 }

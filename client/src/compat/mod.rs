@@ -1,7 +1,10 @@
 //! The functions of [`Client`](crate::Client) that take or return a closed twin.
 
-mod cluster;
+mod changes;
+pub(crate) mod cluster;
 mod files;
 mod items;
+pub(crate) mod legacy;
 mod orders;
 mod reservations;
+mod tokens;
