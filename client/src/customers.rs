@@ -3,9 +3,10 @@
 use reqwest::Method;
 
 use crate::{
-    Client, ClientError, Failure, Precondition,
+    Client, ClientError, Failure,
     api::{EraseCustomer, ErasedCustomer},
     attempts::without_assurance,
+    request::{Parts, Request},
 };
 
 impl Client {
@@ -17,9 +18,9 @@ impl Client {
     ) -> Result<ErasedCustomer, ClientError> {
         let (mut part, mut all) = (erase.clone(), ErasedCustomer::default());
         loop {
-            let url = self.path(&["v1", "customers", "erase"]);
+            let request = Parts::new(Method::POST, &["customers", "erase"]).body(&part);
             let key = self.unused_key();
-            let erased = self.write(Method::POST, url, &part, Precondition::None, &key).await;
+            let erased = self.execute(request.with_key(&key)).await.map_err(ClientError::from);
             let erased: ErasedCustomer = erased.map_err(|error| match error {
                 // The earlier parts are applied.
                 error if all.orders + all.reservations > 0 => {

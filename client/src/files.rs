@@ -21,7 +21,7 @@ use crate::{
     api::{ImportReport, Problem, WriteOutcome, header},
     attempts::without_assurance,
     decode, is_key,
-    send::{Verdict, judge, read_body},
+    send::{Reply, Verdict, judge, read_body},
 };
 
 /// The longest transfer of a file, from the first byte to the last: a day.
@@ -242,7 +242,7 @@ impl Client {
             let detail = without_assurance(&problem.detail);
             return Err(ClientError::Refused(Box::new(Problem { detail, ..*problem.clone() })));
         }
-        decode(&url, &verdict.into_result(&url, Some(&write), (1, 0))?, Some(key))
+        decode(&url, &verdict.into_result(&url, Some(&write), (1, 0))?, Some(key), Reply::json)
     }
 
     pub(super) fn unknown(&self, key: &str, last: Failure) -> ClientError {

@@ -17,7 +17,7 @@ pub struct ItemQuery {
     pub cursor: Option<String>,
 }
 
-/// The items that [`crate::Client::items_details`] lists: [`ItemQuery`] with all filters.
+/// The items that [`crate::request::ListItems`] lists: [`ItemQuery`] with all filters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ItemFilter {
@@ -44,7 +44,7 @@ impl From<ItemQuery> for ItemFilter {
     }
 }
 
-/// The page that [`crate::Client::ledger`] returns.
+/// The page that [`crate::request::ListLedger`] returns.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct LedgerQuery {
     /// Rows of the page, 1 to 1000; 100 by default.
@@ -72,7 +72,7 @@ pub struct OrderQuery {
     pub cursor: Option<String>,
 }
 
-/// The orders that [`crate::Client::orders_details`] lists: [`OrderQuery`] with all filters.
+/// The orders that [`crate::request::ListOrders`] lists: [`OrderQuery`] with all filters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OrderFilter {
@@ -125,8 +125,8 @@ pub struct ReservationQuery {
     pub cursor: Option<String>,
 }
 
-/// The reservations that [`crate::Client::reservations_details`] lists: [`ReservationQuery`] with all
-/// filters.
+/// The reservations that [`crate::request::ListReservations`] lists: [`ReservationQuery`] with
+/// all filters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ReservationFilter {
@@ -142,7 +142,7 @@ impl From<ReservationQuery> for ReservationFilter {
     }
 }
 
-/// The changes that [`crate::Client::changes`] lists.
+/// The changes that [`crate::request::ListChanges`] lists.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ChangeQuery {
     /// Only changes after this log index. Without it the page is empty, and its `next_after` is the

@@ -6,8 +6,9 @@
 //! this key returns the result. The client remembers such keys, so that a late retry is never a
 //! second write.
 //!
-//! [`Client::execute`] sends the types of [`request`]. The other endpoints are functions of
-//! [`Client`], and return a [`ClientError`].
+//! [`Client::execute`] sends the types of [`request`]. Files, the live feed, readiness probes and
+//! [`Client::erase_customer`] are functions of [`Client`], and return a [`ClientError`]. Its
+//! functions for other endpoints are short forms of `execute`, which released programs use.
 //!
 //! ```no_run
 //! use pygmy_client::Client;
@@ -71,10 +72,9 @@ use std::{
 use bytes::Bytes;
 use futures_util::future::join_all;
 use reqwest::{
-    Method, Url,
-    header::{HeaderMap, HeaderValue, IF_MATCH, IF_NONE_MATCH},
+    Url,
+    header::{HeaderMap, HeaderValue},
 };
-use serde::{Serialize, de::DeserializeOwned};
 
 use self::{
     addresses::Addresses,
@@ -85,10 +85,7 @@ use self::{
     unsettled::Unsettled,
 };
 pub use self::{
-    compat::{
-        cluster::PolicyInForce,
-        legacy::{Lookup, Purchase, SearchReply},
-    },
+    compat::legacy::{Lookup, Purchase, SearchReply},
     error::{ClientError, Failure},
     files::{ExportFile, Exported, FileFormat, ImportFile, ImportOptions},
     filters::{
@@ -97,6 +94,7 @@ pub use self::{
     },
     follow::{Follow, FollowDetails},
     readiness::Readiness,
+    request::policy::PolicyInForce,
     send::Timeouts,
     tls::Trust,
     tokens::Bearer,
@@ -253,46 +251,7 @@ impl Client {
         headers
     }
 
-    async fn read<T: DeserializeOwned>(&self, url: Url) -> Result<T, ClientError> {
-        let headers = self.read_headers();
-        let call = Call { method: Method::GET, url: url.clone(), headers, body: None, key: None };
-        decode(&url, &self.send(call).await?, None)
-    }
-
-    /// A read with the default consistency level of its endpoint, at least at the session's index.
-    async fn read_default<T: DeserializeOwned>(&self, url: Url) -> Result<T, ClientError> {
-        let mut headers = HeaderMap::new();
-        if self.session_index() > 0 {
-            headers.insert(header::MIN_INDEX, self.session_index().into());
-        }
-        let call = Call { method: Method::GET, url: url.clone(), headers, body: None, key: None };
-        decode(&url, &self.send(call).await?, None)
-    }
-
-    async fn write<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        url: Url,
-        body: &impl Serialize,
-        condition: Precondition,
-        key: &str,
-    ) -> Result<T, ClientError> {
-        let headers = condition_headers(condition);
-        let body = serde_json::to_vec(body).expect("the types of the API are JSON objects");
-        let call =
-            Call { method, url: url.clone(), headers, body: Some(body), key: Some(key.into()) };
-        decode(&url, &self.send(call).await?, Some(key))
-    }
-
-    async fn send(&self, call: Call) -> Result<Reply, RequestError> {
-        self.send_dated(call, None).await
-    }
-
-    async fn send_dated(
-        &self,
-        mut call: Call,
-        resumed: Option<&Pending>,
-    ) -> Result<Reply, RequestError> {
+    async fn send(&self, mut call: Call, resumed: Option<&Pending>) -> Result<Reply, RequestError> {
         if call.key.as_deref().is_some_and(|key| !is_key(key)) {
             let write = call.key.as_deref().map(|key| (key, WriteOutcome::NotApplied));
             return Err(RequestError::new(ClientError::Key, &[], write));
@@ -426,22 +385,6 @@ pub fn is_key(text: &str) -> bool {
         && text.bytes().all(|byte| byte.is_ascii_graphic())
 }
 
-fn condition_headers(condition: Precondition) -> HeaderMap {
-    let mut headers = HeaderMap::new();
-    match condition {
-        Precondition::None => {}
-        Precondition::Absent => {
-            headers.insert(IF_NONE_MATCH, HeaderValue::from_static("*"));
-        }
-        Precondition::Version(version) => {
-            let etag = HeaderValue::try_from(format!("\"{version}\""))
-                .expect("digits in quotes are a header value");
-            headers.insert(IF_MATCH, etag);
-        }
-    }
-    headers
-}
-
 fn add_query(url: &mut Url, name: &str, value: Option<impl ToString>) {
     if let Some(value) = value {
         url.query_pairs_mut().append_pair(name, &value.to_string());
@@ -450,12 +393,13 @@ fn add_query(url: &mut Url, name: &str, value: Option<impl ToString>) {
 
 /// Decodes the body of a successful reply. A write whose reply cannot be decoded may have been
 /// applied.
-fn decode<T: DeserializeOwned>(
+fn decode<T>(
     url: &Url,
     reply: &Reply,
     key: Option<&str>,
+    read: fn(&Reply) -> serde_json::Result<T>,
 ) -> Result<T, ClientError> {
-    serde_json::from_slice(&reply.body).map_err(|error| {
+    read(reply).map_err(|error| {
         let last = Failure::Body(format!(
             "status {} with a reply that cannot be decoded: {error}",
             reply.status.as_u16()

@@ -32,7 +32,7 @@ impl Client {
         if path == "/v1/orders/batch" {
             headers.insert(header::KEY_MADE, HeaderValue::from_static("true"));
         }
-        self.send(Call { method, url, headers, body, key }).await?;
+        self.send(Call { method, url, headers, body, key }, None).await?;
         Ok(())
     }
 }

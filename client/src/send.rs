@@ -9,6 +9,7 @@ use reqwest::{
     Method, RequestBuilder, StatusCode, Url,
     header::{ACCEPT, CONTENT_TYPE, ETAG, HeaderMap, HeaderValue, RETRY_AFTER},
 };
+use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use crate::{
@@ -88,6 +89,12 @@ pub(super) struct Reply {
     pub(super) body: Vec<u8>,
     /// For the last reply of a write.
     pub(super) write: Option<Succeeded>,
+}
+
+impl Reply {
+    pub(super) fn json<T: DeserializeOwned>(&self) -> serde_json::Result<T> {
+        serde_json::from_slice(&self.body)
+    }
 }
 
 /// One request and its reply.

@@ -1,17 +1,16 @@
 //! Pages of the change feed.
 
-use reqwest::Url;
-
 use crate::{
-    ChangeQuery, Client, add_query,
+    ChangeQuery, Client,
     api::{ChangeDetailsPage, ChangePage},
     error::ClientError,
+    request::{ListChanges, Parts},
 };
 
 impl Client {
     /// A page of changes.
     pub async fn changes(&self, query: &ChangeQuery) -> Result<ChangePage, ClientError> {
-        self.read_default(self.changes_url(query)).await
+        Ok(self.execute(Parts::like(ListChanges::new(query))).await?)
     }
 
     /// [`Client::changes`] with all fields.
@@ -19,14 +18,6 @@ impl Client {
         &self,
         query: &ChangeQuery,
     ) -> Result<ChangeDetailsPage, ClientError> {
-        self.read_default(self.changes_url(query)).await
-    }
-
-    fn changes_url(&self, query: &ChangeQuery) -> Url {
-        let mut url = self.path(&["v1", "changes"]);
-        add_query(&mut url, "after", query.after);
-        add_query(&mut url, "kinds", (!query.kinds.is_empty()).then(|| query.kinds.join(",")));
-        add_query(&mut url, "limit", query.limit);
-        url
+        Ok(self.execute(ListChanges::new(query)).await?)
     }
 }

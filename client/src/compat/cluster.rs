@@ -2,57 +2,51 @@
 
 use std::collections::BTreeMap;
 
-use reqwest::{Method, Url};
+use reqwest::Method;
 
 use crate::{
-    Client, ClientError, Precondition,
+    Client, ClientError, PolicyInForce, Precondition,
     api::{
         Cluster, ClusterStatus, FeatureLevel, Maintenance, MemberChange, Policy, StoreCurrency,
         Verification, VerificationReport,
     },
-    condition_headers, decode,
-    send::{Call, Reply},
+    request::{
+        ChangeMember, GetCluster, GetPolicy, Parts, RaiseLevel, Request, SetMaintenance, SetPolicy,
+        Verify,
+    },
 };
 
 impl Client {
     /// The members of the cluster, as the replying node knows them.
     pub async fn cluster(&self) -> Result<Cluster, ClientError> {
-        self.read_default(self.path(&["v1", "cluster"])).await
+        Ok(self.execute(Parts::like(GetCluster::new())).await?)
     }
 
     /// Lets the replying node verify its own state.
     pub async fn verify(&self) -> Result<Verification, ClientError> {
-        self.read_default(self.path(&["v1", "verify"])).await
+        Ok(self.execute(Parts::like(Verify::new())).await?)
     }
 
     /// [`Client::cluster`] with all fields.
     pub async fn cluster_status(&self) -> Result<ClusterStatus, ClientError> {
-        self.read_default(self.path(&["v1", "cluster"])).await
+        Ok(self.execute(GetCluster::new()).await?)
     }
 
     /// Raises the feature level of the cluster, by default to the highest that the replying node
     /// supports, and returns the level in force. Idempotent.
     pub async fn raise_level(&self, level: Option<u8>) -> Result<u8, ClientError> {
-        let (url, key) = (self.path(&["v1", "cluster", "level"]), self.unused_key());
-        let wanted = FeatureLevel::new(level);
-        let raised: FeatureLevel =
-            self.write(Method::POST, url, &wanted, Precondition::None, &key).await?;
-        Ok(raised.level.unwrap_or(1))
+        Ok(self.execute(RaiseLevel::new(&FeatureLevel::new(level))).await?.level.unwrap_or(1))
     }
 
     /// Changes a member, and returns the cluster afterwards. A repeated change has no effect; a
     /// repeated removal is refused with `not_found`.
     pub async fn change_member(&self, change: &MemberChange) -> Result<ClusterStatus, ClientError> {
-        let (url, key) = (self.path(&["v1", "cluster", "members"]), self.unused_key());
-        self.write(Method::POST, url, change, Precondition::None, &key).await
+        Ok(self.execute(ChangeMember::new(change)).await?)
     }
 
     /// The policy, which holds the replicated settings.
     pub async fn policy(&self) -> Result<PolicyInForce, ClientError> {
-        let url = self.path(&["v1", "policy"]);
-        let headers = self.read_headers();
-        let call = Call { method: Method::GET, url: url.clone(), headers, body: None, key: None };
-        policy_from(&url, &self.send(call).await?, None)
+        Ok(self.execute(GetPolicy::new()).await?)
     }
 
     /// Replaces all settings of the policy. With [`Precondition::Version`] the store refuses this
@@ -82,22 +76,13 @@ impl Client {
         condition: Precondition,
         key: &str,
     ) -> Result<PolicyInForce, ClientError> {
-        let url = self.path(&["v1", "policy"]);
-        let body = serde_json::to_vec(policy).expect("the types of the API are JSON objects");
-        let call = Call {
-            method: Method::PUT,
-            url: url.clone(),
-            headers: condition_headers(condition),
-            body: Some(body),
-            key: Some(key.into()),
-        };
-        policy_from(&url, &self.send(call).await?, Some(key))
+        self.execute_if(SetPolicy::new(policy), condition, key).await
     }
 
     /// The currency of the store, an ISO 4217 code.
     pub async fn currency(&self) -> Result<Option<String>, ClientError> {
-        let found: StoreCurrency = self.read(self.path(&["v1", "policy", "currency"])).await?;
-        Ok(found.currency)
+        let request = Parts::<StoreCurrency>::new(Method::GET, &["policy", "currency"]);
+        Ok(self.execute(request).await?.currency)
     }
 
     /// Sets or removes the currency of the store. Existing orders keep theirs. It gets two
@@ -110,11 +95,8 @@ impl Client {
     /// # }
     /// ```
     pub async fn set_currency(&self, code: Option<&str>) -> Result<Option<String>, ClientError> {
-        let (url, key) = (self.path(&["v1", "policy", "currency"]), self.unused_key());
-        let wanted = StoreCurrency::new(code.map(str::to_owned));
-        let set: StoreCurrency =
-            self.write(Method::PUT, url, &wanted, Precondition::None, &key).await?;
-        Ok(set.currency)
+        let request = Parts::<StoreCurrency>::new(Method::PUT, &["policy", "currency"]);
+        Ok(self.execute(request.body(&StoreCurrency::new(code.map(str::to_owned)))).await?.currency)
     }
 
     /// Turns maintenance mode on or off for the whole cluster. While it is on, writes are refused
@@ -136,33 +118,16 @@ impl Client {
         on: bool,
         key: &str,
     ) -> Result<Maintenance, ClientError> {
-        let url = self.path(&["v1", "cluster", "maintenance"]);
-        self.write(Method::POST, url, &Maintenance { on }, Precondition::None, key).await
+        Ok(self.execute(SetMaintenance::new(on).with_key(key)).await?)
     }
 
     /// The members by name in the form of the legacy API: 1 if a member is up, else 0.
     pub async fn heartbeat(&self) -> Result<BTreeMap<String, u8>, ClientError> {
-        self.read_default(self.path(&["heartbeat", ""])).await
+        Ok(self.execute(Parts::legacy(&["heartbeat"])).await?)
     }
 
     /// [`Client::verify`] with all fields.
     pub async fn verification(&self) -> Result<VerificationReport, ClientError> {
-        self.read_default(self.path(&["v1", "verify"])).await
+        Ok(self.execute(Verify::new()).await?)
     }
-}
-
-/// The policy of a reply, with the version in its ETag. An ETag that cannot be parsed gives version
-/// 0, which no policy has: a conditional write with it is refused, not applied blindly.
-fn policy_from(url: &Url, reply: &Reply, key: Option<&str>) -> Result<PolicyInForce, ClientError> {
-    let policy = decode(url, reply, key)?;
-    Ok(PolicyInForce { version: reply.etag.unwrap_or(0), policy })
-}
-
-/// The policy, with its version.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PolicyInForce {
-    /// The log index of its last change.
-    pub version: u64,
-    /// The settings.
-    pub policy: Policy,
 }

@@ -1,16 +1,16 @@
 //! Items.
 
-use reqwest::{Method, Url};
-
 use crate::{
-    Client, ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition, add_query,
+    Client, ClientError, ItemFilter, ItemQuery, LedgerQuery, Precondition,
     api::{
         ChangeStock, Item, ItemDetails, ItemDetailsPage, ItemPage, LedgerPage, NewItem,
         NewItemBody, PAGE_LIMIT_MAX, PatchItem, PatchItemBody, Prices, PricesDetails, PutItem,
         PutItemBody, Topics,
     },
-    condition_headers,
-    send::Call,
+    request::{
+        ChangeStockOfItem, CreateItem, DeleteItem, GetItem, GetPrices, ListItems, ListLedger,
+        ListTopics, Parts, Request, SetItem, UpdateItem,
+    },
 };
 
 impl Client {
@@ -27,7 +27,7 @@ impl Client {
     /// # }
     /// ```
     pub async fn items(&self, query: &ItemQuery) -> Result<ItemPage, ClientError> {
-        self.read(self.items_url(query)).await
+        Ok(self.execute(Parts::like(ListItems::new(&query.clone().into()))).await?)
     }
 
     /// One item.
@@ -159,11 +159,7 @@ impl Client {
     /// # }
     /// ```
     pub async fn items_details(&self, filter: &ItemFilter) -> Result<ItemDetailsPage, ClientError> {
-        let mut url = self.items_url(&filter.query);
-        add_query(&mut url, "sku", filter.sku.as_deref());
-        add_query(&mut url, "available_below", filter.available_below);
-        add_query(&mut url, "active", filter.active);
-        self.read(url).await
+        Ok(self.execute(ListItems::new(filter)).await?)
     }
 
     /// All items of a topic, by number, also those with the same title. [`Client::search`] has one
@@ -182,25 +178,14 @@ impl Client {
         }
     }
 
-    pub(crate) fn items_url(&self, query: &ItemQuery) -> Url {
-        let mut url = self.path(&["v1", "items"]);
-        add_query(&mut url, "topic", query.topic.as_deref());
-        add_query(&mut url, "q", query.q.as_deref());
-        add_query(&mut url, "in_stock", query.in_stock);
-        add_query(&mut url, "sort", query.sort.as_deref());
-        add_query(&mut url, "limit", query.limit);
-        add_query(&mut url, "cursor", query.cursor.as_deref());
-        url
-    }
-
     /// [`Client::item`] with all fields.
     pub async fn item_details(&self, id: u64) -> Result<ItemDetails, ClientError> {
-        self.read(self.path(&["v1", "items", &id.to_string()])).await
+        Ok(self.execute(GetItem::new(id)).await?)
     }
 
     /// All topics.
     pub async fn topics(&self) -> Result<Topics, ClientError> {
-        self.read(self.path(&["v1", "topics"])).await
+        Ok(self.execute(ListTopics::new()).await?)
     }
 
     /// [`Client::put_item_with_key`] with all fields.
@@ -211,8 +196,7 @@ impl Client {
         condition: Precondition,
         key: &str,
     ) -> Result<ItemDetails, ClientError> {
-        let url = self.path(&["v1", "items", &id.to_string()]);
-        self.write(Method::PUT, url, item, condition, key).await
+        Ok(self.execute(SetItem::new(id, item, condition).with_key(key)).await?)
     }
 
     /// [`Client::change_stock_with_key`] with all fields of the item.
@@ -223,17 +207,13 @@ impl Client {
         condition: Precondition,
         key: &str,
     ) -> Result<ItemDetails, ClientError> {
-        let url = self.path(&["v1", "items", &id.to_string(), "stock"]);
-        self.write(Method::POST, url, change, condition, key).await
+        self.execute_if(ChangeStockOfItem::new(id, change), condition, key).await
     }
 
     /// A page of the changes of an item's stock, including sales, newest first. A page may have
     /// fewer rows than its limit, and still have a next one.
     pub async fn ledger(&self, id: u64, query: &LedgerQuery) -> Result<LedgerPage, ClientError> {
-        let mut url = self.path(&["v1", "items", &id.to_string(), "ledger"]);
-        add_query(&mut url, "limit", query.limit);
-        add_query(&mut url, "cursor", query.cursor.as_deref());
-        self.read(url).await
+        Ok(self.execute(ListLedger::new(id, query)).await?)
     }
 
     /// [`Client::create_item_with_key`] with all fields.
@@ -242,7 +222,7 @@ impl Client {
         item: &NewItemBody,
         key: &str,
     ) -> Result<ItemDetails, ClientError> {
-        self.write(Method::POST, self.path(&["v1", "items"]), item, Precondition::None, key).await
+        Ok(self.execute(CreateItem::new(item).with_key(key)).await?)
     }
 
     /// [`Client::patch_item_with_key`] with all fields.
@@ -253,8 +233,7 @@ impl Client {
         condition: Precondition,
         key: &str,
     ) -> Result<ItemDetails, ClientError> {
-        let url = self.path(&["v1", "items", &id.to_string()]);
-        self.write(Method::PATCH, url, patch, condition, key).await
+        self.execute_if(UpdateItem::new(id, patch), condition, key).await
     }
 
     /// Deletes an item from the catalog. Refused while reservations hold units of it. Orders keep
@@ -278,19 +257,11 @@ impl Client {
         condition: Precondition,
         key: &str,
     ) -> Result<(), ClientError> {
-        let call = Call {
-            method: Method::DELETE,
-            url: self.path(&["v1", "items", &id.to_string()]),
-            headers: condition_headers(condition),
-            body: None,
-            key: Some(key.into()),
-        };
-        self.send(call).await?;
-        Ok(())
+        self.execute_if(DeleteItem::new(id), condition, key).await
     }
 
     /// [`Client::prices`] with all fields, such as the lowest price before a reduction.
     pub async fn prices_details(&self, id: u64) -> Result<PricesDetails, ClientError> {
-        self.read(self.path(&["v1", "items", &id.to_string(), "prices"])).await
+        Ok(self.execute(GetPrices::new(id)).await?)
     }
 }

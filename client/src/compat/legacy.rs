@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use reqwest::{Method, Url, header::HeaderMap};
+use reqwest::Url;
 use serde::{Deserialize, Serialize};
 
-use crate::{Client, ClientError, Failure, decode, send::Call};
+use crate::{Client, ClientError, Failure, request::Parts};
 
 /// `GET /search/{topic}/`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,29 +57,20 @@ struct BuyReply {
 impl Client {
     /// The items of a topic: item numbers by title.
     pub async fn search(&self, topic: &str) -> Result<BTreeMap<String, String>, ClientError> {
-        let reply: SearchReply = self.read_default(self.path(&["search", topic, ""])).await?;
-        Ok(reply.items)
+        Ok(self.execute(Parts::<SearchReply>::legacy(&["search", topic])).await?.items)
     }
 
     /// An item in the form of the legacy API; `None` if it does not exist.
     pub async fn lookup(&self, id: u64) -> Result<Option<Lookup>, ClientError> {
         let url = self.path(&["lookup", &id.to_string(), ""]);
-        let fields: serde_json::Map<_, _> = self.read_default(url.clone()).await?;
-        lookup_from(url, fields)
+        lookup_from(url, self.execute(Parts::legacy(&["lookup", &id.to_string()])).await?)
     }
 
     /// Buys one unit of an item. Retries are safe, because the request has an idempotency key.
     pub async fn buy(&self, id: u64) -> Result<Purchase, ClientError> {
-        let key = self.unused_key();
         let url = self.path(&["buy", &id.to_string(), ""]);
-        let call = Call {
-            method: Method::GET,
-            url: url.clone(),
-            headers: HeaderMap::new(),
-            body: None,
-            key: Some(key.clone()),
-        };
-        let reply: BuyReply = decode(&url, &self.send(call).await?, Some(&key))?;
+        let request = Parts::legacy(&["buy", &id.to_string()]).writing();
+        let reply: BuyReply = self.execute(request).await?;
         match reply.result.as_deref() {
             Some("0") => Ok(Purchase::OutOfStock),
             Some("1") => lookup_from(url, reply.rest)

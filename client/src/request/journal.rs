@@ -5,6 +5,18 @@ use reqwest::Method;
 use super::{Parts, Request};
 use crate::api::{JournalDays, JournalPage};
 
+requests! {
+    /// Reads a page of the journal.
+    ListJournal<'a>(filter: &'a JournalFilter) -> JournalPage {
+        Parts::new(Method::GET, &["journal"]).journal(filter)
+    }
+
+    /// Reads a page of the sums of the journal by day.
+    ListJournalDays<'a>(filter: &'a JournalFilter) -> JournalDays {
+        Parts::new(Method::GET, &["journal", "days"]).journal(filter)
+    }
+}
+
 /// A period of the journal, and a page of it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -21,56 +33,12 @@ pub struct JournalFilter {
     pub cursor: Option<String>,
 }
 
-impl Parts {
+impl<T> Parts<T> {
     fn journal(self, filter: &JournalFilter) -> Self {
         self.query("from", filter.from.as_ref())
             .query("to", filter.to.as_ref())
             .query("time_zone", filter.time_zone.as_ref())
             .query("limit", filter.limit)
             .query("cursor", filter.cursor.as_ref())
-    }
-}
-
-/// Reads a page of the journal.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct ListJournal<'a> {
-    filter: &'a JournalFilter,
-}
-
-impl<'a> ListJournal<'a> {
-    /// A request for the rows of a period.
-    pub fn new(filter: &'a JournalFilter) -> Self {
-        Self { filter }
-    }
-}
-
-impl Request for ListJournal<'_> {
-    type Reply = JournalPage;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::GET, &["journal"]).journal(self.filter)
-    }
-}
-
-/// Reads a page of the sums of the journal by day.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct ListJournalDays<'a> {
-    filter: &'a JournalFilter,
-}
-
-impl<'a> ListJournalDays<'a> {
-    /// A request for the days of a period.
-    pub fn new(filter: &'a JournalFilter) -> Self {
-        Self { filter }
-    }
-}
-
-impl Request for ListJournalDays<'_> {
-    type Reply = JournalDays;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::GET, &["journal", "days"]).journal(self.filter)
     }
 }

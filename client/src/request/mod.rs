@@ -2,42 +2,52 @@
 //!
 //! A request borrows its body, so the same value can be sent again with the same key.
 
-mod cluster_settings;
-mod currency;
+#[macro_use]
+mod declare;
+
+mod changes;
+mod cluster;
+mod items;
 mod journal;
 mod machines;
 mod order_changes;
 mod orders;
+mod parts;
 mod past_orders;
-mod purge;
+pub(crate) mod policy;
 mod reservations;
 mod stock;
 #[cfg(test)]
 mod tests;
+mod tokens;
 
-use reqwest::{
-    Method,
-    header::{HeaderMap, HeaderValue, IF_MATCH},
-};
-use serde::{Serialize, de::DeserializeOwned};
+use serde::de::DeserializeOwned;
 
-use self::sealed::Parts;
+pub(crate) use self::parts::Parts;
 pub use self::{
-    cluster_settings::{GetClusterSettings, PatchClusterSettings},
-    currency::{GetCurrency, SetCurrency},
+    changes::ListChanges,
+    cluster::{
+        ChangeMember, GetCluster, GetClusterSettings, GetPurge, PatchClusterSettings, RaiseLevel,
+        SetMaintenance, StartPurge, Verify,
+    },
+    items::{
+        CreateItem, DeleteItem, GetItem, GetItems, GetPrices, ListItems, ListTopics, SetItem,
+        UpdateItem,
+    },
     journal::{JournalFilter, ListJournal, ListJournalDays},
     machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
     order_changes::{Cancel, EraseOrder, Return, Ship},
     orders::{CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder},
     past_orders::ImportOrders,
-    purge::{GetPurge, StartPurge},
+    policy::{GetCurrency, GetPolicy, GetStockPolicy, PutStockPolicy, SetCurrency, SetPolicy},
     reservations::{
         Confirm, Extend, GetReservation, ListReservations, Release, ReplaceLines, Reserve,
     },
-    stock::{ChangeStockOfSku, GetItems, GetStockPolicy, PutStockPolicy},
+    stock::{ChangeStockOfItem, ChangeStockOfSku, ListLedger},
+    tokens::{GetIdentity, IssueToken, ListTokens, RevokeToken},
 };
 pub use crate::request_error::RequestError;
-use crate::{Client, Pending, decode, send::Call};
+use crate::{Client, Pending, Precondition, decode};
 
 /// A request to one endpoint. Only this crate implements it.
 pub trait Request: Sized {
@@ -53,14 +63,14 @@ pub trait Request: Sized {
         WithKey { request: self, key }
     }
 
-    /// The same request, refused with `version_mismatch` unless its item, order or reservation
-    /// still has this `version`.
+    /// The same request, refused with `version_mismatch` unless its item, order, reservation or
+    /// policy still has this `version`.
     fn if_version(self, version: u64) -> IfVersion<Self> {
         IfVersion { request: self, version }
     }
 
     #[doc(hidden)]
-    fn into_parts(self) -> Parts;
+    fn into_parts(self) -> Parts<Self::Reply>;
 }
 
 /// The result of [`Request::if_version`].
@@ -74,11 +84,8 @@ pub struct IfVersion<R> {
 impl<R: Request> Request for IfVersion<R> {
     type Reply = R::Reply;
 
-    fn into_parts(self) -> Parts {
-        let mut parts = self.request.into_parts();
-        let tag = HeaderValue::try_from(format!("\"{}\"", self.version));
-        parts.headers.insert(IF_MATCH, tag.expect("digits in quotes are a header value"));
-        parts
+    fn into_parts(self) -> Parts<Self::Reply> {
+        self.request.into_parts().only_if(Precondition::Version(self.version))
     }
 }
 
@@ -93,43 +100,8 @@ pub struct WithKey<'a, R> {
 impl<R: Request> Request for WithKey<'_, R> {
     type Reply = R::Reply;
 
-    fn into_parts(self) -> Parts {
+    fn into_parts(self) -> Parts<Self::Reply> {
         Parts { key: Some(self.key.to_owned()), ..self.request.into_parts() }
-    }
-}
-
-/// Other crates cannot name this type, so they cannot implement [`Request`].
-mod sealed {
-    use reqwest::{Method, header::HeaderMap};
-
-    /// A request without the address of a store. Every method but `GET` is a write.
-    #[derive(Debug)]
-    pub struct Parts {
-        pub(super) method: Method,
-        pub(super) segments: Vec<String>,
-        pub(super) query: Vec<(&'static str, String)>,
-        pub(super) headers: HeaderMap,
-        pub(super) body: Option<Vec<u8>>,
-        pub(super) key: Option<String>,
-    }
-}
-
-impl Parts {
-    /// A request for the path with these segments below `/v1`.
-    fn new(method: Method, segments: &[&str]) -> Self {
-        let segments = ["v1"].iter().chain(segments).map(|segment| (*segment).to_owned()).collect();
-        let (query, headers) = (Vec::new(), HeaderMap::new());
-        Self { method, segments, query, headers, body: None, key: None }
-    }
-
-    fn query(mut self, name: &'static str, value: Option<impl ToString>) -> Self {
-        self.query.extend(value.map(|value| (name, value.to_string())));
-        self
-    }
-
-    fn body(self, body: &impl Serialize) -> Self {
-        let body = serde_json::to_vec(body).expect("the types of the API are JSON objects");
-        Self { body: Some(body), ..self }
     }
 }
 
@@ -162,24 +134,11 @@ impl Client {
         request: R,
         resumed: Option<&Pending>,
     ) -> Result<R::Reply, RequestError> {
-        let call = self.call(request.into_parts());
+        let parts = request.into_parts();
+        let (read_reply, call) = (parts.decode, parts.into_call(self));
         let (url, key) = (call.url.clone(), call.key.clone());
-        let reply = self.send_dated(call, resumed).await?;
-        decode(&url, &reply, key.as_deref()).map_err(|error| RequestError::undecodable(error, key))
-    }
-
-    fn call(&self, parts: Parts) -> Call {
-        let Parts { method, segments, query, mut headers, body, key } = parts;
-        let mut url = self.path(&segments.iter().map(String::as_str).collect::<Vec<_>>());
-        for (name, value) in query {
-            url.query_pairs_mut().append_pair(name, &value);
-        }
-        let key = if method == Method::GET {
-            headers.extend(self.read_headers());
-            None
-        } else {
-            Some(key.unwrap_or_else(|| self.unused_key()))
-        };
-        Call { method, url, headers, body, key }
+        let reply = self.send(call, resumed).await?;
+        decode(&url, &reply, key.as_deref(), read_reply)
+            .map_err(|error| RequestError::undecodable(error, key))
     }
 }

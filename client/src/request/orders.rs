@@ -11,165 +11,43 @@ use crate::{
     },
 };
 
-/// Places an order.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct PlaceOrder<'a> {
-    order: &'a NewOrderBody,
-}
-
-impl<'a> PlaceOrder<'a> {
-    /// A request for this order.
-    pub fn new(order: &'a NewOrderBody) -> Self {
-        Self { order }
+requests! {
+    /// Places an order.
+    PlaceOrder<'a>(order: &'a NewOrderBody) -> OrderDetails {
+        Parts::new(Method::POST, &["orders"]).body(order)
     }
-}
 
-impl Request for PlaceOrder<'_> {
-    type Reply = OrderDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::POST, &["orders"]).body(self.order)
-    }
-}
-
-/// Places several orders. A reply means that each order has a result, not that it was placed. The
-/// key of the request is ignored if the orders have their own.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct PlaceOrders<'a> {
-    batch: &'a NewOrderBatchBody,
-}
-
-impl<'a> PlaceOrders<'a> {
-    /// A request for this batch.
-    pub fn new(batch: &'a NewOrderBatchBody) -> Self {
-        Self { batch }
-    }
-}
-
-impl Request for PlaceOrders<'_> {
-    type Reply = OrderBatchDetails;
-
-    fn into_parts(self) -> Parts {
-        let mut parts = Parts::new(Method::POST, &["orders", "batch"]).body(self.batch);
-        if self.batch.orders.iter().any(|order| order.idempotency_key.is_some()) {
+    /// Places several orders. A reply means that each order has a result, not that it was placed.
+    /// The key of the request is ignored if the orders have their own.
+    PlaceOrders<'a>(batch: &'a NewOrderBatchBody) -> OrderBatchDetails {
+        let mut parts = Parts::new(Method::POST, &["orders", "batch"]).body(batch);
+        if batch.orders.iter().any(|order| order.idempotency_key.is_some()) {
             parts.headers.insert(header::KEY_MADE, HeaderValue::from_static("true"));
         }
         parts
     }
-}
 
-/// Cancels an order, which returns its units to the stock.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct CancelOrder<'a> {
-    id: u64,
-    cancel: &'a api::CancelOrder,
-}
-
-impl<'a> CancelOrder<'a> {
-    /// A request for the order with this number.
-    pub fn new(id: u64, cancel: &'a api::CancelOrder) -> Self {
-        Self { id, cancel }
+    /// Cancels an order, which returns its units to the stock.
+    CancelOrder<'a>(id: u64, cancel: &'a api::CancelOrder) -> OrderDetails {
+        Parts::new(Method::POST, &["orders", &id.to_string(), "cancel"]).body(cancel)
     }
-}
 
-impl Request for CancelOrder<'_> {
-    type Reply = OrderDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::POST, &["orders", &self.id.to_string(), "cancel"]).body(self.cancel)
+    /// Changes the label or the metadata of an order.
+    PatchOrder<'a>(id: u64, patch: &'a api::PatchOrder) -> OrderDetails {
+        Parts::new(Method::PATCH, &["orders", &id.to_string()]).body(patch)
     }
-}
 
-/// Changes the label or the metadata of an order.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct PatchOrder<'a> {
-    id: u64,
-    patch: &'a api::PatchOrder,
-}
-
-impl<'a> PatchOrder<'a> {
-    /// A request for the order with this number.
-    pub fn new(id: u64, patch: &'a api::PatchOrder) -> Self {
-        Self { id, patch }
+    /// Records units that a customer has returned.
+    ReturnOrder<'a>(id: u64, returned: &'a api::ReturnOrder) -> OrderDetails {
+        Parts::new(Method::POST, &["orders", &id.to_string(), "return"]).body(returned)
     }
-}
 
-impl Request for PatchOrder<'_> {
-    type Reply = OrderDetails;
+    /// Reads an order.
+    GetOrder(id: u64) -> OrderDetails { Parts::new(Method::GET, &["orders", &id.to_string()]) }
 
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::PATCH, &["orders", &self.id.to_string()]).body(self.patch)
-    }
-}
-
-/// Records units that a customer has returned.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct ReturnOrder<'a> {
-    id: u64,
-    returned: &'a api::ReturnOrder,
-}
-
-impl<'a> ReturnOrder<'a> {
-    /// A request for the order with this number.
-    pub fn new(id: u64, returned: &'a api::ReturnOrder) -> Self {
-        Self { id, returned }
-    }
-}
-
-impl Request for ReturnOrder<'_> {
-    type Reply = OrderDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::POST, &["orders", &self.id.to_string(), "return"]).body(self.returned)
-    }
-}
-
-/// Reads an order.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct GetOrder {
-    id: u64,
-}
-
-impl GetOrder {
-    /// A request for the order with this number.
-    pub fn new(id: u64) -> Self {
-        Self { id }
-    }
-}
-
-impl Request for GetOrder {
-    type Reply = OrderDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::GET, &["orders", &self.id.to_string()])
-    }
-}
-
-/// Reads a page of orders. It may have fewer rows than its limit, or none, and still have a next
-/// one: the store reads a bounded part of the history for each page.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct ListOrders<'a> {
-    filter: &'a OrderFilter,
-}
-
-impl<'a> ListOrders<'a> {
-    /// A request for the orders that match this filter.
-    pub fn new(filter: &'a OrderFilter) -> Self {
-        Self { filter }
-    }
-}
-
-impl Request for ListOrders<'_> {
-    type Reply = OrderDetailsPage;
-
-    fn into_parts(self) -> Parts {
+    /// Reads a page of orders. It may have fewer rows than its limit, or none, and still have a
+    /// next one: the store reads a bounded part of the history for each page.
+    ListOrders<'a>(filter: &'a OrderFilter) -> OrderDetailsPage {
         let OrderFilter {
             query,
             reference,
@@ -179,7 +57,7 @@ impl Request for ListOrders<'_> {
             fulfillment,
             customer_contains,
             time_zone,
-        } = self.filter;
+        } = filter;
         Parts::new(Method::GET, &["orders"])
             .query("item", query.item)
             .query("customer", query.customer.as_ref())

@@ -29,7 +29,7 @@ impl<'a> ImportOrders<'a> {
 impl Request for ImportOrders<'_> {
     type Reply = PastOrdersReport;
 
-    fn into_parts(self) -> Parts {
+    fn into_parts(self) -> Parts<Self::Reply> {
         let parts = Parts::new(Method::POST, &["orders", "import"]);
         parts.query("dry_run", self.dry_run.then_some(true)).body(self.body)
     }

@@ -11,73 +11,41 @@ use crate::{
     },
 };
 
-/// Reserves units until the reservation is confirmed, released or expired.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct Reserve<'a> {
-    wanted: &'a NewReservationBody,
-}
-
-impl<'a> Reserve<'a> {
-    /// A request for this reservation.
-    pub fn new(wanted: &'a NewReservationBody) -> Self {
-        Self { wanted }
+requests! {
+    /// Reserves units until the reservation is confirmed, released or expired.
+    Reserve<'a>(wanted: &'a NewReservationBody) -> ReservationDetails {
+        Parts::new(Method::POST, &["reservations"]).body(wanted)
     }
-}
 
-impl Request for Reserve<'_> {
-    type Reply = ReservationDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::POST, &["reservations"]).body(self.wanted)
+    /// Replaces the lines of a reservation in one step, at the current prices. A refusal keeps the
+    /// old ones.
+    ReplaceLines<'a>(id: u64, lines: &'a ReservationLines) -> ReservationDetails {
+        Parts::new(Method::PUT, &["reservations", &id.to_string(), "lines"]).body(lines)
     }
-}
 
-/// Replaces the lines of a reservation in one step, at the current prices. A refusal keeps the old
-/// ones.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct ReplaceLines<'a> {
-    id: u64,
-    lines: &'a ReservationLines,
-}
-
-impl<'a> ReplaceLines<'a> {
-    /// A request for the reservation with this number.
-    pub fn new(id: u64, lines: &'a ReservationLines) -> Self {
-        Self { id, lines }
+    /// Prolongs a reservation: it expires after the new time, but never earlier than before.
+    Extend<'a>(id: u64, extension: &'a ExtendReservation) -> ReservationDetails {
+        Parts::new(Method::POST, &["reservations", &id.to_string(), "extend"]).body(extension)
     }
-}
 
-impl Request for ReplaceLines<'_> {
-    type Reply = ReservationDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::PUT, &["reservations", &self.id.to_string(), "lines"]).body(self.lines)
+    /// Releases a reservation, which makes its units available again.
+    Release(id: u64) -> ReservationDetails {
+        Parts::new(Method::DELETE, &["reservations", &id.to_string()])
     }
-}
 
-/// Prolongs a reservation: it expires after the new time, but never earlier than before.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct Extend<'a> {
-    id: u64,
-    extension: &'a ExtendReservation,
-}
-
-impl<'a> Extend<'a> {
-    /// A request for the reservation with this number.
-    pub fn new(id: u64, extension: &'a ExtendReservation) -> Self {
-        Self { id, extension }
+    /// Reads a reservation.
+    GetReservation(id: u64) -> ReservationDetails {
+        Parts::new(Method::GET, &["reservations", &id.to_string()])
     }
-}
 
-impl Request for Extend<'_> {
-    type Reply = ReservationDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::POST, &["reservations", &self.id.to_string(), "extend"])
-            .body(self.extension)
+    /// Reads a page of reservations, in the order of their numbers.
+    ListReservations<'a>(filter: &'a ReservationFilter) -> ReservationDetailsPage {
+        let ReservationFilter { query, customer } = filter;
+        Parts::new(Method::GET, &["reservations"])
+            .query("status", query.status.as_ref())
+            .query("limit", query.limit)
+            .query("cursor", query.cursor.as_ref())
+            .query("customer", customer.as_ref())
     }
 }
 
@@ -119,82 +87,11 @@ impl<'a> Confirm<'a> {
 impl Request for Confirm<'_> {
     type Reply = OrderDetails;
 
-    fn into_parts(self) -> Parts {
+    fn into_parts(self) -> Parts<Self::Reply> {
         let parts = Parts::new(Method::POST, &["reservations", &self.id.to_string(), "confirm"]);
         match &self.body {
             Some(body) => parts.body(body),
             None => parts,
         }
-    }
-}
-
-/// Releases a reservation, which makes its units available again.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct Release {
-    id: u64,
-}
-
-impl Release {
-    /// A request for the reservation with this number.
-    pub fn new(id: u64) -> Self {
-        Self { id }
-    }
-}
-
-impl Request for Release {
-    type Reply = ReservationDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::DELETE, &["reservations", &self.id.to_string()])
-    }
-}
-
-/// Reads a reservation.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct GetReservation {
-    id: u64,
-}
-
-impl GetReservation {
-    /// A request for the reservation with this number.
-    pub fn new(id: u64) -> Self {
-        Self { id }
-    }
-}
-
-impl Request for GetReservation {
-    type Reply = ReservationDetails;
-
-    fn into_parts(self) -> Parts {
-        Parts::new(Method::GET, &["reservations", &self.id.to_string()])
-    }
-}
-
-/// Reads a page of reservations, in the order of their numbers.
-#[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub struct ListReservations<'a> {
-    filter: &'a ReservationFilter,
-}
-
-impl<'a> ListReservations<'a> {
-    /// A request for the reservations that match this filter.
-    pub fn new(filter: &'a ReservationFilter) -> Self {
-        Self { filter }
-    }
-}
-
-impl Request for ListReservations<'_> {
-    type Reply = ReservationDetailsPage;
-
-    fn into_parts(self) -> Parts {
-        let ReservationFilter { query, customer } = self.filter;
-        Parts::new(Method::GET, &["reservations"])
-            .query("status", query.status.as_ref())
-            .query("limit", query.limit)
-            .query("cursor", query.cursor.as_ref())
-            .query("customer", customer.as_ref())
     }
 }

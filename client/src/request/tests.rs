@@ -195,3 +195,23 @@ async fn unsent_retry_stays_unknown() {
     assert_eq!((error.outcome(), error.refusal()), (WriteOutcome::Unknown, None));
     assert!(matches!(error.into(), ClientError::OutcomeUnknown { .. }));
 }
+
+#[tokio::test]
+async fn some_reads_keep_their_default_consistency() {
+    for (request, line) in [
+        (sent(GetCluster::new()).await, "GET /v1/cluster"),
+        (sent(GetIdentity::new()).await, "GET /v1/identity"),
+        (sent(Verify::new()).await, "GET /v1/verify"),
+        (sent(ListChanges::new(&Default::default())).await, "GET /v1/changes"),
+    ] {
+        assert_eq!((&*request.line, request.headers.get("pygmy-consistency")), (line, None));
+    }
+}
+
+#[tokio::test]
+async fn deletion_needs_no_body_in_its_reply() {
+    let (store, mock) = store(vec![MockReply::text(204, "")]).await;
+    store.execute(DeleteItem::new(5).if_version(3).with_key("mine")).await.unwrap();
+    store.execute(RevokeToken::new("till")).await.unwrap();
+    assert_eq!(mock.seen()[0].headers["if-match"], "\"3\"");
+}

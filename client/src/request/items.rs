@@ -1,0 +1,89 @@
+//! Requests for items and their prices.
+
+use reqwest::Method;
+
+use super::{Parts, Request};
+use crate::{
+    ItemFilter, Precondition,
+    api::{
+        ItemDetails, ItemDetailsPage, NewItemBody, PatchItemBody, PricesDetails, PutItemBody,
+        Topics,
+    },
+};
+
+requests! {
+    /// Reads a page of items.
+    ListItems<'a>(filter: &'a ItemFilter) -> ItemDetailsPage {
+        let query = &filter.query;
+        Parts::new(Method::GET, &["items"])
+            .query("topic", query.topic.as_ref())
+            .query("q", query.q.as_ref())
+            .query("in_stock", query.in_stock)
+            .query("sort", query.sort.as_ref())
+            .query("limit", query.limit)
+            .query("cursor", query.cursor.as_ref())
+            .query("sku", filter.sku.as_ref())
+            .query("available_below", filter.available_below)
+            .query("active", filter.active)
+    }
+
+    /// Reads an item.
+    GetItem(id: u64) -> ItemDetails { Parts::new(Method::GET, &["items", &id.to_string()]) }
+
+    /// Reads the price history of an item, and its lowest price of the last 30 days.
+    GetPrices(id: u64) -> PricesDetails {
+        Parts::new(Method::GET, &["items", &id.to_string(), "prices"])
+    }
+
+    /// Reads all topics.
+    ListTopics() -> Topics { Parts::new(Method::GET, &["topics"]) }
+
+    /// Creates an item. The store assigns its number.
+    CreateItem<'a>(item: &'a NewItemBody) -> ItemDetails {
+        Parts::new(Method::POST, &["items"]).body(item)
+    }
+
+    /// Creates or replaces the item with a number.
+    SetItem<'a>(id: u64, item: &'a PutItemBody, condition: Precondition) -> ItemDetails {
+        Parts::new(Method::PUT, &["items", &id.to_string()]).body(item).only_if(condition)
+    }
+
+    /// Changes attributes of an item. Those that the patch leaves out keep their values.
+    UpdateItem<'a>(id: u64, patch: &'a PatchItemBody) -> ItemDetails {
+        Parts::new(Method::PATCH, &["items", &id.to_string()]).body(patch)
+    }
+
+    /// Deletes an item. Refused while reservations hold units of it.
+    DeleteItem(id: u64) -> () {
+        Parts::new(Method::DELETE, &["items", &id.to_string()]).without_reply()
+    }
+}
+
+/// Reads several items at one log index, in the requested order. Unknown ones are left out.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct GetItems {
+    parameter: &'static str,
+    names: Vec<String>,
+}
+
+impl GetItems {
+    /// A request for the items with these numbers, at least one.
+    pub fn with_ids(ids: impl IntoIterator<Item = u64>) -> Self {
+        Self { parameter: "ids", names: ids.into_iter().map(|id| id.to_string()).collect() }
+    }
+
+    /// A request for the items with these SKUs, at least one.
+    pub fn with_skus(skus: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        let escaped = |sku: &str| sku.replace('%', "%25").replace(',', "%2C");
+        Self { parameter: "skus", names: skus.into_iter().map(|s| escaped(s.as_ref())).collect() }
+    }
+}
+
+impl Request for GetItems {
+    type Reply = ItemDetailsPage;
+
+    fn into_parts(self) -> Parts<Self::Reply> {
+        Parts::new(Method::GET, &["items"]).query(self.parameter, Some(self.names.join(",")))
+    }
+}
