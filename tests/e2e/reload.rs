@@ -2,18 +2,14 @@
 
 use std::fs;
 
-use pygmy_harness::{
-    cluster::{Cluster, Spec},
-    load::Buyers,
-    process::pygmy_ok,
-};
+use pygmy_harness::cluster::{Cluster, Spec};
 use pygmy_raft::{
     credentials::SecretProof,
     network::{http::HttpTransport, inquiry::Inquiry},
 };
 use tokio::task::LocalSet;
 
-use super::tls::{self, Authority, add, edit};
+use super::tls::{self, Authority, add, edit, expect_no_failures, start_buyers};
 
 const OLD: &str = "only for tests on loopback";
 const NEW: &str = "the next secret of the tests";
@@ -31,18 +27,6 @@ async fn accepts(cluster: &Cluster, name: &str, secret: &str) -> bool {
     let (member, proof) = (cluster.member(name), SecretProof::new("e2e", secret));
     let inquiry = Inquiry::new(HttpTransport::new().unwrap(), proof, &member.peer);
     inquiry.is_up(member.id, &member.peer).await
-}
-
-pub(crate) async fn start_buyers(cluster: &Cluster) -> Buyers {
-    pygmy_ok(&["stock", "1", "--delta=1000000", "--url", &cluster.facade("")]).await;
-    Buyers::start(3, &[cluster.facade("")], &[1])
-}
-
-pub(crate) async fn expect_no_failures(cluster: &Cluster, buyers: Buyers) {
-    let outcomes = buyers.stop().await;
-    let failed = (outcomes.not_applied.take(), outcomes.unknown.take());
-    assert!(failed.0.is_empty() && failed.1.is_empty(), "{failed:?}");
-    outcomes.check(&cluster.http, &cluster.facade("")).await;
 }
 
 #[tokio::test]

@@ -13,6 +13,7 @@ use pygmy_harness::{
     DEADLINE,
     clock::Clock,
     cluster::{CATALOG, Cluster, Spec},
+    load::Buyers,
     preload::Preload,
     process::{pygmy, pygmy_ok, pygmy_with},
     until,
@@ -27,7 +28,17 @@ use tokio::{
 };
 use tokio_rustls::TlsConnector;
 
-use super::reload::{expect_no_failures, start_buyers};
+pub(crate) async fn start_buyers(cluster: &Cluster) -> Buyers {
+    pygmy_ok(&["stock", "1", "--delta=1000000", "--url", &cluster.facade("")]).await;
+    Buyers::start(3, &[cluster.facade("")], &[1])
+}
+
+pub(crate) async fn expect_no_failures(cluster: &Cluster, buyers: Buyers) {
+    let outcomes = buyers.stop().await;
+    let failed = (outcomes.not_applied.take(), outcomes.unknown.take());
+    assert!(failed.0.is_empty() && failed.1.is_empty(), "{failed:?}");
+    outcomes.check(&cluster.http, &cluster.facade("")).await;
+}
 
 /// The directory of `pygmy certs`.
 pub(crate) struct Authority(PathBuf);

@@ -1,6 +1,8 @@
 //! Clusters in this process. Each node has its own runtime and a real HTTP peer listener. Links can
 //! be cut, and disks are in memory or in a directory.
 
+mod latency;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Debug,
@@ -38,7 +40,7 @@ use pygmy_storage::{
 };
 use tokio::{net::TcpListener, runtime::Runtime, sync::oneshot, task::JoinHandle};
 
-use super::latency::Latency;
+pub(crate) use self::latency::Latency;
 
 /// A node in these tests.
 pub(crate) type TestNode = Node<Tokio, CuttableTransport>;

@@ -12,7 +12,6 @@ use pygmy_http::{
 use pygmy_storage::{command::ImportStock, ids::LogIndex};
 use pygmy_table::{ColumnMap, DecimalMark};
 
-use super::read::too_large;
 use crate::{extract::Params, node_api::Api};
 
 /// The media type of NDJSON.
@@ -107,4 +106,9 @@ fn decimal(params: &mut Params) -> Option<DecimalMark> {
         params.refuse("decimal", format!("{name:?} is not one of {names}"));
     }
     mark
+}
+
+pub(super) fn too_large(bytes_max: u64) -> ApiError {
+    let detail = format!("The file is larger than the limit of {bytes_max} bytes. Split it.");
+    ApiError::new(Code::TooLarge, detail)
 }

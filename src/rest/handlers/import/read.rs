@@ -11,7 +11,8 @@ use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
-    ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, Problems, parameters::Options,
+    ENTRY_BYTES_MAX, ENTRY_ROWS_MAX, EntryRows, GROUP_ENTRIES_MAX, Problems,
+    parameters::{Options, too_large},
     rows,
 };
 use crate::item_fields;
@@ -252,11 +253,6 @@ async fn open(
 fn refused(refusal: Refusal) -> ApiError {
     let code = if refusal.is_too_large { Code::TooLarge } else { Code::Malformed };
     ApiError::new(code, refusal.detail).columns(refusal.columns)
-}
-
-pub(super) fn too_large(bytes_max: u64) -> ApiError {
-    let detail = format!("The file is larger than the limit of {bytes_max} bytes. Split it.");
-    ApiError::new(Code::TooLarge, detail)
 }
 
 #[cfg(test)]
