@@ -15,9 +15,9 @@ use http::{
 };
 use pygmy_client::api::Identity;
 use pygmy_http::{
-    access::{IDENTITY, authorize, bearer, has_expired, unauthenticated},
+    access::{authorize, bearer, has_expired, unauthenticated},
     audit::AuditRecord,
-    endpoints,
+    endpoints::{self, paths},
     problem::{ApiError, Code},
     stale_reserve,
 };
@@ -65,7 +65,7 @@ pub(super) async fn check(core: &Core, request: &Parts) -> Result<(), ApiError> 
         return Ok(());
     }
     let endpoint = endpoints::find(&request.method, request.uri.path()).endpoint;
-    if endpoint.scope.is_none() {
+    if endpoint.scope().is_none() {
         return Ok(());
     }
     let refused = |token: Option<&str>, error: &ApiError| {
@@ -111,7 +111,7 @@ async fn ask(core: &Core, sent: &HeaderMap, is_known: bool) -> Result<Option<Ide
     let _permit = permit.ok_or_else(|| unavailable(Code::Overloaded))?;
     let mut headers = core.own_headers();
     headers.insert(AUTHORIZATION, sent[AUTHORIZATION].clone());
-    let request = UpstreamRequest::get(IDENTITY, headers);
+    let request = UpstreamRequest::get(paths::IDENTITY, headers);
     let read = Read { role: None, scope: None, legacy: false, long: false, changes: false };
     let deadline = Instant::now() + if is_brief { TTL } else { core.settings.deadline };
     let timeouts =

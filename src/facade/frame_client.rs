@@ -16,7 +16,7 @@ use http::{
 use http_body_util::Full;
 use hyper_util::rt::TokioIo;
 use pygmy_client::api::header;
-use pygmy_http::{frames, is_write};
+use pygmy_http::{endpoints::paths, frames, is_write};
 use pygmy_raft::network::link::{Answer, Link, Writes};
 use tokio::time::{Instant, timeout_at};
 
@@ -96,7 +96,7 @@ impl FrameClient {
         }
         let is_pinging = Arc::clone(&self.is_pinging);
         tokio::spawn(async move {
-            let ping = encode(&UpstreamRequest::get("/readyz", HeaderMap::new()), PING_TIMEOUT);
+            let ping = encode(&UpstreamRequest::get(paths::READYZ, HeaderMap::new()), PING_TIMEOUT);
             let sent_at = Instant::now();
             if let Ok(answer) = link.send(ping)
                 && tokio::time::timeout(PING_TIMEOUT, answer).await.is_err()

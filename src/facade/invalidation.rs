@@ -9,6 +9,7 @@ use std::{sync::Arc, time::Duration};
 
 use http::{HeaderValue, StatusCode};
 use pygmy_client::api::{ChangePage, PAGE_LIMIT_MAX, header};
+use pygmy_http::endpoints::paths::CHANGES;
 use tokio::time::{Instant, sleep};
 
 use crate::{
@@ -141,7 +142,7 @@ fn apply(core: &Core, page: &ChangePage) {
 /// The index that the replica has applied.
 async fn current_index(core: &Core, replica: &Arc<Replica>) -> Result<u64, Stop> {
     // Without `after` the changes start at the current index.
-    let reply = request(core, replica, "/v1/changes?limit=1".to_owned(), 0).await?;
+    let reply = request(core, replica, format!("{CHANGES}?limit=1"), 0).await?;
     reply.index().filter(|_| reply.status == StatusCode::OK).ok_or(Stop::ReplicaFailed)
 }
 
@@ -154,7 +155,7 @@ async fn next_page(
 ) -> Result<ChangePage, Stop> {
     let after = position.index;
     let target =
-        format!("/v1/changes?after={after}&wait_ms={wait_ms}&limit={PAGE_LIMIT_MAX}&kinds=item");
+        format!("{CHANGES}?after={after}&wait_ms={wait_ms}&limit={PAGE_LIMIT_MAX}&kinds=item");
     let held = request(core, replica, target, wait_ms);
     tokio::pin!(held);
     let reply = loop {

@@ -21,6 +21,7 @@ use std::{
 
 use http::StatusCode;
 use pygmy_client::api::header;
+use pygmy_http::endpoints::paths;
 use tokio::{
     sync::{mpsc, oneshot},
     time::Instant,
@@ -34,7 +35,7 @@ use crate::{
 };
 
 /// A linearizable read with a short reply. Only its index is used.
-const TARGET: &str = "/v1/policy";
+const TARGET: &str = paths::POLICY;
 
 /// The most reads that share one index.
 const ROUND_READS_MAX: usize = 1024;

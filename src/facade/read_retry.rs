@@ -5,6 +5,7 @@ use std::{sync::Arc, time::Duration};
 use http::{HeaderValue, Uri};
 use pygmy_client::api::header;
 use pygmy_http::{
+    endpoints::paths,
     problem::{ApiError, Code},
     query_value,
 };
@@ -66,7 +67,7 @@ impl Timeouts {
         let settings = &core.settings;
         let (attempt, deadline, end) = if read.long {
             (LONG_TIMEOUT, LONG_TIMEOUT, LONG_TIMEOUT)
-        } else if uri.path() == "/clusterz" {
+        } else if uri.path() == paths::CLUSTERZ {
             let timeout = CLUSTERZ_TIMEOUT.min(settings.deadline);
             (timeout, timeout, timeout)
         } else {

@@ -2,53 +2,15 @@
 
 use http::{HeaderMap, header::AUTHORIZATION};
 use jiff::Timestamp;
-use pygmy_client::api::{Identity, Scope};
+use pygmy_client::api::Identity;
 
 use crate::{
     endpoints::Endpoint,
     problem::{ApiError, Code},
 };
 
-/// The route that tells the name and the scopes of a token.
-pub const IDENTITY: &str = "/v1/identity";
-
 /// With this prefix, a bearer token is a proof of the cluster secret. It creates the first token.
 pub const SECRET_PREFIX: &str = "cluster_";
-
-/// The routes that a narrow scope allows. It allows no route that is missing here.
-fn routes_of(narrow: Scope) -> &'static [(&'static str, &'static str)] {
-    match narrow {
-        Scope::Catalog => &[
-            ("GET", "/v1/items"),
-            ("GET", "/v1/items/{id}"),
-            ("GET", "/v1/items/{id}/prices"),
-            ("GET", "/v1/topics"),
-            ("GET", "/v1/policy/currency"),
-            ("GET", "/v1/policy/money"),
-            ("GET", "/v1/policy/stock"),
-            ("GET", "/"),
-            ("GET", "/search/{topic}/"),
-            ("GET", "/lookup/{n}/"),
-        ],
-        Scope::Checkout => &[
-            ("POST", "/v1/orders"),
-            ("POST", "/v1/reservations"),
-            ("POST", "/v1/reservations/{id}/confirm"),
-            ("POST", "/v1/reservations/{id}/extend"),
-            ("PUT", "/v1/reservations/{id}/lines"),
-            ("DELETE", "/v1/reservations/{id}"),
-        ],
-        Scope::Monitoring => &[
-            ("GET", "/metrics"),
-            ("GET", "/v1/cluster"),
-            ("GET", "/v1/metrics/requests"),
-            ("GET", "/v1/metrics/orders"),
-            ("GET", "/heartbeat/"),
-        ],
-        Scope::Backup => &[("GET", "/v1/backup"), ("GET", "/v1/cluster")],
-        _ => &[],
-    }
-}
 
 /// The bearer token of a request (RFC 6750).
 pub fn bearer(headers: &HeaderMap) -> Option<&str> {
@@ -76,11 +38,9 @@ pub fn has_expired(client: &Identity) -> bool {
 
 /// Checks that the scopes of a client allow an endpoint.
 pub fn authorize(client: &Identity, endpoint: &Endpoint) -> Result<(), ApiError> {
-    let Some(scope) = endpoint.scope else { return Ok(()) };
-    let allows = |narrow: &Scope| {
-        endpoint.path == IDENTITY || routes_of(*narrow).contains(&(endpoint.method, endpoint.path))
-    };
-    if client.scopes.contains(&scope) || client.narrow_scopes.iter().any(allows) {
+    let [scope, narrow @ ..] = endpoint.scopes else { return Ok(()) };
+    if client.scopes.contains(scope) || client.narrow_scopes.iter().any(|one| narrow.contains(one))
+    {
         return Ok(());
     }
     let (name, scope) = (client.name.as_deref().unwrap_or_default(), scope.as_str());

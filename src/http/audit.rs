@@ -39,10 +39,10 @@ static REFUSALS: LazyLock<[LogThrottle<Tokio>; 2]> = LazyLock::new(Default::defa
 /// orders, so they are logged only if they can name a token.
 pub fn is_audited(endpoint: &Endpoint, headers: &HeaderMap) -> bool {
     !endpoint.path.is_empty()
-        && (endpoint.scope == Some(Scope::Admin)
+        && (endpoint.scope() == Some(Scope::Admin)
             || endpoint.is(Mark::Upload)
             || endpoint.is(Mark::Download)
-            || endpoint.scope == Some(Scope::Stock) && headers.contains_key(AUTHORIZATION))
+            || endpoint.scope() == Some(Scope::Stock) && headers.contains_key(AUTHORIZATION))
 }
 
 /// Names the client of an audited request in the headers that a facade forwards.

@@ -6,7 +6,7 @@ use axum::{extract::Request, response::Response};
 use http::{HeaderValue, header::VIA};
 use pygmy_client::api::header;
 
-use crate::request_id::RequestId;
+use crate::{endpoints::paths, request_id::RequestId};
 
 /// The beginning of a facade's entry in `Via`.
 pub const FACADE_VIA: &str = "1.1 pygmy-facade-";
@@ -28,7 +28,7 @@ impl Echo {
             // A proxy requests its error page with GET and the headers of the failed write.
             HeaderValue::try_from(format!("{} {}", request.method(), sent.as_str())).ok()
         });
-        let names_cluster = value.is_some() || request.uri().path() == "/livez";
+        let names_cluster = value.is_some() || request.uri().path() == paths::LIVEZ;
         Self { value, cluster: names_cluster.then(cluster).flatten() }
     }
 

@@ -1,14 +1,18 @@
 //! The endpoint table: all that nodes and facades know about a request from its method and path.
 //!
-//! A new endpoint is a row here, and a handler in `pygmy-rest`. A node does not start with a
-//! handler that has no row, and a test compares table, router and OpenAPI document.
+//! A new endpoint is a row in `table.rs`, and a handler in `pygmy-rest`. A node does not start with
+//! a handler that has no row, and a test compares table, router and OpenAPI document.
 
 mod lookup;
+mod table;
 
 use pygmy_client::api::Scope;
 use pygmy_raft::member::Role;
 
-pub use self::lookup::{Found, HEALTH, Route, find, operations, route_of, routes};
+pub use self::{
+    lookup::{Found, HEALTH, Route, find, operations, route_of, routes},
+    table::{ENDPOINTS, paths},
+};
 
 /// One method of one path.
 #[derive(Debug, Clone, Copy)]
@@ -17,9 +21,7 @@ pub struct Endpoint {
     pub method: &'static str,
     /// With placeholders for parameters. A trailing slash is optional in requests.
     pub path: &'static str,
-    /// The scope that a token needs; `None` if the request needs no token. Narrow scopes
-    /// name their routes in [`access`](crate::access).
-    pub scope: Option<Scope>,
+    pub(crate) scopes: &'static [Scope],
     /// Whether it reads or writes.
     pub effect: Effect,
     marks: &'static [Mark],
@@ -98,6 +100,11 @@ pub enum Mark {
 }
 
 impl Endpoint {
+    /// The scope that a token needs, unless it has a narrow one; `None` if no token is needed.
+    pub fn scope(&self) -> Option<Scope> {
+        self.scopes.first().copied()
+    }
+
     /// Whether it has a property.
     pub fn is(&self, mark: Mark) -> bool {
         self.marks.contains(&mark)
@@ -114,126 +121,3 @@ impl Endpoint {
         bare.into_iter().chain([self.path])
     }
 }
-
-const fn read(
-    path: &'static str,
-    scope: Option<Scope>,
-    role: Option<Role>,
-    cached: Items,
-    marks: &'static [Mark],
-) -> Endpoint {
-    Endpoint { method: "GET", path, scope, effect: Effect::Read { role, cached }, marks }
-}
-
-const fn write(
-    method: &'static str,
-    path: &'static str,
-    scope: Scope,
-    changes: Items,
-    retry: Retry,
-    marks: &'static [Mark],
-) -> Endpoint {
-    Endpoint { method, path, scope: Some(scope), effect: Effect::Write { changes, retry }, marks }
-}
-
-/// Every endpoint.
-#[rustfmt::skip]
-pub static ENDPOINTS: &[Endpoint] = {
-    use Items::{All, InPath, Ordered, Shown};
-    use Mark::*;
-    use Retry::{Never, WithKey};
-    use Scope::{Admin, Order, Stock};
-    const NO: Items = Items::None;
-    const PUBLIC: Option<Scope> = None;
-    const READ: Option<Scope> = Some(Scope::Read);
-    const ADMIN: Option<Scope> = Some(Admin);
-    const ANY: Option<Role> = None;
-    const CATALOG: Option<Role> = Some(Role::Catalog);
-    const ORDERS: Option<Role> = Some(Role::Order);
-    &[
-        //   path                     token   replicas cached  marks
-        read("/v1/items",             READ,   CATALOG, All,    &[]),
-        read("/v1/items/{id}",        READ,   CATALOG, InPath, &[]),
-        // The ledger also lists sales, and the lowest price rises with time alone. No change of the
-        // item announces either.
-        read("/v1/items/{id}/ledger", READ,   CATALOG, NO,     &[]),
-        read("/v1/items/{id}/prices", READ,   CATALOG, NO,     &[]),
-        read("/v1/topics",            READ,   CATALOG, All,    &[]),
-        read("/v1/orders",            READ,   ORDERS,  NO,     &[]),
-        read("/v1/orders/{id}",       READ,   ORDERS,  NO,     &[]),
-        read("/v1/journal",           READ,   ORDERS,  NO,     &[]),
-        read("/v1/journal/days",      READ,   ORDERS,  NO,     &[Slow]),
-        read("/v1/reservations",      READ,   ORDERS,  NO,     &[]),
-        read("/v1/reservations/{id}", READ,   ORDERS,  NO,     &[]),
-        read("/v1/changes",           READ,   CATALOG, NO,     &[Feed, Polled, Observes]),
-        read("/v1/export",            READ,   ANY,     NO,     &[Slow, Download]),
-        read("/v1/backup",            ADMIN,  ANY,     NO,     &[Slow, Download]),
-        read("/v1/verify",            ADMIN,  ANY,     NO,     &[Slow]),
-        read("/v1/cluster/machines",  ADMIN,  ANY,     NO,     &[Observes]),
-        read("/v1/cluster",           READ,   ANY,     NO,     &[Stale, Polled, Observes]),
-        read("/v1/cluster/purge",     ADMIN,  ANY,     NO,     &[Observes]),
-        read("/v1/cluster/settings",  ADMIN,  ANY,     NO,     &[]),
-        read("/v1/policy",            READ,   ANY,     NO,     &[]),
-        read("/v1/policy/currency",   READ,   ANY,     NO,     &[]),
-        read("/v1/policy/money",      READ,   ANY,     NO,     &[]),
-        read("/v1/policy/stock",      READ,   ANY,     NO,     &[]),
-        read("/v1/identity",          READ,   ANY,     NO,     &[Stale, Polled]),
-        read("/v1/tokens",            ADMIN,  ANY,     NO,     &[]),
-        read("/v1/metrics/requests",  READ,   ANY,     NO,     &[Observes]),
-        read("/v1/metrics/orders",    READ,   ANY,     NO,     &[Observes]),
-        read("/metrics",              READ,   ANY,     NO,     &[Health, Polled, Observes]),
-        read("/livez",                PUBLIC, ANY,     NO,     &[Health, Polled, Observes]),
-        read("/readyz",               PUBLIC, ANY,     NO,     &[Health, Polled, Observes]),
-        read("/clusterz",             PUBLIC, ANY,     NO,     &[Health, Polled, Observes]),
-        read("/openapi.json",         PUBLIC, ANY,     NO,     &[]),
-        read("/docs",                 PUBLIC, ANY,     NO,     &[]),
-        read("/docs/{file}",          PUBLIC, ANY,     NO,     &[]),
-        read("/ui/",                  PUBLIC, ANY,     NO,     &[Observes]),
-        read("/ui/{file}",            PUBLIC, ANY,     NO,     &[Observes]),
-        read("/",                     READ,   ANY,     NO,     &[Legacy]),
-        read("/search/{topic}/",      READ,   CATALOG, All,    &[Legacy, Stale]),
-        read("/lookup/{n}/",          READ,   CATALOG, InPath, &[Legacy, Stale]),
-        read("/heartbeat/",           READ,   ANY,     NO,     &[Legacy, Observes]),
-
-        //    method    path                             token  changes  retry    marks
-        write("POST",   "/v1/items",                     Stock, Shown,   WithKey, &[]),
-        write("PUT",    "/v1/items/{id}",                Stock, InPath,  WithKey, &[Versioned]),
-        write("PATCH",  "/v1/items/{id}",                Stock, InPath,  WithKey, &[Versioned]),
-        write("DELETE", "/v1/items/{id}",                Stock, InPath,  WithKey, &[Versioned]),
-        write("POST",   "/v1/items/{id}/stock",          Stock, InPath,  WithKey, &[Versioned]),
-        write("POST",   "/v1/skus/{sku}/stock",          Stock, Shown,   WithKey, &[Versioned]),
-        write("POST",   "/v1/import",                    Stock, All,     Never,   &[Upload]),
-        write("POST",   "/v1/orders",                    Order, Ordered, WithKey, &[]),
-        write("POST",   "/v1/orders/batch",              Order, Ordered, WithKey, &[]),
-        write("POST",   "/v1/orders/import",             Admin, NO,      WithKey, &[Private]),
-        write("PATCH",  "/v1/orders/{id}",               Order, NO,      WithKey, &[Versioned]),
-        write("POST",   "/v1/orders/{id}/cancel",        Order, Ordered, WithKey, &[Versioned]),
-        write("POST",   "/v1/orders/{id}/return",        Order, Ordered, WithKey, &[Versioned]),
-        write("POST",   "/v1/orders/{id}/ship",          Order, Ordered, WithKey, &[Versioned]),
-        write("POST",   "/v1/orders/{id}/erase",         Admin, NO,      WithKey, &[]),
-        write("POST",   "/v1/reservations",              Order, Ordered, WithKey, &[]),
-        write("DELETE", "/v1/reservations/{id}",         Order, Ordered, WithKey, &[Versioned]),
-        write("POST",   "/v1/reservations/{id}/confirm", Order, Ordered, WithKey, &[Versioned]),
-        write("POST",   "/v1/reservations/{id}/extend",  Order, NO,      WithKey, &[Versioned]),
-        // The reply does not show the items that it has removed.
-        write("PUT",    "/v1/reservations/{id}/lines",   Order, All,     WithKey, &[Versioned]),
-        write("POST",   "/v1/customers/erase",           Admin, NO,      WithKey, &[Private]),
-        write("PUT",    "/v1/policy",                    Admin, NO,      WithKey, &[Versioned]),
-        write("PUT",    "/v1/policy/currency",           Admin, NO,      WithKey, &[]),
-        write("PUT",    "/v1/policy/money",              Admin, NO,      WithKey, &[]),
-        write("PUT",    "/v1/policy/stock",              Admin, NO,      WithKey, &[]),
-        write("POST",   "/v1/tokens",                    Admin, NO,      WithKey, &[]),
-        write("DELETE", "/v1/tokens/{name}",             Admin, NO,      WithKey, &[]),
-        write("POST",   "/v1/cluster/members",           Admin, NO,      Never,   &[Observes]),
-        write("POST",   "/v1/cluster/join-tokens",       Admin, NO,      Never,   &[Observes]),
-        write("DELETE", "/v1/cluster/join-tokens/{name}", Admin, NO,     Never,   &[Observes]),
-        write("POST",   "/v1/cluster/secret",            Admin, NO,      Never,   &[Observes]),
-        write("POST",   "/v1/cluster/maintenance",       Admin, NO,      WithKey, &[Observes]),
-        write("POST",   "/v1/cluster/level",             Admin, NO,      WithKey, &[Observes]),
-        write("POST",   "/v1/cluster/purge",             Admin, NO,      WithKey, &[Observes]),
-        write("PATCH",  "/v1/cluster/settings",          Admin, NO,      WithKey, &[Versioned]),
-        write("GET",    "/buy/{n}/",                     Order, InPath,  WithKey, &[Legacy]),
-        write("POST",   "/restock/",                     Stock, All,     WithKey, &[Legacy]),
-        write("DELETE", "/invalidate/{n}/",              Stock, All,     WithKey, &[Legacy]),
-    ]
-};

@@ -35,8 +35,8 @@ use tokio::{sync::watch, task::JoinSet};
 
 use self::unwritten::{CountedStream, Unwritten};
 use crate::{
-    access::IDENTITY,
     app::{Answer, App},
+    endpoints::paths,
     is_write,
     problem::{ApiError, Code},
     reply_budget,
@@ -169,7 +169,7 @@ async fn open(frames: Arc<Shared>, mut request: Request) -> Response {
     };
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().copied();
     if (frames.requires_token)() {
-        *request.uri_mut() = Uri::from_static(IDENTITY);
+        *request.uri_mut() = Uri::from_static(paths::IDENTITY);
         let identity = frames.app.answer(request).await;
         if identity.status() != StatusCode::OK {
             return identity;

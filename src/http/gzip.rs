@@ -24,6 +24,7 @@ use http::{
 };
 
 use crate::{
+    endpoints::paths,
     event_stream::takes_gzip,
     offload,
     problem::{ApiError, Code},
@@ -42,7 +43,7 @@ const STEP_BYTES: usize = 1 << 10;
 
 /// Whether the client accepts compressed replies. `None` for a path that has none.
 pub fn accepted(path: &str, headers: &HeaderMap) -> Option<bool> {
-    let has_any = path.starts_with("/v1/") || path == "/openapi.json";
+    let has_any = path.starts_with("/v1/") || path == paths::OPENAPI;
     has_any.then(|| takes_gzip(headers))
 }
 

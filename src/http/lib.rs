@@ -142,7 +142,7 @@ pub async fn around<F: Future<Output = Response>>(
 /// Keeps personal data out of shared caches, and files with all of it out of any.
 fn cache_control(route: Option<&Route>) -> HeaderValue {
     let has_customers = |endpoint: &&Endpoint| {
-        endpoint.scope == Some(Scope::Order)
+        endpoint.scope() == Some(Scope::Order)
             || matches!(endpoint.effect, Effect::Read { role: Some(Role::Order), .. })
     };
     HeaderValue::from_static(match route {

@@ -22,13 +22,13 @@ use tokio::{sync::watch, time::Instant};
 
 use crate::{
     app::{Answer, App},
-    endpoints::HEALTH,
+    endpoints::{
+        HEALTH,
+        paths::{LIVEZ, READYZ},
+    },
     problem::{ApiError, Code},
     refuse, request_id,
 };
-
-const LIVEZ: &str = "/livez";
-const READYZ: &str = "/readyz";
 
 /// A load balancer is detected by this many successful polls of `/readyz`, each at least
 /// [`POLL_SPACING`] after the one before. A script that waits for the start polls faster, and

@@ -44,7 +44,7 @@ const RECOVERY_POLL: Duration = Duration::from_millis(10);
 /// Whether a request must pass [`guard`]. In a store without tokens most do not.
 pub(super) fn is_guarded(api: &Api, endpoint: &Endpoint, headers: &HeaderMap) -> bool {
     // In this order: the state of a replica that has recovered has the setting of the cluster.
-    endpoint.scope.is_some()
+    endpoint.scope().is_some()
         && (!api.node.has_recovered()
             || api.requires_token()
             || is_audited(endpoint, headers)

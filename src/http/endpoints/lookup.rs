@@ -104,8 +104,12 @@ fn substitute(writes: bool, path: &str) -> Endpoint {
     let mut related =
         ENDPOINTS.iter().filter(|row| row.writes() == writes && resource(row.path) == wanted);
     let first = related.clone().next();
-    let scope =
-        first.map_or(Some(if writes { Scope::Admin } else { Scope::Read }), |row| row.scope);
+    // A narrow scope allows only the rows that name it.
+    let scopes = match first {
+        Some(row) => row.scopes.get(..1).unwrap_or_default(),
+        None if writes => &[Scope::Admin],
+        None => &[Scope::Read],
+    };
     let effect = match first.map(|row| row.effect) {
         Some(Effect::Read { role, .. }) => Effect::Read { role, cached: Items::None },
         _ if !writes => Effect::Read { role: None, cached: Items::None },
@@ -116,7 +120,7 @@ fn substitute(writes: bool, path: &str) -> Endpoint {
             Effect::Write { changes: Items::All, retry }
         }
     };
-    Endpoint { method: "", path: "", scope, effect, marks: &[] }
+    Endpoint { method: "", path: "", scopes, effect, marks: &[] }
 }
 
 /// The first segment of a path, and below `/v1` also the second.
@@ -144,6 +148,19 @@ mod tests {
     }
 
     #[test]
+    fn narrow_scopes_follow_the_needed_scope() {
+        for row in ENDPOINTS {
+            assert!(
+                row.scopes.iter().enumerate().all(|(at, one)| one.is_narrow() == (at > 0)),
+                "{row:?}"
+            );
+        }
+        // A facade asks there for the scopes of any token.
+        let identity = find(&Method::GET, "/v1/identity").endpoint;
+        assert!(Scope::ALL.iter().all(|one| !one.is_narrow() || identity.scopes.contains(one)));
+    }
+
+    #[test]
     fn cached_reads_name_their_items_in_advance() {
         for row in ENDPOINTS {
             let (Effect::Read { cached: items, .. } | Effect::Write { changes: items, .. }) =
@@ -160,6 +177,7 @@ mod tests {
         for (method, path, scope, effect) in [
             (Method::GET, "/v1/items/5/x", Some(Scope::Read), read(Some(Role::Catalog))),
             (Method::GET, "/v1/tokens/x", Some(Scope::Admin), read(None)),
+            (Method::GET, "/v1/cluster/x", Some(Scope::Admin), read(None)),
             (Method::GET, "/ui/a/b", None, read(None)),
             (Method::GET, "/v2/items", Some(Scope::Read), read(None)),
             (Method::POST, "/v1/orders/5/x", Some(Scope::Order), write(Retry::WithKey)),
@@ -169,7 +187,7 @@ mod tests {
             (Method::POST, "*", Some(Scope::Admin), write(Retry::WithKey)),
         ] {
             let found = find(&method, path).endpoint;
-            assert_eq!((found.scope, found.effect), (scope, effect), "{method} {path}");
+            assert_eq!((found.scopes, found.effect), (scope.as_slice(), effect), "{method} {path}");
         }
     }
 

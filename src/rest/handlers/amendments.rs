@@ -9,6 +9,7 @@ use pygmy_client::api::{
     self, CANCEL_REASON_BYTES_MAX, LABEL_BYTES_MAX, REFERENCE_BYTES_MAX, WriteOutcome,
 };
 use pygmy_http::{
+    endpoints::paths,
     problem::{ApiError, Code},
     request_headers::idempotency_key,
 };
@@ -35,7 +36,7 @@ use crate::{
 /// `PATCH /v1/orders/{id}`
 #[utoipa::path(
     patch,
-    path = "/v1/orders/{id}",
+    path = paths::ORDER,
     operation_id = "patch_order",
     tag = "orders",
     summary = "Changes the label, metadata, customer and reference of an order",
@@ -86,7 +87,7 @@ pub(super) async fn patch(
 /// `POST /v1/orders/{id}/ship`
 #[utoipa::path(
     post,
-    path = "/v1/orders/{id}/ship",
+    path = paths::ORDER_SHIP,
     operation_id = "ship_order",
     tag = "orders",
     summary = "Ships units of an order: they leave the shelf",
@@ -129,7 +130,7 @@ pub(crate) async fn ship(
 /// `POST /v1/orders/{id}/cancel`
 #[utoipa::path(
     post,
-    path = "/v1/orders/{id}/cancel",
+    path = paths::ORDER_CANCEL,
     operation_id = "cancel_order",
     tag = "orders",
     summary = "Cancels an order: its unshipped units go back to the stock, and are refunded",
@@ -170,7 +171,7 @@ pub(super) async fn cancel(
 /// `POST /v1/orders/{id}/return`
 #[utoipa::path(
     post,
-    path = "/v1/orders/{id}/return",
+    path = paths::ORDER_RETURN,
     operation_id = "return_order",
     tag = "orders",
     summary = "Records units that a customer has returned, or a refund without any",

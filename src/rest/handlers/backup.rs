@@ -16,7 +16,10 @@ use http::{
     header::{CONTENT_DISPOSITION, CONTENT_TYPE},
 };
 use pygmy_client::api::Consistency;
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
 use pygmy_raft::{environment::Tokio, node::Backup};
 use tokio::time::Instant;
 
@@ -28,7 +31,7 @@ const DOWNLOAD_TIME_MAX: Duration = Duration::from_secs(6 * 3600);
 /// `GET /v1/backup`
 #[utoipa::path(
     get,
-    path = "/v1/backup",
+    path = paths::BACKUP,
     operation_id = "backup",
     tag = "files",
     summary = "Returns a backup of the whole store at one index",

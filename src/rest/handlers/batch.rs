@@ -10,6 +10,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, StatusCode};
 use pygmy_client::api::{self, BATCH_LINES_MAX, OrderResultStatus, WriteOutcome, header};
 use pygmy_http::{
+    endpoints::paths,
     outcome::is_of_server,
     problem::{ApiError, Code},
     request_headers::{idempotency_key, is_idempotency_key, write_key},
@@ -55,7 +56,7 @@ struct Batch {
 /// `POST /v1/orders/batch`
 #[utoipa::path(
     post,
-    path = "/v1/orders/batch",
+    path = paths::ORDERS_BATCH,
     operation_id = "place_orders",
     tag = "orders",
     summary = "Places many orders",

@@ -12,6 +12,7 @@ use http::{
 };
 use pygmy_client::api;
 use pygmy_http::{
+    endpoints::paths,
     event_stream::{self, CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
     problem::ApiError,
 };
@@ -46,7 +47,7 @@ fn requested_kinds(params: &mut Params) -> Kinds {
 /// `GET /v1/changes`
 #[utoipa::path(
     get,
-    path = "/v1/changes",
+    path = paths::CHANGES,
     operation_id = "list_changes",
     tag = "changes",
     summary = "Lists the changes after an index, in log order",

@@ -4,6 +4,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency, PAGE_LIMIT_MAX};
 use pygmy_http::{
+    endpoints::paths,
     problem::{ApiError, Code},
     request_headers::idempotency_key,
 };
@@ -24,7 +25,7 @@ use crate::{
 /// `GET /v1/cluster`
 #[utoipa::path(
     get,
-    path = "/v1/cluster",
+    path = paths::CLUSTER,
     operation_id = "get_cluster",
     tag = "cluster",
     summary = "Lists the members and shows the leader",
@@ -101,7 +102,7 @@ fn health(api: &Api, member: &api::Member) -> api::MemberHealth {
 /// `POST /v1/cluster/level`
 #[utoipa::path(
     post,
-    path = "/v1/cluster/level",
+    path = paths::LEVEL,
     operation_id = "raise_level",
     tag = "cluster",
     summary = "Raises the feature level of the cluster",
@@ -147,7 +148,7 @@ pub(super) async fn raise_level(
 /// `GET /v1/verify`: recomputes all derived data and compares it.
 #[utoipa::path(
     get,
-    path = "/v1/verify",
+    path = paths::VERIFY,
     operation_id = "verify",
     tag = "cluster",
     summary = "Recomputes all derived data of a replica and compares it with the stored data",

@@ -5,7 +5,10 @@ use std::time::Instant;
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode, header::ETAG};
 use pygmy_client::api::{ClusterSettings, ClusterSettingsPatch, Consistency, Scope};
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
     command::{Command, Outcome},
@@ -38,7 +41,7 @@ const UNCHANGED: u64 = 0;
 /// `GET /v1/cluster/settings`
 #[utoipa::path(
     get,
-    path = "/v1/cluster/settings",
+    path = paths::SETTINGS,
     operation_id = "get_cluster_settings",
     tag = "cluster",
     summary = "Returns the settings of the cluster: tokens, backups and archive",
@@ -67,7 +70,7 @@ pub(super) async fn get(
 /// `PATCH /v1/cluster/settings`
 #[utoipa::path(
     patch,
-    path = "/v1/cluster/settings",
+    path = paths::SETTINGS,
     operation_id = "patch_cluster_settings",
     tag = "cluster",
     summary = "Changes settings of the cluster",

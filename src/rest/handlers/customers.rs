@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Instant};
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, REFERENCE_BYTES_MAX, WriteOutcome};
-use pygmy_http::{problem::ApiError, request_headers::idempotency_key};
+use pygmy_http::{endpoints::paths, problem::ApiError, request_headers::idempotency_key};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     command::{Command, Erase, Outcome},
@@ -31,7 +31,7 @@ const CURSOR: char = 'e';
 /// `POST /v1/customers/erase`
 #[utoipa::path(
     post,
-    path = "/v1/customers/erase",
+    path = paths::CUSTOMERS_ERASE,
     operation_id = "erase_customer",
     tag = "orders",
     summary = "Erases a customer's personal data from orders and reservations",
@@ -76,7 +76,7 @@ pub(super) async fn erase(
 /// `POST /v1/orders/{id}/erase`
 #[utoipa::path(
     post,
-    path = "/v1/orders/{id}/erase",
+    path = paths::ORDER_ERASE,
     operation_id = "erase_order",
     tag = "orders",
     summary = "Erases personal data from an order and its reservation",

@@ -14,7 +14,10 @@ use http::{
         X_CONTENT_TYPE_OPTIONS,
     },
 };
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
 use utoipa_swagger_ui::Config;
 
 use crate::openapi::NotFoundErrors;
@@ -59,7 +62,7 @@ const FILES: [&str; 3] = ["swagger-ui.css", "swagger-ui-bundle.js", "favicon-32x
 /// Returns the documentation as a web page.
 #[utoipa::path(
     get,
-    path = "/docs",
+    path = paths::DOCS,
     tag = "documentation",
     responses((status = 200, description = "The page", body = String, content_type = "text/html")),
 )]
@@ -70,7 +73,7 @@ pub(super) async fn docs() -> Response {
 /// Returns a file of the documentation page.
 #[utoipa::path(
     get,
-    path = "/docs/{file}",
+    path = paths::DOCS_FILE,
     tag = "documentation",
     params(("file" = String, Path, description = "The file name")),
     responses(

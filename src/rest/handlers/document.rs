@@ -16,6 +16,7 @@ use axum::{
 };
 use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
 use pygmy_client::api;
+use pygmy_http::endpoints::paths;
 use serde_json::Value;
 use utoipa::OpenApi;
 
@@ -60,7 +61,7 @@ static DOCUMENT_BYTES: LazyLock<Bytes> = LazyLock::new(|| DOCUMENT.to_string().i
 /// Returns this document.
 #[utoipa::path(
     get,
-    path = "/openapi.json",
+    path = paths::OPENAPI,
     tag = "documentation",
     responses((status = 200, description = "The OpenAPI 3.1 document", body = serde_json::Value)),
 )]

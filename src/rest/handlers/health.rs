@@ -5,7 +5,10 @@ use std::time::{Duration, Instant};
 use axum::{extract::State, response::Response};
 use http::StatusCode;
 use pygmy_client::api::header;
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
 use pygmy_raft::node::Freshness;
 use serde_json::{Map, Value, json};
 
@@ -19,7 +22,7 @@ const CLUSTER_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
 /// `GET /livez`: the process is alive.
 #[utoipa::path(
     get,
-    path = "/livez",
+    path = paths::LIVEZ,
     tag = "health",
     summary = "Checks that the process is alive",
     responses((status = 200, description = "Alive", body = openapi::Health)),
@@ -36,7 +39,7 @@ pub(super) async fn livez(State(api): State<Api>) -> Response {
 /// `GET /readyz`: this node can answer requests.
 #[utoipa::path(
     get,
-    path = "/readyz",
+    path = paths::READYZ,
     tag = "health",
     summary = "Checks that this node or facade can answer requests",
     description = "After its start, a node is ready once it has caught up with a leader. It then \
@@ -105,7 +108,7 @@ pub(super) async fn readyz(
 /// `GET /clusterz`: the cluster has a leader and answers linearizable reads.
 #[utoipa::path(
     get,
-    path = "/clusterz",
+    path = paths::CLUSTERZ,
     tag = "health",
     summary = "Checks that the cluster has a leader and answers linearizable reads",
     description = "Replies within one second.",

@@ -8,7 +8,10 @@ use axum::{
 };
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency};
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     command::{Command, DeleteItem, Outcome},
@@ -29,7 +32,7 @@ use crate::{
 /// `GET /v1/items`
 #[utoipa::path(
     get,
-    path = "/v1/items",
+    path = paths::ITEMS,
     operation_id = "list_items",
     tag = "items",
     summary = "Lists items: all, those of a topic, or the matches of a search",
@@ -99,7 +102,7 @@ async fn cart_reply(api: &Api, freshness: Freshness, cart: &Cart) -> Result<Resp
 /// `GET /v1/topics`
 #[utoipa::path(
     get,
-    path = "/v1/topics",
+    path = paths::TOPICS,
     operation_id = "list_topics",
     tag = "items",
     summary = "Lists the topics with their item counts",
@@ -123,7 +126,7 @@ pub(super) async fn topics(
 /// `GET /v1/items/{id}`
 #[utoipa::path(
     get,
-    path = "/v1/items/{id}",
+    path = paths::ITEM,
     operation_id = "get_item",
     tag = "items",
     summary = "Returns an item",
@@ -160,7 +163,7 @@ pub(crate) async fn get(
 /// `GET /v1/items/{id}/prices`
 #[utoipa::path(
     get,
-    path = "/v1/items/{id}/prices",
+    path = paths::ITEM_PRICES,
     operation_id = "get_item_prices",
     tag = "items",
     summary = "Returns the price history of an item and its lowest price of the last 30 days",
@@ -193,7 +196,7 @@ pub(super) fn no_such_item(id: u64) -> ApiError {
 /// `POST /v1/items`
 #[utoipa::path(
     post,
-    path = "/v1/items",
+    path = paths::ITEMS,
     operation_id = "create_item",
     tag = "items",
     summary = "Creates an item; the store assigns its number",
@@ -228,7 +231,7 @@ pub(super) async fn create(
 /// `PUT /v1/items/{id}`
 #[utoipa::path(
     put,
-    path = "/v1/items/{id}",
+    path = paths::ITEM,
     operation_id = "put_item",
     tag = "items",
     summary = "Creates or replaces an item",
@@ -307,7 +310,7 @@ pub(super) fn changed_reply(api: &Api, reply: &Reply) -> Response {
 /// `PATCH /v1/items/{id}`
 #[utoipa::path(
     patch,
-    path = "/v1/items/{id}",
+    path = paths::ITEM,
     operation_id = "patch_item",
     tag = "items",
     summary = "Changes some attributes of an item",
@@ -355,7 +358,7 @@ pub(super) async fn patch(
 /// `DELETE /v1/items/{id}`
 #[utoipa::path(
     delete,
-    path = "/v1/items/{id}",
+    path = paths::ITEM,
     operation_id = "delete_item",
     tag = "items",
     summary = "Deletes an item from the catalog",

@@ -6,7 +6,7 @@ use axum::{extract::State, response::Response};
 use http::HeaderMap;
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use pygmy_client::api::{self, Consistency};
-use pygmy_http::problem::ApiError;
+use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::{
     ids::LogTimeMs,
     journal::{Entry, EntryKind, ImportedPosition, JournalReader, Position},
@@ -107,7 +107,7 @@ pub(super) fn date(at_ms: LogTimeMs, zone: &TimeZone) -> Date {
 /// `GET /v1/journal`
 #[utoipa::path(
     get,
-    path = "/v1/journal",
+    path = paths::JOURNAL,
     operation_id = "list_journal",
     tag = "orders",
     summary = "Lists all sales, returns, refunds and cancellations, oldest first",
@@ -144,7 +144,7 @@ pub(super) async fn list(
 /// `GET /v1/journal/days`
 #[utoipa::path(
     get,
-    path = "/v1/journal/days",
+    path = paths::JOURNAL_DAYS,
     operation_id = "list_journal_days",
     tag = "orders",
     summary = "Adds up the journal by day and currency",

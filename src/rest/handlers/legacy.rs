@@ -11,7 +11,10 @@ use http::{
     header::{CACHE_CONTROL, CONTENT_TYPE},
 };
 use pygmy_client::api::Consistency;
-use pygmy_http::{legacy_removed, problem::ApiError, request_headers::idempotency_key, request_id};
+use pygmy_http::{
+    endpoints::paths, legacy_removed, problem::ApiError, request_headers::idempotency_key,
+    request_id,
+};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     catalog::Item,
@@ -37,7 +40,7 @@ const WELCOME: &str = "Welcome to Pygmy.com, the world's smallest book store!";
 /// `GET /`
 #[utoipa::path(
     get,
-    path = "/",
+    path = paths::WELCOME,
     operation_id = "welcome",
     tag = "original",
     summary = "Returns a welcome text",
@@ -53,7 +56,7 @@ pub(super) async fn welcome() -> Response {
 /// `GET /search/{topic}/`
 #[utoipa::path(
     get,
-    path = "/search/{topic}/",
+    path = paths::SEARCH,
     operation_id = "search",
     tag = "original",
     summary = "Lists the items of a topic",
@@ -83,7 +86,7 @@ pub(super) async fn search(
 /// `GET /lookup/{n}/`
 #[utoipa::path(
     get,
-    path = "/lookup/{n}/",
+    path = paths::LOOKUP,
     operation_id = "lookup",
     tag = "original",
     summary = "Returns an item",
@@ -132,7 +135,7 @@ fn fields(item: &Item, view: &View) -> Map<String, Value> {
 /// `GET /buy/{n}/`
 #[utoipa::path(
     get,
-    path = "/buy/{n}/",
+    path = paths::BUY,
     operation_id = "buy",
     tag = "original",
     summary = "Buys one unit of an item",
@@ -233,7 +236,7 @@ async fn sold(api: &Api, reply: &Reply, order: u64, item: u64) -> Response {
 /// `DELETE /invalidate/{n}/`. A node has no cache, so it only replies.
 #[utoipa::path(
     delete,
-    path = "/invalidate/{n}/",
+    path = paths::INVALIDATE,
     operation_id = "invalidate",
     tag = "original",
     summary = "Evicts an item from the cache of a facade",
@@ -251,7 +254,7 @@ pub(super) async fn invalidate(_: PathText) -> Response {
 /// `POST /restock/`
 #[utoipa::path(
     post,
-    path = "/restock/",
+    path = paths::RESTOCK,
     operation_id = "restock",
     tag = "original",
     summary = "Restocks every item that is sold out",
@@ -280,7 +283,7 @@ pub(super) async fn restock(
 /// `GET /heartbeat/`
 #[utoipa::path(
     get,
-    path = "/heartbeat/",
+    path = paths::HEARTBEAT,
     operation_id = "heartbeat",
     tag = "original",
     summary = "Shows which members are up",

@@ -4,6 +4,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency, NewJoinToken};
 use pygmy_http::{
+    endpoints::paths,
     problem::{ApiError, Code},
     request_headers::idempotency_key,
 };
@@ -21,7 +22,7 @@ use crate::{
 /// `GET /v1/cluster/machines`
 #[utoipa::path(
     get,
-    path = "/v1/cluster/machines",
+    path = paths::MACHINES,
     operation_id = "get_machines",
     tag = "cluster",
     summary = "Lists the machines and the join tokens",
@@ -48,7 +49,7 @@ pub(super) async fn get(
 /// `POST /v1/cluster/join-tokens`
 #[utoipa::path(
     post,
-    path = "/v1/cluster/join-tokens",
+    path = paths::JOIN_TOKENS,
     operation_id = "create_join_token",
     tag = "cluster",
     summary = "Adds a token with which machines join",
@@ -90,7 +91,7 @@ pub(super) async fn create_join_token(
 /// `DELETE /v1/cluster/join-tokens/{name}`
 #[utoipa::path(
     delete,
-    path = "/v1/cluster/join-tokens/{name}",
+    path = paths::JOIN_TOKEN,
     operation_id = "revoke_join_token",
     tag = "cluster",
     summary = "Revokes a join token",
@@ -122,7 +123,7 @@ pub(super) async fn revoke_join_token(
 /// `POST /v1/cluster/secret`
 #[utoipa::path(
     post,
-    path = "/v1/cluster/secret",
+    path = paths::SECRET,
     operation_id = "rotate_secret",
     tag = "cluster",
     summary = "Starts to replace the cluster secret",

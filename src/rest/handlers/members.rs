@@ -6,6 +6,7 @@ use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, MemberAction, WriteOutcome};
 use pygmy_http::{
+    endpoints::paths,
     problem::{ApiError, Code},
     request_headers::idempotency_key,
 };
@@ -26,7 +27,7 @@ use crate::{
 /// `POST /v1/cluster/members`
 #[utoipa::path(
     post,
-    path = "/v1/cluster/members",
+    path = paths::MEMBERS,
     operation_id = "change_member",
     tag = "cluster",
     summary = "Removes, promotes, demotes, drains or restarts a member, or makes it the leader",

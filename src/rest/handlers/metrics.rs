@@ -3,7 +3,7 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use axum::{extract::State, response::Response};
-use pygmy_http::metrics::Scrape;
+use pygmy_http::{endpoints::paths, metrics::Scrape};
 
 use crate::{Node, backup_record::BackupRecord, node_api::Api};
 
@@ -13,7 +13,7 @@ const LONG_LIVED_TOKEN_MS: u64 = 14 * 86_400_000;
 /// `GET /metrics`
 #[utoipa::path(
     get,
-    path = "/metrics",
+    path = paths::METRICS,
     tag = "health",
     summary = "Returns the metrics of this node or facade for Prometheus",
     responses((status = 200, description = "The metrics in the text format", body = String)),

@@ -4,7 +4,7 @@
 
 use axum::{extract::State, response::Response};
 use http::StatusCode;
-use pygmy_http::{metrics::RequestHistory, problem::ApiError};
+use pygmy_http::{endpoints::paths, metrics::RequestHistory, problem::ApiError};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -29,7 +29,7 @@ struct OrderSample {
 /// `GET /v1/metrics/requests`
 #[utoipa::path(
     get,
-    path = "/v1/metrics/requests",
+    path = paths::METRICS_REQUESTS,
     operation_id = "get_request_history",
     tag = "cluster",
     summary = "Returns the rate and latency of requests to this node or facade in the last hour",
@@ -45,7 +45,7 @@ pub(super) async fn requests(State(api): State<Api>) -> Response {
 /// `GET /v1/metrics/orders`
 #[utoipa::path(
     get,
-    path = "/v1/metrics/orders",
+    path = paths::METRICS_ORDERS,
     operation_id = "get_order_history",
     tag = "cluster",
     summary = "Returns the rate of orders in the last hour",

@@ -3,10 +3,11 @@
 //! To add an endpoint:
 //!
 //! 1. Add its row to [`ENDPOINTS`].
-//! 2. Write its handler, and name it here. Its `#[utoipa::path(...)]` lists the fitting sets of
-//!    parameters and errors from [`openapi`](crate::openapi): `Read` and `ReadErrors` for reads,
-//!    `Write` and `WriteErrors` for writes, `BodyErrors` for requests with a body, and
-//!    `NotFoundErrors`, `ConflictErrors` and `PreconditionErrors` where these can occur.
+//! 2. Write its handler, and name it here. Its `#[utoipa::path(...)]` has the method and the name
+//!    of the path, which select the row. It also lists the fitting sets of parameters and errors
+//!    from [`openapi`](crate::openapi): `Read` and `ReadErrors` for reads, `Write` and
+//!    `WriteErrors` for writes, `BodyErrors` for requests with a body, and `NotFoundErrors`,
+//!    `ConflictErrors` and `PreconditionErrors` where these can occur.
 //! 3. Derive `ToSchema` for its types in [`pygmy_client::api`], with the limits that the handler
 //!    checks, and add a line for each limit to `tests/openapi.rs`.
 
@@ -44,6 +45,7 @@ use axum::{
     routing::{MethodFilter, on},
 };
 use http::Method;
+use pastey::paste;
 use pygmy_http::endpoints::ENDPOINTS;
 use utoipa::OpenApi;
 
@@ -54,108 +56,61 @@ use crate::{
 
 /// Makes the router and the operations of the OpenAPI document from one list.
 macro_rules! handlers {
-    ($($method:ident $path:literal => $module:ident::$handler:ident,)*) => {
+    ($($module:ident: $($handler:ident),+;)*) => {
         /// The operations of all handlers.
         #[derive(OpenApi)]
-        #[openapi(paths($($module::$handler),*))]
+        #[openapi(paths($($($module::$handler),+),*))]
         pub(super) struct Operations;
 
         /// The router of all handlers.
         pub(super) fn router() -> Router<Api> {
             let router = Router::new();
-            $(let router = add(router, Method::$method, $path, $module::$handler);)*
+            // `#[utoipa::path]` gives this name to the type that describes a handler.
+            $($(
+                let router = add(router, paste!($module::[<__path_ $handler>]), $module::$handler);
+            )+)*
             router.fallback(not_found).method_not_allowed_fallback(method_not_allowed)
         }
     };
 }
 
 handlers! {
-    GET "/v1/items" => items::list,
-    POST "/v1/items" => items::create,
-    GET "/v1/items/{id}" => items::get,
-    PUT "/v1/items/{id}" => items::put,
-    PATCH "/v1/items/{id}" => items::patch,
-    DELETE "/v1/items/{id}" => items::delete,
-    POST "/v1/items/{id}/stock" => stock::change,
-    POST "/v1/skus/{sku}/stock" => stock::change_of_sku,
-    GET "/v1/items/{id}/ledger" => stock::ledger,
-    GET "/v1/items/{id}/prices" => items::prices,
-    GET "/v1/topics" => items::topics,
-    GET "/v1/orders" => orders::list,
-    POST "/v1/orders" => orders::create,
-    POST "/v1/orders/batch" => batch::create,
-    POST "/v1/orders/import" => past_orders::import,
-    GET "/v1/orders/{id}" => orders::get,
-    PATCH "/v1/orders/{id}" => amendments::patch,
-    POST "/v1/orders/{id}/cancel" => amendments::cancel,
-    POST "/v1/orders/{id}/ship" => amendments::ship,
-    POST "/v1/orders/{id}/erase" => customers::erase_order,
-    GET "/v1/journal" => journal::list,
-    GET "/v1/journal/days" => journal::days,
-    POST "/v1/orders/{id}/return" => amendments::return_units,
-    POST "/v1/customers/erase" => customers::erase,
-    GET "/v1/reservations" => reservations::list,
-    POST "/v1/reservations" => reservations::create,
-    GET "/v1/reservations/{id}" => reservations::get,
-    DELETE "/v1/reservations/{id}" => reservations::release,
-    POST "/v1/reservations/{id}/confirm" => reservations::confirm,
-    POST "/v1/reservations/{id}/extend" => reservations::extend,
-    PUT "/v1/reservations/{id}/lines" => reservations::replace_lines,
-    GET "/v1/changes" => changes::changes,
-    POST "/v1/import" => import::import,
-    GET "/v1/export" => export::export,
-    GET "/v1/backup" => backup::backup,
-    GET "/v1/cluster" => cluster::members,
-    POST "/v1/cluster/members" => members::change,
-    GET "/v1/cluster/machines" => machines::get,
-    POST "/v1/cluster/join-tokens" => machines::create_join_token,
-    DELETE "/v1/cluster/join-tokens/{name}" => machines::revoke_join_token,
-    POST "/v1/cluster/secret" => machines::rotate_secret,
-    GET "/v1/metrics/requests" => metrics_history::requests,
-    GET "/v1/metrics/orders" => metrics_history::orders,
-    GET "/v1/identity" => tokens::identity,
-    GET "/v1/tokens" => tokens::list,
-    POST "/v1/tokens" => tokens::create,
-    DELETE "/v1/tokens/{name}" => tokens::revoke,
-    GET "/v1/verify" => cluster::verify,
-    GET "/v1/policy" => policy::get,
-    PUT "/v1/policy" => policy::put,
-    GET "/v1/policy/currency" => policy::get_currency,
-    PUT "/v1/policy/currency" => policy::put_currency,
-    GET "/v1/policy/money" => policy::get_money,
-    PUT "/v1/policy/money" => policy::put_money,
-    GET "/v1/policy/stock" => stock::get_policy,
-    PUT "/v1/policy/stock" => stock::put_policy,
-    POST "/v1/cluster/maintenance" => policy::set_maintenance,
-    POST "/v1/cluster/level" => cluster::raise_level,
-    GET "/v1/cluster/settings" => cluster_settings::get,
-    PATCH "/v1/cluster/settings" => cluster_settings::patch,
-    GET "/v1/cluster/purge" => purge::get,
-    POST "/v1/cluster/purge" => purge::start,
-    GET "/livez" => health::livez,
-    GET "/readyz" => health::readyz,
-    GET "/clusterz" => health::clusterz,
-    GET "/metrics" => metrics::metrics,
-    GET "/openapi.json" => document::document,
-    GET "/docs" => docs::docs,
-    GET "/docs/{file}" => docs::docs_file,
-    GET "/ui/" => ui::page,
-    GET "/ui/{file}" => ui::file,
-    GET "/" => legacy::welcome,
-    GET "/search/{topic}/" => legacy::search,
-    GET "/lookup/{n}/" => legacy::lookup,
-    GET "/buy/{n}/" => legacy::buy,
-    DELETE "/invalidate/{n}/" => legacy::invalidate,
-    POST "/restock/" => legacy::restock,
-    GET "/heartbeat/" => legacy::heartbeat,
+    amendments: patch, cancel, ship, return_units;
+    backup: backup;
+    batch: create;
+    changes: changes;
+    cluster: members, verify, raise_level;
+    cluster_settings: get, patch;
+    customers: erase_order, erase;
+    docs: docs, docs_file;
+    document: document;
+    export: export;
+    health: livez, readyz, clusterz;
+    import: import;
+    items: list, create, get, put, patch, delete, prices, topics;
+    journal: list, days;
+    legacy: welcome, search, lookup, buy, invalidate, restock, heartbeat;
+    machines: get, create_join_token, revoke_join_token, rotate_secret;
+    members: change;
+    metrics: metrics;
+    metrics_history: requests, orders;
+    orders: list, create, get;
+    past_orders: import;
+    policy: get, put, get_currency, put_currency, get_money, put_money, set_maintenance;
+    purge: get, start;
+    reservations: list, create, get, release, confirm, extend, replace_lines;
+    stock: change, change_of_sku, ledger, get_policy, put_policy;
+    tokens: identity, list, create, revoke;
+    ui: page, file;
 }
 
-fn add<T: 'static>(
+fn add<P: utoipa::Path, T: 'static>(
     router: Router<Api>,
-    method: Method,
-    path: &str,
+    _: P,
     handler: impl Handler<T, Api>,
 ) -> Router<Api> {
+    let name = serde_json::json!(P::methods()[0]).as_str().unwrap_or_default().to_uppercase();
+    let (method, path) = (name.parse::<Method>().expect("it is a standard method"), P::path());
     let row = ENDPOINTS.iter().find(|row| row.method == method && row.path == path);
     let row = row.unwrap_or_else(|| panic!("{method} {path} has no row in the endpoint table"));
     let filter = MethodFilter::try_from(method.clone()).expect("it is a standard method");

@@ -8,7 +8,10 @@ use pygmy_client::api::{
     self, AMOUNT_MAX, Consistency, LINES_MAX, ORDER_LINES_MAX, QUANTITY_MAX, REFERENCE_BYTES_MAX,
     SKU_BYTES_MAX,
 };
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
     command::{Command, Outcome, PlaceOrder, PlaceOrderLine},
@@ -36,7 +39,7 @@ use crate::{
 /// `POST /v1/orders`
 #[utoipa::path(
     post,
-    path = "/v1/orders",
+    path = paths::ORDERS,
     operation_id = "place_order",
     tag = "orders",
     summary = "Places an order: all lines or none",
@@ -185,7 +188,7 @@ pub(super) fn check_customer_and_reference(
 /// `GET /v1/orders/{id}`
 #[utoipa::path(
     get,
-    path = "/v1/orders/{id}",
+    path = paths::ORDER,
     operation_id = "get_order",
     tag = "orders",
     summary = "Returns an order",
@@ -236,7 +239,7 @@ pub(super) fn no_such_order(id: OrderId) -> ApiError {
 /// `GET /v1/orders`
 #[utoipa::path(
     get,
-    path = "/v1/orders",
+    path = paths::ORDERS,
     operation_id = "list_orders",
     tag = "orders",
     summary = "Lists orders by number",

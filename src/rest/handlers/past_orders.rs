@@ -13,6 +13,7 @@ use pygmy_client::api::{
     LINE_UNITS_MAX, LINES_MAX, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, TITLE_BYTES_MAX,
 };
 use pygmy_http::{
+    endpoints::paths,
     problem::{ApiError, Code},
     request_headers::write_key,
 };
@@ -47,7 +48,7 @@ const ENTRY_BYTES_MAX: usize = 2 << 20;
 /// `POST /v1/orders/import`
 #[utoipa::path(
     post,
-    path = "/v1/orders/import",
+    path = paths::ORDERS_IMPORT,
     operation_id = "import_orders",
     tag = "orders",
     summary = "Imports orders from the time before the store",

@@ -3,7 +3,7 @@
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode, header::ETAG};
 use pygmy_client::api::{self, Consistency, policy_range as range};
-use pygmy_http::problem::ApiError;
+use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::{
     command::{self, Command, Outcome, Precondition},
     currency::Currency,
@@ -25,7 +25,7 @@ const MS_IN_SECOND: u64 = 1000;
 /// `GET /v1/policy`
 #[utoipa::path(
     get,
-    path = "/v1/policy",
+    path = paths::POLICY,
     operation_id = "get_policy",
     tag = "cluster",
     summary = "Returns the policy: the settings that all replicas share",
@@ -56,7 +56,7 @@ pub(super) async fn get(
 /// `PUT /v1/policy`
 #[utoipa::path(
     put,
-    path = "/v1/policy",
+    path = paths::POLICY,
     operation_id = "put_policy",
     tag = "cluster",
     summary = "Replaces the policy",
@@ -108,7 +108,7 @@ pub(super) async fn put(
 /// `GET /v1/policy/currency`
 #[utoipa::path(
     get,
-    path = "/v1/policy/currency",
+    path = paths::POLICY_CURRENCY,
     operation_id = "get_currency",
     tag = "cluster",
     summary = "Returns the currency of all amounts in the store",
@@ -132,7 +132,7 @@ pub(super) async fn get_currency(
 /// `PUT /v1/policy/currency`
 #[utoipa::path(
     put,
-    path = "/v1/policy/currency",
+    path = paths::POLICY_CURRENCY,
     operation_id = "put_currency",
     tag = "cluster",
     summary = "Sets or removes the currency of all amounts in the store",
@@ -160,7 +160,7 @@ pub(super) async fn put_currency(
 /// `GET /v1/policy/money`
 #[utoipa::path(
     get,
-    path = "/v1/policy/money",
+    path = paths::POLICY_MONEY,
     operation_id = "get_money",
     tag = "cluster",
     summary = "Returns the currency and the decimals of all amounts",
@@ -184,7 +184,7 @@ pub(super) async fn get_money(
 /// `PUT /v1/policy/money`
 #[utoipa::path(
     put,
-    path = "/v1/policy/money",
+    path = paths::POLICY_MONEY,
     operation_id = "put_money",
     tag = "cluster",
     summary = "Sets or removes the currency and the decimals of all amounts",
@@ -240,7 +240,7 @@ fn to_money(currency: Option<Currency>) -> api::MoneyPolicy {
 /// `POST /v1/cluster/maintenance`
 #[utoipa::path(
     post,
-    path = "/v1/cluster/maintenance",
+    path = paths::MAINTENANCE,
     operation_id = "set_maintenance",
     tag = "cluster",
     summary = "Switches maintenance on or off for the whole cluster",

@@ -3,7 +3,7 @@
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency};
-use pygmy_http::problem::ApiError;
+use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_raft::node::MemberPurge;
 use pygmy_storage::command::{Command, Outcome};
 
@@ -18,7 +18,7 @@ use crate::{
 /// `POST /v1/cluster/purge`
 #[utoipa::path(
     post,
-    path = "/v1/cluster/purge",
+    path = paths::PURGE,
     operation_id = "start_purge",
     tag = "cluster",
     summary = "Starts to remove erased data from the files of all members",
@@ -50,7 +50,7 @@ pub(super) async fn start(
 /// `GET /v1/cluster/purge`
 #[utoipa::path(
     get,
-    path = "/v1/cluster/purge",
+    path = paths::PURGE,
     operation_id = "get_purge",
     tag = "cluster",
     summary = "Shows which members have removed erased data from their files",

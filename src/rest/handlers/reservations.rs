@@ -5,7 +5,10 @@ use std::{sync::Arc, time::Instant};
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency};
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     command::{
@@ -33,7 +36,7 @@ use crate::{
 /// `POST /v1/reservations`
 #[utoipa::path(
     post,
-    path = "/v1/reservations",
+    path = paths::RESERVATIONS,
     operation_id = "reserve",
     tag = "reservations",
     summary = "Reserves units for a limited time: all lines or none",
@@ -144,7 +147,7 @@ async fn write(
 /// `POST /v1/reservations/{id}/confirm`
 #[utoipa::path(
     post,
-    path = "/v1/reservations/{id}/confirm",
+    path = paths::RESERVATION_CONFIRM,
     operation_id = "confirm_reservation",
     tag = "reservations",
     summary = "Sells the reserved units at the prices of the reservation",
@@ -228,7 +231,7 @@ fn confirmed_before(mut response: Response, why: &Rejection, order: api::OrderDe
 /// `POST /v1/reservations/{id}/extend`
 #[utoipa::path(
     post,
-    path = "/v1/reservations/{id}/extend",
+    path = paths::RESERVATION_EXTEND,
     operation_id = "extend_reservation",
     tag = "reservations",
     summary = "Prolongs a reservation",
@@ -272,7 +275,7 @@ pub(super) async fn extend(
 /// `PUT /v1/reservations/{id}/lines`
 #[utoipa::path(
     put,
-    path = "/v1/reservations/{id}/lines",
+    path = paths::RESERVATION_LINES,
     operation_id = "replace_reservation_lines",
     tag = "reservations",
     summary = "Replaces the lines of a reservation in one step",
@@ -321,7 +324,7 @@ pub(super) async fn replace_lines(
 /// `DELETE /v1/reservations/{id}`
 #[utoipa::path(
     delete,
-    path = "/v1/reservations/{id}",
+    path = paths::RESERVATION,
     operation_id = "release_reservation",
     tag = "reservations",
     summary = "Releases a reservation: its units can be sold again",
@@ -353,7 +356,7 @@ pub(super) async fn release(
 /// `GET /v1/reservations/{id}`
 #[utoipa::path(
     get,
-    path = "/v1/reservations/{id}",
+    path = paths::RESERVATION,
     operation_id = "get_reservation",
     tag = "reservations",
     summary = "Returns a reservation",
@@ -396,7 +399,7 @@ pub(super) async fn get(
 /// `GET /v1/reservations`
 #[utoipa::path(
     get,
-    path = "/v1/reservations",
+    path = paths::RESERVATIONS,
     operation_id = "list_reservations",
     tag = "reservations",
     summary = "Lists reservations by number",

@@ -5,7 +5,10 @@ use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{
     self, AMOUNT_MAX, Consistency, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, policy_range,
 };
-use pygmy_http::problem::{ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{ApiError, Code},
+};
 use pygmy_storage::{
     catalog::StockReason,
     command::{ChangeStock, Command, Outcome, Precondition, StockChange},
@@ -27,7 +30,7 @@ use crate::{
 /// `POST /v1/items/{id}/stock`
 #[utoipa::path(
     post,
-    path = "/v1/items/{id}/stock",
+    path = paths::ITEM_STOCK,
     operation_id = "change_stock",
     tag = "items",
     summary = "Changes the stock of an item",
@@ -70,7 +73,7 @@ pub(super) async fn change(
 /// `POST /v1/skus/{sku}/stock`
 #[utoipa::path(
     post,
-    path = "/v1/skus/{sku}/stock",
+    path = paths::SKU_STOCK,
     operation_id = "change_stock_of_sku",
     tag = "items",
     summary = "Changes the stock of the item with a SKU",
@@ -176,7 +179,7 @@ fn check_change(change: &api::ChangeStock) -> Result<(StockChange, StockReason),
 /// `GET /v1/items/{id}/ledger`
 #[utoipa::path(
     get,
-    path = "/v1/items/{id}/ledger",
+    path = paths::ITEM_LEDGER,
     operation_id = "get_item_ledger",
     tag = "items",
     summary = "Lists the stock movements of an item, newest first; also of a deleted item",
@@ -211,7 +214,7 @@ pub(super) async fn ledger(
 /// `GET /v1/policy/stock`
 #[utoipa::path(
     get,
-    path = "/v1/policy/stock",
+    path = paths::POLICY_STOCK,
     operation_id = "get_stock_policy",
     tag = "cluster",
     summary = "Returns when sold units leave the shelf",
@@ -235,7 +238,7 @@ pub(super) async fn get_policy(
 /// `PUT /v1/policy/stock`
 #[utoipa::path(
     put,
-    path = "/v1/policy/stock",
+    path = paths::POLICY_STOCK,
     operation_id = "put_stock_policy",
     tag = "cluster",
     summary = "Sets when the units of new orders leave the shelf",

@@ -6,7 +6,10 @@ use axum::{
 };
 use http::{HeaderMap, HeaderValue, StatusCode, header::CACHE_CONTROL};
 use pygmy_client::api::{self, Consistency, CreateToken, Scope, WriteOutcome};
-use pygmy_http::problem::{self, ApiError, Code};
+use pygmy_http::{
+    endpoints::paths,
+    problem::{self, ApiError, Code},
+};
 use pygmy_storage::{
     command::{Command, Outcome},
     registry::REGISTRY,
@@ -26,7 +29,7 @@ use crate::{
 /// `GET /v1/identity`
 #[utoipa::path(
     get,
-    path = "/v1/identity",
+    path = paths::IDENTITY,
     operation_id = "get_identity",
     tag = "tokens",
     summary = "Shows the name and the scopes of the request's token",
@@ -47,7 +50,7 @@ pub(super) async fn identity(
 /// `GET /v1/tokens`
 #[utoipa::path(
     get,
-    path = "/v1/tokens",
+    path = paths::TOKENS,
     operation_id = "list_tokens",
     tag = "tokens",
     summary = "Lists the tokens, without their secrets",
@@ -74,7 +77,7 @@ pub(super) async fn list(
 /// `POST /v1/tokens`
 #[utoipa::path(
     post,
-    path = "/v1/tokens",
+    path = paths::TOKENS,
     operation_id = "create_token",
     tag = "tokens",
     summary = "Creates a token",
@@ -144,7 +147,7 @@ pub(super) async fn create(
 /// `DELETE /v1/tokens/{name}`
 #[utoipa::path(
     delete,
-    path = "/v1/tokens/{name}",
+    path = paths::TOKEN,
     operation_id = "revoke_token",
     tag = "tokens",
     summary = "Revokes a token",

@@ -2,14 +2,14 @@
 
 use axum::response::Response;
 use http::{HeaderMap, Uri};
-use pygmy_http::ui;
+use pygmy_http::{endpoints::paths, ui};
 
 use crate::openapi::NotFoundErrors;
 
 /// Returns the web pages for the shop's office and the operator.
 #[utoipa::path(
     get,
-    path = "/ui/",
+    path = paths::UI,
     operation_id = "ui",
     tag = "pages",
     responses((status = 200, description = "The page", body = String, content_type = "text/html")),
@@ -21,7 +21,7 @@ pub(super) async fn page(headers: HeaderMap) -> Response {
 /// Returns a file of the web pages.
 #[utoipa::path(
     get,
-    path = "/ui/{file}",
+    path = paths::UI_FILE,
     operation_id = "ui_file",
     tag = "pages",
     params(("file" = String, Path, description = "The file name")),

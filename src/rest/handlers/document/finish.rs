@@ -91,7 +91,7 @@ pub(super) fn finish(mut document: Value) -> Value {
 fn add_security(method: &str, path: &str, operation: &mut Value) {
     let method = method.to_uppercase().parse().expect("it is one of METHODS");
     let endpoint = endpoints::find(&method, path).endpoint;
-    let Some(scope) = endpoint.scope else { return };
+    let Some(scope) = endpoint.scope() else { return };
     let allows = |other: &Scope| authorize(&Identity::new(None, &[*other]), &endpoint).is_ok();
     let others = Scope::ALL.iter().copied().filter(|other| *other != scope && allows(other));
     let alternatives = [scope].into_iter().chain(others).map(|one| json!({ "token": [one] }));

@@ -24,6 +24,7 @@ use http::{
 use pygmy_client::api::Consistency;
 use pygmy_http::{
     audit::Action,
+    endpoints::paths,
     problem::{ApiError, Code},
 };
 use pygmy_storage::{
@@ -73,7 +74,7 @@ fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
 /// `GET /v1/export`
 #[utoipa::path(
     get,
-    path = "/v1/export",
+    path = paths::EXPORT,
     operation_id = "export",
     tag = "files",
     summary = "Exports all items, all orders or the journal at one index",

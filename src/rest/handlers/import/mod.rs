@@ -28,6 +28,7 @@ use http::{HeaderMap, HeaderValue, StatusCode};
 use pygmy_client::api::{self, IMPORT_PROBLEMS_MAX, RowProblem, WriteOutcome, header};
 use pygmy_http::{
     audit::Action,
+    endpoints::paths,
     problem::{self, ApiError, Code},
     request_headers::write_key,
 };
@@ -119,7 +120,7 @@ impl Problems {
 /// `POST /v1/import`
 #[utoipa::path(
     post,
-    path = "/v1/import",
+    path = paths::IMPORT,
     operation_id = "import_items",
     tag = "files",
     summary = "Creates or replaces items from a file",
