@@ -117,15 +117,15 @@ fn expect_none(found: &[String], rule: &str) {
 #[test]
 fn sled_is_named_in_one_file() {
     // In the second file, `sled` is the module of that name.
-    let allowed = ["storage/src/engine/sled.rs", "storage/src/engine/mod.rs"];
+    let allowed = ["storage/src/disk/engine/sled.rs", "storage/src/disk/engine/mod.rs"];
     let found = forbidden_uses(&["sled::"], |file| allowed.contains(&file));
-    expect_none(&found, "only storage/src/engine/sled.rs may name sled");
+    expect_none(&found, "only storage/src/disk/engine/sled.rs may name sled");
 }
 
 #[test]
 fn bincode_is_named_in_one_file() {
-    let found = forbidden_uses(&["bincode::"], |file| file == "storage/src/codec.rs");
-    expect_none(&found, "only storage/src/codec.rs may name bincode");
+    let found = forbidden_uses(&["bincode::"], |file| file == "storage/src/disk/codec.rs");
+    expect_none(&found, "only storage/src/disk/codec.rs may name bincode");
 }
 
 #[test]

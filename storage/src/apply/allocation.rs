@@ -3,10 +3,7 @@
 
 use super::{Effects, order_change::put_amendment};
 use crate::{
-    catalog::Item,
-    changes::{ChangeKind, Event},
-    fulfillment::{Fulfillment, OpenLine},
-    ids::LogIndex,
+    model::{ChangeKind, Event, Fulfillment, Item, LogIndex, OpenLine},
     state::State,
 };
 

@@ -15,19 +15,15 @@ use std::{
 };
 
 use super::{
-    Effects,
+    ApplyState, Effects,
     customer_limits::BatchCounts,
     expiry,
     idempotency::{find_record, store_record},
     orders::{Plan, Shortfall, add_order, plan_order, sale_terms},
 };
-use crate::{
-    apply_state::ApplyState,
-    catalog::Item,
-    command::{
-        BatchOrder, BatchOutcome, BatchRefusal, KeyClaim, KeyHash, Outcome, PlaceOrders, Rejection,
-    },
-    ids::{ItemId, LogIndex, OrderId},
+use crate::model::{
+    BatchOrder, BatchOutcome, BatchRefusal, Item, ItemId, KeyClaim, KeyHash, LogIndex, OrderId,
+    Outcome, PlaceOrders, Rejection,
 };
 
 /// Refused orders that an outcome lists. Orders after them are not planned, so that the record of a

@@ -5,11 +5,8 @@ use std::sync::Arc;
 
 use super::{order_change::Changing, restock::Restocked};
 use crate::{
-    catalog::StockReason,
-    changes::Event,
-    command::{RefundAmounts, Rejection, WrongState},
-    level::STOCK_AND_MONEY,
-    orders::Cancellation,
+    disk::level::STOCK_AND_MONEY,
+    model::{Cancellation, Event, RefundAmounts, Rejection, StockReason, WrongState},
 };
 
 pub(super) fn cancel(

@@ -10,14 +10,10 @@ use super::{
     reservations::{check_version, find_held, free_units, hold_units, put},
 };
 use crate::{
-    catalog::Item,
-    changes::Event,
-    command::{Outcome, Rejection, ReplaceLines},
-    customer_counts::Owner,
-    ids::{ItemId, LogIndex},
-    orders::OrderLine,
-    reservations::Reservation,
-    state::State,
+    model::{
+        Event, Item, ItemId, LogIndex, OrderLine, Outcome, Rejection, ReplaceLines, Reservation,
+    },
+    state::{Owner, State},
 };
 
 pub(super) fn replace_lines(

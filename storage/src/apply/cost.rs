@@ -3,12 +3,9 @@
 //! No sale is applied while `apply` reads. So a proposer lets few such entries be in flight, and
 //! itself reads the records of a request that needs many.
 
+use super::ApplyState;
 use crate::{
-    apply_state::ApplyState,
-    command::{Command, KeyClaim, Outcome},
-    idempotency::Pool,
-    ids::OrderId,
-    imported::unsearched_from,
+    model::{Command, KeyClaim, OrderId, Outcome, Pool, unsearched_from},
     state::State,
 };
 

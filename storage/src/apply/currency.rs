@@ -1,10 +1,7 @@
 //! Changes of the store's currency.
 
 use crate::{
-    changes::{ChangeKind, Event},
-    command::{Outcome, Rejection, WrongState},
-    currency::Currency,
-    ids::LogIndex,
+    model::{ChangeKind, Currency, Event, LogIndex, Outcome, Rejection, WrongState},
     state::State,
 };
 

@@ -1,4 +1,4 @@
-//! The limits of items for each customer: checks new [counts](crate::customer_counts), and keeps
+//! The limits of items for each customer: checks new [counts](crate::persist::verify::customer_counts), and keeps
 //! the stored ones equal to their orders and reservations.
 //!
 //! One rule covers all commands: a customer's sum may not rise above the limit.
@@ -7,14 +7,9 @@ use std::collections::BTreeMap;
 
 use super::{Effects, refused_lines::RefusedLines};
 use crate::{
-    command::{RefusedLine, Rejection},
-    customer_counts::{COUNTS_MAX, Count, CustomerHash, Owner},
-    ids::{ItemId, OrderId},
-    level::Level,
-    orders::OrderLine,
-    refunds::Sale,
-    reservations::Reservation,
-    state::State,
+    disk::Level,
+    model::{ItemId, OrderId, OrderLine, RefusedLine, Rejection, Reservation, Sale},
+    state::{COUNTS_MAX, Count, CustomerHash, Owner, State},
 };
 
 /// The feature level from which an order keeps its counts while it has no customer.

@@ -4,18 +4,13 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Effects, customer_limits, fetch::Fetched, order_change::put_amendment, reservations};
 use crate::{
-    changes::{ChangeKind, Event},
-    command::{Erase, ErasedOrder, Outcome},
-    customer_counts::Owner,
-    erasure::PersonalFields,
-    error::Result,
-    idempotency::{ChunkChange, KeyRecord, Subjects},
-    ids::{LogIndex, OrderId},
-    level::STOCK_AND_MONEY,
-    orders::Cancellation,
-    reservations::Reservation,
-    state::State,
-    state_hash::{RecordKind, record_hash},
+    Result,
+    disk::level::STOCK_AND_MONEY,
+    model::{
+        Cancellation, ChangeKind, ChunkChange, Erase, ErasedOrder, Event, KeyRecord, LogIndex,
+        OrderId, Outcome, PersonalFields, RecordKind, Reservation, Subjects, record_hash,
+    },
+    state::{Owner, State},
 };
 
 pub(super) fn erase(

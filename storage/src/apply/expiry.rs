@@ -6,14 +6,13 @@
 //! or is refused because of one. The commands of a checkout do so from the level [`PACED_EXPIRY`]
 //! on, and all others from [`PACED_FOR_ALL`] on.
 
-use super::{Effects, reservations::expire};
+use super::{ApplyState, Effects, overdue::OverdueIndex, reservations::expire};
 use crate::{
-    apply_state::ApplyState,
-    command::{ChangeStock, Command, RefusedLine, Rejection, WrongState},
-    ids::{ItemId, LogIndex, ReservationId},
-    level::Level,
-    overdue::OverdueIndex,
-    reservations::PACED_EXPIRY,
+    disk::Level,
+    model::{
+        ChangeStock, Command, ItemId, LogIndex, PACED_EXPIRY, RefusedLine, Rejection,
+        ReservationId, WrongState,
+    },
     state::State,
 };
 

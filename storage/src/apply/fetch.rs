@@ -6,17 +6,11 @@
 use std::sync::Arc;
 
 use crate::{
-    archive::page_of,
-    command::{Command, Erase},
-    error::{Error, Result},
-    history::History,
-    idempotency::ChunkChange,
-    ids::OrderId,
-    imported::{self, Known},
-    level::STOCK_AND_MONEY,
-    orders::{Cancellation, Order},
+    Error, Result,
+    disk::level::STOCK_AND_MONEY,
+    model::{Cancellation, ChunkChange, Command, Erase, Known, Order, OrderId, find},
+    packed::{CHUNK_ROWS, History, cold_amendments::page_of},
     query::OrderLocation,
-    sequence::CHUNK_ROWS,
     state::State,
 };
 
@@ -44,7 +38,7 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
         Command::AmendOrder(amend) => amend.order,
         Command::ReturnUnits(request) => request.order,
         Command::ImportOrders(orders) => {
-            let imported = imported::find(state, state.history.upgrade().as_deref(), orders)?;
+            let imported = find(state, state.history.upgrade().as_deref(), orders)?;
             return Ok(Some(Fetched { imported, ..Fetched::default() }));
         }
         _ => return Ok(None),

@@ -1,11 +1,12 @@
 //! Idempotency keys: the decision by a key's record, and the expiry of records.
 
+use super::ApplyState;
 use crate::{
-    apply_state::ApplyState,
-    command::{Applied, Command, KeyClaim, Outcome, Proposal, Rejection},
-    error::Result,
-    idempotency::{KeyRecord, Pool},
-    ids::{LogIndex, LogTimeMs},
+    Result,
+    model::{
+        Applied, Command, KeyClaim, KeyRecord, LogIndex, LogTimeMs, Outcome, Pool, Proposal,
+        Rejection,
+    },
     state::State,
 };
 

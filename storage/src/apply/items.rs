@@ -9,15 +9,13 @@ use super::{
     stock::{Shortage, StockMove},
 };
 use crate::{
-    catalog::{Item, StockReason},
-    changes::{ChangeKind, Event},
-    command::{
-        CreateItem, DeleteItem, ImportOutcome, ImportRefusal, ImportStock, ItemFlags, Outcome,
-        PatchItem, Precondition, PutItem, PutItems, PutItemsRow, Rejection, WrongState,
+    disk::level::STOCK_AND_MONEY,
+    model::{
+        ChangeKind, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
+        ItemFlags, ItemId, LogIndex, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata,
+        MetadataPatch, Outcome, PatchItem, Precondition, PutItem, PutItems, PutItemsRow, Rejection,
+        StockReason, WrongState,
     },
-    ids::{ItemId, LogIndex},
-    level::STOCK_AND_MONEY,
-    metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch},
     state::State,
 };
 

@@ -7,16 +7,11 @@ use super::{
     Effects, cancel, customer_limits, fetch::Fetched, items::patched_metadata, returns, ship,
 };
 use crate::{
-    amendments::Amendment,
-    changes::{ChangeKind, Event},
-    command::{ChangeOrder, LineName, OrderChange, Outcome, Rejection},
-    customer_counts::Owner,
-    full_order::Revision,
-    ids::{ItemId, LogIndex},
-    metadata::{Metadata, MetadataPatch},
-    orders::OrderLine,
-    refunds::Sale,
-    state::State,
+    model::{
+        Amendment, ChangeKind, ChangeOrder, Event, ItemId, LineName, LogIndex, Metadata,
+        MetadataPatch, OrderChange, OrderLine, Outcome, Rejection, Revision, Sale,
+    },
+    state::{Owner, State},
 };
 
 /// An order during its change.

@@ -10,17 +10,16 @@ use super::{
     refused_lines::RefusedLines,
 };
 use crate::{
-    amendments::Amendment,
-    catalog::{Item, SaleTerms},
-    changes::{ChangeKind, Event},
-    charges::{Charged, ChargedLine, Charges, OrderCharge, check_total},
-    command::{Outcome, PlaceOrder, PlaceOrderLine, RefusedLine, Rejection},
-    customer_counts::Owner,
-    ids::{ItemId, LogIndex, OrderId},
-    level::STOCK_AND_MONEY,
-    orders::{LineSku, Order, OrderLine},
-    state::State,
-    texts::{text_bytes, title_bytes},
+    disk::{
+        level::STOCK_AND_MONEY,
+        texts::{text_bytes, title_bytes},
+    },
+    model::{
+        Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku,
+        LogIndex, Order, OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine,
+        RefusedLine, Rejection, SaleTerms, check_total,
+    },
+    state::{Owner, State},
 };
 
 /// An order with more lines than `SHORT_LINES_MAX` has at most `TEXT_BYTES_MAX` in their titles and

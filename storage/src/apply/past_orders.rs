@@ -5,26 +5,18 @@ use std::sync::Arc;
 
 use super::{Effects, IMPORT_REFUSALS_MAX, order_change::put_amendment, orders};
 use crate::{
-    amendments::{Amendment, LISTED_LINES_MAX, RETURNS_MAX, Return},
-    changes::{ChangeKind, Event},
-    charges::{ChargedLine, check_total},
-    command::{
-        ImportedSums, OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefusal,
-        Rejection,
+    disk::texts::text_bytes,
+    model::{
+        Amendment, Cancellation, ChangeKind, ChargedLine, Event, Imported, ImportedKind,
+        ImportedSums, Known, LISTED_LINES_MAX, LineSku, LogIndex, LogTimeMs, Matches, Money,
+        OVERLAPPING_IMPORTS, Order, OrderId, OrderLine, OrdersImported, Outcome, PastChange,
+        PastLine, PastOrder, PastRefund, PastRefusal, RETURNS_MAX, Rejection, Return, Sale,
+        StoredOrder, check_total, find_in_view,
+        imported::overlap::{Missing, ZoneShifts},
+        overlap, same_dates,
     },
-    error,
-    ids::{LogIndex, LogTimeMs, OrderId},
-    imported::{
-        self, Imported, ImportedKind, Known, Matches, OVERLAPPING_IMPORTS, PastRefund, StoredOrder,
-        overlap::{self, Missing, ZoneShifts},
-        same_dates,
-    },
-    journal::EntryKind,
-    orders::{Cancellation, LineSku, Order, OrderLine},
-    query::View,
-    refunds::{Money, Sale},
+    query::{View, journal::EntryKind},
     state::State,
-    texts::text_bytes,
 };
 
 /// The records of a new order.
@@ -70,8 +62,8 @@ impl View {
         &self,
         orders: &[PastOrder],
         now_ms: LogTimeMs,
-    ) -> error::Result<OrdersImported> {
-        let known = imported::find_in_view(self, orders)?;
+    ) -> crate::Result<OrdersImported> {
+        let known = find_in_view(self, orders)?;
         let stamp = Stamp { index: self.index() + 1, at_ms: self.state.log_time_ms.max(now_ms) };
         Ok(plan(&self.state, stamp, orders, &known).1)
     }

@@ -1,8 +1,8 @@
 //! Collects all refused lines of an order, so that a customer can correct them together.
 
 use crate::{
-    command::{RefusedLine, Rejection},
-    level::Level,
+    disk::Level,
+    model::{RefusedLine, Rejection},
     state::State,
 };
 

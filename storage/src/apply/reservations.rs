@@ -10,17 +10,13 @@ use super::{
     orders::{self, Shortfall, plan, push_order, sale_terms},
 };
 use crate::{
-    catalog::{Item, SaleTerms},
-    changes::{ChangeKind, Event},
-    charges::{Charged, ChargedLine, LineCharge, check_total},
-    command::{
-        ConfirmCharged, LineName, Outcome, Rejection, ReservationChange, Reserve, WrongState,
+    model::{
+        ChangeKind, Charged, ChargedLine, ConfirmCharged, Event, Item, ItemId, LineCharge,
+        LineName, LogIndex, LogTimeMs, Order, OrderId, OrderLine, Outcome, Rejection, Reservation,
+        ReservationChange, ReservationId, ReservationStatus, Reserve, SaleTerms, WrongState,
+        check_total,
     },
-    customer_counts::Owner,
-    ids::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId},
-    orders::{Order, OrderLine},
-    reservations::{Reservation, ReservationStatus},
-    state::State,
+    state::{Owner, State},
 };
 
 pub(super) fn reserve(

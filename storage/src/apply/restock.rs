@@ -4,10 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{items::update_item, order_change::Changing};
 use crate::{
-    catalog::{Item, LedgerRow, StockReason},
-    changes::Event,
-    command::Rejection,
-    ids::{ItemId, LogIndex, OrderId},
+    model::{Event, Item, ItemId, LedgerRow, LogIndex, OrderId, Rejection, StockReason},
     state::State,
 };
 

@@ -5,15 +5,12 @@ use std::sync::Arc;
 
 use super::{order_change::Changing, restock::Restocked};
 use crate::{
-    amendments::{LISTED_LINES_MAX, RETURNS_MAX, Return},
-    catalog::StockReason,
-    changes::Event,
-    command::{LineName, RefundAmounts, Rejection, WrongState},
-    fulfillment::OpenLine,
-    ids::ItemId,
-    journal::RefundRow,
-    level::STOCK_AND_MONEY,
-    refunds::Money,
+    disk::level::STOCK_AND_MONEY,
+    model::{
+        Event, ItemId, LISTED_LINES_MAX, LineName, Money, OpenLine, RETURNS_MAX, RefundAmounts,
+        Rejection, Return, StockReason, WrongState,
+    },
+    query::journal::RefundRow,
     state::State,
 };
 

@@ -3,12 +3,9 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{items::update_counts, order_change::Changing};
-use crate::{
-    amendments::LISTED_LINES_MAX,
-    changes::Event,
-    command::{LineName, Rejection, WrongState},
-    fulfillment::{OpenLine, SHIPMENTS_MAX, Shipment},
-    ids::ItemId,
+use crate::model::{
+    Event, ItemId, LISTED_LINES_MAX, LineName, OpenLine, Rejection, SHIPMENTS_MAX, Shipment,
+    WrongState,
 };
 
 pub(super) fn ship(

@@ -8,11 +8,11 @@ use super::{
     items::{check, existing, update_item},
 };
 use crate::{
-    catalog::{Item, LedgerRow, StockReason},
-    changes::Event,
-    command::{ChangeStock, Outcome, Rejection, StockChange},
-    ids::{ItemId, LogIndex},
-    level::{Level, STOCK_AND_MONEY},
+    disk::{Level, level::STOCK_AND_MONEY},
+    model::{
+        ChangeStock, Event, Item, ItemId, LedgerRow, LogIndex, Outcome, Rejection, StockChange,
+        StockReason,
+    },
     state::State,
 };
 

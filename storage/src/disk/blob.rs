@@ -1,0 +1,161 @@
+//! Records of any size in an engine that accepts only small values.
+//!
+//! The limit comes from sled (see [`VALUE_BYTES_MAX`]). A record is split into parts below the
+//! limit. The first part has their number, and all are written in one atomic batch.
+
+use super::{Batch, Engine, Key, Level, Pair, Record, VALUE_BYTES_MAX, codec};
+use crate::{Error, Result};
+
+/// Bytes of log entries in one part: the engine's limit without the headers.
+const LOG_PART_BYTES: usize = VALUE_BYTES_MAX - 64;
+/// The same for other records. Whatever its limit, sled's cache keeps about 10,000 values that were
+/// just written. Readers accept parts of any size.
+const PART_BYTES: usize = (8 << 10) - 64;
+/// The most parts of a record: about 500 MiB.
+const PARTS_MAX: usize = u16::MAX as usize;
+
+/// Adds the writes that store a record under `key` to a batch, and deletes leftover parts of the
+/// old one.
+pub fn put(engine: &dyn Engine, batch: &mut Batch, key: Key, record: &Record) -> Result<()> {
+    let before = stored_parts(engine, key)?;
+    let parts = put_parts(batch, key, record)?;
+    for part in parts..before {
+        batch.delete(key.encode(part_number(part)));
+    }
+    Ok(())
+}
+
+/// Like [`put`], for a key without a record, or with one of a single part. Does not read first.
+pub fn put_new(batch: &mut Batch, key: Key, record: &Record) -> Result<()> {
+    put_parts(batch, key, record).map(|_| ())
+}
+
+fn put_parts(batch: &mut Batch, key: Key, record: &Record) -> Result<usize> {
+    let Record { level, bytes } = record;
+    let part_bytes = if matches!(key, Key::LogEntries(_)) { LOG_PART_BYTES } else { PART_BYTES };
+    let parts = bytes.len().div_ceil(part_bytes).max(1);
+    if parts > PARTS_MAX {
+        return Err(Error::TooLarge {
+            what: format!("{key:?}"),
+            bytes: bytes.len(),
+            limit: PARTS_MAX * part_bytes,
+        });
+    }
+    for part in 0..parts {
+        let slice = &bytes[part * part_bytes..bytes.len().min((part + 1) * part_bytes)];
+        let mut body = Vec::with_capacity(slice.len() + 2);
+        body.extend_from_slice(&part_number(parts).to_le_bytes());
+        body.extend_from_slice(slice);
+        batch.put(key.encode(part_number(part)), codec::seal_body(*level, &body));
+    }
+    Ok(parts)
+}
+
+/// Adds the deletes that remove the record under `key` to a batch.
+pub fn delete(engine: &dyn Engine, batch: &mut Batch, key: Key) -> Result<()> {
+    for part in 0..stored_parts(engine, key)? {
+        batch.delete(key.encode(part_number(part)));
+    }
+    Ok(())
+}
+
+/// Reads a record and checks its checksums.
+pub fn get(engine: &dyn Engine, key: Key) -> Result<Option<Record>> {
+    let Some(first) = engine.get(&key.encode(0))? else { return Ok(None) };
+    join(key, &first, |part| engine.get(&key.encode(part))).map(Some)
+}
+
+/// All records whose keys have the tag of `key`, in key order.
+pub fn scan(engine: &dyn Engine, key: Key) -> impl Iterator<Item = Result<(Key, Record)>> {
+    let range = key.family();
+    let mut pairs = engine.scan(&range);
+    std::iter::from_fn(move || pairs.next().map(|first| whole(first?, &mut pairs)))
+}
+
+/// Joins a record's first part with the parts that follow it in a scan.
+fn whole(first: Pair, pairs: &mut dyn Iterator<Item = Result<Pair>>) -> Result<(Key, Record)> {
+    let Some((key, 0)) = Key::decode(&first.0) else {
+        return Err(Error::corrupt("a key of the state database", format!("{:?}", first.0)));
+    };
+    let record = join(key, &first.1, |part| {
+        let next = pairs.next().transpose()?.filter(|(found, _)| found[..] == key.encode(part));
+        Ok(next.map(|(_, value)| value))
+    })?;
+    Ok((key, record))
+}
+
+/// Joins a record's first part with the others, which `next` returns by number.
+fn join<T: AsRef<[u8]>>(
+    key: Key,
+    first: &[u8],
+    mut next: impl FnMut(u16) -> Result<Option<T>>,
+) -> Result<Record> {
+    let Part { parts, level, slice } = open_part(key, first)?;
+    let mut bytes = slice.to_vec();
+    for number in 1..parts {
+        let Some(sealed) = next(part_number(number))? else {
+            return Err(Error::corrupt(format!("{key:?}"), format!("part {number} is missing")));
+        };
+        let part = open_part(key, sealed.as_ref())?;
+        if (part.parts, part.level) != (parts, level) {
+            return Err(Error::corrupt(format!("{key:?}"), "its parts are from different writes"));
+        }
+        bytes.extend_from_slice(part.slice);
+    }
+    Ok(Record { level, bytes })
+}
+
+fn stored_parts(engine: &dyn Engine, key: Key) -> Result<usize> {
+    match engine.get(&key.encode(0))? {
+        Some(first) => Ok(open_part(key, &first)?.parts),
+        None => Ok(0),
+    }
+}
+
+struct Part<'a> {
+    /// Number of parts of the record.
+    parts: usize,
+    level: Level,
+    slice: &'a [u8],
+}
+
+fn open_part(key: Key, sealed: &[u8]) -> Result<Part<'_>> {
+    let what = format!("{key:?}");
+    let (level, body) = codec::unseal_body(sealed, &what)?;
+    let Some((count, slice)) = body.split_at_checked(2) else {
+        return Err(Error::corrupt(what, "a part has no count"));
+    };
+    let parts = usize::from(u16::from_le_bytes([count[0], count[1]]));
+    Ok(Part { parts, level, slice })
+}
+
+fn part_number(part: usize) -> u16 {
+    u16::try_from(part).expect("parts are bounded by PARTS_MAX, checked on write")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::disk::MemoryEngine;
+
+    #[test]
+    fn record_of_any_size_is_stored_without_leftovers() {
+        let engine = MemoryEngine::new();
+        for size in [0, 1, PART_BYTES, PART_BYTES + 1, 5 * PART_BYTES + 17, 3] {
+            let bytes = (0..=250u8).cycle().take(size).collect();
+            let level = if size % 2 == 0 { Level::FIRST } else { Level::LATEST };
+            let record = Record { level, bytes };
+            let mut batch = Batch::default();
+            put(&engine, &mut batch, Key::Orders(4), &record).unwrap();
+            engine.write(batch).unwrap();
+            assert_eq!(get(&engine, Key::Orders(4)).unwrap().unwrap(), record);
+            let scanned: Vec<_> = scan(&engine, Key::Orders(0)).collect::<Result<_>>().unwrap();
+            assert_eq!(scanned, [(Key::Orders(4), record)]);
+        }
+        assert_eq!(engine.scan(&Key::Orders(0).family()).count(), 1);
+        let mut batch = Batch::default();
+        delete(&engine, &mut batch, Key::Orders(4)).unwrap();
+        engine.write(batch).unwrap();
+        assert_eq!(get(&engine, Key::Orders(4)).unwrap(), None);
+    }
+}

@@ -1,0 +1,308 @@
+//! Feature levels: the fields, commands and messages that a cluster may use, so that members of
+//! different versions can work together.
+//!
+//! Every encoded record has the *form* of a level. It is written in the oldest form that can hold
+//! it: a field that a later level added is left out if it has its default value. New content enters
+//! the state through commands alone, and the leader accepts a command of a later level only after
+//! the cluster was raised to it. So earlier versions can read everything that is written below that
+//! level: log entries, checkpoints, snapshots and messages.
+//!
+//! The form does not depend on the version that writes it. So hashes over encoded records (the
+//! state hash, the fingerprint of a request) are equal on members of all versions.
+
+use std::{cell::Cell, fmt};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::{Error, Result};
+
+/// A feature level. Level 1 is that of the first release.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Level(u8);
+
+/// The level of committed stock, the journal, and versions of orders.
+pub const STOCK_AND_MONEY: Level = Level(8);
+
+impl Level {
+    /// The level of the first release, and of records without a level.
+    pub const FIRST: Self = Self(1);
+    /// The newest level that this build supports.
+    pub const LATEST: Self = Self(13);
+
+    /// The level with this number.
+    pub const fn new(number: u8) -> Self {
+        Self(number)
+    }
+
+    /// The level of a record by the number in front of it, for a reader that supports levels up to
+    /// this one.
+    ///
+    /// Errors: [`Error::UnknownFormat`] if a later version wrote the record.
+    pub fn allow(self, number: u8, what: &str) -> Result<Self> {
+        match (Self::FIRST..=self).contains(&Self(number)) {
+            true => Ok(Self(number)),
+            false => Err(Error::UnknownFormat { what: what.to_owned(), version: number }),
+        }
+    }
+
+    /// The level's number.
+    pub const fn number(self) -> u8 {
+        self.0
+    }
+}
+
+impl Default for Level {
+    fn default() -> Self {
+        Self::FIRST
+    }
+}
+
+impl fmt::Display for Level {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl fmt::Debug for Level {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Level({})", self.0)
+    }
+}
+
+/// A record that contains a level has at least the form of that level, so that versions without
+/// support for the level refuse the record.
+impl Serialize for Level {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        require(*self);
+        self.0.serialize(to)
+    }
+}
+
+impl<'de> Deserialize<'de> for Level {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        u8::deserialize(from).map(Self)
+    }
+}
+
+/// The state of the current encoding or decoding. Serde's derives pass no context, so it is stored
+/// here while [`write_form`] or [`read_form`] runs.
+#[derive(Clone, Copy)]
+struct Form {
+    level: Level,
+    /// The lowest level whose form loses no data, according to the fields encoded so far.
+    complete: Level,
+    /// The lowest level whose form can be decoded, possibly without optional fields.
+    readable: Level,
+}
+
+impl Form {
+    const fn of(level: Level) -> Self {
+        Self { level, complete: Level::FIRST, readable: Level::FIRST }
+    }
+}
+
+thread_local! {
+    /// Outside of the codec, for example in the output of a test, nothing is left out.
+    static FORM: Cell<Form> = const { Cell::new(Form::of(Level(u8::MAX))) };
+}
+
+/// The levels that an encoded value needs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Written {
+    /// A form of this level loses no data. If it is above the written level, fields were left out,
+    /// and their content may need an even higher one.
+    pub(crate) complete: Level,
+    /// A form of this level can be decoded.
+    pub(crate) readable: Level,
+}
+
+/// Serializes in the form of a level.
+pub(crate) fn write_form<T>(level: Level, write: impl FnOnce() -> T) -> (T, Written) {
+    let before = FORM.replace(Form::of(level));
+    let value = write();
+    let Form { complete, readable, .. } = FORM.replace(before);
+    (value, Written { complete: complete.max(readable), readable })
+}
+
+/// Deserializes the form of a level.
+pub(crate) fn read_form<T>(level: Level, read: impl FnOnce() -> T) -> T {
+    write_form(level, read).0
+}
+
+/// The form of the current encoding or decoding.
+#[inline]
+pub(crate) fn form() -> Level {
+    FORM.get().level
+}
+
+fn require(level: Level) {
+    let form = FORM.get();
+    if level > form.readable {
+        FORM.set(Form { readable: level, ..form });
+    }
+}
+
+/// For a field that a later level added: `#[serde(with = "Since::<2>")]`.
+///
+/// Forms of earlier levels do not have the field, and decoding them yields its default. The default
+/// must mean the behaviour of the store before the field existed.
+pub struct Since<const LEVEL: u8>;
+
+impl<const LEVEL: u8> Since<LEVEL> {
+    /// Writes the field, or nothing in the form of an earlier level.
+    #[inline(always)]
+    pub fn serialize<T, S>(value: &T, to: S) -> Result<S::Ok, S::Error>
+    where
+        T: Serialize + Default + PartialEq,
+        S: Serializer,
+    {
+        let (form, added) = (FORM.get(), Level(LEVEL));
+        if added > form.complete && *value != T::default() {
+            FORM.set(Form { complete: added, ..form });
+        }
+        match form.level >= added {
+            true => value.serialize(to),
+            // This writes no bytes.
+            false => to.serialize_unit(),
+        }
+    }
+
+    /// Reads the field, or returns its default for the form of an earlier level.
+    pub fn deserialize<'de, T, D>(from: D) -> Result<T, D::Error>
+    where
+        T: Deserialize<'de> + Default,
+        D: Deserializer<'de>,
+    {
+        match FORM.get().level >= Level(LEVEL) {
+            true => T::deserialize(from),
+            false => Ok(T::default()),
+        }
+    }
+}
+
+/// For the content of an enum variant that a later level added: `#[serde(with = "Added::<2>")]`.
+/// Earlier versions refuse a record with this variant.
+pub struct Added<const LEVEL: u8>;
+
+impl<const LEVEL: u8> Added<LEVEL> {
+    /// Writes the content.
+    pub fn serialize<T: Serialize, S: Serializer>(value: &T, to: S) -> Result<S::Ok, S::Error> {
+        require(Level(LEVEL));
+        value.serialize(to)
+    }
+
+    /// Reads the content.
+    pub fn deserialize<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+        from: D,
+    ) -> Result<T, D::Error> {
+        T::deserialize(from)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::disk::{Record, codec};
+
+    /// A record of the first release.
+    #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+    struct First {
+        id: u64,
+        rows: Vec<(u8, String)>,
+    }
+
+    /// The same record with fields that later levels added, directly and in a nested type.
+    #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+    struct Today {
+        id: u64,
+        rows: Vec<Row>,
+        #[serde(with = "Since::<2>")]
+        label: Option<String>,
+    }
+
+    #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+    struct Row {
+        kind: u8,
+        title: String,
+        #[serde(with = "Since::<2>")]
+        detail: Option<Detail>,
+    }
+
+    #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+    struct Detail {
+        note: String,
+        #[serde(with = "Since::<3>")]
+        weight: u64,
+    }
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum Message {
+        Old(u8),
+        New(#[serde(with = "Added::<2>")] u8),
+    }
+
+    fn first() -> First {
+        First { id: 7, rows: vec![(1, "one".to_owned()), (2, "two".to_owned())] }
+    }
+
+    fn today(detail: Option<Detail>) -> Today {
+        let row = |kind, title: &str, detail| Row { kind, title: title.to_owned(), detail };
+        Today { id: 7, rows: vec![row(1, "one", detail), row(2, "two", None)], label: None }
+    }
+
+    fn detail(weight: u64) -> Option<Detail> {
+        Some(Detail { note: "n".to_owned(), weight })
+    }
+
+    #[test]
+    fn unused_field_keeps_form() {
+        let record = Record::of(&today(None));
+        assert_eq!(record, Record::of(&first()));
+        assert_eq!(record.level, Level::FIRST);
+        assert_eq!(record.decode::<Today>("it").unwrap(), today(None));
+        assert_eq!(codec::hash_of(1, &today(None)), codec::hash_of(1, &first()));
+    }
+
+    #[test]
+    fn record_has_oldest_lossless_form() {
+        let labelled = Today { label: Some("l".to_owned()), ..today(None) };
+        for (value, level) in [(labelled, 2), (today(detail(0)), 2), (today(detail(9)), 3)] {
+            let record = Record::of(&value);
+            assert_eq!(record.level, Level::new(level), "{value:?}");
+            assert_eq!(record.decode::<Today>("it").unwrap(), value);
+            assert_ne!(codec::hash_of(1, &value), codec::hash_of(1, &today(None)));
+            assert_eq!(codec::hash_of(1, &value), codec::hash128(1, &codec::encode(&value)));
+        }
+    }
+
+    #[test]
+    fn earlier_reader_misses_only_optional_fields() {
+        let value = today(detail(9));
+        let read = |level| {
+            let sealed = codec::seal_for(Level::new(level), &value).unwrap();
+            assert_eq!(sealed[0], level);
+            codec::unseal_body(&sealed, "it")
+                .map(|(level, body)| codec::decode_form::<Today>(level, body, "it").unwrap())
+        };
+        assert_eq!(read(1).unwrap(), today(None));
+        assert_eq!(read(2).unwrap(), today(detail(0)));
+        let sealed = codec::seal_for(Level::FIRST, &today(None)).unwrap();
+        assert_eq!(codec::unseal::<First>(&sealed, "it").unwrap(), first());
+    }
+
+    #[test]
+    fn added_variant_requires_its_level() {
+        assert!(codec::seal_for(Level::FIRST, &Message::Old(1)).is_some());
+        assert_eq!(codec::seal_for(Level::FIRST, &Message::New(1)), None);
+        assert!(codec::seal_for(Level::new(2), &Message::New(1)).is_some());
+        assert_eq!(Record::of(&Message::New(1)).level, Level::new(2));
+        assert_eq!(Record::of(&Level::new(5)).level, Level::new(5));
+        assert_eq!(Record::of(&Level::FIRST).level, Level::FIRST);
+    }
+
+    #[test]
+    fn no_field_is_left_out_outside_codec() {
+        assert_eq!(Record::of(&today(None)).level, Level::FIRST);
+        assert_eq!(FORM.get().level, Level::new(u8::MAX));
+    }
+}

@@ -1,0 +1,171 @@
+//! Changes of orders after their sale: texts, unshipped and shipped units, returns, refunds, and
+//! erased personal data.
+//!
+//! The record of an order stays as it was sold. Its amendment has all later changes.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Fulfillment, ItemId, LineProgress, LogIndex, LogTimeMs, Metadata, Money, OpenLine, Order,
+    OrderId, PersonalFields, Shipment,
+};
+use crate::{
+    disk::{Since, codec},
+    packed::{customer_key, reference_key},
+};
+
+/// The most returns of one order. Part of the effect of commands, so it never changes.
+pub const RETURNS_MAX: usize = 100;
+/// The most lines in all returns of an order, and in all of its shipments but the last. It keeps a
+/// page of the archive below the limit of a record, and never changes either.
+pub(crate) const LISTED_LINES_MAX: usize = 10_000;
+
+/// The key of a label in filters and indexes.
+pub(crate) fn label_key(label: &str) -> u64 {
+    codec::hash64(4, label.as_bytes())
+}
+
+/// The changes of an order after its sale.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Amendment {
+    /// The order's number.
+    pub order: OrderId,
+    /// Log index of the last change.
+    pub index: LogIndex,
+    /// The shop's own label.
+    pub label: Option<Arc<str>>,
+    /// The shop's own strings, if they were changed. `None`: those of the sale.
+    pub metadata: Option<Metadata>,
+    /// The returns, oldest first.
+    pub returns: Vec<Return>,
+    /// The personal data that was erased from the order.
+    pub erased: PersonalFields,
+    /// The customer, if it was corrected. `None`: that of the sale.
+    #[serde(with = "Since::<8>")]
+    pub customer: Option<Option<Arc<str>>>,
+    /// The reference, if it was corrected. `None`: that of the sale.
+    #[serde(with = "Since::<8>")]
+    pub reference: Option<Option<Arc<str>>>,
+    /// [`Order::commits`], because arriving units change an order without reading it.
+    #[serde(with = "Since::<8>")]
+    pub commits: bool,
+    /// The lines with unshipped units, sorted by position. An order with any is *open*.
+    #[serde(with = "Since::<8>")]
+    pub open: Vec<OpenLine>,
+    /// The shipments, oldest first.
+    #[serde(with = "Since::<8>")]
+    pub shipments: Vec<Shipment>,
+    /// The amounts that its cancellation has refunded.
+    #[serde(with = "Since::<8>")]
+    pub cancel_refund: Option<Money>,
+}
+
+/// Units that a customer has returned, or a refund without any.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Return {
+    /// The returned units of each item.
+    pub lines: Vec<(ItemId, u64)>,
+    /// Whether the units went back to the stock. Otherwise they were written off.
+    pub restocked: bool,
+    /// The refunded amount, in cents.
+    pub refund_cents: u64,
+    /// The client's reason.
+    pub reason: Option<Arc<str>>,
+    /// Log index of the return.
+    pub index: LogIndex,
+    /// Log time of the return; its own date if it was imported with its order.
+    pub at_ms: LogTimeMs,
+    /// The position of each line in the order. Empty for a return from before the journal: each
+    /// item of its order has one line.
+    #[serde(with = "Since::<8>")]
+    pub positions: Vec<u32>,
+    /// The tax in the refund, in cents. `None` for a return from before the journal.
+    #[serde(with = "Since::<8>")]
+    pub tax_cents: Option<u64>,
+    /// The items that got no units back, because they were deleted or have no stock.
+    #[serde(with = "Since::<8>")]
+    pub not_restocked: Vec<ItemId>,
+}
+
+impl Return {
+    /// The refund, for an order with this total. Without a recorded tax it has that of the total,
+    /// in proportion.
+    pub(crate) fn refund(&self, paid: Money) -> Money {
+        let tax_cents = self.tax_cents.unwrap_or_else(|| paid.tax_in(self.refund_cents));
+        Money { cents: self.refund_cents, tax_cents }
+    }
+}
+
+impl Amendment {
+    /// The amendment with which an order begins; `None` if all of its units have left the shelf.
+    pub(crate) fn of_sale(order: &Order) -> Option<Self> {
+        if !order.commits && order.backordered.is_none() {
+            return None;
+        }
+        let waiting = order.backordered.iter().flatten().copied().chain(std::iter::repeat(0));
+        let lines = (0..).zip(&order.lines).zip(waiting).map(|((line, sold), waiting)| {
+            let is_allocated = order.commits && !sold.is_untracked;
+            let allocated = if is_allocated { sold.quantity.saturating_sub(waiting) } else { 0 };
+            OpenLine { line, item: sold.item, allocated, waiting }
+        });
+        let mut open = Vec::with_capacity(order.lines.len());
+        open.extend(lines.filter(OpenLine::is_open));
+        let (order, index, commits) = (order.id, order.index, order.commits);
+        Some(Self { order, index, commits, open, ..Self::default() })
+    }
+
+    /// The state of an open order.
+    pub(crate) fn fulfillment(&self) -> Option<Fulfillment> {
+        Fulfillment::of_open(&self.open)
+    }
+
+    /// The keys by which listings find it: those of label, customer and reference.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = u64> + use<> {
+        let key = |text: Option<&Option<Arc<str>>>, of: fn(&str) -> u64| text?.as_deref().map(of);
+        let customer = key(self.customer.as_ref(), customer_key);
+        let reference = key(self.reference.as_ref(), reference_key);
+        [key(Some(&self.label), label_key), customer, reference].into_iter().flatten()
+    }
+
+    /// The progress of each line, for an order with lines of these items. Saturates, because a
+    /// damaged record may have any numbers.
+    pub(crate) fn progress(
+        &self,
+        items: impl Iterator<Item = ItemId> + Clone,
+    ) -> Vec<LineProgress> {
+        let mut lines: Vec<LineProgress> = items.clone().map(|_| LineProgress::default()).collect();
+        let mut add = |position: usize, units: u64, counter: fn(&mut LineProgress) -> &mut u64| {
+            if let Some(sum) = lines.get_mut(position).map(counter) {
+                *sum = sum.saturating_add(units);
+            }
+        };
+        for open in &self.open {
+            add(open.line as usize, open.waiting, |line| &mut line.waiting);
+        }
+        for &(position, units) in self.shipments.iter().flat_map(|one| &one.lines) {
+            add(position as usize, units, |line| &mut line.shipped);
+        }
+        for one in &self.returns {
+            for (place, &(item, units)) in one.lines.iter().enumerate() {
+                let position = one.positions.get(place).map(|position| *position as usize);
+                let position = position.or_else(|| items.clone().position(|sold| sold == item));
+                add(position.unwrap_or(usize::MAX), units, |line| &mut line.returned);
+            }
+        }
+        lines
+    }
+
+    /// The returned units of an item. Saturates, because a damaged record may have any numbers.
+    pub fn returned(&self, item: ItemId) -> u64 {
+        let lines = self.returns.iter().flat_map(|one| &one.lines);
+        let units = lines.filter(|(id, _)| *id == item).map(|(_, units)| *units);
+        units.fold(0, u64::saturating_add)
+    }
+
+    /// The sum of all refunds, in cents.
+    pub fn refunded_cents(&self) -> u64 {
+        self.returns.iter().map(|one| one.refund_cents).fold(0, u64::saturating_add)
+    }
+}

@@ -1,0 +1,307 @@
+//! Items, and the changes of their stock other than sales.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{ItemId, LogIndex, LogTimeMs, Metadata, OrderId};
+use crate::disk::Since;
+
+/// An item.
+///
+/// Invariants, at every log index:
+///
+/// - `received + owed == stock + sold + written_off`: every unit is accounted for.
+/// - Without back-orders `reserved <= stock` and `owed == 0`: nothing is promised that is not in
+///   stock.
+/// - `waiting <= owed` and `allocated + owed <= sold`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Item {
+    /// The item's number.
+    pub id: ItemId,
+    /// The title.
+    #[serde(deserialize_with = "crate::disk::texts::shared")]
+    pub title: Arc<str>,
+    /// The topic.
+    #[serde(deserialize_with = "crate::disk::texts::shared")]
+    pub topic: Arc<str>,
+    /// Price of a unit in cents.
+    pub price_cents: u64,
+    /// Unsold units in stock, including reserved ones.
+    pub stock: u64,
+    /// Units held by reservations.
+    pub reserved: u64,
+    /// Units ever received.
+    pub received: u64,
+    /// Units sold.
+    pub sold: u64,
+    /// Units removed other than by a sale.
+    pub written_off: u64,
+    /// Log index of the last change.
+    pub version: LogIndex,
+    /// Log index of the creation.
+    pub created_index: LogIndex,
+    /// Log time of the creation.
+    pub created_ms: LogTimeMs,
+    /// Log time of the last change.
+    pub updated_ms: LogTimeMs,
+    /// The shop's own stock keeping unit. Unique among the items.
+    #[serde(with = "Since::<2>")]
+    pub sku: Option<Arc<str>>,
+    /// The shop's own strings.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
+    /// Units that may be sold or reserved beyond the stock. `None` if there were never any: an item
+    /// that owes units keeps its limit, even if that is 0.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: Option<u64>,
+    /// Units sold beyond the stock. The next units received are theirs, so it is 0 while any are
+    /// available.
+    #[serde(with = "Since::<4>")]
+    pub owed: u64,
+    /// Sold units that are still on the shelf.
+    #[serde(with = "Since::<8>")]
+    pub allocated: u64,
+    /// The owed units that are in open lines. The others were sold before orders had such lines.
+    #[serde(with = "Since::<8>")]
+    pub waiting: u64,
+    /// Whether new orders and reservations are refused.
+    #[serde(with = "Since::<8>")]
+    pub is_inactive: bool,
+    /// Whether new orders and reservations take no units, as for postage and downloads.
+    #[serde(with = "Since::<8>")]
+    pub is_untracked: bool,
+    /// The most units that one customer may have in orders and reservations; 0 for no limit.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: u64,
+}
+
+impl Item {
+    /// Units on the shelf, including reserved and allocated ones.
+    pub fn on_hand(&self) -> u64 {
+        self.stock.saturating_add(self.allocated)
+    }
+
+    /// Sold units that have not left the shelf, or have not arrived on it.
+    pub fn committed(&self) -> u64 {
+        self.allocated.saturating_add(self.owed)
+    }
+
+    /// Whether an automatic restock fills it up.
+    pub(crate) fn is_sold_out(&self) -> bool {
+        self.stock == 0 && !self.is_untracked
+    }
+
+    /// Units in stock that can be sold now.
+    pub fn available(&self) -> u64 {
+        self.stock.saturating_sub(self.reserved)
+    }
+
+    /// Units sold or reserved beyond the stock.
+    pub fn backordered(&self) -> u64 {
+        self.owed.saturating_add(self.reserved).saturating_sub(self.stock)
+    }
+
+    /// Units that can be sold or reserved now: those available, and those that may be back-ordered.
+    pub fn sellable(&self) -> u64 {
+        let beyond = self.backorder_limit.unwrap_or(0).saturating_sub(self.backordered());
+        // Reserved units will be sold, and the number of sold units must not overflow then.
+        let countable = u64::MAX.saturating_sub(self.sold).saturating_sub(self.reserved);
+        self.available().saturating_add(beyond).min(countable)
+    }
+
+    /// Whether the invariants hold.
+    pub fn is_consistent(&self) -> bool {
+        let sum = |counts: &[u64]| counts.iter().copied().map(u128::from).sum::<u128>();
+        let has_no_backorders = self.owed == 0 && self.reserved <= self.stock;
+        sum(&[self.received, self.owed]) == sum(&[self.stock, self.sold, self.written_off])
+            && (self.available() == 0 || self.owed == 0)
+            && self.waiting <= self.owed
+            && sum(&[self.allocated, self.owed]) <= sum(&[self.sold])
+            && (self.backorder_limit.is_some() || has_no_backorders)
+    }
+
+    /// Sets the number of units that may be sold beyond the stock. Units beyond a lower limit stay
+    /// sold or reserved.
+    pub(crate) fn limit_backorders(&mut self, limit: u64) {
+        if limit != self.backorder_limit.unwrap_or(0) {
+            let keeps_limit = limit > 0 || self.backordered() > 0;
+            self.backorder_limit = keeps_limit.then_some(limit);
+        }
+    }
+
+    /// Adds units to the stock, after those that are owed. `None` if a counter would overflow; then
+    /// nothing changes.
+    pub(crate) fn receive(&mut self, units: u64) -> Option<()> {
+        let received = self.received.checked_add(units)?;
+        let delivered = units.min(self.owed);
+        self.stock = self.stock.checked_add(units - delivered)?;
+        self.owed -= delivered;
+        self.received = received;
+        Some(())
+    }
+
+    /// Removes units other than by a sale. `None` if fewer are available.
+    pub(crate) fn write_off(&mut self, units: u64) -> Option<()> {
+        if units > self.available() {
+            return None;
+        }
+        self.stock -= units;
+        self.written_off += units;
+        Some(())
+    }
+
+    /// Sells units: those in stock, then those to be delivered later. Returns the number of the
+    /// latter.
+    pub(crate) fn sell(&mut self, units: u64, terms: SaleTerms) -> u64 {
+        let in_stock = units.min(if terms.spares_reserved { self.available() } else { self.stock });
+        let owed = units - in_stock;
+        self.stock -= in_stock;
+        self.owed += owed;
+        self.sold += units;
+        self.allocated += if terms.commits { in_stock } else { 0 };
+        self.waiting += if terms.is_queued { owed } else { 0 };
+        owed
+    }
+
+    /// Writes off allocated units that are missing. They are owed again.
+    pub(crate) fn lose_allocated(&mut self, units: u64) {
+        self.allocated -= units;
+        self.written_off += units;
+        self.owed += units;
+        self.waiting += units;
+        self.backorder_limit.get_or_insert(0);
+    }
+
+    /// Returns sold units to the stock, after those that are owed. `None` if fewer were sold.
+    pub(crate) fn take_back(&mut self, units: u64) -> Option<()> {
+        self.sold = self.sold.checked_sub(units)?;
+        let owed = units.min(self.owed);
+        self.owed -= owed;
+        // Never more than `received`, so it cannot overflow.
+        self.stock += units - owed;
+        Some(())
+    }
+
+    /// Writes off sold units that were returned but cannot be sold again. `None` if fewer were
+    /// delivered.
+    pub(crate) fn write_off_sold(&mut self, units: u64) -> Option<()> {
+        if units > self.delivered() {
+            return None;
+        }
+        self.written_off = self.written_off.checked_add(units)?;
+        self.sold -= units;
+        Some(())
+    }
+
+    /// Sold units that customers have.
+    pub(crate) fn delivered(&self) -> u64 {
+        self.sold.saturating_sub(self.committed())
+    }
+
+    /// Reserves units. `None` if fewer are sellable.
+    pub(crate) fn reserve(&mut self, units: u64) -> Option<()> {
+        if units > self.sellable() {
+            return None;
+        }
+        self.reserved += units;
+        Some(())
+    }
+
+    /// Reserves units again that were set aside while the stock was counted. Those that are missing
+    /// become back-orders.
+    pub(crate) fn reserve_counted(&mut self, units: u64) {
+        self.reserved += units;
+        if self.reserved > self.stock && self.backorder_limit.is_none() {
+            self.backorder_limit = Some(0);
+        }
+    }
+
+    /// Gives available units to the customers that wait for them.
+    pub(crate) fn deliver_available(&mut self) {
+        let units = self.available().min(self.owed);
+        self.stock -= units;
+        self.owed -= units;
+    }
+
+    /// Ends the reservation of units. `None` if fewer are reserved.
+    pub(crate) fn release(&mut self, units: u64) -> Option<()> {
+        self.reserved = self.reserved.checked_sub(units)?;
+        Some(())
+    }
+}
+
+/// How a sale takes its units.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SaleTerms {
+    /// Whether they stay on hand until they are shipped.
+    pub(crate) commits: bool,
+    /// Whether the order records the units that it waits for.
+    pub(crate) is_queued: bool,
+    /// Whether a back-order leaves reserved units on the shelf. A confirmation takes them.
+    pub(crate) spares_reserved: bool,
+}
+
+/// The reason of a stock change other than a sale.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StockReason {
+    /// A delivery, or the first stock of an item.
+    Received,
+    /// A stocktaking.
+    Count,
+    /// Damaged units.
+    Damaged,
+    /// Units returned by a customer.
+    Returned,
+    /// Correction of an earlier change.
+    Correction,
+    /// Automatic restock of a sold-out item.
+    Restock,
+    /// The remaining stock of a deleted item.
+    Deleted,
+    /// A cancelled order.
+    Cancelled,
+}
+
+impl StockReason {
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Received => "received",
+            Self::Count => "count",
+            Self::Damaged => "damaged",
+            Self::Returned => "returned",
+            Self::Correction => "correction",
+            Self::Restock => "restock",
+            Self::Deleted => "deleted",
+            Self::Cancelled => "cancelled",
+        }
+    }
+
+    /// The reason with this name, if clients may use it.
+    pub fn parse(name: &str) -> Option<Self> {
+        [Self::Received, Self::Count, Self::Damaged, Self::Returned, Self::Correction]
+            .into_iter()
+            .find(|reason| reason.as_str() == name)
+    }
+}
+
+/// A change of stock other than a sale. A sale has no row of its own: the line of the order *is*
+/// its ledger row, so the two cannot disagree.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LedgerRow {
+    /// The item's number.
+    pub item: ItemId,
+    /// Units added, or removed if negative.
+    pub delta: i64,
+    /// The reason.
+    pub reason: StockReason,
+    /// The client's own reference.
+    pub reference: Option<Arc<str>>,
+    /// Log index of the change.
+    pub index: LogIndex,
+    /// Log time of the change.
+    pub at_ms: LogTimeMs,
+    /// The order whose cancellation returned the units, or whose units a customer returned.
+    pub order: Option<OrderId>,
+}

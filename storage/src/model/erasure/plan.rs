@@ -1,0 +1,146 @@
+//! Finds the records that an erasure changes.
+
+use std::collections::BTreeSet;
+
+use crate::{
+    Error, Result,
+    disk::level::STOCK_AND_MONEY,
+    model::{
+        Amendment, Erase, ErasedOrder, FullOrder, KeyRecord, OrderId, PersonalFields,
+        ReservationId, Subjects,
+    },
+    packed::Chunk,
+    query::{OrderFilter, OrderListing, View},
+};
+
+/// The most records of each kind that one command erases data from.
+const ERASED_PER_ENTRY: usize = 1000;
+/// The most chunks of idempotency records that one plan changes.
+const KEY_CHUNKS_PER_PLAN: usize = 128;
+
+impl View {
+    /// The command that erases a customer's data from the orders with numbers above `after`, and
+    /// from reservations and idempotency records. The command has a limited size and reads a
+    /// limited number of packed chunks: if there may be more, the next one continues after the
+    /// returned number.
+    pub fn plan_erasure(
+        &self,
+        customer: &str,
+        fields: PersonalFields,
+        after: Option<OrderId>,
+    ) -> Result<(Erase, Option<OrderId>)> {
+        let filter = OrderFilter { customer: Some(customer.to_owned()), ..OrderFilter::default() };
+        let listing = OrderListing { has_former: true, ..filter.into() };
+        let page = self.scan_orders(&listing, after, ERASED_PER_ENTRY)?;
+        let is_former = |row: &FullOrder| row.customer() != Some(customer);
+        let (erase, is_complete) =
+            self.plan(&page.rows, &is_former, (Some(customer), &BTreeSet::new()), fields)?;
+        Ok((erase, if is_complete { page.next_after } else { after.or(Some(0)) }))
+    }
+
+    /// The command that erases data from an order, its reservation and their idempotency records.
+    /// It has a limited size: plan again after it, until it names no record.
+    pub fn try_plan_order_erasure(
+        &self,
+        order: &FullOrder,
+        fields: PersonalFields,
+    ) -> Result<Erase> {
+        self.plan_repeated(std::slice::from_ref(order), false, &BTreeSet::new(), fields)
+    }
+
+    /// Like [`try_plan_order_erasure`](Self::try_plan_order_erasure), for a caller that cannot
+    /// handle a damaged history.
+    ///
+    /// # Panics
+    ///
+    /// If an idempotency record cannot be read.
+    pub fn plan_order_erasure(&self, order: &FullOrder, fields: PersonalFields) -> Erase {
+        self.try_plan_order_erasure(order, fields).expect("the history is readable")
+    }
+
+    /// Like [`plan_order_erasure`](Self::plan_order_erasure), for several orders and reservations.
+    pub(crate) fn plan_repeated(
+        &self,
+        orders: &[FullOrder],
+        is_former: bool,
+        reservations: &BTreeSet<ReservationId>,
+        fields: PersonalFields,
+    ) -> Result<Erase> {
+        Ok(self.plan(orders, &|_| is_former, (None, reservations), fields)?.0)
+    }
+
+    /// The command for some orders and the other records of them, of a customer or of some
+    /// reservations, and whether it is complete. An incomplete one leaves the orders, because they
+    /// lead to the other records.
+    fn plan(
+        &self,
+        orders: &[FullOrder],
+        is_former: &dyn Fn(&FullOrder) -> bool,
+        (customer, named): (Option<&str>, &BTreeSet<ReservationId>),
+        fields: PersonalFields,
+    ) -> Result<(Erase, bool)> {
+        let own = || orders.iter().filter(|row| !is_former(row)).map(|row| &row.order);
+        let confirmed = own().filter_map(|order| order.reservation);
+        let subjects = Subjects {
+            customer,
+            orders: own().map(|order| order.id).collect(),
+            reservations: confirmed.chain(named.iter().copied()).collect(),
+        };
+        let reservations = self
+            .state
+            .reservations
+            .values()
+            .filter(|row| subjects.own_reservation(row) && row.without(fields).is_some());
+        let (keys, has_all_keys) = self.plan_keys(&subjects, fields)?;
+        let mut erase = Erase {
+            fields,
+            orders: Vec::new(),
+            reservations: reservations.map(|row| row.id).take(ERASED_PER_ENTRY).collect(),
+            keys,
+            found_at: (self.state.level >= STOCK_AND_MONEY).then(|| self.index()),
+        };
+        let is_complete = has_all_keys && erase.reservations.len() < ERASED_PER_ENTRY;
+        if is_complete {
+            let erased = |row| erased_order(row, fields, is_former(row));
+            erase.orders = orders.iter().filter_map(erased).collect();
+        }
+        Ok((erase, is_complete))
+    }
+
+    /// The first idempotency records that have data of these subjects, and whether they are all.
+    fn plan_keys(
+        &self,
+        subjects: &Subjects<'_>,
+        fields: PersonalFields,
+    ) -> Result<(Vec<u64>, bool)> {
+        let (mut numbers, mut chunks) = (Vec::new(), 0);
+        for chunk in self.state.keys.chunks_with(subjects) {
+            let Chunk { first, rows } = match self.state.keys.chunk(chunk, Some(&self.history)) {
+                // Its records were pruned after this view.
+                Err(Error::Gone { .. }) => continue,
+                read => read?,
+            };
+            let theirs = (first..).zip(&rows).filter(|(_, KeyRecord { outcome, .. })| {
+                subjects.own(outcome) && outcome.without(fields).is_some()
+            });
+            let before = numbers.len();
+            numbers.extend(theirs.map(|(number, _)| number).take(ERASED_PER_ENTRY - before));
+            chunks += usize::from(numbers.len() > before);
+            if numbers.len() == ERASED_PER_ENTRY || chunks == KEY_CHUNKS_PER_PLAN {
+                return Ok((numbers, false));
+            }
+        }
+        Ok((numbers, true))
+    }
+}
+
+/// `None` if the order has lost these fields already.
+fn erased_order(row: &FullOrder, fields: PersonalFields, is_former: bool) -> Option<ErasedOrder> {
+    let amendment = row.amendment.as_deref().cloned().unwrap_or_else(Amendment::default);
+    if amendment.clone().without(fields, is_former) == amendment {
+        return None;
+    }
+    let erased = row.order.without(fields.for_order(is_former));
+    let hash_change = erased.map_or(0, |erased| erased.hash().wrapping_sub(row.order.hash()));
+    Some(ErasedOrder { order: row.order.id, before: amendment.erased, hash_change, is_former })
+}

@@ -1,0 +1,95 @@
+//! The way of sold units to the customer: they wait for stock, are allocated on the shelf, and are
+//! shipped. `docs/internals/stock-and-money.md` has the model.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{ItemId, LogIndex, LogTimeMs};
+
+/// The most shipments of one order, besides the one that completes it. Part of the effect of
+/// commands, so it never changes.
+pub const SHIPMENTS_MAX: usize = 100;
+
+/// When sold units leave the shelf.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StockPolicy {
+    /// Whether the units of new orders stay on hand until they are shipped. Otherwise they leave
+    /// the shelf with the sale, or with their arrival.
+    pub commits: bool,
+    /// The most orders with unshipped units. They stay in memory.
+    pub open_order_limit: u64,
+}
+
+impl Default for StockPolicy {
+    fn default() -> Self {
+        Self { commits: false, open_order_limit: 1_000_000 }
+    }
+}
+
+/// The unshipped units of an order line.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct OpenLine {
+    /// Position of the line, from 0.
+    pub line: u32,
+    /// The item's number.
+    pub item: ItemId,
+    /// Units on the shelf.
+    pub allocated: u64,
+    /// Units that wait for stock.
+    pub waiting: u64,
+}
+
+impl OpenLine {
+    /// Whether it has units.
+    pub(crate) fn is_open(&self) -> bool {
+        self.allocated > 0 || self.waiting > 0
+    }
+}
+
+/// Units of an order that left the shelf together.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Shipment {
+    /// The position of each line, and its units.
+    pub lines: Vec<(u32, u64)>,
+    /// The client's own reference, such as a tracking number.
+    pub reference: Option<Arc<str>>,
+    /// Log index of the shipment.
+    pub index: LogIndex,
+    /// Log time of the shipment.
+    pub at_ms: LogTimeMs,
+}
+
+/// How far an order is on its way.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Fulfillment {
+    /// Some units wait for stock.
+    Waiting,
+    /// All unshipped units are on the shelf.
+    Ready,
+    /// Its shipments have all units.
+    Shipped,
+}
+
+impl Fulfillment {
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Waiting => "waiting",
+            Self::Ready => "ready",
+            Self::Shipped => "shipped",
+        }
+    }
+
+    /// The state of an order with these unshipped lines; `None` without any.
+    pub(crate) fn of_open(lines: &[OpenLine]) -> Option<Self> {
+        match lines.iter().any(|line| line.waiting > 0) {
+            true => Some(Self::Waiting),
+            false => (!lines.is_empty()).then_some(Self::Ready),
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! An order with all that has happened to it since its sale.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Amendment, Cancellation, Fulfillment, LogIndex, Metadata, Money, OpenLine, Order, OrderId,
+    Return, Sale,
+};
+use crate::{Result, packed::cold_amendments::AmendmentReader, query::View, state::State};
+
+/// An order with its later changes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FullOrder {
+    /// The sale.
+    pub order: Arc<Order>,
+    /// The changes since, except for the cancellation.
+    pub amendment: Option<Arc<Amendment>>,
+    /// The cancellation.
+    pub cancellation: Option<Arc<Cancellation>>,
+}
+
+/// What has become of the units of an order line.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LineProgress {
+    /// Units that wait for stock.
+    pub waiting: u64,
+    /// Units in shipments.
+    pub shipped: u64,
+    /// Units that the customer has returned.
+    pub returned: u64,
+}
+
+/// The parts of an order that later changes overwrite, as they were after one change. Returns,
+/// shipments and the cancellation are only added, so their log indexes tell which ones it had.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Revision {
+    /// The order's number.
+    pub order: OrderId,
+    /// The order's version.
+    pub version: LogIndex,
+    pub(crate) label: Option<Arc<str>>,
+    pub(crate) metadata: Option<Metadata>,
+    pub(crate) customer: Option<Option<Arc<str>>>,
+    pub(crate) reference: Option<Option<Arc<str>>>,
+    /// The lines with waiting units.
+    pub(crate) waiting: Vec<OpenLine>,
+}
+
+impl Revision {
+    pub(crate) fn of(amendment: Amendment, version: LogIndex) -> Self {
+        let Amendment { order, label, metadata, customer, reference, open, .. } = amendment;
+        let waiting = open.iter().filter(|line| line.waiting > 0).copied().collect();
+        Self { order, version, label, metadata, customer, reference, waiting }
+    }
+}
+
+impl FullOrder {
+    /// An order as it was at its sale.
+    pub fn as_placed(order: Arc<Order>) -> Self {
+        let amendment = order.backordered.as_ref().and_then(|_| Amendment::of_sale(&order));
+        Self { order, amendment: amendment.map(Arc::new), cancellation: None }
+    }
+
+    /// The order without the returns, shipments and cancellation after a log index.
+    #[must_use]
+    pub fn until(self, index: LogIndex) -> Self {
+        let amendment = self.amendment.map(|mut amendment| {
+            let changed = Arc::make_mut(&mut amendment);
+            changed.returns.retain(|one| one.index <= index);
+            changed.shipments.retain(|one| one.index <= index);
+            changed.index = changed.index.min(index);
+            amendment
+        });
+        let cancellation = self.cancellation.filter(|one| one.index <= index);
+        Self { order: self.order, amendment, cancellation }
+    }
+
+    /// The order as it was after a change.
+    #[must_use]
+    pub fn at(self, revision: &Revision) -> Self {
+        let Revision { order, version, label, metadata, customer, reference, waiting } =
+            revision.clone();
+        let until = self.until(version);
+        let amendment = Amendment {
+            order,
+            index: version,
+            label,
+            metadata,
+            customer,
+            reference,
+            open: waiting,
+            ..until.amendment.map(Arc::unwrap_or_clone).unwrap_or_default()
+        };
+        Self { amendment: Some(Arc::new(amendment)), ..until }
+    }
+
+    /// The log index of the last change.
+    pub fn version(&self) -> LogIndex {
+        let amended = self.amendment.as_ref().map(|amendment| amendment.index);
+        let cancelled = self.cancellation.as_ref().map(|cancellation| cancellation.index);
+        amended.max(cancelled).unwrap_or(0).max(self.order.index)
+    }
+
+    /// The current customer.
+    pub fn customer(&self) -> Option<&str> {
+        let corrected = self.amendment.as_ref().and_then(|row| row.customer.as_ref());
+        corrected.unwrap_or(&self.order.customer).as_deref()
+    }
+
+    /// The current reference.
+    pub fn reference(&self) -> Option<&str> {
+        let corrected = self.amendment.as_ref().and_then(|row| row.reference.as_ref());
+        corrected.unwrap_or(&self.order.reference).as_deref()
+    }
+
+    /// The current metadata.
+    pub fn metadata(&self) -> &Metadata {
+        let changed = self.amendment.as_ref().and_then(|row| row.metadata.as_ref());
+        changed.unwrap_or(&self.order.metadata)
+    }
+
+    /// The current label.
+    pub fn label(&self) -> Option<&str> {
+        self.amendment.as_ref()?.label.as_deref()
+    }
+
+    /// The returns and refunds, oldest first.
+    pub fn returns(&self) -> &[Return] {
+        self.amendment.as_ref().map_or(&[], |row| &row.returns)
+    }
+
+    /// The progress of each line. Empty if nothing has happened to any.
+    pub fn progress(&self) -> Vec<LineProgress> {
+        let items = || self.order.lines.iter().map(|line| line.item);
+        self.amendment.as_ref().map_or_else(Vec::new, |row| row.progress(items()))
+    }
+
+    /// How far the order is on its way. `None` if it is cancelled, or has nothing to ship and
+    /// nothing to wait for.
+    pub fn fulfillment(&self, progress: &[LineProgress]) -> Option<Fulfillment> {
+        if self.cancellation.is_some() {
+            return None;
+        }
+        if progress.iter().any(|line| line.waiting > 0) {
+            return Some(Fulfillment::Waiting);
+        }
+        let shipped = progress.iter().map(|line| line.shipped).chain(std::iter::repeat(0));
+        let mut lines = self.order.lines.iter().zip(shipped);
+        self.order.commits.then(|| {
+            match lines.all(|(line, shipped)| line.is_untracked || shipped == line.quantity) {
+                true => Fulfillment::Shipped,
+                false => Fulfillment::Ready,
+            }
+        })
+    }
+
+    /// The amounts of one of its returns.
+    pub fn refund_of(&self, one: &Return) -> Money {
+        one.refund(self.order.paid())
+    }
+
+    /// The amounts that its cancellation has refunded.
+    pub fn cancel_refund(&self) -> Option<Money> {
+        let cancellation = self.cancellation.as_ref()?;
+        Some(cancellation.refund.unwrap_or_else(|| {
+            let earlier = self.returns().iter().filter(|one| one.index < cancellation.index);
+            Sale::of(&self.order).left_after(earlier)
+        }))
+    }
+}
+
+impl State {
+    /// An order with its later changes, if it exists and needs no disk.
+    pub fn recent_order(&self, id: OrderId) -> Option<FullOrder> {
+        let order = Arc::clone(self.orders.get(self.order_row(id)?)?);
+        let cancellation = match self.cancelled.get(&id) {
+            Some(row) => Some(Arc::clone(self.cancellations.get(*row)?)),
+            None => None,
+        };
+        Some(FullOrder { order, amendment: self.amendments.get(id).cloned(), cancellation })
+    }
+}
+
+impl View {
+    /// An order with its later changes. May wait for the disk.
+    pub fn full_order(&self, id: OrderId) -> Result<Option<FullOrder>> {
+        let Some(order) = self.order(id)? else { return Ok(None) };
+        let amendment = AmendmentReader::new(self).get(id)?;
+        Ok(Some(FullOrder { order, amendment, cancellation: self.cancellation(id)? }))
+    }
+
+    /// Whether [`full_order`](Self::full_order) needs no disk.
+    pub fn is_in_memory(&self, id: OrderId) -> bool {
+        let state = &self.state;
+        state.is_recent_order(id)
+            && state.cancelled.get(&id).is_none_or(|row| *row >= state.cancellations.base())
+    }
+}

@@ -1,0 +1,298 @@
+//! Finds the stored orders that have the numbers of an import.
+//!
+//! That can lead to a chunk for each of its orders. So its proposer searches them, and `apply`
+//! continues that search in the orders that were added since.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    ops::Range,
+};
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    booked::{self, BookedRow},
+    review,
+};
+use crate::{
+    Error, Result,
+    disk::{Level, Since, codec},
+    model::{
+        Imported, LogIndex, LogTimeMs, Money, OVERLAPPING_IMPORTS, Order, OrderId, PastOrder,
+        same_dates,
+    },
+    packed::{CHUNK_ROWS, History},
+    query::{OrderLocation, View, journal::EntryKind},
+    state::State,
+};
+
+/// The feature level from which a command carries the result of its proposer's search.
+const SEARCHED_IMPORTS: Level = Level::new(12);
+/// The imports whose search is kept for their retries.
+const SEARCHES_KEPT: usize = 4;
+
+/// What an import compares of an order of the store. None of it ever changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StoredOrder {
+    pub(crate) id: OrderId,
+    pub(crate) index: LogIndex,
+    pub(crate) date_ms: LogTimeMs,
+    /// The payment, and the refunds that were imported with it.
+    pub(crate) payments: (Money, Vec<(EntryKind, Money)>),
+}
+
+impl StoredOrder {
+    pub(crate) fn of(order: &Order) -> Self {
+        let refunds = order.imported.iter().flat_map(|imported| &imported.refunds);
+        let payments = (order.paid(), refunds.map(|refund| (refund.kind, refund.money)).collect());
+        Self { id: order.id, index: order.index, date_ms: order.date_ms(), payments }
+    }
+}
+
+/// What the store has of an order of a command.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Known {
+    /// The order that it is. From [`OVERLAPPING_IMPORTS`] on, only if this store has exported it.
+    pub(crate) order: Option<StoredOrder>,
+    /// `None` below that level.
+    #[serde(with = "Since::<13>")]
+    pub(crate) rows: Option<Vec<BookedRow>>,
+}
+
+/// The result of a search in the first rows of the orders. It holds in every later state.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Searched {
+    rows: u64,
+    known: Known,
+}
+
+/// The newest searches of a proposer, by the hash of their orders. A search can take longer than an
+/// attempt of its request may, so the next attempt continues it.
+#[derive(Debug, Default)]
+pub struct Searches(VecDeque<(u128, Vec<Searched>)>);
+
+impl Searches {
+    /// Searches a view for the orders of an import, and adds the results to them, if the feature
+    /// level allows that. May wait for the disk.
+    pub fn search(&mut self, view: &View, orders: &mut [PastOrder]) -> Result<()> {
+        if view.state.level < SEARCHED_IMPORTS {
+            return Ok(());
+        }
+        let hash = codec::hash_of(0, &*orders);
+        let place = self.0.iter().position(|(other, _)| *other == hash);
+        if let Some((_, earlier)) = place.and_then(|place| self.0.remove(place)) {
+            for (order, result) in orders.iter_mut().zip(earlier) {
+                order.searched = Some(result);
+            }
+        }
+        let (rows, found) = (view.state.orders.next(), search_view(view, orders)?);
+        let results: Vec<_> = found.into_iter().map(|known| Searched { rows, known }).collect();
+        for (order, mut result) in orders.iter_mut().zip(results.clone()) {
+            review::later_changes(view, order, &mut result.known)?;
+            order.searched = Some(result);
+        }
+        self.0.push_front((hash, results));
+        self.0.truncate(SEARCHES_KEPT);
+        Ok(())
+    }
+}
+
+/// The result of an earlier search, unless the level has changed the rules since.
+fn searched(order: &PastOrder, level: Level) -> Option<&Searched> {
+    let is_valid = |found: &&Searched| found.known.rows.is_some() || level < OVERLAPPING_IMPORTS;
+    order.searched.as_ref().filter(is_valid)
+}
+
+/// The first row that was not searched for all of these orders.
+pub(crate) fn unsearched_from(orders: &[PastOrder], level: Level) -> u64 {
+    let rows = orders.iter().map(|order| searched(order, level).map_or(0, |found| found.rows));
+    rows.min().unwrap_or(u64::MAX)
+}
+
+/// The orders of a command, each with the order of the store that it is.
+pub(crate) struct Matches<'a> {
+    orders: &'a [PastOrder],
+    /// The positions of the orders by their keys, with and without the draft form.
+    positions: BTreeMap<(u64, bool), Vec<usize>>,
+    found: Vec<Known>,
+    /// Whether customers are compared. `apply` must not do that with stored orders, because each
+    /// replica removes an erased customer from them at another time.
+    sees_customers: bool,
+}
+
+/// Like [`find`], with the proposer's [`review`].
+pub(crate) fn find_in_view(view: &View, orders: &[PastOrder]) -> Result<Vec<Known>> {
+    let mut found = search_view(view, orders)?;
+    for (wanted, found) in orders.iter().zip(&mut found) {
+        review::later_changes(view, wanted, found)?;
+    }
+    Ok(found)
+}
+
+fn search_view(view: &View, orders: &[PastOrder]) -> Result<Vec<Known>> {
+    search(&view.state, Some(&view.history), orders, Some(view))
+}
+
+/// Finds the orders that a state has already. The result does not depend on the rows that are in
+/// memory. May wait for the disk.
+pub(crate) fn find(
+    state: &State,
+    history: Option<&History>,
+    orders: &[PastOrder],
+) -> Result<Vec<Known>> {
+    search(state, history, orders, None)
+}
+
+fn search(
+    state: &State,
+    history: Option<&History>,
+    orders: &[PastOrder],
+    proposer: Option<&View>,
+) -> Result<Vec<Known>> {
+    let history = || history.ok_or(Error::Gone { what: "the history" });
+    let first_row = unsearched_from(orders, state.level);
+    let known = orders.iter().map(|order| match searched(order, state.level) {
+        Some(found) => found.known.clone(),
+        None => Known { order: None, rows: (state.level >= OVERLAPPING_IMPORTS).then(Vec::new) },
+    });
+    let sees_customers = proposer.is_some();
+    let mut matches = Matches { sees_customers, ..Matches::new(orders, known.collect()) };
+    let mut exported: Vec<_> = orders.iter().map(PastOrder::exported_as).zip(0..).collect();
+    // Neighbours share a cached chunk.
+    exported.sort_unstable();
+    for (exported, position) in exported {
+        let Some((id, index)) = exported else { continue };
+        if state.order_row(id).is_none_or(|row| row < first_row) {
+            continue;
+        }
+        let own = match state.find_order(id) {
+            OrderLocation::Missing => None,
+            OrderLocation::InMemory(order) => Some(order),
+            packed @ OrderLocation::InHistory { .. } => packed.load(history()?)?,
+        };
+        // A store that was restored gives numbers and indexes a second time.
+        let PastOrder { placed_ms, expected_total_cents, is_draft, .. } = orders[position];
+        let own = own.filter(|own| {
+            if is_draft {
+                return own.index == index && same_dates(placed_ms).contains(&own.date_ms());
+            }
+            (own.index, own.date_ms() / 1000) == (index, placed_ms / 1000)
+                && expected_total_cents.is_none_or(|cents| cents == own.paid_cents())
+        });
+        if let Some(own) = own {
+            matches.found[position].order = Some(StoredOrder::of(&own));
+        }
+    }
+    if state.order_fields.imported {
+        if state.orders.base() > first_row {
+            let chunks = first_row / CHUNK_ROWS..state.orders.base() / CHUNK_ROWS;
+            matches.search_packed(history()?, chunks, proposer)?;
+        }
+        state.orders.from(first_row).try_for_each(|order| matches.offer_stored(order, proposer))?;
+    }
+    Ok(matches.found)
+}
+
+impl<'a> Matches<'a> {
+    /// Begins with the result of [`find`].
+    pub(crate) fn new(orders: &'a [PastOrder], mut found: Vec<Known>) -> Self {
+        let mut positions: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+        for (position, order) in orders.iter().enumerate() {
+            for is_draft in [false, true] {
+                let key = (Imported::key_of(order, is_draft), is_draft);
+                positions.entry(key).or_default().push(position);
+            }
+        }
+        found.resize_with(orders.len(), Known::default);
+        Self { orders, positions, found, sees_customers: true }
+    }
+
+    fn search_packed(
+        &mut self,
+        history: &History,
+        chunks: Range<u64>,
+        proposer: Option<&View>,
+    ) -> Result<()> {
+        let mut wanted = Vec::new();
+        for ((key, _), positions) in &self.positions {
+            let keys = Imported::filter_keys(*key);
+            for &position in positions {
+                let (order, found) = (&self.orders[position], &self.found[position]);
+                let dates = order.misread_ms.into_iter().chain([order.placed_ms]);
+                wanted.extend(dates.map(|ms| (same_dates(ms), false, keys)));
+                let further = proposer.and_then(|_| review::further_dates(order));
+                let refunds = booked::refund_dates(order).into_iter().chain(further);
+                let refunds = refunds.filter(|_| found.rows.is_some());
+                wanted.extend(refunds.map(|dates| (dates, true, keys)));
+            }
+        }
+        let dates = || wanted.iter().map(|(dates, ..)| dates);
+        let start = dates().map(|dates| dates.start).min().unwrap_or(0);
+        let all_dates = start..dates().map(|dates| dates.end).max().unwrap_or(0);
+        let summaries = (0..chunks.end).zip(history.index().orders());
+        for (number, summary) in summaries.filter(|(number, _)| chunks.contains(number)) {
+            let Some(span) = summary.imported.filter(|span| span.has_rows_in(&all_dates)) else {
+                continue;
+            };
+            let may_have = |(dates, of_refunds, keys): &(Range<LogTimeMs>, bool, [u64; 2])| {
+                (span.has_sales_in(dates) || *of_refunds && span.has_rows_in(dates))
+                    && keys.iter().all(|key| summary.filter.may_contain(*key))
+            };
+            if wanted.iter().any(may_have) {
+                history
+                    .order_chunk(number)?
+                    .rows
+                    .iter()
+                    .try_for_each(|order| self.offer_stored(order, proposer))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn offer_stored(&mut self, order: &Order, proposer: Option<&View>) -> Result<()> {
+        for position in self.offer(order) {
+            if let (Some(view), Some(rows)) = (proposer, &mut self.found[position].rows) {
+                review::stored_order(view, &self.orders[position], order, rows)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Records an order of the store for those with its number. Returns the positions of those
+    /// whose rows did not have it before.
+    pub(crate) fn offer(&mut self, order: &Order) -> Vec<usize> {
+        let mut offered = Vec::new();
+        let Some(imported) = &order.imported else { return offered };
+        let key = (imported.key, imported.is_draft());
+        for &position in self.positions.get(&key).into_iter().flatten() {
+            let (wanted, found) = (&self.orders[position], &mut self.found[position]);
+            if let Some(rows) = &mut found.rows {
+                // Orders come by ascending number, and a continued search offers some again.
+                if rows.last().is_none_or(|last| last.order < order.id) {
+                    booked::add(rows, wanted, (order, imported), self.sees_customers);
+                    offered.push(position);
+                }
+                continue;
+            }
+            // The first one with the same date counts, or else the first with the misread date.
+            let found = &mut found.order;
+            let is_at = |ms| same_dates(ms).contains(&order.date_ms());
+            let is_better = match found {
+                Some(found) => {
+                    !same_dates(wanted.placed_ms).contains(&found.date_ms)
+                        && is_at(wanted.placed_ms)
+                }
+                None => wanted.misread_ms.into_iter().chain([wanted.placed_ms]).any(is_at),
+            };
+            if is_better {
+                *found = Some(StoredOrder::of(order));
+            }
+        }
+        offered
+    }
+
+    /// What the store has of the order at a position.
+    pub(crate) fn get(&self, position: usize) -> &Known {
+        &self.found[position]
+    }
+}

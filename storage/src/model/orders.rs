@@ -1,0 +1,241 @@
+//! Orders and their cancellations.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Amendment, Charged, Currency, Imported, ImportedKind, ItemId, LogIndex, LogTimeMs, Metadata,
+    Money, OrderId, RecordKind, ReservationId, record_hash,
+};
+use crate::disk::{Since, draft};
+
+/// The status of an order. It is derived from the cancellations, because an order's record never
+/// changes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OrderStatus {
+    /// Sold.
+    Placed,
+    /// Cancelled.
+    Cancelled,
+}
+
+impl OrderStatus {
+    /// All names in the API.
+    pub const NAMES: [&str; 2] = ["placed", "cancelled"];
+
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Placed => "placed",
+            Self::Cancelled => "cancelled",
+        }
+    }
+
+    /// The status with this name.
+    pub fn parse(name: &str) -> Option<Self> {
+        [Self::Placed, Self::Cancelled].into_iter().find(|status| status.as_str() == name)
+    }
+}
+
+/// A sale, with the titles and prices at that time.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Order {
+    /// The order's number.
+    pub id: OrderId,
+    /// The items sold, in the order in which the request first named them. An item has one line,
+    /// unless the request has kept its lines apart.
+    pub lines: Vec<OrderLine>,
+    /// Sum of the lines in cents, at the prices of the catalog.
+    pub total_cents: u64,
+    /// The customer.
+    pub customer: Option<Arc<str>>,
+    /// The client's own reference.
+    pub reference: Option<Arc<str>>,
+    /// Log index of the sale.
+    pub index: LogIndex,
+    /// Log time of the sale, or of its import; see [`Order::date_ms`].
+    pub placed_ms: LogTimeMs,
+    /// The reservation that was confirmed by this order.
+    pub reservation: Option<ReservationId>,
+    /// The amounts that the shop gave. `None`: the customer pays the prices of the catalog.
+    #[serde(with = "Since::<4>")]
+    pub charged: Option<Box<Charged>>,
+    /// The currency of the store at the time of the sale.
+    #[serde(with = "Since::<4>")]
+    pub currency: Option<Currency>,
+    /// The shop's own strings.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
+    /// Whether its units stay on hand until they are shipped.
+    #[serde(with = "Since::<8>")]
+    pub commits: bool,
+    /// The units of each line that were not in stock at the sale. `None` if all were.
+    #[serde(with = "Since::<8>")]
+    pub backordered: Option<Box<[u64]>>,
+    /// Its own dates, if it is from the time before the store.
+    #[serde(with = "Since::<9>")]
+    pub imported: Option<Box<Imported>>,
+}
+
+impl Order {
+    /// The date of the sale.
+    pub fn date_ms(&self) -> LogTimeMs {
+        self.imported.as_ref().map_or(self.placed_ms, |imported| imported.placed_ms)
+    }
+
+    /// Whether it is the imported refund of a sale that the store does not have.
+    pub(crate) fn is_credit_note(&self) -> bool {
+        self.imported.as_ref().is_some_and(|imported| match imported.kind {
+            ImportedKind::Sale => false,
+            ImportedKind::CreditNote => true,
+            ImportedKind::Draft => self.paid_cents() == 0 && !imported.refunds.is_empty(),
+        })
+    }
+
+    /// Its share of the state hash. An order keeps the hash with which it was stored.
+    pub(crate) fn hash(&self) -> u128 {
+        let hash = || record_hash(RecordKind::Order, self);
+        match &self.imported {
+            Some(imported) if imported.is_draft() => draft::with(9, hash),
+            _ => hash(),
+        }
+    }
+
+    /// The total that the customer pays, in cents.
+    pub fn paid_cents(&self) -> u64 {
+        self.charged.as_ref().map_or(self.total_cents, |charged| charged.total_cents)
+    }
+
+    /// The total that the customer pays, with its tax.
+    pub fn paid(&self) -> Money {
+        let tax_cents = self.charged.as_ref().map_or(0, |charged| charged.order.tax_cents);
+        Money { cents: self.paid_cents(), tax_cents }
+    }
+}
+
+/// The optional fields that at least one order has had. Exports have columns for these only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UsedFields {
+    /// [`Order::charged`].
+    pub charged: bool,
+    /// [`Order::currency`].
+    pub currency: bool,
+    /// [`Order::metadata`].
+    pub metadata: bool,
+    /// [`Amendment::label`].
+    pub label: bool,
+    /// [`Amendment::returns`].
+    pub returns: bool,
+    /// [`Currency::decimals`] other than two.
+    #[serde(with = "Since::<8>")]
+    pub currency_decimals: bool,
+    /// [`OrderLine::sku`].
+    #[serde(with = "Since::<8>")]
+    pub sku: bool,
+    /// [`ChargedLine::tax_cents`](crate::model::ChargedLine::tax_cents).
+    #[serde(with = "Since::<8>")]
+    pub line_tax: bool,
+    /// [`Order::commits`] or [`Order::backordered`].
+    #[serde(with = "Since::<8>")]
+    pub fulfillment: bool,
+    /// [`Order::imported`].
+    #[serde(with = "Since::<9>")]
+    pub imported: bool,
+}
+
+impl UsedFields {
+    /// Adds the fields of an order.
+    pub(crate) fn add(&mut self, order: &Order) {
+        self.charged |= order.charged.is_some();
+        self.currency |= order.currency.is_some();
+        self.currency_decimals |=
+            Currency::decimals_of(order.currency) != Currency::DECIMALS_DEFAULT;
+        self.metadata |= !order.metadata.is_empty();
+        self.sku |= order.lines.iter().any(|line| line.sku.is_some());
+        self.line_tax |= order.charged.as_ref().is_some_and(|charged| charged.has_line_tax());
+        self.fulfillment |= order.commits || order.backordered.is_some();
+        self.imported |= order.imported.is_some();
+    }
+
+    /// Adds the fields of an amended order.
+    pub(crate) fn amend(&mut self, amendment: &Amendment) {
+        self.metadata |= amendment.metadata.as_ref().is_some_and(|metadata| !metadata.is_empty());
+        self.label |= amendment.label.is_some();
+        self.returns |= !amendment.returns.is_empty();
+    }
+
+    /// Whether these can be the fields of a state whose orders and amendments have the `current`
+    /// ones. Labels and metadata may have been removed since.
+    pub(crate) fn include(self, current: Self) -> bool {
+        let metadata = self.metadata || current.metadata;
+        let label = self.label || current.label;
+        self == Self { metadata, label, ..current }
+    }
+}
+
+/// One line of an [`Order`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrderLine {
+    /// The item's number.
+    pub item: ItemId,
+    /// Title at the time of the sale.
+    #[serde(with = "crate::disk::texts::numbered")]
+    pub title: Arc<str>,
+    /// Units sold.
+    pub quantity: u64,
+    /// Price of a unit in the catalog at the time of the sale, in cents.
+    pub unit_price_cents: u64,
+    /// The SKU at the time of the sale.
+    #[serde(with = "Since::<8>")]
+    pub sku: Option<LineSku>,
+    /// Whether it has taken no units from the stock.
+    #[serde(with = "Since::<8>")]
+    pub is_untracked: bool,
+}
+
+impl OrderLine {
+    /// The SKU at the time of the sale.
+    pub fn sku(&self) -> Option<&str> {
+        self.sku.as_ref().map(|sku| &*sku.0)
+    }
+}
+
+/// The SKU in an [`OrderLine`]. Like the title, a packed record has it once.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LineSku(#[serde(with = "crate::disk::texts::numbered")] Arc<str>);
+
+impl From<Arc<str>> for LineSku {
+    fn from(sku: Arc<str>) -> Self {
+        Self(sku)
+    }
+}
+
+/// The cancellation of an order. The order's record stays as it is.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cancellation {
+    /// The order's number.
+    pub order: OrderId,
+    /// The client's reason.
+    pub reason: Option<Arc<str>>,
+    /// Log index of the cancellation.
+    pub index: LogIndex,
+    /// Log time of the cancellation.
+    pub at_ms: LogTimeMs,
+    /// The refunded amounts. `None` for a cancellation from before the journal.
+    #[serde(with = "Since::<8>")]
+    pub refund: Option<Money>,
+    /// The currency of the order, for the journal.
+    #[serde(with = "Since::<8>")]
+    pub currency: Option<Currency>,
+    /// Its own date, if it was imported with its order.
+    #[serde(with = "Since::<9>")]
+    pub imported_ms: Option<LogTimeMs>,
+}
+
+impl Cancellation {
+    /// The date of the cancellation.
+    pub fn date_ms(&self) -> LogTimeMs {
+        self.imported_ms.unwrap_or(self.at_ms)
+    }
+}

@@ -1,0 +1,304 @@
+//! The refund for returned units, unless the shop gives another amount.
+//!
+//! It is the returned share of what the customer paid for the goods. The share of a line is its
+//! total × returned units / sold units. A discount on the whole order, and a tax that was added to
+//! the prices, are shared in the same proportion. Shipping is not refunded. All divisions round
+//! down, and apply to all returns together, so that the refunds add up exactly once everything is
+//! returned.
+//!
+//! If the lines have taxes of their own, each unit refunds its share of the tax of its line.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Amendment, CancelOrder, Currency, ItemId, LineProgress, LogIndex, Metadata, Order,
+    RefundAmounts, Rejection, Return,
+};
+
+/// An amount with its tax.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Money {
+    /// The amount, in cents.
+    pub cents: u64,
+    /// The tax in it, in cents.
+    pub tax_cents: u64,
+}
+
+impl Money {
+    pub(crate) fn plus(self, other: Self) -> Self {
+        let cents = self.cents.saturating_add(other.cents);
+        Self { cents, tax_cents: self.tax_cents.saturating_add(other.tax_cents) }
+    }
+
+    fn minus(self, other: Self) -> Self {
+        let cents = self.cents.saturating_sub(other.cents);
+        Self { cents, tax_cents: self.tax_cents.saturating_sub(other.tax_cents) }
+    }
+
+    /// The tax in a part of the amount, in proportion.
+    pub(crate) fn tax_in(self, cents: u64) -> u64 {
+        proportion(self.tax_cents, cents.into(), self.cents.into())
+    }
+
+    /// A refund from this rest of a payment: the amounts of the request, or else those of the
+    /// `share`, as far as they are left.
+    pub(crate) fn refund(self, amounts: RefundAmounts, share: Self) -> Result<Self, Rejection> {
+        let cents = amounts.cents.unwrap_or(share.cents.min(self.cents));
+        let Some(rest) = self.cents.checked_sub(cents) else {
+            return Err(Rejection::RefundTooHigh { refund_cents: cents, left_cents: self.cents });
+        };
+        // The last refund has all the tax that is left.
+        let most = if rest == 0 { self.tax_cents } else { self.tax_cents.min(cents) };
+        let tax_cents = match amounts.tax_cents {
+            Some(tax_cents) if tax_cents > most => {
+                return Err(Rejection::TaxTooHigh { item: None, tax_cents, amount_cents: most });
+            }
+            Some(tax_cents) => tax_cents,
+            None => {
+                let usual = if share.cents > 0 { share } else { self }.tax_in(cents);
+                usual.max(self.tax_cents.saturating_sub(rest)).min(most)
+            }
+        };
+        Ok(Self { cents, tax_cents })
+    }
+}
+
+/// `cents` × `part` / `whole`, rounded down; 0 if the whole is.
+fn proportion(cents: u64, part: u128, whole: u128) -> u64 {
+    let share = u128::from(cents).saturating_mul(part).checked_div(whole);
+    share.map_or(0, |cents| u64::try_from(cents).unwrap_or(u64::MAX))
+}
+
+/// The facts of a sale that a return depends on. They never change.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sold {
+    /// Log index of the sale.
+    pub index: LogIndex,
+    /// The lines.
+    pub lines: Vec<SoldLine>,
+    /// The total that the customer paid, in cents.
+    pub paid_cents: u64,
+    /// The total without shipping, in cents.
+    pub goods_cents: u64,
+}
+
+/// A line of a [`Sold`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SoldLine {
+    /// The item's number.
+    pub item: ItemId,
+    /// Units sold.
+    pub quantity: u64,
+    /// The total of the line, in cents.
+    pub total_cents: u64,
+}
+
+impl Sold {
+    /// The facts of an order.
+    pub fn of(order: &Order) -> Self {
+        let charged = order.charged.as_deref();
+        let lines = order.lines.iter().enumerate().map(|(position, line)| {
+            let total_cents = match charged.and_then(|charged| charged.lines.get(position)) {
+                Some(paid) => paid.total_cents(line.quantity).unwrap_or(0),
+                None => line.quantity.saturating_mul(line.unit_price_cents),
+            };
+            SoldLine { item: line.item, quantity: line.quantity, total_cents }
+        });
+        let shipping_cents = charged.map_or(0, |charged| charged.order.shipping_cents);
+        let paid_cents = order.paid_cents();
+        Self {
+            index: order.index,
+            lines: lines.collect(),
+            paid_cents,
+            goods_cents: paid_cents.saturating_sub(shipping_cents),
+        }
+    }
+
+    /// The share of an amount that these units of each line have in the totals of the lines.
+    fn share_of(&self, cents: u64, units: &[u64]) -> u64 {
+        let (mut all, mut share) = (0u128, 0u128);
+        for (line, units) in self.lines.iter().zip(units) {
+            let total = u128::from(line.total_cents);
+            all = all.saturating_add(total);
+            let quantity = u128::from(line.quantity.max(1));
+            share = share.saturating_add(total * u128::from(*units) / quantity);
+        }
+        proportion(cents, share, all)
+    }
+}
+
+/// The sale that a change of an order refers to.
+#[derive(Debug, Default)]
+pub(crate) struct Sale {
+    pub(crate) sold: Sold,
+    pub(crate) metadata: Metadata,
+    /// `None` if the facts are from a command. Such an order has no taxes by line, and its units
+    /// have left the shelf.
+    pub(crate) order: Option<Arc<Order>>,
+}
+
+impl From<&CancelOrder> for Sale {
+    fn from(cancel: &CancelOrder) -> Self {
+        let line = |&(item, quantity)| SoldLine { item, quantity, total_cents: 0 };
+        let lines = cancel.lines.iter().map(line).collect();
+        let sold = Sold { index: cancel.placed_index, lines, ..Sold::default() };
+        Self { sold, ..Self::default() }
+    }
+}
+
+impl Sale {
+    pub(crate) fn of(order: &Arc<Order>) -> Self {
+        let (sold, metadata) = (Sold::of(order), order.metadata.clone());
+        Self { sold, metadata, order: Some(Arc::clone(order)) }
+    }
+
+    pub(crate) fn currency(&self) -> Option<Currency> {
+        self.order.as_ref()?.currency
+    }
+
+    /// Whether a line has taken units from the stock.
+    pub(crate) fn is_tracked(&self, position: usize) -> bool {
+        self.order.as_ref().is_none_or(|order| !order.lines[position].is_untracked)
+    }
+
+    /// Whether the units of a line leave the shelf by shipments.
+    pub(crate) fn ships(&self, position: usize) -> bool {
+        self.order.as_ref().is_some_and(|order| order.commits) && self.is_tracked(position)
+    }
+
+    pub(crate) fn progress(&self, amendment: &Amendment) -> Vec<LineProgress> {
+        amendment.progress(self.sold.lines.iter().map(|line| line.item))
+    }
+
+    /// The units of a line that a cancellation gives back to the stock.
+    pub(crate) fn cancelled_units(&self, position: usize, progress: &LineProgress) -> u64 {
+        let kept = if self.ships(position) { progress.shipped } else { progress.returned };
+        self.sold.lines[position].quantity.saturating_sub(kept)
+    }
+
+    /// The units of each line that were returned, or were never shipped because of a cancellation.
+    pub(crate) fn undone(&self, progress: &[LineProgress], is_cancelled: bool) -> Vec<u64> {
+        let units = |(at, line): (usize, &LineProgress)| match is_cancelled && self.ships(at) {
+            true => line.returned.saturating_add(self.cancelled_units(at, line)),
+            false => line.returned,
+        };
+        progress.iter().enumerate().map(units).collect()
+    }
+
+    /// The units of each item that the customer has or will get.
+    pub(crate) fn kept_units(
+        &self,
+        amendment: &Amendment,
+        is_cancelled: bool,
+    ) -> BTreeMap<ItemId, u64> {
+        let mut kept: BTreeMap<ItemId, u64> = BTreeMap::new();
+        for (at, (line, progress)) in
+            self.sold.lines.iter().zip(self.progress(amendment)).enumerate()
+        {
+            let cancelled = if is_cancelled { self.cancelled_units(at, &progress) } else { 0 };
+            let units = line.quantity.saturating_sub(progress.returned).saturating_sub(cancelled);
+            let sum = kept.entry(line.item).or_default();
+            *sum = sum.saturating_add(units);
+        }
+        kept
+    }
+
+    fn paid(&self) -> Money {
+        let untaxed = Money { cents: self.sold.paid_cents, tax_cents: 0 };
+        self.order.as_ref().map_or(untaxed, |order| order.paid())
+    }
+
+    /// The payment without these refunds.
+    pub(crate) fn left_after<'a>(&self, returns: impl Iterator<Item = &'a Return>) -> Money {
+        let paid = self.paid();
+        returns.fold(paid, |left, one| left.minus(one.refund(paid)))
+    }
+
+    /// The payment without all refunds so far.
+    pub(crate) fn left(&self, amendment: &Amendment, is_cancelled: bool) -> Money {
+        let left = self.left_after(amendment.returns.iter());
+        match amendment.cancel_refund {
+            // A cancellation from before the journal has refunded all that was left.
+            None if is_cancelled => Money::default(),
+            refund => left.minus(refund.unwrap_or_default()),
+        }
+    }
+
+    /// The refund for the units by which `after` exceeds `before`.
+    pub(crate) fn share_between(&self, before: &[u64], after: &[u64]) -> Money {
+        self.share(after).minus(self.share(before))
+    }
+
+    /// The refund for these units of each line in total.
+    fn share(&self, units: &[u64]) -> Money {
+        let sold = &self.sold;
+        let Some(charged) = self.order.as_ref().and_then(|order| order.charged.as_deref()) else {
+            return Money { cents: sold.share_of(sold.goods_cents, units), tax_cents: 0 };
+        };
+        let (tax_cents, is_included) = (charged.order.tax_cents, charged.order.tax_included);
+        if !charged.has_line_tax() {
+            let cents = sold.share_of(sold.goods_cents, units);
+            return match is_included {
+                true => Money { cents, tax_cents: self.paid().tax_in(cents) },
+                false => Money { cents, tax_cents: sold.share_of(tax_cents, units) },
+            };
+        }
+        let of_lines = charged.lines.iter().zip(&sold.lines).zip(units);
+        let of_lines = of_lines.map(|((charged, line), units)| {
+            proportion(charged.tax_cents.unwrap_or(0), (*units).into(), line.quantity.into())
+        });
+        let of_lines = of_lines.fold(0, u64::saturating_add);
+        let cents = match is_included {
+            true => sold.share_of(sold.goods_cents, units),
+            false => {
+                let net = sold.share_of(sold.goods_cents.saturating_sub(tax_cents), units);
+                net.saturating_add(of_lines)
+            }
+        };
+        Money { cents, tax_cents: of_lines }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn sold(lines: &[(u64, u64)], goods_cents: u64) -> Sold {
+        let lines = (1..).zip(lines).map(|(item, &(quantity, total_cents))| SoldLine {
+            item,
+            quantity,
+            total_cents,
+        });
+        Sold { lines: lines.collect(), paid_cents: goods_cents + 490, goods_cents, index: 1 }
+    }
+
+    fn refund(sold: &Sold, returned: [u64; 2]) -> u64 {
+        sold.share_of(sold.goods_cents, &returned)
+    }
+
+    #[test]
+    fn refund_is_the_returned_share_of_the_line() {
+        let sold = sold(&[(3, 1000), (1, 500)], 1500);
+        let refunds = [[0, 0], [1, 0], [2, 0], [3, 0], [0, 1], [3, 1]];
+        assert_eq!(refunds.map(|one| refund(&sold, one)), [0, 333, 666, 1000, 500, 1500]);
+    }
+
+    #[test]
+    fn refund_has_a_share_of_discount_and_tax() {
+        // 1500 cents of goods, of which the customer paid 1350.
+        let reduced = sold(&[(2, 1000), (1, 500)], 1350);
+        assert_eq!(refund(&reduced, [1, 0]), 450);
+        assert_eq!(refund(&reduced, [2, 1]), 1350);
+        let free = sold(&[(2, 0)], 0);
+        assert_eq!(refund(&free, [1, 0]), 0);
+    }
+
+    #[test]
+    fn refund_of_impossible_amounts_does_not_overflow() {
+        let huge = sold(&[(1, u64::MAX), (1, u64::MAX)], u64::MAX - 490);
+        assert_eq!(refund(&huge, [u64::MAX, 0]), 1 << 63);
+    }
+}

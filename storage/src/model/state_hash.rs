@@ -1,0 +1,81 @@
+//! The state hash: for each kind of record, the sum of the records' hashes.
+//!
+//! A sum can be updated for a single changed record, and does not depend on the order of the
+//! records.
+
+use serde::{Deserialize, Serialize};
+
+use crate::disk::{Since, codec};
+
+/// The sums for each kind of record. Equal on every replica at the same log index.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct StateHash {
+    /// Sum over the items, and the numbers of deleted ones.
+    pub items: u128,
+    /// Sum over all orders ever placed.
+    pub orders: u128,
+    /// Sum over all ledger rows ever written.
+    pub ledger: u128,
+    /// Sum over the idempotency records.
+    pub keys: u128,
+    /// Sum over the price histories.
+    pub prices: u128,
+    /// Sum over the retained reservations.
+    pub reservations: u128,
+    /// Sum over all cancellations ever made.
+    pub cancellations: u128,
+    /// Sum over the retained changes.
+    pub changes: u128,
+    /// Sum over the amendments of orders.
+    #[serde(with = "Since::<4>")]
+    pub amendments: u128,
+    /// Sum over the rows of returns in the journal.
+    #[serde(with = "Since::<8>")]
+    pub refunds: u128,
+    /// Sum over the counts against the limits for each customer.
+    #[serde(with = "Since::<11>")]
+    pub customer_counts: u128,
+}
+
+impl StateHash {
+    /// The sums over the records of both hashes.
+    pub(crate) fn plus(self, other: Self) -> Self {
+        Self {
+            items: self.items.wrapping_add(other.items),
+            orders: self.orders.wrapping_add(other.orders),
+            ledger: self.ledger.wrapping_add(other.ledger),
+            keys: self.keys.wrapping_add(other.keys),
+            prices: self.prices.wrapping_add(other.prices),
+            reservations: self.reservations.wrapping_add(other.reservations),
+            cancellations: self.cancellations.wrapping_add(other.cancellations),
+            changes: self.changes.wrapping_add(other.changes),
+            amendments: self.amendments.wrapping_add(other.amendments),
+            refunds: self.refunds.wrapping_add(other.refunds),
+            customer_counts: self.customer_counts.wrapping_add(other.customer_counts),
+        }
+    }
+}
+
+/// The kinds of records. The number is the seed of a record's hash.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum RecordKind {
+    Item = 1,
+    Order = 2,
+    Ledger = 3,
+    Key = 4,
+    Fields = 5,
+    Prices = 6,
+    Reservation = 7,
+    Cancellation = 8,
+    Change = 9,
+    Amendment = 10,
+    Event = 11,
+    Refund = 12,
+    DeletedItem = 13,
+    CustomerCount = 14,
+}
+
+/// The hash of one record.
+pub(crate) fn record_hash<T: Serialize>(kind: RecordKind, record: &T) -> u128 {
+    codec::hash_of(kind as u8, record)
+}

@@ -1,0 +1,146 @@
+//! The access tokens of clients. Only their hashes are in the log, the state and backups.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+
+use super::{LogTimeMs, Rejection};
+use crate::disk::Since;
+
+/// The most tokens of a store. Each checkpoint writes all of them.
+pub const TOKENS_MAX: usize = 1000;
+
+/// The hash of a token's secret. A fast hash is enough, because a secret has 256 random bits. For
+/// the same reason, the time of a comparison reveals nothing useful.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct TokenHash([u8; 32]);
+
+impl TokenHash {
+    /// Hashes a secret.
+    pub fn of(secret: &str) -> Self {
+        Self(blake3::hash(secret.as_bytes()).into())
+    }
+}
+
+/// A token without its secret.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Token {
+    /// Its unique name.
+    pub name: String,
+    /// The names of its scopes. The interface gives them their meaning.
+    pub scopes: Vec<String>,
+    /// The log time of its creation.
+    pub created_ms: LogTimeMs,
+    /// The time at which it ends; `None` for never.
+    #[serde(with = "Since::<10>")]
+    pub expires_ms: Option<LogTimeMs>,
+}
+
+/// See [`Command::ChangeToken`](crate::model::Command::ChangeToken).
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum TokenChange {
+    /// Adds a token.
+    Create {
+        /// Its name.
+        name: String,
+        /// The names of its scopes.
+        scopes: Vec<String>,
+        /// The hash of its secret.
+        hash: TokenHash,
+        /// The time from its creation to its end; `None` for no end.
+        #[serde(with = "Since::<10>")]
+        ttl_ms: Option<u64>,
+    },
+    /// Removes the token with this name.
+    Revoke(String),
+}
+
+/// Why a [`TokenChange`] was refused.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum TokenRefusal {
+    /// The name is in use.
+    #[error("a token named {0:?} exists; choose another name, or revoke it if its secret is lost")]
+    Exists(String),
+    /// No token has the name.
+    #[error("no token is named {0:?}")]
+    Missing(String),
+    /// The store has [`TOKENS_MAX`] tokens.
+    #[error("the limit of {TOKENS_MAX} tokens is reached; revoke unused ones")]
+    TooMany,
+}
+
+/// All tokens of a store.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tokens(BTreeMap<TokenHash, Arc<Token>>);
+
+impl Tokens {
+    /// The token with a secret.
+    pub fn get(&self, hash: &TokenHash) -> Option<&Arc<Token>> {
+        self.0.get(hash)
+    }
+
+    /// All tokens, by name.
+    pub fn list(&self) -> Vec<&Token> {
+        let mut all: Vec<&Token> = self.0.values().map(Arc::as_ref).collect();
+        all.sort_unstable_by_key(|token| &token.name);
+        all
+    }
+
+    /// The names of the tokens that another store does not have.
+    pub(crate) fn missing_in(&self, other: &Self) -> impl Iterator<Item = &str> {
+        let missing = self.0.iter().filter(|(hash, _)| !other.0.contains_key(hash));
+        missing.map(|(_, token)| token.name.as_str())
+    }
+
+    pub(crate) fn apply(&mut self, change: &TokenChange, now: LogTimeMs) -> Result<(), Rejection> {
+        let (TokenChange::Create { name, .. } | TokenChange::Revoke(name)) = change;
+        let found = self.0.iter().find(|(_, token)| token.name == *name).map(|(hash, _)| *hash);
+        let refuse = |refusal| Err(Rejection::Token(refusal));
+        match (change, found) {
+            (TokenChange::Revoke(_), None) => return refuse(TokenRefusal::Missing(name.clone())),
+            (TokenChange::Revoke(_), Some(hash)) => self.0.remove(&hash),
+            (_, Some(_)) => return refuse(TokenRefusal::Exists(name.clone())),
+            _ if self.0.len() >= TOKENS_MAX => return refuse(TokenRefusal::TooMany),
+            (TokenChange::Create { scopes, hash, ttl_ms, .. }, None) => {
+                let expires_ms = ttl_ms.map(|ttl_ms| now.saturating_add(ttl_ms));
+                let token = Token {
+                    name: name.clone(),
+                    scopes: scopes.clone(),
+                    created_ms: now,
+                    expires_ms,
+                };
+                self.0.insert(*hash, Arc::new(token))
+            }
+        };
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn create(name: &str) -> TokenChange {
+        TokenChange::Create {
+            name: name.into(),
+            scopes: Vec::new(),
+            hash: TokenHash::of(name),
+            ttl_ms: None,
+        }
+    }
+
+    #[test]
+    fn tokens_have_unique_names_and_a_limit() {
+        let mut tokens = Tokens::default();
+        (0..TOKENS_MAX).for_each(|n| tokens.apply(&create(&n.to_string()), 0).unwrap());
+        let revoke = TokenChange::Revoke("7".into());
+        let refused = |refusal| Err(Rejection::Token(refusal));
+        assert_eq!(tokens.apply(&create("7"), 0), refused(TokenRefusal::Exists("7".into())));
+        assert_eq!(tokens.apply(&create("new"), 0), refused(TokenRefusal::TooMany));
+        tokens.apply(&revoke, 0).unwrap();
+        assert_eq!(tokens.get(&TokenHash::of("7")), None);
+        assert_eq!(tokens.apply(&revoke, 0), refused(TokenRefusal::Missing("7".into())));
+        tokens.apply(&create("new"), 5).unwrap();
+        assert_eq!(tokens.get(&TokenHash::of("new")).unwrap().created_ms, 5);
+    }
+}

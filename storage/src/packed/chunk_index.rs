@@ -1,0 +1,374 @@
+//! The index of the packed history: for each chunk a summary of the items, customers, references
+//! and times in it.
+//!
+//! A sale writes no index record. The checkpoint that completes a chunk of orders or ledger rows
+//! writes its summary in the same batch. All summaries stay in memory, and snapshots contain them.
+//! They are derived data: a summary that is missing at a start is rebuilt from its chunk.
+//!
+//! Summaries of earlier versions have no references of orders. Once the cluster has the feature
+//! level for them, each checkpoint adds them to a few old summaries. A look-up by reference reads
+//! the other chunks.
+
+use std::{
+    cmp::Ordering,
+    collections::BTreeMap,
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+
+use super::{CHUNK_ROWS, Chunk, Sequence};
+use crate::{
+    Error, Result,
+    disk::{Batch, Engine, Filter, Key, Level, Record, Since, blob, codec},
+    model::{Imported, ImportedSpan, ItemId, LedgerRow, LogTimeMs, Order},
+    state::{Packed, State},
+};
+
+/// Bytes of rebuilt summaries in one batch.
+const REBUILD_BATCH_BYTES: usize = 1 << 20;
+/// The feature level from which on the summaries of orders have references.
+const REFERENCES_SINCE: Level = Level::new(4);
+/// The most old summaries that one checkpoint adds references to.
+const REFERENCES_ADDED_MAX: usize = 16;
+
+/// The key of an item in the filter of a [`Summary`].
+pub fn item_key(item: ItemId) -> u64 {
+    codec::hash64(1, &item.to_le_bytes())
+}
+
+/// The key of a customer in the filter of a [`Summary`].
+pub fn customer_key(customer: &str) -> u64 {
+    codec::hash64(2, customer.as_bytes())
+}
+
+/// The key of a client's reference in the filter of a [`Summary`].
+pub fn reference_key(reference: &str) -> u64 {
+    codec::hash64(3, reference.as_bytes())
+}
+
+/// A row of an indexed history.
+pub trait Indexed: DeserializeOwned {
+    /// Whether summaries have the references of the rows, too.
+    const HAS_REFERENCES: bool;
+
+    /// The key of a chunk of these rows.
+    fn chunk(number: u64) -> Key;
+
+    /// The key of a chunk's summary.
+    fn summary(number: u64) -> Key;
+
+    /// Its log time, which never decreases from row to row.
+    fn at_ms(&self) -> LogTimeMs;
+
+    /// Adds its keys for the filter.
+    fn add_keys(&self, keys: &mut Vec<u64>);
+
+    /// The client's reference.
+    fn reference(&self) -> Option<&str>;
+
+    /// Its own dates, if it is from the time before the store.
+    fn imported(&self) -> Option<&Imported> {
+        None
+    }
+}
+
+impl Indexed for Order {
+    const HAS_REFERENCES: bool = true;
+
+    fn chunk(number: u64) -> Key {
+        Key::Orders(number)
+    }
+
+    fn summary(number: u64) -> Key {
+        Key::OrderSummary(number)
+    }
+
+    fn at_ms(&self) -> LogTimeMs {
+        self.placed_ms
+    }
+
+    fn add_keys(&self, keys: &mut Vec<u64>) {
+        keys.extend(self.lines.iter().map(|line| item_key(line.item)));
+        keys.extend(self.customer.as_deref().map(customer_key));
+        keys.extend(self.imported.iter().flat_map(|past| Imported::filter_keys(past.key)));
+    }
+
+    fn imported(&self) -> Option<&Imported> {
+        self.imported.as_deref()
+    }
+
+    fn reference(&self) -> Option<&str> {
+        self.reference.as_deref()
+    }
+}
+
+impl Indexed for LedgerRow {
+    const HAS_REFERENCES: bool = false;
+
+    fn chunk(number: u64) -> Key {
+        Key::Ledger(number)
+    }
+
+    fn summary(number: u64) -> Key {
+        Key::LedgerSummary(number)
+    }
+
+    fn at_ms(&self) -> LogTimeMs {
+        self.at_ms
+    }
+
+    fn add_keys(&self, keys: &mut Vec<u64>) {
+        keys.push(item_key(self.item));
+    }
+
+    fn reference(&self) -> Option<&str> {
+        self.reference.as_deref()
+    }
+}
+
+/// The summary of a full chunk.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Summary {
+    /// The number of the chunk's first row.
+    pub first: u64,
+    /// Log time of the first row.
+    pub first_ms: LogTimeMs,
+    /// Log time of the last row.
+    pub last_ms: LogTimeMs,
+    /// The items and customers of the rows, and perhaps their references.
+    pub filter: Filter,
+    /// Whether `filter` has the references.
+    #[serde(with = "Since::<4>")]
+    pub has_references: bool,
+    /// The dates of its imported orders.
+    #[serde(with = "Since::<9>")]
+    pub imported: Option<ImportedSpan>,
+}
+
+impl Summary {
+    /// The summary of a chunk as in the first release, without references.
+    pub fn of<T: Indexed>(chunk: &Chunk<Arc<T>>) -> Self {
+        Self::build(chunk, false)
+    }
+
+    /// The summary of a chunk in a cluster of this feature level.
+    pub fn for_level<T: Indexed>(chunk: &Chunk<Arc<T>>, level: Level) -> Self {
+        Self::build(chunk, T::HAS_REFERENCES && level >= REFERENCES_SINCE)
+    }
+
+    /// Whether it is the summary of a chunk.
+    pub(crate) fn is_of<T: Indexed>(&self, chunk: &Chunk<Arc<T>>) -> bool {
+        *self == Self::build(chunk, self.has_references)
+    }
+
+    /// The summary of the same chunk after its rows have changed.
+    pub(crate) fn rebuilt<T: Indexed>(&self, chunk: &Chunk<Arc<T>>) -> Self {
+        Self::build(chunk, self.has_references)
+    }
+
+    /// Whether a scan finds all rows of a chunk with this summary. It may have further keys.
+    pub(crate) fn covers<T: Indexed>(&self, chunk: &Chunk<Arc<T>>) -> bool {
+        let mut keys = Vec::new();
+        for row in &chunk.rows {
+            row.add_keys(&mut keys);
+            if self.has_references {
+                keys.extend(row.reference().map(reference_key));
+            }
+        }
+        let Self { first, first_ms, last_ms, imported, .. } = self.rebuilt(chunk);
+        (self.first, self.first_ms, self.last_ms) == (first, first_ms, last_ms)
+            && self.imported == imported
+            && keys.iter().all(|key| self.filter.may_contain(*key))
+    }
+
+    fn build<T: Indexed>(chunk: &Chunk<Arc<T>>, has_references: bool) -> Self {
+        let mut keys = Vec::new();
+        for row in &chunk.rows {
+            row.add_keys(&mut keys);
+            if has_references {
+                keys.extend(row.reference().map(reference_key));
+            }
+        }
+        let at_ms = |row: Option<&Arc<T>>| row.map_or(0, |row| row.at_ms());
+        Self {
+            first: chunk.first,
+            first_ms: at_ms(chunk.rows.first()),
+            last_ms: at_ms(chunk.rows.last()),
+            filter: Filter::of(keys),
+            has_references,
+            imported: ImportedSpan::of(chunk.rows.iter().filter_map(|row| row.imported())),
+        }
+    }
+}
+
+/// The summaries of one history, from the first chunk on without gaps. A clone costs a few
+/// pointers.
+pub type Summaries = imbl::Vector<Arc<Summary>>;
+
+/// The summaries of all full chunks. They are only appended, or replaced by ones with references or
+/// without erased data, so one index serves every view: a view needs those of the chunks that left
+/// its memory.
+#[derive(Debug, Default)]
+pub struct ChunkIndex {
+    orders: Mutex<Summaries>,
+    ledger: Mutex<Summaries>,
+}
+
+impl ChunkIndex {
+    /// Reads the summaries of the packed chunks, and rebuilds missing ones for a cluster of this
+    /// feature level. Calls `throttle` after each rebuilt one.
+    pub fn load(
+        engine: &dyn Engine,
+        packed: Packed,
+        level: Level,
+        throttle: &mut dyn FnMut(),
+    ) -> Result<Self> {
+        let orders = load::<Order>(engine, packed.orders, level, throttle)?;
+        let ledger = load::<LedgerRow>(engine, packed.ledger, level, throttle)?;
+        Ok(Self { orders: Mutex::new(orders), ledger: Mutex::new(ledger) })
+    }
+
+    /// The summaries of the orders.
+    pub fn orders(&self) -> Summaries {
+        self.orders.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The summaries of the ledger.
+    pub fn ledger(&self) -> Summaries {
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Adds the summaries of newly completed chunks to the batch of a checkpoint, and references to
+    /// a few old ones. They take effect with [`extend`](Self::extend), when the batch is durable.
+    /// Calls `throttle` after each old one.
+    pub(crate) fn add_summaries(
+        &self,
+        engine: &dyn Engine,
+        batch: &mut Batch,
+        state: &State,
+        throttle: &mut dyn FnMut(),
+    ) -> Result<NewSummaries> {
+        let (orders, level) = (self.orders(), state.level());
+        Ok(NewSummaries {
+            orders: add_summaries(batch, &state.orders, orders.len() as u64, level)?,
+            ledger: add_summaries(batch, &state.ledger, self.ledger().len() as u64, level)?,
+            replaced: match level >= REFERENCES_SINCE {
+                true => add_references(engine, batch, &orders, level, throttle)?,
+                false => Vec::new(),
+            },
+        })
+    }
+
+    /// Adds summaries that a checkpoint has made durable.
+    pub(crate) fn extend(&self, new_summaries: NewSummaries) {
+        let mut orders = self.orders.lock().unwrap_or_else(PoisonError::into_inner);
+        for (place, summary) in new_summaries.replaced {
+            orders[place] = summary;
+        }
+        orders.extend(new_summaries.orders);
+        drop(orders);
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner).extend(new_summaries.ledger);
+    }
+}
+
+/// A new summary of a chunk, with its place among the summaries.
+pub(crate) type Replaced = (usize, Arc<Summary>);
+
+/// The summaries in the batch of a checkpoint.
+pub(crate) struct NewSummaries {
+    orders: Vec<Arc<Summary>>,
+    ledger: Vec<Arc<Summary>>,
+    /// Old summaries of orders that were replaced, each with its place.
+    pub(crate) replaced: Vec<Replaced>,
+}
+
+fn add_summaries<T: Indexed>(
+    batch: &mut Batch,
+    sequence: &Sequence<Arc<T>>,
+    from: u64,
+    level: Level,
+) -> Result<Vec<Arc<Summary>>> {
+    let full = from..sequence.next() / CHUNK_ROWS;
+    let summarize = |number| {
+        let summary = Summary::for_level(&sequence.chunk(number), level);
+        put(batch, T::summary(number), &summary)?;
+        Ok(Arc::new(summary))
+    };
+    full.map(summarize).collect()
+}
+
+/// Adds references to the newest summaries without them. All later summaries have references.
+fn add_references(
+    engine: &dyn Engine,
+    batch: &mut Batch,
+    summaries: &Summaries,
+    level: Level,
+    throttle: &mut dyn FnMut(),
+) -> Result<Vec<Replaced>> {
+    let order = |summary: &Arc<Summary>| match summary.has_references {
+        true => Ordering::Greater,
+        false => Ordering::Less,
+    };
+    let end = summaries.binary_search_by(order).unwrap_or_else(|place| place);
+    let mut replaced = Vec::new();
+    for place in end.saturating_sub(REFERENCES_ADDED_MAX)..end {
+        let number = place as u64;
+        let chunk: Chunk<Arc<Order>> = Chunk::read(engine, Order::chunk(number))?;
+        let summary = Summary::for_level(&chunk, level);
+        blob::put(engine, batch, Order::summary(number), &Record::of(&summary))?;
+        replaced.push((place, Arc::new(summary)));
+        throttle();
+    }
+    Ok(replaced)
+}
+
+fn put(batch: &mut Batch, key: Key, summary: &Summary) -> Result<()> {
+    // A full chunk never changes, so a stored summary is the same.
+    blob::put_new(batch, key, &Record::of(summary))
+}
+
+fn load<T: Indexed>(
+    engine: &dyn Engine,
+    packed: u64,
+    level: Level,
+    throttle: &mut dyn FnMut(),
+) -> Result<Summaries> {
+    let mut stored = BTreeMap::new();
+    for record in blob::scan(engine, T::summary(0)) {
+        let (key, record) = record?;
+        stored.insert(key, record.decode::<Summary>(&format!("{key:?}"))?);
+    }
+    let mut summaries = Summaries::new();
+    let mut batch = Batch::default();
+    let mut is_rebuilt = false;
+    for number in 0..packed / CHUNK_ROWS {
+        let key = T::summary(number);
+        let summary = match stored.remove(&key) {
+            Some(summary) if summary.first == number * CHUNK_ROWS => summary,
+            Some(_) => {
+                return Err(Error::corrupt(
+                    format!("{key:?}"),
+                    "it is the summary of another chunk",
+                ));
+            }
+            None => {
+                let chunk: Chunk<Arc<T>> = Chunk::read(engine, T::chunk(number))?;
+                let summary = Summary::for_level(&chunk, level);
+                put(&mut batch, key, &summary)?;
+                is_rebuilt = true;
+                throttle();
+                summary
+            }
+        };
+        summaries.push_back(Arc::new(summary));
+        if batch.bytes() >= REBUILD_BATCH_BYTES {
+            engine.write(std::mem::take(&mut batch))?;
+        }
+    }
+    if is_rebuilt {
+        engine.write(batch)?;
+        engine.sync()?;
+    }
+    Ok(summaries)
+}

@@ -1,0 +1,449 @@
+//! Reads the history that left memory: packed chunks in the engine, and the index over them.
+//!
+//! Each read of a view goes through `History::read`, which excludes the write of a checkpoint and
+//! marks the database after damage.
+
+use std::{
+    collections::{BTreeSet, VecDeque},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError, RwLock,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
+};
+
+use serde::de::DeserializeOwned;
+
+use super::{
+    CHUNK_ROWS, Chunk, ChunkIndex, SharedChunk,
+    cold_amendments::{self, PageSummaries, PageSummary},
+    read_record,
+};
+use crate::{
+    Error, Result,
+    disk::{Batch, Damage, Engine, Key, Level, Record},
+    model::{Cancellation, Change, KeyRecord, LedgerRow, LogIndex, Order, Pool, unfinished},
+    query::journal::RefundRow,
+    state::{Packed, State},
+};
+
+/// Decoded chunks cached for each kind of record: a few megabytes of orders.
+const CACHED_CHUNKS: usize = 16;
+/// The same for idempotency records, one for each pool. A chunk of long reservations has 65 MB.
+const CACHED_KEY_CHUNKS: usize = 2;
+/// Cached chunks that a scan may replace. The others stay for repeated reads.
+const SCAN_CHUNKS: usize = 4;
+
+/// Reads packed history. Callers ask only for rows that have left a state's memory. These are in
+/// full chunks, which change only by an erasure, or in the archive of amendments.
+#[derive(Debug)]
+pub struct History {
+    engine: Arc<dyn Engine>,
+    /// Shared while a record is read, and exclusive while a batch is written. A batch is atomic,
+    /// but a large record is read part by part.
+    batches: RwLock<()>,
+    pub(crate) damage: Damage,
+    index: ChunkIndex,
+    /// Changed together with the pages.
+    archive: Mutex<PageSummaries>,
+    orders: Cache<Order>,
+    ledger: Cache<LedgerRow>,
+    keys: Cache<KeyRecord>,
+    retained: Mutex<Retained>,
+    /// Whether some chunks of orders still have erased data.
+    has_erased_data: AtomicBool,
+    /// The reads of the kinds of chunks that have no cache.
+    uncached_reads: AtomicU64,
+}
+
+/// The history that views can still read as it was. Only the oldest changes and idempotency records
+/// are deleted, and only chunks with erased data are rewritten.
+#[derive(Debug, Default)]
+struct Retained {
+    /// The chunks below these are deleted, or will be by the current checkpoint.
+    from: FirstChunks,
+    /// The log index of the newest state whose checkpoint has rewritten orders, or will.
+    rewritten: LogIndex,
+    /// The number of pinned views.
+    pins: usize,
+}
+
+/// The first chunk of each history that is pruned.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct FirstChunks {
+    pub(crate) changes: u64,
+    /// For each [`Pool`].
+    pub(crate) keys: [u64; 2],
+}
+
+impl FirstChunks {
+    fn has(self, key: Key) -> bool {
+        match key {
+            Key::Changes(chunk) => chunk >= self.changes,
+            Key::Keys(chunk) => chunk >= self.keys[Pool::of(chunk * CHUNK_ROWS) as usize],
+            _ => true,
+        }
+    }
+}
+
+/// Prevents changes of the history that a view needs, until it is dropped.
+#[derive(Debug)]
+pub struct Pin {
+    history: Arc<History>,
+}
+
+impl Drop for Pin {
+    fn drop(&mut self) {
+        self.history.retained().pins -= 1;
+    }
+}
+
+impl History {
+    /// The history of an engine without any.
+    pub fn new(engine: Arc<dyn Engine>) -> Self {
+        Self {
+            engine,
+            batches: RwLock::default(),
+            damage: Damage::default(),
+            index: ChunkIndex::default(),
+            archive: Mutex::default(),
+            orders: Cache::default(),
+            ledger: Cache::default(),
+            keys: Cache { capacity: CACHED_KEY_CHUNKS, ..Cache::default() },
+            retained: Mutex::default(),
+            has_erased_data: AtomicBool::new(false),
+            uncached_reads: AtomicU64::new(0),
+        }
+    }
+
+    /// The packed history of an engine, in a cluster of this feature level. `throttle` is called
+    /// after each rebuilt summary.
+    pub fn open(
+        engine: Arc<dyn Engine>,
+        packed: Packed,
+        level: Level,
+        throttle: &mut dyn FnMut(),
+    ) -> Result<Self> {
+        let index = ChunkIndex::load(&*engine, packed, level, throttle)?;
+        let has_erased_data = AtomicBool::new(!unfinished(&*engine)?.is_empty());
+        let archive = Mutex::new(cold_amendments::load_summaries(&*engine)?);
+        Ok(Self { index, archive, has_erased_data, ..Self::new(engine) })
+    }
+
+    fn retained(&self) -> MutexGuard<'_, Retained> {
+        self.retained.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Prevents the deletion of the chunks that a state reads, and changes of orders that it does
+    /// not have. `None` if that has happened before.
+    pub(crate) fn pin(self: &Arc<Self>, state: &State) -> Option<Pin> {
+        let keys = Pool::ALL.into_iter().filter_map(|pool| state.keys.evicted(pool).next());
+        let mut first = keys.map(Key::Keys).chain([Key::Changes(state.changes.first_chunk())]);
+        let mut retained = self.retained();
+        let is_rewritten = state.applied.unwrap_or(0) < retained.rewritten;
+        if is_rewritten || !first.all(|key| retained.from.has(key)) {
+            return None;
+        }
+        retained.pins += 1;
+        drop(retained);
+        Some(Pin { history: self.clone() })
+    }
+
+    /// Allows the deletion of the chunks that a state has pruned, unless a view is pinned. Returns
+    /// the chunks below which they may be deleted.
+    pub(crate) fn prune(&self, state: &State) -> FirstChunks {
+        let own = FirstChunks {
+            changes: state.changes.first_chunk(),
+            keys: Pool::ALL.map(|pool| state.keys.chunks(pool).start),
+        };
+        let each = |one: FirstChunks, choose: fn(u64, u64) -> u64| FirstChunks {
+            changes: choose(one.changes, own.changes),
+            keys: [0, 1].map(|pool| choose(one.keys[pool], own.keys[pool])),
+        };
+        let mut retained = self.retained();
+        if retained.pins == 0 {
+            retained.from = each(retained.from, u64::max);
+        }
+        each(retained.from, u64::min)
+    }
+
+    /// Allows a checkpoint of the state at this log index to remove erased data from orders, unless
+    /// a view is pinned: it may be from before the erasure.
+    pub(crate) fn allow_rewrite(&self, index: LogIndex) -> bool {
+        let mut retained = self.retained();
+        let is_allowed = retained.pins == 0;
+        if is_allowed {
+            retained.rewritten = retained.rewritten.max(index);
+        }
+        is_allowed
+    }
+
+    /// Writes the batch of a checkpoint, which may rewrite these chunks of orders and of
+    /// idempotency records, and these pages of the archive. Does not sync.
+    pub(crate) fn write(
+        &self,
+        batch: Batch,
+        [orders, keys]: [&BTreeSet<u64>; 2],
+        archived: Vec<(u64, Arc<PageSummary>)>,
+    ) -> Result<()> {
+        let _exclusive = self.batches.write().unwrap_or_else(PoisonError::into_inner);
+        self.engine.write(batch)?;
+        self.orders.remove(orders);
+        self.keys.remove(keys);
+        self.archive.lock().unwrap_or_else(PoisonError::into_inner).extend(archived);
+        Ok(())
+    }
+
+    pub(crate) fn archive_summaries(&self) -> PageSummaries {
+        self.archive.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// A page of the archive as it is stored, with its summary; `None` if it has no amendments.
+    pub(crate) fn archive_record(&self, page: u64) -> Result<Option<(Record, Arc<PageSummary>)>> {
+        self.read(|engine| {
+            let summary = self.archive_summaries().get(&page).cloned();
+            summary
+                .map(|summary| Ok((read_record(engine, Key::Archive(page))?, summary)))
+                .transpose()
+        })
+    }
+
+    /// The amendments that a page of the archive has now.
+    pub(crate) fn archive_page(&self, page: u64) -> Result<cold_amendments::Page> {
+        let Some((record, _)) = self.archive_record(page)? else { return Ok(Vec::new()) };
+        self.uncached_reads.fetch_add(1, Ordering::Relaxed);
+        cold_amendments::decode(page, &record).map_err(|error| self.damage.record(error))
+    }
+
+    /// The keys of the pages of the archive.
+    pub fn archive_pages(&self) -> impl Iterator<Item = Key> + Send + use<> {
+        self.archive_summaries().into_iter().map(|(page, _)| Key::Archive(page))
+    }
+
+    /// The returns of a chunk of the journal.
+    pub(crate) fn refund_chunk(&self, number: u64) -> Result<SharedChunk<RefundRow>> {
+        self.read(|engine| Chunk::read(engine, Key::Refunds(number))).map(Arc::new)
+    }
+
+    /// Runs a read of the engine between two batches, and records the damage that it finds.
+    fn read<T>(&self, read: impl FnOnce(&dyn Engine) -> Result<T>) -> Result<T> {
+        let shared = self.batches.read().unwrap_or_else(PoisonError::into_inner);
+        let result = read(&*self.engine);
+        drop(shared);
+        result.map_err(|error| self.damage.record(error.bad_sector_as_damage()))
+    }
+
+    /// Like [`read`](Self::read), for a chunk that may have been pruned: `None` then.
+    fn read_retained<T>(
+        &self,
+        key: Key,
+        read: impl FnOnce(&dyn Engine) -> Result<T>,
+    ) -> Result<Option<T>> {
+        self.read(|engine| match read(engine) {
+            Err(_) if !self.retained().from.has(key) => Ok(None),
+            read => read.map(Some),
+        })
+    }
+
+    /// The idempotency records of a full chunk; `None` if it was deleted, which can happen to views
+    /// that are not pinned.
+    pub(crate) fn key_chunk(&self, number: u64) -> Result<Option<Chunk<KeyRecord>>> {
+        let key = Key::Keys(number);
+        self.uncached_reads.fetch_add(1, Ordering::Relaxed);
+        self.read_retained(key, |engine| Chunk::read(engine, key))
+    }
+
+    /// An idempotency record of the newest checkpoint, in a full chunk.
+    pub(crate) fn key_record(&self, number: u64) -> Result<KeyRecord> {
+        self.read(|engine| {
+            let chunk = self.keys.get(engine, Key::Keys(number / CHUNK_ROWS), Access::Repeated)?;
+            Ok(KeyRecord::clone(chunk.row(number)?))
+        })
+    }
+
+    /// A chunk as it is stored.
+    pub(crate) fn record(&self, key: Key) -> Result<Record> {
+        self.read(|engine| read_record(engine, key))
+    }
+
+    /// Compares one of the [`packed_chunks`] with its checksums.
+    pub fn check_chunk(&self, key: Key) -> Result<()> {
+        self.read_retained(key, |engine| read_record(engine, key)).map(drop)
+    }
+
+    /// The first damage that a read has found in the state database. See
+    /// [`StateStore::rebuild`](crate::persist::store::StateStore::rebuild).
+    pub fn damage(&self) -> Option<&str> {
+        self.damage.first()
+    }
+
+    /// Ends a checkpoint, which may have left erased data in chunks of orders.
+    pub(crate) fn end_rewrite(&self, has_erased_data: bool) {
+        self.has_erased_data.store(has_erased_data, Ordering::Release);
+    }
+
+    /// Whether some chunks of orders still have erased data, which the next checkpoints remove.
+    pub fn has_erased_data(&self) -> bool {
+        self.has_erased_data.load(Ordering::Acquire)
+    }
+
+    /// The cancellations of a chunk. They may have reasons that were erased since.
+    pub fn cancellation_chunk(&self, number: u64) -> Result<Chunk<Arc<Cancellation>>> {
+        self.uncached_reads.fetch_add(1, Ordering::Relaxed);
+        self.read(|engine| Chunk::read(engine, Key::Cancellations(number)))
+    }
+
+    /// The changes of a chunk; `None` if it was deleted, which can happen to views that are not
+    /// pinned.
+    pub fn change_chunk(&self, number: u64) -> Result<Option<Chunk<Change>>> {
+        let key = Key::Changes(number);
+        self.read_retained(key, |engine| Chunk::read(engine, key))
+    }
+
+    /// The number of chunks that were unpacked so far, of the kinds that `apply` reads: orders,
+    /// cancellations, amendments and idempotency records.
+    pub fn chunks_read(&self) -> u64 {
+        let counters = [&self.uncached_reads, &self.orders.misses, &self.keys.misses];
+        counters.iter().map(|counter| counter.load(Ordering::Relaxed)).sum()
+    }
+
+    /// The engine with the packed chunks.
+    pub fn engine(&self) -> &Arc<dyn Engine> {
+        &self.engine
+    }
+
+    /// The summaries of the chunks.
+    pub fn index(&self) -> &ChunkIndex {
+        &self.index
+    }
+
+    /// The order in this row. It may have data that was erased since.
+    pub fn order(&self, row: u64) -> Result<Arc<Order>> {
+        let number = row / CHUNK_ROWS;
+        let offset = usize::try_from(row % CHUNK_ROWS).expect("less than a chunk's rows");
+        self.read(|engine| {
+            let chunk = self.orders.get(engine, Key::Orders(number), Access::Repeated)?;
+            chunk.rows.get(offset).cloned().ok_or_else(|| {
+                Error::corrupt(format!("{:?}", Key::Orders(number)), "it has too few rows")
+            })
+        })
+    }
+
+    /// The orders of a chunk, for a scan. They may have data that was erased since.
+    pub fn order_chunk(&self, number: u64) -> Result<SharedChunk<Order>> {
+        self.read(|engine| self.orders.get(engine, Key::Orders(number), Access::Sequential))
+    }
+
+    /// The ledger rows of a chunk, for a scan.
+    pub fn ledger_chunk(&self, number: u64) -> Result<SharedChunk<LedgerRow>> {
+        self.read(|engine| self.ledger.get(engine, Key::Ledger(number), Access::Sequential))
+    }
+}
+
+/// The keys of the chunks that have left the memory of a state.
+pub fn packed_chunks(state: &State) -> impl Iterator<Item = Key> + Send + use<> {
+    let chunks = |first, base: u64, key: fn(u64) -> Key| (first..base / CHUNK_ROWS).map(key);
+    chunks(0, state.orders.base(), Key::Orders)
+        .chain(chunks(0, state.ledger.base(), Key::Ledger))
+        .chain(chunks(0, state.cancellations.base(), Key::Cancellations))
+        .chain(chunks(0, state.refunds.base(), Key::Refunds))
+        .chain(chunks(state.changes.first_chunk(), state.changes.rows.base(), Key::Changes))
+        .chain(Pool::ALL.map(|pool| state.keys.evicted(pool)).into_iter().flatten().map(Key::Keys))
+}
+
+/// The kind of an access to a chunk.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Access {
+    /// A repeated read is likely.
+    Repeated,
+    /// A scan, which continues with the next chunk.
+    Sequential,
+}
+
+/// A cache of decoded chunks.
+#[derive(Debug)]
+struct Cache<T> {
+    /// In the order of eviction.
+    chunks: Mutex<VecDeque<(u64, SharedChunk<T>)>>,
+    capacity: usize,
+    misses: AtomicU64,
+}
+
+impl<T> Default for Cache<T> {
+    fn default() -> Self {
+        Self { chunks: Mutex::default(), capacity: CACHED_CHUNKS, misses: AtomicU64::new(0) }
+    }
+}
+
+impl<T> Cache<T> {
+    fn remove(&self, numbers: &BTreeSet<u64>) {
+        let mut chunks = self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
+        chunks.retain(|(number, _)| !numbers.contains(number));
+    }
+}
+
+impl<T: DeserializeOwned> Cache<T> {
+    fn get(&self, engine: &dyn Engine, key: Key, access: Access) -> Result<SharedChunk<T>> {
+        let number = key.number();
+        let lock = || self.chunks.lock().unwrap_or_else(PoisonError::into_inner);
+        {
+            let mut cached = lock();
+            if let Some(at) = cached.iter().position(|(n, _)| *n == number) {
+                let chunk = cached[at].1.clone();
+                if access == Access::Repeated
+                    && let Some(entry) = cached.remove(at)
+                {
+                    cached.push_back(entry);
+                }
+                return Ok(chunk);
+            }
+        }
+        self.misses.fetch_add(1, Ordering::Relaxed);
+        let chunk = Arc::new(Chunk::read(engine, key)?);
+        let mut cached = lock();
+        if cached.len() >= self.capacity {
+            cached.pop_front();
+        }
+        let place = match access {
+            Access::Repeated => cached.len(),
+            Access::Sequential => cached.len().min(SCAN_CHUNKS - 1),
+        };
+        cached.insert(place, (number, chunk.clone()));
+        Ok(chunk)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::disk::{Batch, MemoryEngine, blob, codec};
+
+    #[test]
+    fn scan_evicts_few_cached_chunks() {
+        let engine = MemoryEngine::new();
+        let mut batch = Batch::default();
+        let mut packer = codec::Packer::new().unwrap();
+        for number in 0..100 {
+            let chunk = Chunk::<Arc<LedgerRow>> { first: number * CHUNK_ROWS, rows: Vec::new() };
+            let packed = packer.pack(&chunk).unwrap();
+            blob::put_new(&mut batch, Key::Ledger(number), &packed).unwrap();
+        }
+        engine.write(batch).unwrap();
+        let cache = Cache::<LedgerRow>::default();
+        let get = |number, access| {
+            let chunk = cache.get(&engine, Key::Ledger(number), access).unwrap();
+            assert_eq!(chunk.first, number * CHUNK_ROWS);
+        };
+        for number in 0..16 {
+            get(number, Access::Repeated);
+        }
+        for number in 20..100 {
+            get(number, Access::Sequential);
+        }
+        let held =
+            || -> Vec<u64> { cache.chunks.lock().unwrap().iter().map(|(n, _)| *n).collect() };
+        assert_eq!(held(), [96, 97, 98, 99, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]);
+        get(97, Access::Repeated);
+        get(50, Access::Sequential);
+        assert_eq!(held(), [98, 99, 4, 50, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 97]);
+    }
+}

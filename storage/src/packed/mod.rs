@@ -1,0 +1,12 @@
+//! Layer 3: the history. Numbered rows that leave memory in packed chunks, and the summaries that
+//! find them again. Knows the records, but no state.
+
+mod chunk_index;
+pub(crate) mod cold_amendments;
+mod history;
+mod history_scan;
+mod sequence;
+mod undo_log;
+
+pub(crate) use self::undo_log::*;
+pub use self::{chunk_index::*, history::*, history_scan::*, sequence::*};

@@ -1,0 +1,416 @@
+//! Derives all derived data a second time, and compares.
+//!
+//! Equal hashes show that the replicas agree, not that they are right: a bug that is the same on
+//! every replica gives the same hash. So the stock is computed again from the ledger and the
+//! orders, reserved units from the reservations, totals from the lines, the changes from the
+//! objects that they belong to, and the hash from every record. The index of the idempotency keys
+//! needs no check here, because every load rebuilds it. A check that cannot finish is an error and
+//! never counts as passed.
+
+mod amendments;
+mod customer_counts;
+mod history;
+mod keys;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use self::{
+    amendments::{OrderChecks, check_refunds},
+    customer_counts::CountChecks,
+    history::{check_cancellations, check_changes, check_ledger, check_orders},
+};
+use crate::{
+    Result,
+    model::{
+        Cancellation, Change, ChangeAction, Charged, Item, ItemId, LogIndex, Order, OrderId,
+        OrderLine, PACED_EXPIRY, RecordKind, ReservationId, ReservationStatus, StateHash,
+        record_hash,
+    },
+    query::{View, journal::RefundRow},
+    state::IdRuns,
+};
+
+/// The result of one check.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Check {
+    /// The name of the check.
+    pub name: &'static str,
+    /// The number of checked objects.
+    pub counted: String,
+    /// The first mismatches.
+    pub mismatches: Vec<String>,
+}
+
+/// The most mismatches that a check reports.
+const MISMATCHES_MAX: usize = 10;
+
+#[derive(Default)]
+struct Findings {
+    mismatches: Vec<String>,
+}
+
+impl Findings {
+    fn new() -> Self {
+        Self { mismatches: Vec::new() }
+    }
+
+    fn expect(&mut self, holds: bool, reported: impl FnOnce() -> String) {
+        if !holds && self.mismatches.len() < MISMATCHES_MAX {
+            self.mismatches.push(reported());
+        }
+    }
+
+    fn into_check(self, name: &'static str, counted: String) -> Check {
+        Check { name, counted, mismatches: self.mismatches }
+    }
+}
+
+/// The unit counters of an item according to its history.
+#[derive(Default, Clone, Copy)]
+struct Tally {
+    /// Of the current item with this number.
+    received: i128,
+    sold: i128,
+    written_off: i128,
+    /// Stock left by all items that ever had this number, less the units that are owed. Only the
+    /// current one can have any.
+    left: i128,
+    /// In the open lines of orders.
+    allocated: i128,
+    waiting: i128,
+}
+
+/// Data derived from the records read so far.
+#[derive(Default)]
+struct Derived {
+    hash: StateHash,
+    tallies: BTreeMap<ItemId, Tally>,
+    cancellations: BTreeMap<OrderId, Arc<Cancellation>>,
+    /// The ledger rows that cancellations and returns lead to, by order, item, log index and
+    /// whether the units were written off. Each has its units, and whether it must exist.
+    ledger_rows: BTreeMap<(OrderId, ItemId, LogIndex, bool), (i128, bool)>,
+    /// The rows that returns lead to in the journal, by log index.
+    refund_rows: BTreeMap<LogIndex, RefundRow>,
+    /// The sum of all payments less all refunds according to the orders, and that of their taxes.
+    balance: [i128; 2],
+    /// The numbers of the confirmed reservations.
+    confirmed: BTreeSet<ReservationId>,
+    /// The orders of those that are retained.
+    sold_as: BTreeMap<ReservationId, Arc<Order>>,
+    /// The retained changes.
+    changes: ReportedChanges,
+    counts: CountChecks,
+}
+
+/// Changes by the object that they belong to.
+#[derive(Default)]
+struct ReportedChanges {
+    /// The newest change of each item.
+    items: BTreeMap<ItemId, Change>,
+    placed: Vec<(OrderId, LogIndex)>,
+    cancelled: BTreeMap<OrderId, LogIndex>,
+    /// The newest other change of each order.
+    amended: BTreeMap<OrderId, LogIndex>,
+    /// The newest change of each reservation.
+    reservations: BTreeMap<ReservationId, Change>,
+}
+
+/// Checks a view. Reads its whole history.
+///
+/// Errors: I/O errors and damage, and [`Error::Gone`](crate::Error::Gone) for a view that is too
+/// old; see [`View::pin`].
+pub fn verify(view: &View) -> Result<Vec<Check>> {
+    let _pin = view.pin()?;
+    let mut derived = Derived::default();
+    let mut summary_findings = Findings::new();
+    let mut amended = OrderChecks::new(view);
+    let mut checks = vec![
+        check_changes(view, &mut derived)?,
+        check_cancellations(view, &mut derived)?,
+        check_orders(view, &mut derived, &mut amended, &mut summary_findings)?,
+        amended.finish(&derived)?,
+        check_refunds(view, &mut derived)?,
+        check_ledger(view, &mut derived, &mut summary_findings)?,
+        check_items(view, &mut derived),
+        check_reservations(view, &mut derived),
+        std::mem::take(&mut derived.counts).finish(&view.state, &mut derived.hash),
+        check_prices(view, &mut derived),
+        check_lists(view),
+        check_skus(view),
+        keys::check_keys(view, &mut derived.hash)?,
+        check_hash(view, &derived.hash),
+    ];
+    let index = view.history.index();
+    let counted = format!("{} summaries", index.orders().len() + index.ledger().len());
+    checks.push(summary_findings.into_check("summaries of the history's chunks", counted));
+    Ok(checks)
+}
+
+fn check_hash(view: &View, hash: &StateHash) -> Check {
+    let mut findings = Findings::new();
+    findings.expect(*hash == view.state.hash, || {
+        format!("the records have the hash {hash:?}, the state has {:?}", view.state.hash)
+    });
+    findings.into_check("state hash", format!("{:032x}", view.state.state_hash()))
+}
+
+/// The total of these lines. Saturates, because a damaged record may have any numbers.
+fn total_of(lines: &[OrderLine]) -> u128 {
+    let costs = lines.iter().map(|l| u128::from(l.quantity) * u128::from(l.unit_price_cents));
+    costs.fold(0, u128::saturating_add)
+}
+
+/// The total of these lines with the amounts that the shop gave. `None` if a damaged record has
+/// impossible ones.
+fn charged_total_of(lines: &[OrderLine], charged: &Charged) -> Option<u128> {
+    if lines.len() != charged.lines.len() {
+        return None;
+    }
+    let order = charged.order;
+    let tax = if order.tax_included { 0 } else { order.tax_cents };
+    let mut total = u128::from(order.shipping_cents) + u128::from(tax);
+    for (line, charge) in lines.iter().zip(&charged.lines) {
+        let cost = u128::from(line.quantity) * u128::from(charge.unit_price_cents);
+        total = total.checked_add(cost.checked_sub(u128::from(charge.discount_cents))?)?;
+    }
+    total.checked_sub(u128::from(order.discount_cents))
+}
+
+fn check_items(view: &View, derived: &mut Derived) -> Check {
+    let mut findings = Findings::new();
+    let complete_after = view.state.changes.complete_after();
+    for (id, item) in &view.state.items {
+        let tally = derived.tallies.remove(id).unwrap_or_default();
+        findings.expect(item.id == *id, || {
+            format!("the record of item {id} has the number {}", item.id)
+        });
+        findings.expect(item.is_consistent(), || {
+            format!("item {id}: received + owed is not stock + sold + written off: {item:?}")
+        });
+        let [received, sold, written_off, stock, owed] =
+            [item.received, item.sold, item.written_off, item.stock, item.owed].map(i128::from);
+        let stored = [received, sold, written_off, stock - owed];
+        let counted = [tally.received, tally.sold, tally.written_off, tally.left];
+        findings.expect(stored == counted, || {
+            format!(
+                "item {id} has (received, sold, written off, stock) {stored:?}, its history gives \
+                 {counted:?}"
+            )
+        });
+        let (stored, open) = ([item.allocated, item.waiting], [tally.allocated, tally.waiting]);
+        findings.expect(stored.map(i128::from) == open, || {
+            format!("item {id} has (allocated, waiting) {stored:?}, its open orders give {open:?}")
+        });
+        let change = derived.changes.items.remove(id);
+        let reported =
+            change.filter(|change| change.action != ChangeAction::Deleted).map(|c| c.index);
+        let expected = (item.version > complete_after).then_some(item.version);
+        findings.expect(reported == expected, || {
+            format!("item {id} changed at {}, the change history has {change:?}", item.version)
+        });
+        derived.hash.items = derived.hash.items.wrapping_add(record_hash(RecordKind::Item, item));
+    }
+    for id in &view.state.deleted {
+        let hash = record_hash(RecordKind::DeletedItem, id);
+        derived.hash.items = derived.hash.items.wrapping_add(hash);
+    }
+    for (id, tally) in &derived.tallies {
+        findings.expect([tally.left, tally.allocated, tally.waiting] == [0; 3], || {
+            format!("the history leaves {} units of item {id}, which does not exist", tally.left)
+        });
+    }
+    for change in derived.changes.items.values() {
+        findings.expect(change.action == ChangeAction::Deleted, || {
+            format!("{change:?} belongs to an item that does not exist")
+        });
+    }
+    let counted = format!("{} items", view.state.items.len());
+    findings.into_check("stock: received = stock + sold + written off", counted)
+}
+
+fn check_reservations(view: &View, derived: &mut Derived) -> Check {
+    let mut findings = Findings::new();
+    let state = &view.state;
+    let complete_after = state.changes.complete_after();
+    let mut held: BTreeMap<ItemId, u128> = BTreeMap::new();
+    let (mut expiries, mut ended) = (BTreeSet::new(), BTreeSet::new());
+    for (id, row) in &state.reservations {
+        findings.expect(row.id == *id && (1..=state.reservation_count).contains(id), || {
+            format!(
+                "the record of reservation {id} has the number {} of {}",
+                row.id, state.reservation_count
+            )
+        });
+        let total = total_of(&row.lines);
+        findings.expect(total == u128::from(row.total_cents), || {
+            format!(
+                "reservation {id} has the total {}, its lines add up to {total}",
+                row.total_cents
+            )
+        });
+        let holds = row.status == ReservationStatus::Held;
+        findings.expect(holds == row.ended.is_none(), || {
+            format!("reservation {id} is {}, but has the end {:?}", row.status.as_str(), row.ended)
+        });
+        match row.ended {
+            None => expiries.insert((row.expires_ms, *id)),
+            Some((index, _)) => ended.insert((index, *id)),
+        };
+        for line in row.lines.iter().filter(|line| holds && !line.is_untracked) {
+            *held.entry(line.item).or_default() += u128::from(line.quantity);
+        }
+        let order = derived.sold_as.get(id).filter(|order| order.lines == row.lines);
+        findings.expect(order.map(|order| order.id) == row.status.order(), || {
+            format!("reservation {id} is {:?}, but the order from it is {order:?}", row.status)
+        });
+        let newest = row.version();
+        let reported = derived.changes.reservations.remove(id).map(|change| change.index);
+        findings.expect(reported == (newest > complete_after).then_some(newest), || {
+            format!("reservation {id} changed at {newest}, the change history has {reported:?}")
+        });
+        let hash = record_hash(RecordKind::Reservation, row);
+        derived.hash.reservations = derived.hash.reservations.wrapping_add(hash);
+    }
+    for (id, item) in &state.items {
+        let held = held.remove(id).unwrap_or(0);
+        findings.expect(held == u128::from(item.reserved), || {
+            format!("item {id} has {} reserved units, its reservations hold {held}", item.reserved)
+        });
+    }
+    for item in held.keys() {
+        findings.expect(false, || format!("item {item} is reserved, but does not exist"));
+    }
+    findings.expect(expiries.iter().eq(state.expiries.iter()), || {
+        "the list of expiry times does not match the reservations".to_owned()
+    });
+    findings.expect(ended.iter().eq(state.ended.iter()), || {
+        "the list of ended reservations does not match the reservations".to_owned()
+    });
+    let early = expiries.iter().take_while(|(at_ms, _)| *at_ms <= state.log_time_ms).count();
+    findings.expect(early == 0 || state.level >= PACED_EXPIRY, || {
+        format!("{early} reservations are held past their expiry")
+    });
+    for change in derived.changes.reservations.values() {
+        findings.expect(change.action != ChangeAction::Created, || {
+            format!("{change:?} belongs to a reservation that does not exist")
+        });
+    }
+    for id in &derived.confirmed {
+        findings.expect((1..=state.reservation_count).contains(id), || {
+            format!("an order belongs to reservation {id}, which never existed")
+        });
+    }
+    let counted = format!("{} held, {} ended", expiries.len(), ended.len());
+    findings.into_check("reservations: reserved is what they hold", counted)
+}
+
+fn check_prices(view: &View, derived: &mut Derived) -> Check {
+    let mut findings = Findings::new();
+    for (id, prices) in &view.state.prices {
+        let item = view.item(*id);
+        let last = prices.spans.last().map(|span| span.price_cents);
+        findings.expect(last.is_some() && last == item.map(|item| item.price_cents), || {
+            format!("the last price in the history of item {id} is {last:?}, the item is {item:?}")
+        });
+        let created_index = item.map_or(0, |item| item.created_index);
+        let begins = prices.spans.first().is_some_and(|span| span.index >= created_index);
+        let ordered = prices.spans.windows(2).all(|two| {
+            two[0].from_ms <= two[1].from_ms
+                && two[0].index <= two[1].index
+                && two[0].price_cents != two[1].price_cents
+        });
+        findings.expect(begins && ordered, || {
+            format!("the price history of item {id} is inconsistent: {prices:?}")
+        });
+        derived.hash.prices = derived.hash.prices.wrapping_add(prices.hash(*id));
+    }
+    findings.into_check("prices", format!("{} items", view.state.prices.len()))
+}
+
+fn check_lists(view: &View) -> Check {
+    let mut findings = Findings::new();
+    let state = &view.state;
+    let mut listed = 0;
+    for (topic, ids) in &state.topics {
+        listed += ids.len();
+        for id in ids {
+            let right = state.items.get(id).is_some_and(|item: &Arc<Item>| item.topic == *topic);
+            findings
+                .expect(right, || format!("item {id} is listed under the wrong topic {topic:?}"));
+        }
+    }
+    findings.expect(listed == state.items.len(), || {
+        format!("{listed} items are listed under topics, {} exist", state.items.len())
+    });
+    let sold_out = state.items.iter().filter(|(_, item)| item.is_sold_out()).map(|(id, _)| id);
+    findings.expect(sold_out.eq(state.sold_out.iter()), || {
+        "the list of sold-out items does not match the items".to_owned()
+    });
+    findings.expect(state.id_runs == IdRuns::of(&state.items), || {
+        "the runs of item numbers do not match the items".to_owned()
+    });
+    findings.into_check("topics and sold-out items", format!("{} topics", state.topics.len()))
+}
+
+fn check_skus(view: &View) -> Check {
+    let mut findings = Findings::new();
+    let (state, mut count) = (&view.state, 0);
+    for (id, item) in &state.items {
+        let Some(sku) = &item.sku else { continue };
+        count += 1;
+        let listed = state.skus.get(sku);
+        findings.expect(listed == Some(id), || {
+            format!("item {id} has the SKU {sku:?}, which is listed for {listed:?}")
+        });
+    }
+    findings.expect(count == state.skus.len(), || {
+        format!("{count} items have a SKU, {} are listed", state.skus.len())
+    });
+    findings.into_check("SKUs: unique", format!("{count} items"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{disk::MemoryEngine, model::Metadata, packed::History, state::State};
+
+    #[test]
+    fn overflowing_total_is_reported() {
+        let most = OrderLine {
+            item: 1,
+            title: "T".into(),
+            quantity: u64::MAX,
+            unit_price_cents: u64::MAX,
+            is_untracked: false,
+            sku: None,
+        };
+        let mut state = State::default();
+        state.push_order(Arc::new(Order {
+            id: 1,
+            lines: vec![most; 2],
+            total_cents: 1,
+            customer: None,
+            reference: None,
+            index: 1,
+            placed_ms: 1,
+            imported: None,
+            reservation: None,
+            charged: None,
+            currency: None,
+            metadata: Metadata::default(),
+            backordered: None,
+            commits: false,
+        }));
+        let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));
+        let checks = verify(&View { state, history }).unwrap();
+        let mismatches = checks.iter().flat_map(|check| &check.mismatches);
+        assert!(
+            mismatches
+                .into_iter()
+                .any(|mismatches| mismatches.starts_with("order 1 has the total 1, its lines"))
+        );
+    }
+}

@@ -1,0 +1,238 @@
+//! Checks what has happened to orders since their sale: each unit and each cent is accounted for.
+
+use std::sync::Arc;
+
+use super::{
+    Check, Derived, Findings,
+    history::{each_row, is_of_current_item},
+};
+use crate::{
+    Result,
+    disk::level::STOCK_AND_MONEY,
+    model::{
+        Amendment, FullOrder, Money, Order, PastRefund, RecordKind, Sale, UsedFields, record_hash,
+    },
+    packed::cold_amendments::{self, AmendmentReader, PageSummary},
+    query::{
+        View,
+        journal::{EntryKind, RefundRow},
+    },
+};
+
+/// The checks of each order with its amendment, during the scan over the orders.
+pub(super) struct OrderChecks<'a> {
+    view: &'a View,
+    amendments: AmendmentReader<'a>,
+    findings: Findings,
+    fields: UsedFields,
+    /// The numbers of orders with an amendment, and with erased data.
+    amended: u64,
+    erased: usize,
+}
+
+impl<'a> OrderChecks<'a> {
+    pub(super) fn new(view: &'a View) -> Self {
+        let (amendments, findings) = (AmendmentReader::new(view), Findings::new());
+        Self { view, amendments, findings, fields: UsedFields::default(), amended: 0, erased: 0 }
+    }
+
+    pub(super) fn check(&mut self, order: &Arc<Order>, derived: &mut Derived) -> Result<()> {
+        let (id, amendment) = (order.id, self.amendments.get(order.id)?);
+        let cancellation = derived.cancellations.remove(&id);
+        let row = FullOrder { order: Arc::clone(order), amendment, cancellation };
+        self.fields.add(order);
+        self.check_money(&row, derived);
+        derived.counts.check_order(&self.view.state, &row);
+        if let Some(amendment) = &row.amendment {
+            self.check_amendment(&row, amendment, derived);
+        }
+        let is_changed = row.amendment.is_some() || row.cancellation.is_some();
+        if is_changed || order.commits {
+            self.check_units(&row, derived);
+        }
+        Ok(())
+    }
+
+    fn check_amendment(&mut self, row: &FullOrder, amendment: &Amendment, derived: &mut Derived) {
+        let (state, id, index) = (&self.view.state, row.order.id, amendment.index);
+        self.amended += 1;
+        self.erased += usize::from(amendment.erased.any());
+        self.fields.amend(amendment);
+        let erased = state.erased.get(&id).copied().unwrap_or_default();
+        self.findings.expect(erased == amendment.erased, || {
+            format!("the list of erased data does not match the amendment of order {id}")
+        });
+        // The sale and the cancellation are reported as such.
+        let reported = derived.changes.amended.remove(&id);
+        let is_cancellation = row.cancellation.as_ref().is_some_and(|one| one.index == index);
+        let is_right = match index == row.order.index || is_cancellation {
+            true => reported.is_none_or(|reported| reported < index),
+            false => reported == (index > state.changes.complete_after()).then_some(index),
+        };
+        self.findings.expect(is_right, || {
+            format!("order {id} changed at {index}, the change history has {reported:?}")
+        });
+        let hash = record_hash(RecordKind::Amendment, amendment);
+        derived.hash.amendments = derived.hash.amendments.wrapping_add(hash);
+    }
+
+    /// Each unit of a line waits, is on the shelf, was shipped, or was cancelled.
+    fn check_units(&mut self, row: &FullOrder, derived: &mut Derived) {
+        let (order, id, sale) = (&row.order, row.order.id, Sale::of(&row.order));
+        let amendment = row.amendment.as_deref().cloned().unwrap_or_default();
+        let mut expect_row = |item, index, is_written_off, units: u64| {
+            let is_needed = is_of_current_item(self.view, item, order.index);
+            let key = (id, item, index, is_written_off);
+            derived.ledger_rows.entry(key).or_insert((0, is_needed)).0 += i128::from(units);
+        };
+        let mut open = amendment.open.iter().peekable();
+        for (at, (line, progress)) in order.lines.iter().zip(sale.progress(&amendment)).enumerate()
+        {
+            let open = open.next_if(|open| (open.line as usize, open.item) == (at, line.item));
+            let allocated = open.map_or(0, |open| open.allocated);
+            let cancelled = row.cancellation.as_ref().filter(|_| !line.is_untracked);
+            let freed = cancelled.map_or(0, |_| sale.cancelled_units(at, &progress));
+            if let Some(cancellation) = cancelled.filter(|_| freed > 0) {
+                expect_row(line.item, cancellation.index, false, freed);
+            }
+            let sum = |units: &[u64]| units.iter().copied().map(u128::from).sum::<u128>();
+            let (sold, unshipped) = (sum(&[line.quantity]), sum(&[allocated, progress.waiting]));
+            let is_right = match sale.ships(at) {
+                true => {
+                    unshipped + sum(&[progress.shipped, freed]) == sold
+                        && progress.returned <= progress.shipped
+                }
+                false => {
+                    unshipped + sum(&[progress.returned, freed]) <= sold
+                        && (allocated, progress.shipped) == (0, 0)
+                }
+            };
+            self.findings.expect(is_right, || {
+                format!("line {at} of order {id} has {sold} units, but {progress:?} and {open:?}")
+            });
+            let tally = derived.tallies.entry(line.item).or_default();
+            tally.allocated += i128::from(allocated);
+            tally.waiting += i128::from(progress.waiting);
+        }
+        let is_later = row.cancellation.as_ref().is_none_or(|one| match one.imported_ms {
+            Some(_) => one.index == order.index,
+            None => one.index > order.index,
+        });
+        self.findings.expect(open.next().is_none() && is_later, || {
+            format!("the changes of order {id} do not match it: {row:?}")
+        });
+        for one in &amendment.returns {
+            for (place, &(item, units)) in one.lines.iter().enumerate() {
+                let line = match one.positions.get(place) {
+                    Some(at) => order.lines.get(*at as usize).filter(|line| line.item == item),
+                    None => order.lines.iter().find(|line| line.item == item),
+                };
+                self.findings.expect(line.is_some(), || {
+                    format!("the returns of order {id} do not match it: {one:?}")
+                });
+                if line.is_some_and(|line| !line.is_untracked) {
+                    expect_row(item, one.index, false, units);
+                    if !one.restocked {
+                        expect_row(item, one.index, true, units);
+                    }
+                }
+            }
+        }
+    }
+
+    /// No more is refunded than was paid.
+    fn check_money(&mut self, row: &FullOrder, derived: &mut Derived) {
+        let (id, mut balance) = (row.order.id, [0; 2]);
+        book(&mut balance, EntryKind::Sale, row.order.paid());
+        let mut imported = Vec::new();
+        for (number, one) in (1..).zip(row.returns()) {
+            let (kind, money) =
+                (EntryKind::of_return(number, !one.lines.is_empty()), row.refund_of(one));
+            book(&mut balance, kind, money);
+            if one.index == row.order.index {
+                imported.push(PastRefund { kind, money, at_ms: one.at_ms });
+            } else {
+                let refund = RefundRow::of(id, number, one, row.order.currency);
+                derived.refund_rows.insert(one.index, refund);
+            }
+        }
+        let cancelled_ms = row.cancellation.as_ref().and_then(|one| one.imported_ms);
+        if let Some((at_ms, money)) = cancelled_ms.zip(row.cancel_refund()) {
+            imported.push(PastRefund { kind: EntryKind::Cancellation, money, at_ms });
+        }
+        let rows = row.order.imported.as_ref().map_or(&[][..], |imported| &imported.refunds);
+        let is_equal =
+            rows.len() == imported.len() && imported.iter().all(|one| rows.contains(one));
+        self.findings.expect(is_equal, || {
+            format!("order {id} was imported with {rows:?}, its changes give {imported:?}")
+        });
+        book(&mut balance, EntryKind::Cancellation, row.cancel_refund().unwrap_or_default());
+        let recorded = row.amendment.as_ref().and_then(|amendment| amendment.cancel_refund);
+        let is_recorded = recorded == row.cancellation.as_ref().and_then(|one| one.refund);
+        let is_covered = balance.iter().all(|cents| *cents >= 0) || row.order.is_credit_note();
+        self.findings.expect(is_covered && is_recorded, || {
+            format!("the refunds of order {id} leave {balance:?} of its payment and its tax")
+        });
+        derived.balance = [0, 1].map(|at| derived.balance[at] + balance[at]);
+    }
+
+    pub(super) fn finish(mut self, derived: &Derived) -> Result<Check> {
+        let (view, findings) = (self.view, &mut self.findings);
+        let state = &view.state;
+        for order in derived.changes.amended.keys() {
+            findings
+                .expect(false, || format!("only the change history has a change of order {order}"));
+        }
+        findings.expect(state.order_fields.include(self.fields), || {
+            format!("the orders have {:?}, the state has {:?}", self.fields, state.order_fields)
+        });
+        findings
+            .expect(state.amendments.is_consistent() && self.erased == state.erased.len(), || {
+                "the lists of orders do not match the amendments".to_owned()
+            });
+        for page in view.history.archive_pages().map(|key| key.number()) {
+            let Some((record, summary)) = view.history.archive_record(page)? else { continue };
+            let rows = cold_amendments::decode(page, &record)?;
+            let is_right = rows.iter().all(|row| row.open.is_empty());
+            findings.expect(is_right && PageSummary::of(&rows) == *summary, || {
+                format!("page {page} of the archive has open orders, or a wrong summary")
+            });
+        }
+        let counted = format!("{} orders, {} open", self.amended, state.open_order_count());
+        Ok(self.findings.into_check("amendments: returned units", counted))
+    }
+}
+
+/// Adds a payment to a balance and to that of its tax, or subtracts a refund.
+fn book(balance: &mut [i128; 2], kind: EntryKind, money: Money) {
+    let sign = if kind == EntryKind::Sale { 1 } else { -1 };
+    balance[0] += sign * i128::from(money.cents);
+    balance[1] += sign * i128::from(money.tax_cents);
+}
+
+/// The journal has each return once, and the same balance as the orders.
+pub(super) fn check_refunds(view: &View, derived: &mut Derived) -> Result<Check> {
+    let mut findings = Findings::new();
+    let read = |number| view.history.refund_chunk(number);
+    each_row(&view.state.refunds, read, |row| {
+        let expected = derived.refund_rows.pop_first().map(|(_, row)| row);
+        findings.expect(expected.as_ref() == Some(row), || {
+            format!("the journal has {row:?}, the orders have {expected:?}")
+        });
+        let hash = record_hash(RecordKind::Refund, row);
+        derived.hash.refunds = derived.hash.refunds.wrapping_add(hash);
+        Ok(())
+    })?;
+    let (mut rows, mut balance) = (0u64, [0; 2]);
+    if view.state.level >= STOCK_AND_MONEY && findings.mismatches.is_empty() {
+        let mut journal = view.journal(0..u64::MAX, None)?.with_imported([0; 3]);
+        while let Some(entry) = journal.read()? {
+            book(&mut balance, entry.kind, entry.money);
+            rows += 1;
+        }
+        findings.expect(balance == derived.balance && derived.refund_rows.is_empty(), || {
+            format!("amount and tax add up to {balance:?}, the orders have {:?}", derived.balance)
+        });
+    }
+    Ok(findings.into_check("journal: paid = kept + refunded", format!("{rows} rows")))
+}

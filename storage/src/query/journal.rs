@@ -1,0 +1,305 @@
+//! The journal: each sale, return, refund and cancellation as a dated row. Rows are only added.
+//!
+//! It merges three histories. An order is the row of its sale, and a cancellation that of its
+//! refund, so neither can disagree with the journal. Returns have `RefundRow`s, because their
+//! amendments are sorted by order and not by time. Imported orders have their rows with them, and
+//! are merged by date.
+
+mod imported;
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::imported::ImportedPosition;
+use self::imported::ImportedRows;
+use super::View;
+use crate::{
+    Error, Result,
+    model::{
+        Cancellation, Currency, FullOrder, LogIndex, LogTimeMs, Money, Order, OrderId, Return,
+    },
+    packed::{CHUNK_ROWS, Sequence, SharedChunk},
+};
+
+/// The place of a return in the journal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RefundRow {
+    pub(crate) order: OrderId,
+    /// Its position among the returns of the order, from 1.
+    pub(crate) number: u32,
+    pub(crate) has_goods: bool,
+    /// `None` for a return from before the journal: a reader takes it from the order.
+    pub(crate) amounts: Option<(Money, Option<Currency>)>,
+    pub(crate) index: LogIndex,
+    pub(crate) at_ms: LogTimeMs,
+}
+
+impl RefundRow {
+    /// The row of a return, for an order in this currency.
+    pub(crate) fn of(
+        order: OrderId,
+        number: u32,
+        one: &Return,
+        currency: Option<Currency>,
+    ) -> Self {
+        let cents = one.refund_cents;
+        let amounts = one.tax_cents.map(|tax_cents| (Money { cents, tax_cents }, currency));
+        let has_goods = !one.lines.is_empty();
+        Self { order, number, has_goods, amounts, index: one.index, at_ms: one.at_ms }
+    }
+}
+
+/// The reason of a payment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EntryKind {
+    /// The customer pays an order.
+    Sale,
+    /// The shop refunds returned units. The number is that among the returns of the order.
+    Return(u32),
+    /// The shop refunds an amount without goods. It is numbered with the returns.
+    Refund(u32),
+    /// The shop refunds a cancelled order.
+    Cancellation,
+}
+
+impl EntryKind {
+    /// The kind of the return with this number.
+    pub fn of_return(number: u32, has_goods: bool) -> Self {
+        if has_goods { Self::Return(number) } else { Self::Refund(number) }
+    }
+
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Sale => "sale",
+            Self::Return(_) => "return",
+            Self::Refund(_) => "refund",
+            Self::Cancellation => "cancellation",
+        }
+    }
+
+    /// The identity of the row of this kind for an order. Equal on all replicas, and never reused.
+    pub fn id(self, order: OrderId) -> String {
+        match self {
+            Self::Sale | Self::Cancellation => format!("{}-{order}", self.as_str()),
+            Self::Return(number) | Self::Refund(number) => {
+                format!("{}-{order}-{number}", self.as_str())
+            }
+        }
+    }
+}
+
+/// A row of the journal.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Entry {
+    /// The reason, which also gives the direction of the payment.
+    pub kind: EntryKind,
+    /// The order's number.
+    pub order: OrderId,
+    /// The amount and its tax.
+    pub money: Money,
+    /// The currency of the order.
+    pub currency: Option<Currency>,
+    /// Log index of the payment.
+    pub index: LogIndex,
+    /// The date of the payment: its log time, unless it was imported.
+    pub at_ms: LogTimeMs,
+}
+
+/// A position in the journal: the next row of the orders, the returns and the cancellations. It is
+/// valid on every replica, and stays valid when rows are added.
+pub type Position = [u64; 3];
+
+/// Reads the journal, oldest row first. May wait for the disk.
+pub struct JournalReader<'a> {
+    view: &'a View,
+    sales: Rows<'a, Order>,
+    returns: Rows<'a, RefundRow>,
+    cancellations: Rows<'a, Cancellation>,
+    imported: Option<ImportedRows<'a>>,
+    period_ms: std::ops::Range<LogTimeMs>,
+}
+
+impl std::fmt::Debug for JournalReader<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "JournalReader({:?})", self.position())
+    }
+}
+
+impl View {
+    /// The rows of the journal in a period, from a position on or from the start of the period. The
+    /// journal is complete from the level [`STOCK_AND_MONEY`](crate::disk::level::STOCK_AND_MONEY) on,
+    /// [with the imported orders](JournalReader::with_imported).
+    pub fn journal(
+        &self,
+        period_ms: std::ops::Range<LogTimeMs>,
+        position: Option<Position>,
+    ) -> Result<JournalReader<'_>> {
+        let state = &self.state;
+        let [sale, returned, cancelled] = position.unwrap_or_default();
+        let mut reader = JournalReader {
+            view: self,
+            sales: Rows::new(self, &state.orders, View::order_chunk, sale),
+            returns: Rows::new(self, &state.refunds, |v, n| v.history.refund_chunk(n), returned),
+            cancellations: Rows::new(self, &state.cancellations, View::cancelled_chunk, cancelled),
+            imported: None,
+            period_ms: period_ms.clone(),
+        };
+        reader.sales.skip(|row| row.placed_ms < period_ms.start)?;
+        reader.returns.skip(|row| row.at_ms < period_ms.start)?;
+        reader.cancellations.skip(|row| row.at_ms < period_ms.start)?;
+        Ok(reader)
+    }
+}
+
+impl JournalReader<'_> {
+    /// The position of the next row.
+    pub fn position(&self) -> Position {
+        [self.sales.next, self.returns.next, self.cancellations.next]
+    }
+
+    /// Also reads the rows of imported orders, from a position on.
+    #[must_use]
+    pub fn with_imported(self, position: ImportedPosition) -> Self {
+        let rows = || ImportedRows::new(self.view, self.period_ms.clone(), position);
+        Self { imported: self.view.state.order_fields.imported.then(rows), ..self }
+    }
+
+    /// The position of the next imported row.
+    pub fn imported_position(&self) -> ImportedPosition {
+        self.imported.as_ref().map(|rows| rows.next).unwrap_or_default()
+    }
+
+    /// Skips the records of imported orders, up to the end of the period.
+    fn skip_imported(&mut self) -> Result<()> {
+        let (sales, end_ms) = (&mut self.sales, self.period_ms.end);
+        let is_skipped = |row: Arc<Order>| row.imported.is_some() && row.placed_ms < end_ms;
+        while sales.peek()?.is_some_and(is_skipped) {
+            sales.next += 1;
+            if sales.next.is_multiple_of(CHUNK_ROWS) {
+                let first = usize::try_from(sales.next / CHUNK_ROWS).unwrap_or(usize::MAX);
+                let summaries = self.view.history.index().orders();
+                let spans = (first..).map_while(|chunk| summaries.get(chunk)?.imported);
+                let whole = spans.take_while(|span| span.is_whole()).count() as u64;
+                // The summaries may be newer than the view.
+                sales.next = sales.sequence.next().min(sales.next + whole * CHUNK_ROWS);
+            }
+        }
+        let is_skipped = |row: Arc<Cancellation>| row.imported_ms.is_some() && row.at_ms < end_ms;
+        while self.cancellations.peek()?.is_some_and(is_skipped) {
+            self.cancellations.next += 1;
+        }
+        Ok(())
+    }
+
+    /// The next row; `None` at the end of the period.
+    pub fn read(&mut self) -> Result<Option<Entry>> {
+        self.skip_imported()?;
+        let (sale, returned) = (self.sales.peek()?, self.returns.peek()?);
+        let cancelled = self.cancellations.peek()?;
+        let heads = [
+            sale.as_ref().map(|row| (row.index, row.placed_ms)),
+            returned.as_ref().map(|row| (row.index, row.at_ms)),
+            cancelled.as_ref().map(|row| (row.index, row.at_ms)),
+        ];
+        let first = heads.into_iter().flatten().min();
+        let first = first.filter(|(_, at_ms)| *at_ms < self.period_ms.end);
+        if let Some(imported) = &mut self.imported
+            && let Some(entry) = imported.take_until(first.map(|(_, at_ms)| at_ms))?
+        {
+            return Ok(Some(entry));
+        }
+        let Some((index, at_ms)) = first else { return Ok(None) };
+        let (kind, order, (money, currency)) = match (sale, returned, cancelled) {
+            (Some(row), _, _) if row.index == index => {
+                self.sales.next += 1;
+                (EntryKind::Sale, row.id, (row.paid(), row.currency))
+            }
+            (_, Some(row), _) if row.index == index => {
+                self.returns.next += 1;
+                let of_order = |order: &FullOrder| {
+                    let one = order.returns().iter().find(|one| one.index == index);
+                    one.map(|one| order.refund_of(one))
+                };
+                let amounts = self.amounts(row.order, row.amounts, of_order)?;
+                (EntryKind::of_return(row.number, row.has_goods), row.order, amounts)
+            }
+            (_, _, Some(row)) => {
+                self.cancellations.next += 1;
+                let stored = row.refund.map(|money| (money, row.currency));
+                let amounts = self.amounts(row.order, stored, FullOrder::cancel_refund)?;
+                (EntryKind::Cancellation, row.order, amounts)
+            }
+            (_, _, None) => unreachable!("one of the three rows has the index"),
+        };
+        Ok(Some(Entry { kind, order, money, currency, index, at_ms }))
+    }
+
+    /// The stored amounts of a row, or else those that follow from its order.
+    fn amounts(
+        &self,
+        id: OrderId,
+        stored: Option<(Money, Option<Currency>)>,
+        of_order: impl FnOnce(&FullOrder) -> Option<Money>,
+    ) -> Result<(Money, Option<Currency>)> {
+        if let Some(amounts) = stored {
+            return Ok(amounts);
+        }
+        let order = self.view.full_order(id)?;
+        let amounts = order.and_then(|order| Some((of_order(&order)?, order.order.currency)));
+        amounts.ok_or_else(|| Error::corrupt("the journal", format!("order {id} lacks a refund")))
+    }
+}
+
+/// A position in a history, with the packed chunk that was read last.
+struct Rows<'a, T> {
+    view: &'a View,
+    sequence: &'a Sequence<Arc<T>>,
+    read: fn(&View, u64) -> Result<SharedChunk<T>>,
+    chunk: Option<SharedChunk<T>>,
+    next: u64,
+}
+
+impl<'a, T> Rows<'a, T> {
+    fn new(
+        view: &'a View,
+        sequence: &'a Sequence<Arc<T>>,
+        read: fn(&View, u64) -> Result<SharedChunk<T>>,
+        next: u64,
+    ) -> Self {
+        Self { view, sequence, read, chunk: None, next }
+    }
+
+    fn get(&mut self, number: u64) -> Result<Option<Arc<T>>> {
+        if number >= self.sequence.base() {
+            return Ok(self.sequence.get(number).cloned());
+        }
+        let chunk = match &mut self.chunk {
+            Some(chunk) if chunk.first / CHUNK_ROWS == number / CHUNK_ROWS => chunk,
+            chunk => chunk.insert((self.read)(self.view, number / CHUNK_ROWS)?),
+        };
+        chunk.row(number).cloned().map(Some)
+    }
+
+    fn peek(&mut self) -> Result<Option<Arc<T>>> {
+        self.get(self.next)
+    }
+
+    /// Skips the rows for which `is_earlier` holds, by binary search. They precede all others.
+    fn skip(&mut self, is_earlier: impl Fn(&T) -> bool) -> Result<()> {
+        if !self.peek()?.is_some_and(|row| is_earlier(&row)) {
+            return Ok(());
+        }
+        let mut end = self.sequence.next();
+        while self.next < end {
+            let middle = self.next.midpoint(end);
+            match self.get(middle)?.is_some_and(|row| is_earlier(&row)) {
+                true => self.next = middle + 1,
+                false => end = middle,
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,187 @@
+//! The movements of an item's stock: ledger rows and sales in one list.
+
+use std::sync::Arc;
+
+use super::View;
+use crate::{
+    Result,
+    model::{ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, ReservationId, StockReason},
+    packed::{ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step, item_key},
+};
+
+/// A change of an item's stock, including sales.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Movement {
+    /// Units added, or removed if negative.
+    pub delta: i64,
+    /// The reason.
+    pub reason: MovementReason,
+    /// The client's reference for the change or the order.
+    pub reference: Option<Arc<str>>,
+    /// The order that sold or returned the units.
+    pub order: Option<OrderId>,
+    /// The reservation that the order confirmed.
+    pub reservation: Option<ReservationId>,
+    /// Log index of the change.
+    pub index: LogIndex,
+    /// Log time of the change.
+    pub at_ms: LogTimeMs,
+}
+
+/// The reason of a movement.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MovementReason {
+    /// A sale: a line of an order.
+    Sold,
+    /// Another change: a row of the ledger.
+    Stock(StockReason),
+}
+
+impl MovementReason {
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Sold => "sold",
+            Self::Stock(reason) => reason.as_str(),
+        }
+    }
+}
+
+/// The end of a page of movements: a position in the orders and one in the ledger. It stays valid
+/// when rows are added, because rows are numbered in log order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LedgerCursor {
+    /// The next page starts below this row of the orders.
+    pub orders: u64,
+    /// The next page starts below this row of the ledger.
+    pub ledger: u64,
+}
+
+/// A page of movements.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LedgerPage {
+    /// The movements, newest first.
+    pub rows: Vec<Movement>,
+    /// The start of the next page; `None` on the last one.
+    pub next: Option<LedgerCursor>,
+}
+
+impl View {
+    /// The movements of an item's stock before a cursor, newest first. Deleted items have them as
+    /// well.
+    ///
+    /// Reads a limited number of packed chunks: see
+    /// [`CHUNKS_READ_MAX`](crate::packed::CHUNKS_READ_MAX).
+    pub fn ledger(
+        &self,
+        item: ItemId,
+        before: Option<LedgerCursor>,
+        limit: usize,
+    ) -> Result<LedgerPage> {
+        let before = before.unwrap_or(LedgerCursor { orders: u64::MAX, ledger: u64::MAX });
+        let criteria = Criteria { keys: vec![item_key(item)], ..Criteria::default() };
+        let (state, history) = (&self.state, &*self.history);
+        let mut sales = Head::new(HistoryScan::new(
+            &state.orders,
+            history.index().orders(),
+            |number| self.order_chunk(number),
+            criteria.clone(),
+            ScanOrder::NewestFirst,
+            0..before.orders,
+        ));
+        let mut changes = Head::new(HistoryScan::new(
+            &state.ledger,
+            history.index().ledger(),
+            |number| history.ledger_chunk(number),
+            criteria,
+            ScanOrder::NewestFirst,
+            0..before.ledger,
+        ));
+        let mut budget = ChunkBudget::of_page(limit);
+        let mut rows = Vec::new();
+        let more = loop {
+            let sold = |order: &Order| sold_units(order, item).is_some();
+            let within_budget = sales.fill(&mut budget, sold)?
+                && changes.fill(&mut budget, |row| row.item == item)?;
+            if !within_budget {
+                break true;
+            }
+            // For one log entry the sale comes first. Any fixed order would do.
+            let sale_is_newer = match (&sales.row, &changes.row) {
+                (None, None) => break false,
+                (Some((_, sale)), Some((_, change))) => sale.index >= change.index,
+                (sale, _) => sale.is_some(),
+            };
+            if rows.len() >= limit {
+                break true;
+            }
+            let movement = match sale_is_newer {
+                true => sales.row.take().and_then(|(_, order)| sale_of(&order, item)),
+                false => changes.row.take().map(|(_, row)| change_of(&row)),
+            };
+            rows.extend(movement);
+        };
+        let next = LedgerCursor { orders: sales.boundary(), ledger: changes.boundary() };
+        Ok(LedgerPage { rows, next: more.then_some(next) })
+    }
+}
+
+/// A scan with its next row.
+struct Head<'a, T, R> {
+    scan: HistoryScan<'a, T, R>,
+    row: Option<(u64, Arc<T>)>,
+}
+
+impl<'a, T: Indexed, R: Fn(u64) -> Result<SharedChunk<T>>> Head<'a, T, R> {
+    fn new(scan: HistoryScan<'a, T, R>) -> Self {
+        Self { scan, row: None }
+    }
+
+    /// Reads the next row if there is none. `false` if that exceeds the budget.
+    fn fill(&mut self, budget: &mut ChunkBudget, matches: impl Fn(&T) -> bool) -> Result<bool> {
+        if self.row.is_none() {
+            match self.scan.next(budget, matches)? {
+                Step::Row(number, row) => self.row = Some((number, row)),
+                Step::End => {}
+                Step::OverBudget => return Ok(false),
+            }
+        }
+        Ok(true)
+    }
+
+    /// The row below which none was returned.
+    fn boundary(&self) -> u64 {
+        self.row.as_ref().map_or(self.scan.boundary(), |(number, _)| number + 1)
+    }
+}
+
+/// The units that an order has taken from the stock of an item, if any.
+fn sold_units(order: &Order, item: ItemId) -> Option<u64> {
+    let lines = order.lines.iter().filter(|line| line.item == item && !line.is_untracked);
+    lines.map(|line| line.quantity).reduce(u64::saturating_add)
+}
+
+/// The sale of an item by an order.
+fn sale_of(order: &Order, item: ItemId) -> Option<Movement> {
+    Some(Movement {
+        delta: i64::try_from(sold_units(order, item)?).map_or(i64::MIN, |units| -units),
+        reason: MovementReason::Sold,
+        reference: order.reference.clone(),
+        order: Some(order.id),
+        reservation: order.reservation,
+        index: order.index,
+        at_ms: order.placed_ms,
+    })
+}
+
+fn change_of(row: &LedgerRow) -> Movement {
+    Movement {
+        delta: row.delta,
+        reason: MovementReason::Stock(row.reason),
+        reference: row.reference.clone(),
+        order: row.order,
+        reservation: None,
+        index: row.index,
+        at_ms: row.at_ms,
+    }
+}

@@ -1,0 +1,432 @@
+//! Reads from a [`View`]: a state together with its history.
+
+pub mod journal;
+mod ledger;
+mod order_listing;
+pub mod search;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+pub use self::{ledger::*, order_listing::*};
+use crate::{
+    Error, Result,
+    model::{
+        Amendment, Cancellation, Change, ChangePage, Changes, Item, ItemId, LogIndex, LogTimeMs,
+        Order, OrderId, OrderStatus, PersonalFields, Prices, Reservation, ReservationId,
+    },
+    packed::{CHUNK_ROWS, History, Pin},
+    state::State,
+};
+
+/// Reservations that one page may check.
+const RESERVATIONS_SCANNED_MAX: usize = 10_000;
+
+/// A state at one log index with its history. The state machine publishes views.
+#[derive(Debug, Clone)]
+pub struct View {
+    /// The working state.
+    pub state: State,
+    /// The history that left memory.
+    pub history: Arc<History>,
+}
+
+/// The location of an order.
+#[derive(Debug, Clone)]
+pub enum OrderLocation {
+    /// The order does not exist.
+    Missing,
+    /// The order is in memory.
+    InMemory(Arc<Order>),
+    /// The order is in the packed history. Reading it may wait for the disk.
+    InHistory {
+        /// Its row.
+        row: u64,
+        /// The personal data that was erased since.
+        erased: PersonalFields,
+    },
+}
+
+impl OrderLocation {
+    /// The order. Reads the history if necessary.
+    pub fn load(self, history: &History) -> Result<Option<Arc<Order>>> {
+        match self {
+            Self::Missing => Ok(None),
+            Self::InMemory(order) => Ok(Some(order)),
+            Self::InHistory { row, erased } => {
+                let order = history.order(row)?;
+                let cleared = order.without(erased).map(Arc::new);
+                Ok(Some(cleared.unwrap_or(order)))
+            }
+        }
+    }
+}
+
+impl State {
+    /// An item.
+    pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
+        self.items.get(&id)
+    }
+
+    /// The item with a SKU.
+    pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
+        self.item(*self.skus.get(sku)?)
+    }
+
+    /// The location of an order. Does not wait for the disk.
+    pub fn find_order(&self, id: OrderId) -> OrderLocation {
+        match self.order_row(id) {
+            None => OrderLocation::Missing,
+            Some(row) => match self.orders.get(row) {
+                Some(order) => OrderLocation::InMemory(order.clone()),
+                None => {
+                    let erased = self.erased.get(&id).copied().unwrap_or_default();
+                    OrderLocation::InHistory { row, erased }
+                }
+            },
+        }
+    }
+
+    /// The changes of an order since its sale, if they are in memory: the order is open, among
+    /// the [`RECENT_ORDERS`](crate::state::RECENT_ORDERS), or was just changed.
+    /// [`View::full_order`] finds those of any order.
+    pub fn amendment(&self, order: OrderId) -> Option<&Arc<Amendment>> {
+        self.amendments.get(order)
+    }
+
+    /// The status of an order at this log index.
+    pub fn status_of(&self, order: &Order) -> OrderStatus {
+        match self.cancelled.contains_key(&order.id) {
+            true => OrderStatus::Cancelled,
+            false => OrderStatus::Placed,
+        }
+    }
+
+    /// The status of the order with this number. Does not wait for the disk.
+    pub fn order_status(&self, id: OrderId) -> Option<OrderStatus> {
+        self.order_row(id)?;
+        Some(match self.cancelled.contains_key(&id) {
+            true => OrderStatus::Cancelled,
+            false => OrderStatus::Placed,
+        })
+    }
+
+    /// Whether the changes after an index are in memory, so that reading them does not wait for the
+    /// disk.
+    pub fn changes_are_in_memory(&self, after: LogIndex) -> bool {
+        self.changes.chunk_after(after) * CHUNK_ROWS >= self.changes.rows.base()
+    }
+
+    /// The lowest log index after which all changes are retained.
+    pub fn changes_complete_after(&self) -> LogIndex {
+        self.changes.complete_after()
+    }
+}
+
+/// A page of a listing.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Page<T> {
+    /// The rows.
+    pub rows: Vec<Arc<T>>,
+    /// The next page continues after this number; `None` on the last one.
+    pub next_after: Option<u64>,
+}
+
+/// The optional fields that at least one item has. Exports have columns for these only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct UsedItemFields {
+    /// [`Item::sku`].
+    pub sku: bool,
+    /// [`Item::metadata`].
+    pub metadata: bool,
+    /// [`Item::backorder_limit`], unless it is 0.
+    pub backorder_limit: bool,
+    /// [`Item::customer_limit`], unless it is 0.
+    pub customer_limit: bool,
+}
+
+impl View {
+    /// The log index of this view; 0 before the first entry.
+    pub fn index(&self) -> LogIndex {
+        self.state.applied().unwrap_or(0)
+    }
+
+    /// An item.
+    pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
+        self.state.item(id)
+    }
+
+    /// The optional fields of the items. Reads all items, unless the first ones have all fields.
+    pub fn item_fields(&self) -> UsedItemFields {
+        let mut used = UsedItemFields { sku: self.state.has_skus(), ..UsedItemFields::default() };
+        for item in self.state.items.values() {
+            used.metadata |= !item.metadata.is_empty();
+            used.backorder_limit |= item.backorder_limit.unwrap_or(0) > 0;
+            used.customer_limit |= item.customer_limit > 0;
+            if used.metadata && used.backorder_limit && used.customer_limit {
+                break;
+            }
+        }
+        used
+    }
+
+    /// The item with a SKU.
+    pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
+        self.state.item_with_sku(sku)
+    }
+
+    /// Items with numbers above `after`, sorted by number: those of one topic, or all.
+    pub fn items(&self, topic: Option<&str>, after: Option<ItemId>, limit: usize) -> Page<Item> {
+        let from = match after {
+            Some(ItemId::MAX) => return Page { rows: Vec::new(), next_after: None },
+            Some(after) => after + 1,
+            None => 0,
+        };
+        let rows: Vec<Arc<Item>> = match topic {
+            None => {
+                let range = self.state.items.range(from..);
+                range.take(limit + 1).map(|(_, item)| item.clone()).collect()
+            }
+            Some(topic) => match self.state.topics.get(topic) {
+                Some(ids) => ids
+                    .range(from..)
+                    .filter_map(|id| self.item(*id).cloned())
+                    .take(limit + 1)
+                    .collect(),
+                None => Vec::new(),
+            },
+        };
+        page(rows, limit, |item| item.id)
+    }
+
+    /// The topics, sorted, with the number of their items.
+    pub fn topics(&self) -> impl Iterator<Item = (&str, usize)> {
+        self.state.topics.iter().map(|(topic, ids)| (&**topic, ids.len()))
+    }
+
+    /// An order. Reads the engine if it left memory.
+    pub fn order(&self, id: OrderId) -> Result<Option<Arc<Order>>> {
+        self.state.find_order(id).load(&self.history)
+    }
+
+    /// The cancellation of an order, if there is one. Reads the engine if it left memory.
+    pub fn cancellation(&self, order: OrderId) -> Result<Option<Arc<Cancellation>>> {
+        let Some(&row) = self.state.cancelled.get(&order) else { return Ok(None) };
+        if let Some(cancellation) = self.state.cancellations.get(row) {
+            return Ok(Some(cancellation.clone()));
+        }
+        self.cancelled_chunk(row / CHUNK_ROWS)?.row(row).cloned().map(Some)
+    }
+
+    /// The cancellation of each order, if there is one. Reads each packed chunk once: cancellations
+    /// of neighbouring orders are often in the same chunk.
+    pub fn cancellations_of(
+        &self,
+        orders: &[Arc<Order>],
+    ) -> Result<Vec<Option<Arc<Cancellation>>>> {
+        let mut found = vec![None; orders.len()];
+        let mut packed: BTreeMap<u64, Vec<(u64, usize)>> = BTreeMap::new();
+        for (position, order) in orders.iter().enumerate() {
+            let Some(&row) = self.state.cancelled.get(&order.id) else { continue };
+            match self.state.cancellations.get(row) {
+                Some(cancellation) => found[position] = Some(cancellation.clone()),
+                None => packed.entry(row / CHUNK_ROWS).or_default().push((row, position)),
+            }
+        }
+        for (number, wanted) in packed {
+            let chunk = self.cancelled_chunk(number)?;
+            for (row, position) in wanted {
+                found[position] = Some(chunk.row(row)?.clone());
+            }
+        }
+        Ok(found)
+    }
+
+    /// A reservation, unless it was pruned after its end.
+    pub fn reservation(&self, id: ReservationId) -> Option<&Arc<Reservation>> {
+        self.state.reservations.get(&id)
+    }
+
+    /// Reservations with numbers above `after`, sorted by number: those with this status and this
+    /// customer, or all.
+    ///
+    /// Checks a limited number of reservations. A page that reaches the limit ends early and still
+    /// has the start of the next one.
+    pub fn reservations(
+        &self,
+        status: Option<&str>,
+        customer: Option<&str>,
+        after: Option<ReservationId>,
+        limit: usize,
+    ) -> Page<Reservation> {
+        let from = after.unwrap_or(0).saturating_add(1);
+        let mut rows: Vec<Arc<Reservation>> = Vec::new();
+        for (scanned, (id, reservation)) in self.state.reservations.range(from..).enumerate() {
+            if rows.len() == limit || scanned == RESERVATIONS_SCANNED_MAX {
+                // All reservations before this one were checked.
+                return Page { rows, next_after: Some(id - 1) };
+            }
+            if status.is_none_or(|name| reservation.status.as_str() == name)
+                && customer.is_none_or(|name| reservation.customer.as_deref() == Some(name))
+            {
+                rows.push(reservation.clone());
+            }
+        }
+        Page { rows, next_after: None }
+    }
+
+    /// The retained prices of an item.
+    pub fn prices(&self, id: ItemId) -> Option<Prices> {
+        let item = self.item(id)?;
+        let history = self.state.prices.get(&id);
+        Some(Prices::of(item, history.map(|history| &**history), self.state.log_time_ms))
+    }
+
+    /// The changes after an index, about `limit` of them: those of one log index stay together.
+    /// Reads the engine for rows that left memory.
+    pub fn changes(&self, after: LogIndex, limit: usize) -> Result<Changes> {
+        let log = &self.state.changes;
+        if after < log.complete_after() {
+            return Ok(Changes::Gone { oldest: log.complete_after() });
+        }
+        let mut page = ChangePageBuilder { after, limit, changes: Vec::new() };
+        for chunk in log.chunk_after(after)..log.rows.base() / CHUNK_ROWS {
+            let Some(packed) = self.history.change_chunk(chunk)? else {
+                // The view is old, and its changes were pruned.
+                let oldest = log.last_index_of(chunk).unwrap_or_else(|| self.index());
+                return Ok(Changes::Gone { oldest });
+            };
+            if !packed.rows.iter().all(|change| page.take(change)) {
+                return Ok(page.partial());
+            }
+        }
+        let from = log.rows.partition_point(|change| change.index <= after);
+        match log.rows.from(from).all(|change| page.take(change)) {
+            true => {
+                let next_after = self.index().max(after);
+                Ok(Changes::Page(ChangePage { changes: page.changes, next_after }))
+            }
+            false => Ok(page.partial()),
+        }
+    }
+
+    /// At most `limit` changes after an index, without the first `skip` of them. Unlike a page of
+    /// [`View::changes`], this may end within the changes of the index after `next_after`.
+    pub fn change_slice(&self, after: LogIndex, skip: u64, limit: usize) -> Result<Changes> {
+        let log = &self.state.changes;
+        if after < log.complete_after() {
+            return Ok(Changes::Gone { oldest: log.complete_after() });
+        }
+        // The view is old, and its changes were pruned.
+        let gone = |chunk| {
+            Ok(Changes::Gone { oldest: log.last_index_of(chunk).unwrap_or_else(|| self.index()) })
+        };
+        let is_earlier = |change: &Change| change.index <= after;
+        let first = if self.state.changes_are_in_memory(after) {
+            log.rows.partition_point(is_earlier)
+        } else {
+            let chunk = log.chunk_after(after);
+            let Some(packed) = self.history.change_chunk(chunk)? else { return gone(chunk) };
+            packed.first + packed.rows.partition_point(is_earlier) as u64
+        };
+        // One more change tells up to which index the slice is complete.
+        let (first, count) = (first.saturating_add(skip), limit.saturating_add(1));
+        let mut changes: Vec<Change> = Vec::new();
+        for chunk in first / CHUNK_ROWS..log.rows.base() / CHUNK_ROWS {
+            if changes.len() == count {
+                break;
+            }
+            let Some(packed) = self.history.change_chunk(chunk)? else { return gone(chunk) };
+            let rows = (packed.first..).zip(&packed.rows).filter(|(row, _)| *row >= first);
+            changes.extend(rows.map(|(_, change)| *change).take(count - changes.len()));
+        }
+        changes.extend(log.rows.from(first).take(count - changes.len()));
+        let next_after = changes.get(limit).map_or(self.index().max(after), |next| next.index - 1);
+        changes.truncate(limit);
+        Ok(Changes::Page(ChangePage { changes, next_after }))
+    }
+
+    /// Prevents changes of this view's history until the pin is dropped.
+    ///
+    /// Errors: [`Error::Gone`] if some of it was deleted. The newest view always has all retained
+    /// history.
+    pub fn pin(&self) -> Result<Pin> {
+        self.history.pin(&self.state).ok_or(Error::Gone { what: "the history" })
+    }
+
+    /// Orders with numbers above `after` that match a filter, sorted by number, as they were sold.
+    /// See [`View::list_orders`].
+    pub fn orders(
+        &self,
+        filter: &OrderFilter,
+        after: Option<OrderId>,
+        limit: usize,
+    ) -> Result<Page<Order>> {
+        self.scan_orders(&filter.clone().into(), after, limit).map(Page::from)
+    }
+
+    /// Like [`View::orders`], but newest first: orders with numbers below `before`.
+    pub fn newest_orders(
+        &self,
+        filter: &OrderFilter,
+        before: Option<OrderId>,
+        limit: usize,
+    ) -> Result<Page<Order>> {
+        let listing = OrderListing { newest_first: true, ..filter.clone().into() };
+        self.scan_orders(&listing, before, limit).map(Page::from)
+    }
+}
+
+/// A filter for orders. All conditions must match.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OrderFilter {
+    /// Orders with this item.
+    pub item: Option<ItemId>,
+    /// Orders of this customer.
+    pub customer: Option<String>,
+    /// Orders with this reference of the client.
+    pub reference: Option<String>,
+    /// Orders with this status.
+    pub status: Option<OrderStatus>,
+    /// Orders with this label of the shop.
+    pub label: Option<String>,
+    /// Orders placed at this log time or later.
+    pub from_ms: Option<LogTimeMs>,
+    /// Orders placed before this log time.
+    pub to_ms: Option<LogTimeMs>,
+}
+
+/// Builds a page of changes.
+struct ChangePageBuilder {
+    after: LogIndex,
+    limit: usize,
+    changes: Vec<Change>,
+}
+
+impl ChangePageBuilder {
+    /// Adds a change; `false` if it belongs to the next page.
+    fn take(&mut self, change: &Change) -> bool {
+        if change.index <= self.after {
+            return true;
+        }
+        let new_index = self.changes.last().is_none_or(|last| last.index != change.index);
+        if self.changes.len() >= self.limit && new_index {
+            return false;
+        }
+        self.changes.push(*change);
+        true
+    }
+
+    /// The page, followed by another one.
+    fn partial(self) -> Changes {
+        let next_after = self.changes.last().map_or(self.after, |last| last.index);
+        Changes::Page(ChangePage { changes: self.changes, next_after })
+    }
+}
+
+/// Removes the extra row, which exists only to show that there is a next page.
+fn page<T>(mut rows: Vec<Arc<T>>, limit: usize, number: impl Fn(&T) -> u64) -> Page<T> {
+    let more = rows.len() > limit;
+    rows.truncate(limit);
+    let next_after = rows.last().filter(|_| more).map(|row| number(row));
+    Page { rows, next_after }
+}

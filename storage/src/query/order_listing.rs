@@ -1,0 +1,179 @@
+//! Pages of orders that match a filter.
+
+use std::{ops::Range, sync::Arc};
+
+use super::{OrderFilter, Page, View, search::fold};
+use crate::{
+    Result,
+    model::{Amendment, Fulfillment, FullOrder, LogTimeMs, Order, OrderId, label_key},
+    packed::{
+        CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary,
+        cold_amendments::AmendmentReader, customer_key, item_key, reference_key,
+    },
+};
+
+/// The selection and the direction of a listing of orders.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct OrderListing {
+    /// Customer, reference and label are compared with the current ones.
+    pub filter: OrderFilter,
+    /// The current customer contains each word of this text, whatever its case and accents. No
+    /// summary can exclude a chunk for it.
+    pub customer_contains: Option<String>,
+    /// Open orders in this state.
+    pub fulfillment: Option<Fulfillment>,
+    /// Whether it begins with the highest number.
+    pub newest_first: bool,
+    /// Whether the customer of the sale matches, too, after a correction.
+    pub(crate) has_former: bool,
+}
+
+impl From<OrderFilter> for OrderListing {
+    fn from(filter: OrderFilter) -> Self {
+        Self { filter, ..Self::default() }
+    }
+}
+
+/// A page of orders with their later changes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct OrderPage {
+    /// The orders.
+    pub rows: Vec<FullOrder>,
+    /// The next page continues after this number; `None` on the last one.
+    pub next_after: Option<OrderId>,
+}
+
+impl From<OrderPage> for Page<Order> {
+    fn from(page: OrderPage) -> Self {
+        let rows = page.rows.into_iter().map(|row| row.order).collect();
+        Self { rows, next_after: page.next_after }
+    }
+}
+
+impl OrderListing {
+    /// Whether the texts of an order match.
+    fn matches_texts(&self, row: &FullOrder) -> bool {
+        let OrderFilter { customer, reference, label, .. } = &self.filter;
+        let is = |wanted: &Option<String>, text| wanted.is_none() || wanted.as_deref() == text;
+        let is_former = self.has_former && is(customer, row.order.customer.as_deref());
+        (is(customer, row.customer()) || is_former)
+            && is(reference, row.reference())
+            && is(label, row.label())
+    }
+}
+
+impl View {
+    /// The orders of a listing that follow the one with the number `after`.
+    ///
+    /// Reads a limited number of packed chunks: see
+    /// [`CHUNKS_READ_MAX`](crate::packed::CHUNKS_READ_MAX). A page that reaches the limit
+    /// ends early and still has the start of the next one.
+    pub fn list_orders(
+        &self,
+        listing: &OrderListing,
+        after: Option<OrderId>,
+        limit: usize,
+    ) -> Result<OrderPage> {
+        let mut page = self.scan_orders(listing, after, limit)?;
+        let orders: Vec<_> = page.rows.iter().map(|row| Arc::clone(&row.order)).collect();
+        for (row, cancellation) in page.rows.iter_mut().zip(self.cancellations_of(&orders)?) {
+            row.cancellation = cancellation;
+        }
+        Ok(page)
+    }
+
+    /// Like [`list_orders`](Self::list_orders), without the cancellations.
+    pub(crate) fn scan_orders(
+        &self,
+        listing: &OrderListing,
+        after: Option<OrderId>,
+        limit: usize,
+    ) -> Result<OrderPage> {
+        let (state, filter) = (&self.state, &listing.filter);
+        let numbers = &state.order_numbers;
+        let rows_below = |id: OrderId| numbers.rows_up_to(id.saturating_sub(1));
+        let (direction, rows) = match listing.newest_first {
+            true => (ScanOrder::NewestFirst, 0..after.map_or(u64::MAX, rows_below)),
+            false => (ScanOrder::OldestFirst, numbers.rows_up_to(after.unwrap_or(0))..u64::MAX),
+        };
+        let mut amendments = AmendmentReader::new(self);
+        let is_amended_to = amendments.text_test();
+        let customer = filter.customer.as_deref().map(customer_key);
+        let reference = filter.reference.as_deref().map(reference_key);
+        let label = filter.label.as_deref().map(label_key);
+        // Each text must be that of the sale, or else that of an amendment.
+        let may_match = |first, last, [has_customer, has_reference]: [bool; 2]| {
+            let texts = [(customer, has_customer), (reference, has_reference), (label, false)];
+            texts.into_iter().all(|(key, is_sold_with)| {
+                key.is_none_or(|key| is_sold_with || is_amended_to(key, first, last))
+            })
+        };
+        let period_ms = filter.from_ms.unwrap_or(0)..filter.to_ms.unwrap_or(LogTimeMs::MAX);
+        let is_in_period = |Summary { first_ms, imported, .. }: &Summary| {
+            imported.is_some_and(|span| span.has_sales_in(&period_ms))
+                || *first_ms < period_ms.end && !imported.is_some_and(|span| span.is_whole())
+        };
+        let chunk_may_match = |summary: &Summary| {
+            let has = |key: Option<u64>| key.is_some_and(|key| summary.filter.may_contain(key));
+            let sold_with = [has(customer), !summary.has_references || has(reference)];
+            let (first, last) = state.orders_of_chunk(summary.first / CHUNK_ROWS).into_inner();
+            is_in_period(summary) && may_match(first, last, sold_with)
+        };
+        let open_row = |rows: Range<u64>| {
+            let is_wanted = |row: &&Arc<Amendment>| row.fulfillment() == listing.fulfillment;
+            let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
+            let mut open = state.amendments.range(ids).filter(is_wanted);
+            let found = if listing.newest_first { open.next_back() } else { open.next() };
+            found.map(|row| rows_below(row.order))
+        };
+        let criteria = Criteria {
+            keys: filter.item.map(item_key).into_iter().collect(),
+            from_ms: period_ms.start,
+            // The date of an imported order is before its log time.
+            to_ms: filter.to_ms.filter(|_| !state.order_fields.imported),
+            chunks: Some(&chunk_may_match),
+            rows: listing.fulfillment.is_some().then_some(&open_row),
+        };
+        let read = |number| self.order_chunk(number);
+        let summaries = self.history.index().orders();
+        let mut scan = HistoryScan::new(&state.orders, summaries, read, criteria, direction, rows);
+        let is_candidate = |order: &Order| {
+            let sold_with = [
+                order.customer.as_deref() == filter.customer.as_deref(),
+                order.reference.as_deref() == filter.reference.as_deref(),
+            ];
+            filter.item.is_none_or(|item| order.lines.iter().any(|line| line.item == item))
+                && filter.status.is_none_or(|status| state.status_of(order) == status)
+                && period_ms.contains(&order.date_ms())
+                && may_match(order.id, order.id, sold_with)
+        };
+        let words = listing.customer_contains.as_deref().map(fold);
+        let has_words = |row: &FullOrder| {
+            let Some(words) = &words else { return true };
+            let name = row.customer().map(fold);
+            name.is_some_and(|name| words.split_whitespace().all(|word| name.contains(word)))
+        };
+        let mut rows: Vec<FullOrder> = Vec::new();
+        let mut budget = ChunkBudget::of_page(limit);
+        let next_after = loop {
+            let order = match scan.next(&mut budget, is_candidate)? {
+                Step::Row(_, order) => order,
+                Step::End => break None,
+                // The newest of the remaining rows is the order below this number.
+                Step::OverBudget => {
+                    break Some(numbers.of_row(scan.boundary()) - u64::from(!listing.newest_first));
+                }
+            };
+            let amendment = amendments.get(order.id)?;
+            let row = FullOrder { order, amendment, cancellation: None };
+            match listing.matches_texts(&row) && has_words(&row) {
+                true if rows.len() < limit => rows.push(row),
+                true => break rows.last().map(|row| row.order.id),
+                false => {}
+            }
+        };
+        Ok(OrderPage { rows, next_after })
+    }
+}

@@ -1,0 +1,233 @@
+//! The units that count against the [limits for each customer](crate::model::Item).
+//!
+//! Each order and each held reservation has a *count* for each limited item in it. Only these are
+//! stored. The sum of a customer is derived from them, so no change can give back more than it has
+//! taken. A count has a hash in place of the customer's name, and therefore a fixed size.
+
+use std::ops::RangeBounds;
+
+use serde::{Deserialize, Serialize};
+
+use super::State;
+use crate::{
+    disk::{Added, Record, codec},
+    model::{ItemId, OrderId, RecordKind, ReservationId, record_hash},
+    persist::checkpoint::ids_of,
+};
+
+/// The most counts. Part of the effect of commands, so it never changes.
+pub(crate) const COUNTS_MAX: u64 = 1_000_000;
+
+/// BLAKE3 of a customer's name, truncated to 128 bits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct CustomerHash(#[serde(with = "codec::bytes16")] [u8; 16]);
+
+impl CustomerHash {
+    /// The customer of an order whose customer was removed or erased.
+    pub(crate) const REMOVED: Self = Self([0; 16]);
+
+    pub(crate) fn of(customer: &str) -> Self {
+        let mut cut = [0; 16];
+        cut.copy_from_slice(&blake3::hash(customer.as_bytes()).as_bytes()[..16]);
+        Self(cut)
+    }
+}
+
+/// An order or a reservation. Both kinds share one range of numbers, and so one kind of page.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Owner(pub(crate) u64);
+
+impl Owner {
+    /// Above the number of any order or reservation.
+    const FIRST_RESERVATION: u64 = 1 << 62;
+
+    pub(crate) fn order(id: OrderId) -> Self {
+        Self(id)
+    }
+
+    pub(crate) fn reservation(id: ReservationId) -> Self {
+        Self(Self::FIRST_RESERVATION | id)
+    }
+}
+
+/// The units of one item in one order or reservation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Count {
+    #[serde(with = "Added::<11>")]
+    pub(crate) owner: Owner,
+    pub(crate) item: ItemId,
+    pub(crate) customer: CustomerHash,
+    /// At least 1.
+    pub(crate) units: u64,
+}
+
+impl Count {
+    pub(crate) fn hash(&self) -> u128 {
+        record_hash(RecordKind::CustomerCount, self)
+    }
+}
+
+/// All counts.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct CustomerCounts {
+    rows: imbl::OrdMap<(Owner, ItemId), (CustomerHash, u64)>,
+    /// Derived: the units of each customer.
+    sums: imbl::OrdMap<(ItemId, CustomerHash), u64>,
+    /// Derived: the counts of each item.
+    owners: imbl::OrdSet<(ItemId, Owner)>,
+}
+
+impl CustomerCounts {
+    pub(crate) fn len(&self) -> u64 {
+        self.rows.len() as u64
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.rows.is_empty()
+    }
+
+    /// The units of an item that a customer has.
+    pub(crate) fn sum(&self, item: ItemId, customer: CustomerHash) -> u64 {
+        self.sums.get(&(item, customer)).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn get(&self, owner: Owner, item: ItemId) -> Option<Count> {
+        self.range((owner, item)..=(owner, item)).next()
+    }
+
+    pub(crate) fn of(&self, owner: Owner) -> impl Iterator<Item = Count> {
+        self.range((owner, 0)..=(owner, ItemId::MAX))
+    }
+
+    /// The counts of the owners from this number on.
+    pub(crate) fn from(&self, first: u64) -> impl Iterator<Item = Count> {
+        self.range((Owner(first), 0)..)
+    }
+
+    fn range(&self, keys: impl RangeBounds<(Owner, ItemId)>) -> impl Iterator<Item = Count> {
+        let rows = self.rows.range(keys);
+        rows.map(|(&(owner, item), &(customer, units))| Count { owner, item, customer, units })
+    }
+
+    /// The orders and reservations with a count for an item.
+    pub(crate) fn owners(&self, item: ItemId) -> impl Iterator<Item = Owner> {
+        self.owners.range((item, Owner(0))..=(item, Owner(u64::MAX))).map(|(_, owner)| *owner)
+    }
+
+    /// The record of a page; `None` if the page is empty.
+    pub(crate) fn page(&self, page: u64) -> Option<Record> {
+        let owners = ids_of(page);
+        let rows = self.from(*owners.start()).take_while(|row| owners.contains(&row.owner.0));
+        let rows: Vec<Count> = rows.collect();
+        (!rows.is_empty()).then(|| Record::of(&rows))
+    }
+
+    /// Whether the derived fields equal what the counts yield.
+    pub(crate) fn is_consistent(&self) -> bool {
+        let mut rebuilt = Self::default();
+        self.from(0).for_each(|count| rebuilt.insert(count));
+        rebuilt == *self
+    }
+
+    /// Adds a count that is missing. Sums wrap, because a damaged record may have any numbers.
+    fn insert(&mut self, Count { owner, item, customer, units }: Count) {
+        self.rows.insert((owner, item), (customer, units));
+        self.owners.insert((item, owner));
+        self.sums.insert((item, customer), self.sum(item, customer).wrapping_add(units));
+    }
+
+    fn remove(&mut self, owner: Owner, item: ItemId) -> Option<Count> {
+        let (customer, units) = self.rows.remove(&(owner, item))?;
+        self.owners.remove(&(item, owner));
+        match self.sum(item, customer).wrapping_sub(units) {
+            0 => self.sums.remove(&(item, customer)),
+            left => self.sums.insert((item, customer), left),
+        };
+        Some(Count { owner, item, customer, units })
+    }
+}
+
+impl State {
+    /// Stores a count, replacing the earlier one. A count of 0 units only removes that.
+    pub(crate) fn put_customer_count(&mut self, count: Count) {
+        self.remove_customer_count(count.owner, count.item);
+        if count.units > 0 {
+            self.hash.customer_counts = self.hash.customer_counts.wrapping_add(count.hash());
+            self.customer_counts.insert(count);
+        }
+    }
+
+    pub(crate) fn remove_customer_count(&mut self, owner: Owner, item: ItemId) {
+        if let Some(before) = self.customer_counts.remove(owner, item) {
+            self.hash.customer_counts = self.hash.customer_counts.wrapping_sub(before.hash());
+        }
+    }
+
+    /// The units of an item that count against a customer's limit.
+    pub fn counted_units(&self, item: ItemId, customer: &str) -> u64 {
+        self.customer_counts.sum(item, CustomerHash::of(customer))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        apply::{ApplyState, Effects, apply},
+        disk::Level,
+        model::{
+            BatchOrder, Command, Outcome, PlaceOrder, PlaceOrderLine, PlaceOrders, Proposal,
+            PutItem, Rejection, Reserve,
+        },
+    };
+
+    #[test]
+    fn page_has_golden_bytes() {
+        let (owner, customer) = (Owner::reservation(3), CustomerHash::of(""));
+        let mut counts = CustomerCounts::default();
+        counts.insert(Count { owner, item: 7, customer, units: 2 });
+        let record = counts.page(owner.0 / 32).unwrap();
+        let hex: String = record.bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        assert_eq!(hex, "01fd030000000000004007af1349b9f5f9a1a6a0404dea36dcc94902");
+        assert_eq!((record.level, counts.page(0)), (Level::new(11), None));
+    }
+
+    #[test]
+    fn full_counts_refuse_only_further_ones() {
+        let mut state = State::default();
+        let filler = (CustomerHash::of("filler"), 1);
+        let rows = (1..COUNTS_MAX).map(|item| ((Owner::order(1 << 40), item), filler));
+        state.customer_counts.rows = rows.collect();
+        let (mut target, mut index) = (ApplyState::new(state), 0);
+        let mut run = |command| {
+            index += 1;
+            let proposal = Proposal { stamp_ms: 1, key: None, command };
+            apply(&mut target, index, &proposal, &mut Effects::default()).outcome
+        };
+        run(Command::RaiseLevel(Level::LATEST));
+        for (id, customer_limit) in [(1, Some(5)), (2, None)] {
+            run(Command::PutItem(PutItem {
+                id,
+                stock: Some(9),
+                customer_limit,
+                ..PutItem::default()
+            }));
+        }
+        let order = |item| PlaceOrder {
+            lines: vec![PlaceOrderLine { item, quantity: 1, ..PlaceOrderLine::default() }],
+            customer: Some("ada".to_owned()),
+            ..PlaceOrder::default()
+        };
+        let full = Rejection::TooManyCustomerCounts { limit: COUNTS_MAX };
+        let orders = vec![BatchOrder { key: None, order: order(1) }; 2];
+        let Outcome::Batch(batch) = run(Command::PlaceOrders(PlaceOrders { orders })) else {
+            panic!()
+        };
+        assert_eq!((batch.refused[0].position, &batch.refused[0].reason), (1, &full));
+        let PlaceOrder { lines, customer, .. } = order(1);
+        run(Command::Reserve(Reserve { lines, customer, ttl_ms: 9, ..Reserve::default() }));
+        assert_eq!(run(Command::PlaceOrder(order(1))), Outcome::Rejected(full));
+        assert_eq!(run(Command::PlaceOrder(order(2))), Outcome::Ordered(1));
+        assert_eq!(run(Command::ConfirmReservation { id: 1 }), Outcome::Ordered(2));
+    }
+}
