@@ -4,8 +4,8 @@
 
 pub use crate::{
     disk::blob,
-    persist::{checkpoint, snapshot, store, verify},
-    query::{journal, search},
+    persist::{snapshot, store, verify},
+    query::search,
 };
 
 pub mod amendments {
@@ -26,9 +26,17 @@ pub mod changes {
 pub mod charges {
     pub use crate::model::{Charged, ChargedLine, Charges, LineCharge, OrderCharge};
 }
+pub mod checkpoint {
+    pub use crate::persist::{
+        ItemPage,
+        checkpoint::{DirtyPages, load, write},
+        page_of,
+    };
+}
 pub mod chunk_index {
-    pub use crate::packed::{
-        ChunkIndex, Indexed, Summaries, Summary, customer_key, item_key, reference_key,
+    pub use crate::{
+        model::{customer_key, item_key, reference_key},
+        packed::{ChunkIndex, Indexed, Summaries, Summary},
     };
 }
 pub mod codec {
@@ -80,7 +88,10 @@ pub mod full_order {
     pub use crate::model::{FullOrder, LineProgress, Revision};
 }
 pub mod history {
-    pub use crate::packed::{History, Pin, packed_chunks};
+    pub use crate::{
+        packed::{History, Pin},
+        state::packed_chunks,
+    };
 }
 pub mod history_scan {
     pub use crate::packed::CHUNKS_READ_MAX;
@@ -92,7 +103,13 @@ pub mod ids {
     pub use crate::model::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId};
 }
 pub mod imported {
-    pub use crate::model::{Imported, ImportedSpan, Searches};
+    pub use crate::{model::Imported, packed::ImportedSpan, query::Searches};
+}
+pub mod journal {
+    pub use crate::{
+        model::EntryKind,
+        query::journal::{Entry, ImportedPosition, JournalReader, Position},
+    };
 }
 pub mod key {
     pub use crate::disk::{KEY_BYTES, Key};

@@ -1,7 +1,7 @@
 //! Shares the units on a shelf among the open orders: the oldest order gets arriving units first,
 //! and the newest one loses missing units first.
 
-use super::{Effects, order_change::put_amendment};
+use super::{Effects, changing::put_amendment};
 use crate::{
     model::{ChangeKind, Event, Fulfillment, Item, LogIndex, OpenLine},
     state::State,

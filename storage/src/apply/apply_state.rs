@@ -6,13 +6,12 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Effects, overdue::OverdueIndex};
+use super::overdue::OverdueIndex;
 use crate::{
     Result,
-    model::{KeyClaim, KeyHash, KeyIndex, KeyRecord, LogTimeMs, Pool, Tag},
-    packed::History,
-    persist::checkpoint::DirtyPages,
-    state::{Packed, State},
+    model::{KeyClaim, KeyHash, KeyRecord, LogTimeMs, Pool},
+    packed::{History, Packed},
+    state::{KeyIndex, State, Tag},
 };
 
 /// A state that log entries are applied to.
@@ -51,14 +50,6 @@ impl ApplyState {
     /// See [`State::evict_packed`].
     pub fn evict_packed(&mut self, packed: Packed) {
         self.state.evict_packed(packed);
-    }
-
-    /// The bytes that long titles may add to the next checkpoint since the last call. Moves the
-    /// changed reservations from `effects` to `dirty`, because their pages are written whole.
-    pub fn take_title_bytes(&mut self, effects: &mut Effects, dirty: &mut DirtyPages) -> usize {
-        let changed = effects.reservations.drain(..);
-        let reservations: usize = changed.map(|id| dirty.add_reservation(&self.state, id)).sum();
-        reservations + std::mem::take(&mut self.state.title_bytes)
     }
 
     /// The numbers of the records that may have a key.

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::{order_change::Changing, restock::Restocked};
+use super::{changing::Changing, restock::Restocked};
 use crate::{
     disk::level::STOCK_AND_MONEY,
     model::{Cancellation, Event, RefundAmounts, Rejection, StockReason, WrongState},

@@ -3,9 +3,9 @@
 //! No sale is applied while `apply` reads. So a proposer lets few such entries be in flight, and
 //! itself reads the records of a request that needs many.
 
-use super::ApplyState;
+use super::{ApplyState, past_orders::search::unsearched_from};
 use crate::{
-    model::{Command, KeyClaim, OrderId, Outcome, Pool, unsearched_from},
+    model::{Command, KeyClaim, OrderId, Outcome, Pool},
     state::State,
 };
 

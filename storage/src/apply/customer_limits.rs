@@ -225,3 +225,52 @@ pub(super) fn remove_of_item(state: &mut State, item: ItemId, effects: &mut Effe
         effects.customer_counts.push(owner.0);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        apply::{ApplyState, apply},
+        model::{
+            BatchOrder, Command, Outcome, PlaceOrder, PlaceOrderLine, PlaceOrders, Proposal,
+            PutItem, Reserve,
+        },
+    };
+
+    #[test]
+    fn full_counts_refuse_only_further_ones() {
+        let mut state = State::default();
+        state.customer_counts.fill(COUNTS_MAX - 1);
+        let (mut target, mut index) = (ApplyState::new(state), 0);
+        let mut run = |command| {
+            index += 1;
+            let proposal = Proposal { stamp_ms: 1, key: None, command };
+            apply(&mut target, index, &proposal, &mut Effects::default()).outcome
+        };
+        run(Command::RaiseLevel(Level::LATEST));
+        for (id, customer_limit) in [(1, Some(5)), (2, None)] {
+            run(Command::PutItem(PutItem {
+                id,
+                stock: Some(9),
+                customer_limit,
+                ..PutItem::default()
+            }));
+        }
+        let order = |item| PlaceOrder {
+            lines: vec![PlaceOrderLine { item, quantity: 1, ..PlaceOrderLine::default() }],
+            customer: Some("ada".to_owned()),
+            ..PlaceOrder::default()
+        };
+        let full = Rejection::TooManyCustomerCounts { limit: COUNTS_MAX };
+        let orders = vec![BatchOrder { key: None, order: order(1) }; 2];
+        let Outcome::Batch(batch) = run(Command::PlaceOrders(PlaceOrders { orders })) else {
+            panic!()
+        };
+        assert_eq!((batch.refused[0].position, &batch.refused[0].reason), (1, &full));
+        let PlaceOrder { lines, customer, .. } = order(1);
+        run(Command::Reserve(Reserve { lines, customer, ttl_ms: 9, ..Reserve::default() }));
+        assert_eq!(run(Command::PlaceOrder(order(1))), Outcome::Rejected(full));
+        assert_eq!(run(Command::PlaceOrder(order(2))), Outcome::Ordered(1));
+        assert_eq!(run(Command::ConfirmReservation { id: 1 }), Outcome::Ordered(2));
+    }
+}

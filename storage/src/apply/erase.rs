@@ -1,14 +1,13 @@
 //! Erasure of personal data from orders, reservations and idempotency records.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
-use super::{Effects, customer_limits, fetch::Fetched, order_change::put_amendment, reservations};
+use super::{Effects, changing::put_amendment, customer_limits, fetch::Fetched, reservations};
 use crate::{
-    Result,
     disk::level::STOCK_AND_MONEY,
     model::{
-        Cancellation, ChangeKind, ChunkChange, Erase, ErasedOrder, Event, KeyRecord, LogIndex,
-        OrderId, Outcome, PersonalFields, RecordKind, Reservation, Subjects, record_hash,
+        Cancellation, ChangeKind, Erase, ErasedOrder, Event, LogIndex, Outcome, PersonalFields,
+        RecordKind, Reservation, record_hash,
     },
     state::{Owner, State},
 };
@@ -46,21 +45,6 @@ pub(super) fn erase(
         state.change_keys(index, change);
     }
     Outcome::Erased { orders, reservations }
-}
-
-/// Reads the idempotency records that an erasure changes: those that it names, and those of changes
-/// of its orders that the proposer could not know yet.
-pub(super) fn prepare_keys(state: &State, erase: &Erase) -> Result<Vec<ChunkChange>> {
-    let (history, mut numbers) = (state.history.upgrade(), erase.keys.clone());
-    let own = erase.orders.iter().filter(|one| !one.is_former);
-    let orders: BTreeSet<OrderId> = own.map(|one| one.order).collect();
-    if let Some(found_at) = erase.found_at.filter(|_| !orders.is_empty()) {
-        let subjects = Subjects { orders, ..Subjects::default() };
-        numbers.extend(state.keys.of_subjects_after(&subjects, found_at, history.as_deref())?);
-    }
-    state.keys.prepare_changes(numbers, history.as_deref(), |record| {
-        Some(KeyRecord { outcome: record.outcome.without(erase.fields)?, ..*record })
-    })
 }
 
 /// Returns whether the order has changed. It has not if another command was faster.

@@ -3,15 +3,15 @@
 //! No outcome depends on which records are in memory: each replica has the same ones in its engine.
 //! A replica that cannot read them applies nothing more.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
+use super::past_orders::search::find;
 use crate::{
     Error, Result,
     disk::level::STOCK_AND_MONEY,
-    model::{Cancellation, ChunkChange, Command, Erase, Known, Order, OrderId, find},
-    packed::{CHUNK_ROWS, History, cold_amendments::page_of},
-    query::OrderLocation,
-    state::State,
+    model::{Cancellation, Command, Erase, KeyRecord, Known, Order, OrderId},
+    packed::{CHUNK_ROWS, History, cold_amendments::cold_page_of},
+    state::{ChunkChange, OrderLocation, State, Subjects},
 };
 
 /// The records that a command needs besides the amendments, which are in the state afterwards.
@@ -38,7 +38,7 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
         Command::AmendOrder(amend) => amend.order,
         Command::ReturnUnits(request) => request.order,
         Command::ImportOrders(orders) => {
-            let imported = find(state, state.history.upgrade().as_deref(), orders)?;
+            let imported = find(state, state.history.upgrade().as_deref(), orders, None)?;
             return Ok(Some(Fetched { imported, ..Fetched::default() }));
         }
         _ => return Ok(None),
@@ -56,7 +56,7 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
 }
 
 fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
-    let keys = super::erase::prepare_keys(state, erase)?;
+    let keys = prepare_keys(state, erase)?;
     if state.level < STOCK_AND_MONEY {
         return Ok(Fetched { keys, ..Fetched::default() });
     }
@@ -72,8 +72,8 @@ fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>
         if state.has_in_memory(order) {
             continue;
         }
-        if page.0 != page_of(order) {
-            page = (page_of(order), history(state)?.archive_page(page_of(order))?);
+        if page.0 != cold_page_of(order) {
+            page = (cold_page_of(order), history(state)?.archive_page(cold_page_of(order))?);
         }
         if let Some(row) = page.1.iter().find(|row| row.order == order) {
             state.undo.add(order, Arc::clone(row));
@@ -120,4 +120,19 @@ fn read_cancellations(
 
 fn history(state: &State) -> Result<Arc<History>> {
     state.history.upgrade().ok_or(Error::Gone { what: "the history" })
+}
+
+/// Reads the idempotency records that an erasure changes: those that it names, and those of changes
+/// of its orders that the proposer could not know yet.
+fn prepare_keys(state: &State, erase: &Erase) -> Result<Vec<ChunkChange>> {
+    let (history, mut numbers) = (state.history.upgrade(), erase.keys.clone());
+    let own = erase.orders.iter().filter(|one| !one.is_former);
+    let orders: BTreeSet<OrderId> = own.map(|one| one.order).collect();
+    if let Some(found_at) = erase.found_at.filter(|_| !orders.is_empty()) {
+        let subjects = Subjects { orders, ..Subjects::default() };
+        numbers.extend(state.keys.of_subjects_after(&subjects, found_at, history.as_deref())?);
+    }
+    state.keys.prepare_changes(numbers, history.as_deref(), |record| {
+        Some(KeyRecord { outcome: record.outcome.without(erase.fields)?, ..*record })
+    })
 }

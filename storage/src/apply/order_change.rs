@@ -1,29 +1,19 @@
-//! What all changes of an order share: its version, the names of its lines, and its revision as the
-//! outcome. Also changes its texts.
+//! The command that changes an order: checks its version, and returns its revision. Also changes
+//! its texts.
 
 use std::sync::Arc;
 
 use super::{
-    Effects, cancel, customer_limits, fetch::Fetched, items::patched_metadata, returns, ship,
+    Effects, cancel, changing::Changing, customer_limits, fetch::Fetched, items::patched_metadata,
+    returns, ship,
 };
 use crate::{
     model::{
-        Amendment, ChangeKind, ChangeOrder, Event, ItemId, LineName, LogIndex, Metadata,
-        MetadataPatch, OrderChange, OrderLine, Outcome, Rejection, Revision, Sale,
+        ChangeKind, ChangeOrder, Event, LogIndex, Metadata, MetadataPatch, OrderChange, Outcome,
+        Rejection, Revision, Sale,
     },
     state::{Owner, State},
 };
-
-/// An order during its change.
-pub(super) struct Changing<'a> {
-    pub(super) state: &'a mut State,
-    pub(super) effects: &'a mut Effects,
-    pub(super) index: LogIndex,
-    pub(super) sale: Sale,
-    /// A copy. [`Changing::store`] stores it.
-    pub(super) amendment: Amendment,
-    pub(super) is_cancelled: bool,
-}
 
 /// Applies a change. `carried` has the facts of the sale if they were not fetched.
 pub(super) fn change_order(
@@ -83,18 +73,6 @@ pub(super) fn change_order(
 }
 
 impl Changing<'_> {
-    /// Stores the amendment. Must precede changes of items, which may change open orders.
-    pub(super) fn store(&mut self) {
-        put_amendment(self.state, self.index, std::mem::take(&mut self.amendment), self.effects);
-    }
-
-    /// The position of a line of the order.
-    pub(super) fn find_line(&self, place: u32, name: &LineName) -> Result<usize, Rejection> {
-        let lines = self.sale.order.as_ref().map_or(&[][..], |order| &order.lines);
-        let items = self.sale.sold.lines.iter().map(|line| line.item);
-        find_line(self.state, items, lines, (place, name))
-    }
-
     /// Changes label, customer, reference and metadata. `None` if they have these values already.
     fn patch(
         &mut self,
@@ -131,43 +109,4 @@ impl Changing<'_> {
         }
         Ok(has_changed.then_some(event))
     }
-}
-
-/// The position of the line that a request names at a place. `items` are those of the lines.
-pub(super) fn find_line(
-    state: &State,
-    items: impl Iterator<Item = ItemId>,
-    lines: &[OrderLine],
-    (place, name): (u32, &LineName),
-) -> Result<usize, Rejection> {
-    let owner = match name {
-        LineName::Sku(sku) => state.skus.get(sku.as_str()).copied(),
-        LineName::Item(_) | LineName::Position(_) => None,
-    };
-    let mut named = items.enumerate().filter(|(position, item)| match name {
-        LineName::Item(wanted) => wanted == item,
-        LineName::Position(wanted) => *wanted as usize == *position,
-        LineName::Sku(wanted) => match lines.get(*position).and_then(OrderLine::sku) {
-            Some(sold) => sold == wanted,
-            // The line is older than the SKU, or than SKUs in lines.
-            None => owner == Some(*item),
-        },
-    });
-    match (named.next(), named.next()) {
-        (Some((position, _)), None) => Ok(position),
-        (Some((_, item)), Some(_)) => Err(Rejection::AmbiguousLine { line: place, item }),
-        (None, _) => Err(Rejection::UnknownLine { line: place }),
-    }
-}
-
-/// Stores a changed amendment.
-pub(super) fn put_amendment(
-    state: &mut State,
-    index: LogIndex,
-    mut amendment: Amendment,
-    effects: &mut Effects,
-) {
-    amendment.index = index;
-    effects.amendments.push(amendment.order);
-    state.put_amendment(amendment);
 }

@@ -4,20 +4,17 @@ use std::sync::Arc;
 
 use super::{
     Effects,
+    changing::put_amendment,
     customer_limits::{BatchCounts, Buyer, NewCounts},
-    items::update_counts,
-    order_change::put_amendment,
+    item_change::update_counts,
     refused_lines::RefusedLines,
 };
 use crate::{
-    disk::{
-        level::STOCK_AND_MONEY,
-        texts::{text_bytes, title_bytes},
-    },
+    disk::level::STOCK_AND_MONEY,
     model::{
         Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku,
         LogIndex, Order, OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine,
-        RefusedLine, Rejection, SaleTerms, check_total,
+        RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes,
     },
     state::{Owner, State},
 };

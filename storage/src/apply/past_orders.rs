@@ -1,26 +1,30 @@
 //! Imports orders from the time before the store. They move no stock: all of their lines are
 //! untracked. Each order is imported whole, or refused by itself.
 
+pub(crate) mod booked;
+pub(crate) mod overlap;
+pub(crate) mod search;
+
 use std::sync::Arc;
 
-use super::{Effects, IMPORT_REFUSALS_MAX, order_change::put_amendment, orders};
+use self::{
+    overlap::{Missing, ZoneShifts},
+    search::Matches,
+};
+use super::{Effects, IMPORT_REFUSALS_MAX, changing::put_amendment, orders};
 use crate::{
-    disk::texts::text_bytes,
     model::{
-        Amendment, Cancellation, ChangeKind, ChargedLine, Event, Imported, ImportedKind,
-        ImportedSums, Known, LISTED_LINES_MAX, LineSku, LogIndex, LogTimeMs, Matches, Money,
+        Amendment, Cancellation, ChangeKind, ChargedLine, EntryKind, Event, Imported, ImportedKind,
+        ImportedSums, Known, LISTED_LINES_MAX, LineSku, LogIndex, LogTimeMs, Money,
         OVERLAPPING_IMPORTS, Order, OrderId, OrderLine, OrdersImported, Outcome, PastChange,
         PastLine, PastOrder, PastRefund, PastRefusal, RETURNS_MAX, Rejection, Return, Sale,
-        StoredOrder, check_total, find_in_view,
-        imported::overlap::{Missing, ZoneShifts},
-        overlap, same_dates,
+        StoredOrder, check_total, same_dates, text_bytes,
     },
-    query::{View, journal::EntryKind},
     state::State,
 };
 
 /// The records of a new order.
-struct Planned {
+pub(crate) struct Planned {
     order: Arc<Order>,
     amendment: Amendment,
     cancellation: Option<Cancellation>,
@@ -28,9 +32,9 @@ struct Planned {
 
 /// The log entry of an import.
 #[derive(Clone, Copy)]
-struct Stamp {
-    index: LogIndex,
-    at_ms: LogTimeMs,
+pub(crate) struct Stamp {
+    pub(crate) index: LogIndex,
+    pub(crate) at_ms: LogTimeMs,
 }
 
 pub(super) fn import(
@@ -39,7 +43,8 @@ pub(super) fn import(
     (orders, known): (&[PastOrder], &[Known]),
     effects: &mut Effects,
 ) -> Outcome {
-    let (planned, outcome) = plan(state, Stamp { index, at_ms: state.log_time_ms }, orders, known);
+    let (planned, outcome) =
+        plan_import(state, Stamp { index, at_ms: state.log_time_ms }, orders, known);
     for Planned { order, amendment, cancellation } in planned {
         state.push_change(index, ChangeKind::Order, order.id, Event::Imported);
         if amendment != (Amendment { order: order.id, ..Amendment::default() }) {
@@ -56,20 +61,7 @@ pub(super) fn import(
     Outcome::OrdersImported(Arc::new(outcome))
 }
 
-impl View {
-    /// The outcome that an import would have at this time. May wait for the disk.
-    pub fn preview_import(
-        &self,
-        orders: &[PastOrder],
-        now_ms: LogTimeMs,
-    ) -> crate::Result<OrdersImported> {
-        let known = find_in_view(self, orders)?;
-        let stamp = Stamp { index: self.index() + 1, at_ms: self.state.log_time_ms.max(now_ms) };
-        Ok(plan(&self.state, stamp, orders, &known).1)
-    }
-}
-
-fn plan(
+pub(crate) fn plan_import(
     state: &State,
     stamp: Stamp,
     orders: &[PastOrder],

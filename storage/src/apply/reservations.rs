@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::{
     Effects,
+    changing::find_line,
     customer_limits::{self, Buyer},
-    items::{update_counts, update_item},
-    order_change::find_line,
+    item_change::{update_counts, update_item},
     orders::{self, Shortfall, plan, push_order, sale_terms},
 };
 use crate::{

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{items::update_item, order_change::Changing};
+use super::{changing::Changing, item_change::update_item};
 use crate::{
     model::{Event, Item, ItemId, LedgerRow, LogIndex, OrderId, Rejection, StockReason},
     state::State,

@@ -3,14 +3,13 @@
 
 use std::sync::Arc;
 
-use super::{order_change::Changing, restock::Restocked};
+use super::{changing::Changing, restock::Restocked};
 use crate::{
     disk::level::STOCK_AND_MONEY,
     model::{
         Event, ItemId, LISTED_LINES_MAX, LineName, Money, OpenLine, RETURNS_MAX, RefundAmounts,
-        Rejection, Return, StockReason, WrongState,
+        RefundRow, Rejection, Return, StockReason, WrongState,
     },
-    query::journal::RefundRow,
     state::State,
 };
 

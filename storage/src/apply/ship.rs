@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{items::update_counts, order_change::Changing};
+use super::{changing::Changing, item_change::update_counts};
 use crate::model::{
     Event, ItemId, LISTED_LINES_MAX, LineName, OpenLine, Rejection, SHIPMENTS_MAX, Shipment,
     WrongState,

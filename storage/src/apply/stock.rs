@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{
     Effects,
     allocation::withdraw,
-    items::{check, existing, update_item},
+    item_change::{check, existing, update_item},
 };
 use crate::{
     disk::{Level, level::STOCK_AND_MONEY},

@@ -11,7 +11,6 @@ use std::{cell::RefCell, hash::Hash, sync::Arc, thread::LocalKey};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 use super::{Level, level};
-use crate::model::OrderLine;
 
 /// The first form in which a packed record numbers its titles.
 pub(crate) const NUMBERED: Level = Level::new(6);
@@ -53,16 +52,6 @@ fn with_table<T: Default, R>(table: Table<T>, is_needed: bool, work: impl FnOnce
         Scope(table)
     });
     work()
-}
-
-/// The bytes that the titles of lines may take in a record, beyond the memory of the lines.
-pub(crate) fn title_bytes(lines: &[OrderLine]) -> usize {
-    lines.iter().map(|line| text_bytes(line).saturating_sub(size_of::<OrderLine>())).sum()
-}
-
-/// The bytes of title and SKU of a line.
-pub(crate) fn text_bytes(line: &OrderLine) -> usize {
-    line.title.len() + line.sku().map_or(0, str::len)
 }
 
 /// Encodes one packed record in the form of a level.

@@ -8,24 +8,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Fulfillment, ItemId, LineProgress, LogIndex, LogTimeMs, Metadata, Money, OpenLine, Order,
-    OrderId, PersonalFields, Shipment,
+    Currency, Fulfillment, ItemId, LineProgress, LogIndex, LogTimeMs, Metadata, Money, OpenLine,
+    Order, OrderId, PersonalFields, Shipment, customer_key, label_key, reference_key,
 };
-use crate::{
-    disk::{Since, codec},
-    packed::{customer_key, reference_key},
-};
-
-/// The most returns of one order. Part of the effect of commands, so it never changes.
-pub const RETURNS_MAX: usize = 100;
-/// The most lines in all returns of an order, and in all of its shipments but the last. It keeps a
-/// page of the archive below the limit of a record, and never changes either.
-pub(crate) const LISTED_LINES_MAX: usize = 10_000;
-
-/// The key of a label in filters and indexes.
-pub(crate) fn label_key(label: &str) -> u64 {
-    codec::hash64(4, label.as_bytes())
-}
+use crate::disk::Since;
 
 /// The changes of an order after its sale.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -167,5 +153,33 @@ impl Amendment {
     /// The sum of all refunds, in cents.
     pub fn refunded_cents(&self) -> u64 {
         self.returns.iter().map(|one| one.refund_cents).fold(0, u64::saturating_add)
+    }
+}
+
+/// The place of a return in the journal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RefundRow {
+    pub(crate) order: OrderId,
+    /// Its position among the returns of the order, from 1.
+    pub(crate) number: u32,
+    pub(crate) has_goods: bool,
+    /// `None` for a return from before the journal: a reader takes it from the order.
+    pub(crate) amounts: Option<(Money, Option<Currency>)>,
+    pub(crate) index: LogIndex,
+    pub(crate) at_ms: LogTimeMs,
+}
+
+impl RefundRow {
+    /// The row of a return, for an order in this currency.
+    pub(crate) fn of(
+        order: OrderId,
+        number: u32,
+        one: &Return,
+        currency: Option<Currency>,
+    ) -> Self {
+        let cents = one.refund_cents;
+        let amounts = one.tax_cents.map(|tax_cents| (Money { cents, tax_cents }, currency));
+        let has_goods = !one.lines.is_empty();
+        Self { order, number, has_goods, amounts, index: one.index, at_ms: one.at_ms }
     }
 }

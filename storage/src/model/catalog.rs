@@ -305,3 +305,16 @@ pub struct LedgerRow {
     /// The order whose cancellation returned the units, or whose units a customer returned.
     pub order: Option<OrderId>,
 }
+
+/// The optional fields that at least one item has. Exports have columns for these only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct UsedItemFields {
+    /// [`Item::sku`].
+    pub sku: bool,
+    /// [`Item::metadata`].
+    pub metadata: bool,
+    /// [`Item::backorder_limit`], unless it is 0.
+    pub backorder_limit: bool,
+    /// [`Item::customer_limit`], unless it is 0.
+    pub customer_limit: bool,
+}

@@ -10,23 +10,11 @@ use super::{ItemId, LogIndex, LogTimeMs};
 /// The most shipments of one order, besides the one that completes it. Part of the effect of
 /// commands, so it never changes.
 pub const SHIPMENTS_MAX: usize = 100;
-
-/// When sold units leave the shelf.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct StockPolicy {
-    /// Whether the units of new orders stay on hand until they are shipped. Otherwise they leave
-    /// the shelf with the sale, or with their arrival.
-    pub commits: bool,
-    /// The most orders with unshipped units. They stay in memory.
-    pub open_order_limit: u64,
-}
-
-impl Default for StockPolicy {
-    fn default() -> Self {
-        Self { commits: false, open_order_limit: 1_000_000 }
-    }
-}
+/// The most returns of one order. Part of the effect of commands, so it never changes.
+pub const RETURNS_MAX: usize = 100;
+/// The most lines in all returns of an order, and in all of its shipments but the last. It keeps a
+/// page of the archive below the limit of a record, and never changes either.
+pub(crate) const LISTED_LINES_MAX: usize = 10_000;
 
 /// The unshipped units of an order line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,4 +80,16 @@ impl Fulfillment {
             false => (!lines.is_empty()).then_some(Self::Ready),
         }
     }
+}
+
+/// What has become of the units of an order line.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LineProgress {
+    /// Units that wait for stock.
+    pub waiting: u64,
+    /// Units in shipments.
+    pub shipped: u64,
+    /// Units that the customer has returned.
+    pub returned: u64,
 }

@@ -5,10 +5,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Amendment, Cancellation, Fulfillment, LogIndex, Metadata, Money, OpenLine, Order, OrderId,
-    Return, Sale,
+    Amendment, Cancellation, Fulfillment, LineProgress, LogIndex, Metadata, Money, OpenLine, Order,
+    OrderId, Return, Sale,
 };
-use crate::{Result, packed::cold_amendments::AmendmentReader, query::View, state::State};
 
 /// An order with its later changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,18 +19,6 @@ pub struct FullOrder {
     pub amendment: Option<Arc<Amendment>>,
     /// The cancellation.
     pub cancellation: Option<Arc<Cancellation>>,
-}
-
-/// What has become of the units of an order line.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct LineProgress {
-    /// Units that wait for stock.
-    pub waiting: u64,
-    /// Units in shipments.
-    pub shipped: u64,
-    /// Units that the customer has returned.
-    pub returned: u64,
 }
 
 /// The parts of an order that later changes overwrite, as they were after one change. Returns,
@@ -171,33 +158,5 @@ impl FullOrder {
             let earlier = self.returns().iter().filter(|one| one.index < cancellation.index);
             Sale::of(&self.order).left_after(earlier)
         }))
-    }
-}
-
-impl State {
-    /// An order with its later changes, if it exists and needs no disk.
-    pub fn recent_order(&self, id: OrderId) -> Option<FullOrder> {
-        let order = Arc::clone(self.orders.get(self.order_row(id)?)?);
-        let cancellation = match self.cancelled.get(&id) {
-            Some(row) => Some(Arc::clone(self.cancellations.get(*row)?)),
-            None => None,
-        };
-        Some(FullOrder { order, amendment: self.amendments.get(id).cloned(), cancellation })
-    }
-}
-
-impl View {
-    /// An order with its later changes. May wait for the disk.
-    pub fn full_order(&self, id: OrderId) -> Result<Option<FullOrder>> {
-        let Some(order) = self.order(id)? else { return Ok(None) };
-        let amendment = AmendmentReader::new(self).get(id)?;
-        Ok(Some(FullOrder { order, amendment, cancellation: self.cancellation(id)? }))
-    }
-
-    /// Whether [`full_order`](Self::full_order) needs no disk.
-    pub fn is_in_memory(&self, id: OrderId) -> bool {
-        let state = &self.state;
-        state.is_recent_order(id)
-            && state.cancelled.get(&id).is_none_or(|row| *row >= state.cancellations.base())
     }
 }

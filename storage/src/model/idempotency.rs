@@ -1,4 +1,4 @@
-//! Idempotency records, and the index that finds them by key.
+//! Idempotency records.
 //!
 //! A request with an idempotency key has a [`KeyClaim`](crate::model::KeyClaim). `apply` stores
 //! the outcome of the first such request in a [`KeyRecord`], and answers retries from the record.
@@ -6,19 +6,8 @@
 //! Keys that servers have generated are in a pool of their own, so that they displace no key of
 //! a client. The records of both pools share one range of numbers, and so one kind of chunk.
 
-mod index;
-mod records;
-mod stubs;
-mod subjects;
-
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::{
-    index::KeyIndex,
-    records::{ChunkChange, KeyRecords, RECENT_KEYS},
-    stubs::{Stub, Tag},
-    subjects::Subjects,
-};
 use super::{KeyHash, LogIndex, LogTimeMs, Outcome, RecordKind, record_hash};
 use crate::disk::{Level, codec};
 
@@ -45,7 +34,7 @@ pub struct KeyRecord {
 
 impl KeyRecord {
     /// Its share of the state hash.
-    fn hash(&self) -> u128 {
+    pub(crate) fn hash(&self) -> u128 {
         record_hash(RecordKind::Key, self)
     }
 }

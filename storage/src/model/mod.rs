@@ -8,24 +8,31 @@ mod charges;
 mod command;
 mod currency;
 mod erasure;
+mod filter_keys;
 mod fulfillment;
 mod full_order;
 mod idempotency;
 mod ids;
-pub(crate) mod imported;
+mod imported;
+mod lines;
 mod metadata;
+mod money;
 mod order_numbers;
 mod orders;
+mod personal_fields;
+mod policy;
 mod prices;
 mod refunds;
 mod registry;
+mod rejection;
 mod reservations;
 mod state_hash;
 mod tokens;
+mod used_fields;
 
 pub use self::{
-    amendments::*, catalog::*, changes::*, charges::*, command::*, currency::*, erasure::*,
-    fulfillment::*, full_order::*, idempotency::*, ids::*, imported::*, metadata::*,
-    order_numbers::*, orders::*, prices::*, refunds::*, registry::*, reservations::*,
-    state_hash::*, tokens::*,
+    amendments::*, catalog::*, changes::*, charges::*, command::*, currency::*, filter_keys::*,
+    fulfillment::*, full_order::*, idempotency::*, ids::*, imported::*, lines::*, metadata::*,
+    money::*, order_numbers::*, orders::*, personal_fields::*, policy::*, prices::*, refunds::*,
+    registry::*, rejection::*, reservations::*, state_hash::*, tokens::*, used_fields::*,
 };

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Amendment, Charged, Currency, Imported, ImportedKind, ItemId, LogIndex, LogTimeMs, Metadata,
-    Money, OrderId, RecordKind, ReservationId, record_hash,
+    Charged, Currency, Imported, ImportedKind, LogIndex, LogTimeMs, Metadata, Money, OrderId,
+    OrderLine, RecordKind, ReservationId, record_hash,
 };
 use crate::disk::{Since, draft};
 
@@ -111,103 +111,6 @@ impl Order {
     pub fn paid(&self) -> Money {
         let tax_cents = self.charged.as_ref().map_or(0, |charged| charged.order.tax_cents);
         Money { cents: self.paid_cents(), tax_cents }
-    }
-}
-
-/// The optional fields that at least one order has had. Exports have columns for these only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UsedFields {
-    /// [`Order::charged`].
-    pub charged: bool,
-    /// [`Order::currency`].
-    pub currency: bool,
-    /// [`Order::metadata`].
-    pub metadata: bool,
-    /// [`Amendment::label`].
-    pub label: bool,
-    /// [`Amendment::returns`].
-    pub returns: bool,
-    /// [`Currency::decimals`] other than two.
-    #[serde(with = "Since::<8>")]
-    pub currency_decimals: bool,
-    /// [`OrderLine::sku`].
-    #[serde(with = "Since::<8>")]
-    pub sku: bool,
-    /// [`ChargedLine::tax_cents`](crate::model::ChargedLine::tax_cents).
-    #[serde(with = "Since::<8>")]
-    pub line_tax: bool,
-    /// [`Order::commits`] or [`Order::backordered`].
-    #[serde(with = "Since::<8>")]
-    pub fulfillment: bool,
-    /// [`Order::imported`].
-    #[serde(with = "Since::<9>")]
-    pub imported: bool,
-}
-
-impl UsedFields {
-    /// Adds the fields of an order.
-    pub(crate) fn add(&mut self, order: &Order) {
-        self.charged |= order.charged.is_some();
-        self.currency |= order.currency.is_some();
-        self.currency_decimals |=
-            Currency::decimals_of(order.currency) != Currency::DECIMALS_DEFAULT;
-        self.metadata |= !order.metadata.is_empty();
-        self.sku |= order.lines.iter().any(|line| line.sku.is_some());
-        self.line_tax |= order.charged.as_ref().is_some_and(|charged| charged.has_line_tax());
-        self.fulfillment |= order.commits || order.backordered.is_some();
-        self.imported |= order.imported.is_some();
-    }
-
-    /// Adds the fields of an amended order.
-    pub(crate) fn amend(&mut self, amendment: &Amendment) {
-        self.metadata |= amendment.metadata.as_ref().is_some_and(|metadata| !metadata.is_empty());
-        self.label |= amendment.label.is_some();
-        self.returns |= !amendment.returns.is_empty();
-    }
-
-    /// Whether these can be the fields of a state whose orders and amendments have the `current`
-    /// ones. Labels and metadata may have been removed since.
-    pub(crate) fn include(self, current: Self) -> bool {
-        let metadata = self.metadata || current.metadata;
-        let label = self.label || current.label;
-        self == Self { metadata, label, ..current }
-    }
-}
-
-/// One line of an [`Order`].
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OrderLine {
-    /// The item's number.
-    pub item: ItemId,
-    /// Title at the time of the sale.
-    #[serde(with = "crate::disk::texts::numbered")]
-    pub title: Arc<str>,
-    /// Units sold.
-    pub quantity: u64,
-    /// Price of a unit in the catalog at the time of the sale, in cents.
-    pub unit_price_cents: u64,
-    /// The SKU at the time of the sale.
-    #[serde(with = "Since::<8>")]
-    pub sku: Option<LineSku>,
-    /// Whether it has taken no units from the stock.
-    #[serde(with = "Since::<8>")]
-    pub is_untracked: bool,
-}
-
-impl OrderLine {
-    /// The SKU at the time of the sale.
-    pub fn sku(&self) -> Option<&str> {
-        self.sku.as_ref().map(|sku| &*sku.0)
-    }
-}
-
-/// The SKU in an [`OrderLine`]. Like the title, a packed record has it once.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LineSku(#[serde(with = "crate::disk::texts::numbered")] Arc<str>);
-
-impl From<Arc<str>> for LineSku {
-    fn from(sku: Arc<str>) -> Self {
-        Self(sku)
     }
 }
 

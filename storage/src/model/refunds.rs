@@ -13,64 +13,9 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Amendment, CancelOrder, Currency, ItemId, LineProgress, LogIndex, Metadata, Order,
-    RefundAmounts, Rejection, Return,
+    Amendment, Currency, ItemId, LineProgress, LogIndex, Metadata, Money, Order, Return,
+    money::proportion,
 };
-
-/// An amount with its tax.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Money {
-    /// The amount, in cents.
-    pub cents: u64,
-    /// The tax in it, in cents.
-    pub tax_cents: u64,
-}
-
-impl Money {
-    pub(crate) fn plus(self, other: Self) -> Self {
-        let cents = self.cents.saturating_add(other.cents);
-        Self { cents, tax_cents: self.tax_cents.saturating_add(other.tax_cents) }
-    }
-
-    fn minus(self, other: Self) -> Self {
-        let cents = self.cents.saturating_sub(other.cents);
-        Self { cents, tax_cents: self.tax_cents.saturating_sub(other.tax_cents) }
-    }
-
-    /// The tax in a part of the amount, in proportion.
-    pub(crate) fn tax_in(self, cents: u64) -> u64 {
-        proportion(self.tax_cents, cents.into(), self.cents.into())
-    }
-
-    /// A refund from this rest of a payment: the amounts of the request, or else those of the
-    /// `share`, as far as they are left.
-    pub(crate) fn refund(self, amounts: RefundAmounts, share: Self) -> Result<Self, Rejection> {
-        let cents = amounts.cents.unwrap_or(share.cents.min(self.cents));
-        let Some(rest) = self.cents.checked_sub(cents) else {
-            return Err(Rejection::RefundTooHigh { refund_cents: cents, left_cents: self.cents });
-        };
-        // The last refund has all the tax that is left.
-        let most = if rest == 0 { self.tax_cents } else { self.tax_cents.min(cents) };
-        let tax_cents = match amounts.tax_cents {
-            Some(tax_cents) if tax_cents > most => {
-                return Err(Rejection::TaxTooHigh { item: None, tax_cents, amount_cents: most });
-            }
-            Some(tax_cents) => tax_cents,
-            None => {
-                let usual = if share.cents > 0 { share } else { self }.tax_in(cents);
-                usual.max(self.tax_cents.saturating_sub(rest)).min(most)
-            }
-        };
-        Ok(Self { cents, tax_cents })
-    }
-}
-
-/// `cents` × `part` / `whole`, rounded down; 0 if the whole is.
-fn proportion(cents: u64, part: u128, whole: u128) -> u64 {
-    let share = u128::from(cents).saturating_mul(part).checked_div(whole);
-    share.map_or(0, |cents| u64::try_from(cents).unwrap_or(u64::MAX))
-}
 
 /// The facts of a sale that a return depends on. They never change.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -138,15 +83,6 @@ pub(crate) struct Sale {
     /// `None` if the facts are from a command. Such an order has no taxes by line, and its units
     /// have left the shelf.
     pub(crate) order: Option<Arc<Order>>,
-}
-
-impl From<&CancelOrder> for Sale {
-    fn from(cancel: &CancelOrder) -> Self {
-        let line = |&(item, quantity)| SoldLine { item, quantity, total_cents: 0 };
-        let lines = cancel.lines.iter().map(line).collect();
-        let sold = Sold { index: cancel.placed_index, lines, ..Sold::default() };
-        Self { sold, ..Self::default() }
-    }
 }
 
 impl Sale {

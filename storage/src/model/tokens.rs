@@ -4,11 +4,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{LogTimeMs, Rejection};
+use super::{LogTimeMs, Rejection, TOKENS_MAX, TokenRefusal};
 use crate::disk::Since;
-
-/// The most tokens of a store. Each checkpoint writes all of them.
-pub const TOKENS_MAX: usize = 1000;
 
 /// The hash of a token's secret. A fast hash is enough, because a secret has 256 random bits. For
 /// the same reason, the time of a comparison reveals nothing useful.
@@ -53,20 +50,6 @@ pub enum TokenChange {
     },
     /// Removes the token with this name.
     Revoke(String),
-}
-
-/// Why a [`TokenChange`] was refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum TokenRefusal {
-    /// The name is in use.
-    #[error("a token named {0:?} exists; choose another name, or revoke it if its secret is lost")]
-    Exists(String),
-    /// No token has the name.
-    #[error("no token is named {0:?}")]
-    Missing(String),
-    /// The store has [`TOKENS_MAX`] tokens.
-    #[error("the limit of {TOKENS_MAX} tokens is reached; revoke unused ones")]
-    TooMany,
 }
 
 /// All tokens of a store.

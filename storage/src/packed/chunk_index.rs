@@ -12,17 +12,17 @@
 use std::{
     cmp::Ordering,
     collections::BTreeMap,
+    ops::Range,
     sync::{Arc, Mutex, PoisonError},
 };
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::{CHUNK_ROWS, Chunk, Sequence};
+use super::{CHUNK_ROWS, Chunk, Packed, Sequence};
 use crate::{
     Error, Result,
-    disk::{Batch, Engine, Filter, Key, Level, Record, Since, blob, codec},
-    model::{Imported, ImportedSpan, ItemId, LedgerRow, LogTimeMs, Order},
-    state::{Packed, State},
+    disk::{Batch, Engine, Filter, Key, Level, Record, Since, blob},
+    model::{Imported, LedgerRow, LogTimeMs, Order, customer_key, item_key, reference_key},
 };
 
 /// Bytes of rebuilt summaries in one batch.
@@ -31,21 +31,6 @@ const REBUILD_BATCH_BYTES: usize = 1 << 20;
 const REFERENCES_SINCE: Level = Level::new(4);
 /// The most old summaries that one checkpoint adds references to.
 const REFERENCES_ADDED_MAX: usize = 16;
-
-/// The key of an item in the filter of a [`Summary`].
-pub fn item_key(item: ItemId) -> u64 {
-    codec::hash64(1, &item.to_le_bytes())
-}
-
-/// The key of a customer in the filter of a [`Summary`].
-pub fn customer_key(customer: &str) -> u64 {
-    codec::hash64(2, customer.as_bytes())
-}
-
-/// The key of a client's reference in the filter of a [`Summary`].
-pub fn reference_key(reference: &str) -> u64 {
-    codec::hash64(3, reference.as_bytes())
-}
 
 /// A row of an indexed history.
 pub trait Indexed: DeserializeOwned {
@@ -246,13 +231,15 @@ impl ChunkIndex {
         &self,
         engine: &dyn Engine,
         batch: &mut Batch,
-        state: &State,
+        sales: &Sequence<Arc<Order>>,
+        ledger: &Sequence<Arc<LedgerRow>>,
+        level: Level,
         throttle: &mut dyn FnMut(),
     ) -> Result<NewSummaries> {
-        let (orders, level) = (self.orders(), state.level());
+        let orders = self.orders();
         Ok(NewSummaries {
-            orders: add_summaries(batch, &state.orders, orders.len() as u64, level)?,
-            ledger: add_summaries(batch, &state.ledger, self.ledger().len() as u64, level)?,
+            orders: add_summaries(batch, sales, orders.len() as u64, level)?,
+            ledger: add_summaries(batch, ledger, self.ledger().len() as u64, level)?,
             replaced: match level >= REFERENCES_SINCE {
                 true => add_references(engine, batch, &orders, level, throttle)?,
                 false => Vec::new(),
@@ -371,4 +358,47 @@ fn load<T: Indexed>(
         engine.sync()?;
     }
     Ok(summaries)
+}
+
+/// The imported orders of a chunk.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportedSpan {
+    pub(crate) count: u64,
+    /// The dates of the first and the last sale.
+    pub(crate) first_ms: LogTimeMs,
+    pub(crate) last_sale_ms: LogTimeMs,
+    /// The date of the last sale or refund.
+    pub(crate) last_ms: LogTimeMs,
+}
+
+impl ImportedSpan {
+    pub(crate) fn of<'a>(orders: impl Iterator<Item = &'a Imported>) -> Option<Self> {
+        let spans = orders.map(|Imported { placed_ms, refunds, .. }| Self {
+            count: 1,
+            first_ms: *placed_ms,
+            last_sale_ms: *placed_ms,
+            last_ms: refunds.last().map_or(*placed_ms, |refund| refund.at_ms),
+        });
+        spans.reduce(|one, other| Self {
+            count: one.count + other.count,
+            first_ms: one.first_ms.min(other.first_ms),
+            last_sale_ms: one.last_sale_ms.max(other.last_sale_ms),
+            last_ms: one.last_ms.max(other.last_ms),
+        })
+    }
+
+    /// Whether a sale may be in a period.
+    pub(crate) fn has_sales_in(&self, period_ms: &Range<LogTimeMs>) -> bool {
+        self.first_ms < period_ms.end && period_ms.start <= self.last_sale_ms
+    }
+
+    /// Whether a sale or a refund may be in a period.
+    pub(crate) fn has_rows_in(&self, period_ms: &Range<LogTimeMs>) -> bool {
+        self.first_ms < period_ms.end && period_ms.start <= self.last_ms
+    }
+
+    /// Whether the chunk has no other orders.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.count == CHUNK_ROWS
+    }
 }

@@ -14,16 +14,14 @@ use std::{
 use serde::de::DeserializeOwned;
 
 use super::{
-    CHUNK_ROWS, Chunk, ChunkIndex, SharedChunk,
+    CHUNK_ROWS, Chunk, ChunkIndex, Packed, SharedChunk,
     cold_amendments::{self, PageSummaries, PageSummary},
     read_record,
 };
 use crate::{
     Error, Result,
-    disk::{Batch, Damage, Engine, Key, Level, Record},
-    model::{Cancellation, Change, KeyRecord, LedgerRow, LogIndex, Order, Pool, unfinished},
-    query::journal::RefundRow,
-    state::{Packed, State},
+    disk::{Batch, Damage, Engine, Key, Level, Record, blob},
+    model::{Cancellation, Change, KeyRecord, LedgerRow, LogIndex, Order, Pool, RefundRow},
 };
 
 /// Decoded chunks cached for each kind of record: a few megabytes of orders.
@@ -133,13 +131,15 @@ impl History {
         self.retained.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Prevents the deletion of the chunks that a state reads, and changes of orders that it does
-    /// not have. `None` if that has happened before.
-    pub(crate) fn pin(self: &Arc<Self>, state: &State) -> Option<Pin> {
-        let keys = Pool::ALL.into_iter().filter_map(|pool| state.keys.evicted(pool).next());
-        let mut first = keys.map(Key::Keys).chain([Key::Changes(state.changes.first_chunk())]);
+    /// Prevents the deletion of the chunks from the `first` ones on, and changes of orders after a
+    /// log index. `None` if that has happened before.
+    pub(crate) fn pin(
+        self: &Arc<Self>,
+        index: LogIndex,
+        mut first: impl Iterator<Item = Key>,
+    ) -> Option<Pin> {
         let mut retained = self.retained();
-        let is_rewritten = state.applied.unwrap_or(0) < retained.rewritten;
+        let is_rewritten = index < retained.rewritten;
         if is_rewritten || !first.all(|key| retained.from.has(key)) {
             return None;
         }
@@ -150,11 +150,7 @@ impl History {
 
     /// Allows the deletion of the chunks that a state has pruned, unless a view is pinned. Returns
     /// the chunks below which they may be deleted.
-    pub(crate) fn prune(&self, state: &State) -> FirstChunks {
-        let own = FirstChunks {
-            changes: state.changes.first_chunk(),
-            keys: Pool::ALL.map(|pool| state.keys.chunks(pool).start),
-        };
+    pub(crate) fn prune(&self, own: FirstChunks) -> FirstChunks {
         let each = |one: FirstChunks, choose: fn(u64, u64) -> u64| FirstChunks {
             changes: choose(one.changes, own.changes),
             keys: [0, 1].map(|pool| choose(one.keys[pool], own.keys[pool])),
@@ -208,7 +204,7 @@ impl History {
     }
 
     /// The amendments that a page of the archive has now.
-    pub(crate) fn archive_page(&self, page: u64) -> Result<cold_amendments::Page> {
+    pub(crate) fn archive_page(&self, page: u64) -> Result<cold_amendments::ColdPage> {
         let Some((record, _)) = self.archive_record(page)? else { return Ok(Vec::new()) };
         self.uncached_reads.fetch_add(1, Ordering::Relaxed);
         cold_amendments::decode(page, &record).map_err(|error| self.damage.record(error))
@@ -265,7 +261,7 @@ impl History {
         self.read(|engine| read_record(engine, key))
     }
 
-    /// Compares one of the [`packed_chunks`] with its checksums.
+    /// Compares one of the [`packed_chunks`](crate::state::packed_chunks) with its checksums.
     pub fn check_chunk(&self, key: Key) -> Result<()> {
         self.read_retained(key, |engine| read_record(engine, key)).map(drop)
     }
@@ -339,17 +335,6 @@ impl History {
     }
 }
 
-/// The keys of the chunks that have left the memory of a state.
-pub fn packed_chunks(state: &State) -> impl Iterator<Item = Key> + Send + use<> {
-    let chunks = |first, base: u64, key: fn(u64) -> Key| (first..base / CHUNK_ROWS).map(key);
-    chunks(0, state.orders.base(), Key::Orders)
-        .chain(chunks(0, state.ledger.base(), Key::Ledger))
-        .chain(chunks(0, state.cancellations.base(), Key::Cancellations))
-        .chain(chunks(0, state.refunds.base(), Key::Refunds))
-        .chain(chunks(state.changes.first_chunk(), state.changes.rows.base(), Key::Changes))
-        .chain(Pool::ALL.map(|pool| state.keys.evicted(pool)).into_iter().flatten().map(Key::Keys))
-}
-
 /// The kind of an access to a chunk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Access {
@@ -410,6 +395,12 @@ impl<T: DeserializeOwned> Cache<T> {
         cached.insert(place, (number, chunk.clone()));
         Ok(chunk)
     }
+}
+
+/// The chunks of orders that still have erased data, according to the engine.
+pub(crate) fn unfinished(engine: &dyn Engine) -> Result<BTreeSet<u64>> {
+    let marks = blob::scan(engine, Key::ErasedData(0));
+    marks.map(|mark| mark.map(|(key, _)| key.number())).collect()
 }
 
 #[cfg(test)]

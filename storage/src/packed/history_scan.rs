@@ -221,8 +221,8 @@ mod tests {
 
     use super::*;
     use crate::{
-        model::{LedgerRow, StockReason},
-        packed::{Chunk, item_key},
+        model::{LedgerRow, StockReason, item_key},
+        packed::Chunk,
     };
 
     /// The test's history has 100 packed chunks, and some rows in memory.

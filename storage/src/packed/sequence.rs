@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use crate::{
     Error, Result,
     disk::{Engine, Key, Record, blob},
+    model::{LogIndex, OrderId},
 };
 
 /// Rows in one packed chunk of the engine, so that an order costs a thousandth of a record.
@@ -165,6 +166,29 @@ impl<T: Clone> Sequence<T> {
             self.base = target;
         }
     }
+}
+
+/// The extent of the packed history: rows below these numbers are in the engine.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Packed {
+    /// For the orders (row numbers, from 0).
+    pub orders: u64,
+    /// For the ledger.
+    pub ledger: u64,
+    /// For the idempotency records of clients.
+    pub keys: u64,
+    /// For the records of generated keys.
+    pub generated_keys: u64,
+    /// For the cancellations.
+    pub cancellations: u64,
+    /// For the changes.
+    pub changes: u64,
+    /// For the returns of the journal.
+    pub refunds: u64,
+    /// The archive has the amendments of the closed orders with numbers below this one.
+    pub archived_below: OrderId,
+    /// The log index at which it has them.
+    pub index: LogIndex,
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use std::{
     io::Read,
 };
 
-use super::{checkpoint::Meta, reservation_page, snapshot};
+use super::{decode_reservations, snapshot};
 use crate::{
     Result,
     disk::Key,
@@ -20,7 +20,7 @@ use crate::{
     },
     packed::cold_amendments,
     query::View,
-    state::State,
+    state::{Meta, State},
 };
 
 /// The most orders, and the most named idempotency records, of one command.
@@ -87,7 +87,7 @@ impl CarryOver {
                     return Ok(());
                 }
                 Key::ReservationPage(_) => {
-                    let rows = reservation_page::decode(key, &record)?;
+                    let rows = decode_reservations(key, &record)?;
                     for row in rows.iter() {
                         pruned.remove(&row.id);
                         self.add_reservation(state, row.id, Some(row));

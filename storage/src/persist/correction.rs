@@ -10,19 +10,16 @@ use std::sync::Arc;
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{
-    checkpoint::{ItemPage, Meta},
-    reservation_page,
-};
+use super::{ItemPage, decode_reservations, encode_reservations};
 use crate::{
     Result,
     disk::{Key, Packer, Record},
     model::{
         Amendment, Cancellation, Item, KeyRecord, LedgerRow, LogTimeMs, Order, Outcome, RecordKind,
-        Reservation, StateHash, record_hash,
+        RefundRow, Reservation, StateHash, record_hash,
     },
     packed::{Chunk, Summary},
-    query::journal::RefundRow,
+    state::Meta,
 };
 
 /// The correction for one snapshot.
@@ -97,11 +94,9 @@ impl Correction {
         match key {
             Key::ItemPage(_) => self.item_page(key, record),
             Key::ReservationPage(_) => {
-                let mut rows = reservation_page::decode(key, record)?;
+                let mut rows = decode_reservations(key, record)?;
                 let is_changed = self.rows(&mut rows);
-                is_changed
-                    .then(|| reservation_page::encode(&rows, record.level, packer))
-                    .transpose()
+                is_changed.then(|| encode_reservations(&rows, record.level, packer)).transpose()
             }
             Key::AmendmentPage(_) => {
                 let mut rows: Vec<Amendment> = record.decode(&format!("{key:?}"))?;

@@ -3,9 +3,11 @@
 mod carry_over;
 pub mod checkpoint;
 mod correction;
-mod reservation_page;
+#[cfg(test)]
+mod draft_tests;
+mod pages;
 pub mod snapshot;
 pub mod store;
 pub mod verify;
 
-pub use self::{carry_over::*, correction::*};
+pub use self::{carry_over::*, correction::*, pages::*};

@@ -17,18 +17,14 @@ use std::{
 use serde::Serialize;
 
 use self::frames::{Frame, FrameReader, FrameWriter, damaged};
-use super::{
-    Correction,
-    checkpoint::{Meta, amendment_page, item_page, page_of},
-    reservation_page,
-};
+use super::{Correction, amendment_page, count_page, item_page, page_of, reservation_page};
 use crate::{
     Result,
     disk::{Batch, Engine, Key, Level, Record, blob, codec},
     model::{LogTimeMs, OrderId, Pool, Registry, Tokens},
     packed::{CHUNK_ROWS, Indexed, Sequence, Summaries, Summary, cold_amendments},
     query::View,
-    state::PAGE_IDS,
+    state::{Meta, PAGE_IDS},
 };
 
 /// Bytes in one batch of an import.
@@ -72,7 +68,7 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     next = Some(0);
     while let Some((&id, _)) = next.and_then(|next| state.reservations.range(next..).next()) {
         let page = page_of(id);
-        let record = reservation_page::of(state, page, &mut writer.packer)?;
+        let record = reservation_page(state, page, &mut writer.packer)?;
         writer.page(Key::ReservationPage(page), record)?;
         next = first_id_after(page);
     }
@@ -85,7 +81,7 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     next = Some(0);
     while let Some(row) = next.and_then(|next| state.customer_counts.from(next).next()) {
         let page = page_of(row.owner.0);
-        writer.page(Key::CustomerCountPage(page), state.customer_counts.page(page))?;
+        writer.page(Key::CustomerCountPage(page), count_page(state, page))?;
         next = first_id_after(page);
     }
     export_archive(view, &mut writer)?;

@@ -22,9 +22,9 @@ use super::{
 use crate::{
     Error, Result,
     disk::{Engine, Throttled, Volume, remove_marks_except},
-    packed::History,
+    packed::{History, Packed},
     query::View,
-    state::{Packed, State},
+    state::State,
 };
 
 const ENGINE_PREFIX: &str = "state-";

@@ -26,10 +26,11 @@ use crate::{
     Result,
     model::{
         Cancellation, Change, ChangeAction, Charged, Item, ItemId, LogIndex, Order, OrderId,
-        OrderLine, PACED_EXPIRY, RecordKind, ReservationId, ReservationStatus, StateHash,
-        record_hash,
+        OrderLine, PACED_EXPIRY, RecordKind, RefundRow, ReservationId, ReservationStatus,
+        StateHash, record_hash,
     },
-    query::{View, journal::RefundRow},
+    packed::{CHUNK_ROWS, Sequence, SharedChunk},
+    query::View,
     state::IdRuns,
 };
 
@@ -370,6 +371,24 @@ fn check_skus(view: &View) -> Check {
         format!("{count} items have a SKU, {} are listed", state.skus.len())
     });
     findings.into_check("SKUs: unique", format!("{count} items"))
+}
+
+/// Calls `add` for every row of a history that is never pruned: first the packed rows, then those
+/// in memory.
+fn each_row<T>(
+    sequence: &Sequence<Arc<T>>,
+    mut chunk: impl FnMut(u64) -> Result<SharedChunk<T>>,
+    mut add: impl FnMut(&Arc<T>) -> Result<()>,
+) -> Result<()> {
+    for number in 0..sequence.base() / CHUNK_ROWS {
+        chunk(number)?.rows.iter().try_for_each(&mut add)?;
+    }
+    sequence.from(0).try_for_each(add)
+}
+
+/// Whether a log index is not before the creation of the current item with this number.
+fn is_of_current_item(view: &View, item: ItemId, index: LogIndex) -> bool {
+    view.item(item).is_some_and(|item| item.created_index <= index)
 }
 
 #[cfg(test)]

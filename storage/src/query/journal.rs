@@ -9,86 +9,17 @@ mod imported;
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 pub use self::imported::ImportedPosition;
 use self::imported::ImportedRows;
 use super::View;
 use crate::{
     Error, Result,
     model::{
-        Cancellation, Currency, FullOrder, LogIndex, LogTimeMs, Money, Order, OrderId, Return,
+        Cancellation, Currency, EntryKind, FullOrder, LogIndex, LogTimeMs, Money, Order, OrderId,
+        RefundRow,
     },
     packed::{CHUNK_ROWS, Sequence, SharedChunk},
 };
-
-/// The place of a return in the journal.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct RefundRow {
-    pub(crate) order: OrderId,
-    /// Its position among the returns of the order, from 1.
-    pub(crate) number: u32,
-    pub(crate) has_goods: bool,
-    /// `None` for a return from before the journal: a reader takes it from the order.
-    pub(crate) amounts: Option<(Money, Option<Currency>)>,
-    pub(crate) index: LogIndex,
-    pub(crate) at_ms: LogTimeMs,
-}
-
-impl RefundRow {
-    /// The row of a return, for an order in this currency.
-    pub(crate) fn of(
-        order: OrderId,
-        number: u32,
-        one: &Return,
-        currency: Option<Currency>,
-    ) -> Self {
-        let cents = one.refund_cents;
-        let amounts = one.tax_cents.map(|tax_cents| (Money { cents, tax_cents }, currency));
-        let has_goods = !one.lines.is_empty();
-        Self { order, number, has_goods, amounts, index: one.index, at_ms: one.at_ms }
-    }
-}
-
-/// The reason of a payment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum EntryKind {
-    /// The customer pays an order.
-    Sale,
-    /// The shop refunds returned units. The number is that among the returns of the order.
-    Return(u32),
-    /// The shop refunds an amount without goods. It is numbered with the returns.
-    Refund(u32),
-    /// The shop refunds a cancelled order.
-    Cancellation,
-}
-
-impl EntryKind {
-    /// The kind of the return with this number.
-    pub fn of_return(number: u32, has_goods: bool) -> Self {
-        if has_goods { Self::Return(number) } else { Self::Refund(number) }
-    }
-
-    /// The name in the API.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Sale => "sale",
-            Self::Return(_) => "return",
-            Self::Refund(_) => "refund",
-            Self::Cancellation => "cancellation",
-        }
-    }
-
-    /// The identity of the row of this kind for an order. Equal on all replicas, and never reused.
-    pub fn id(self, order: OrderId) -> String {
-        match self {
-            Self::Sale | Self::Cancellation => format!("{}-{order}", self.as_str()),
-            Self::Return(number) | Self::Refund(number) => {
-                format!("{}-{order}-{number}", self.as_str())
-            }
-        }
-    }
-}
 
 /// A row of the journal.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,8 +5,11 @@ use std::sync::Arc;
 use super::View;
 use crate::{
     Result,
-    model::{ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, ReservationId, StockReason},
-    packed::{ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step, item_key},
+    model::{
+        ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, ReservationId, StockReason,
+        item_key,
+    },
+    packed::{ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step},
 };
 
 /// A change of an item's stock, including sales.

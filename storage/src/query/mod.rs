@@ -1,22 +1,29 @@
 //! Reads from a [`View`]: a state together with its history.
 
+mod erasure_parts;
+mod erasure_plan;
 pub mod journal;
 mod ledger;
 mod order_listing;
+mod orders;
+mod past_orders;
 pub mod search;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-pub use self::{ledger::*, order_listing::*};
+pub(crate) use self::orders::*;
+pub use self::{ledger::*, order_listing::*, past_orders::*};
 use crate::{
     Error, Result,
+    disk::Key,
     model::{
-        Amendment, Cancellation, Change, ChangePage, Changes, Item, ItemId, LogIndex, LogTimeMs,
-        Order, OrderId, OrderStatus, PersonalFields, Prices, Reservation, ReservationId,
+        Change, ChangePage, Changes, Item, ItemId, LogIndex, LogTimeMs, Order, OrderId,
+        OrderStatus, Pool, Prices, Reservation, ReservationId,
     },
     packed::{CHUNK_ROWS, History, Pin},
     state::State,
 };
+pub use crate::{model::UsedItemFields, state::OrderLocation};
 
 /// Reservations that one page may check.
 const RESERVATIONS_SCANNED_MAX: usize = 10_000;
@@ -30,98 +37,6 @@ pub struct View {
     pub history: Arc<History>,
 }
 
-/// The location of an order.
-#[derive(Debug, Clone)]
-pub enum OrderLocation {
-    /// The order does not exist.
-    Missing,
-    /// The order is in memory.
-    InMemory(Arc<Order>),
-    /// The order is in the packed history. Reading it may wait for the disk.
-    InHistory {
-        /// Its row.
-        row: u64,
-        /// The personal data that was erased since.
-        erased: PersonalFields,
-    },
-}
-
-impl OrderLocation {
-    /// The order. Reads the history if necessary.
-    pub fn load(self, history: &History) -> Result<Option<Arc<Order>>> {
-        match self {
-            Self::Missing => Ok(None),
-            Self::InMemory(order) => Ok(Some(order)),
-            Self::InHistory { row, erased } => {
-                let order = history.order(row)?;
-                let cleared = order.without(erased).map(Arc::new);
-                Ok(Some(cleared.unwrap_or(order)))
-            }
-        }
-    }
-}
-
-impl State {
-    /// An item.
-    pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
-        self.items.get(&id)
-    }
-
-    /// The item with a SKU.
-    pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
-        self.item(*self.skus.get(sku)?)
-    }
-
-    /// The location of an order. Does not wait for the disk.
-    pub fn find_order(&self, id: OrderId) -> OrderLocation {
-        match self.order_row(id) {
-            None => OrderLocation::Missing,
-            Some(row) => match self.orders.get(row) {
-                Some(order) => OrderLocation::InMemory(order.clone()),
-                None => {
-                    let erased = self.erased.get(&id).copied().unwrap_or_default();
-                    OrderLocation::InHistory { row, erased }
-                }
-            },
-        }
-    }
-
-    /// The changes of an order since its sale, if they are in memory: the order is open, among
-    /// the [`RECENT_ORDERS`](crate::state::RECENT_ORDERS), or was just changed.
-    /// [`View::full_order`] finds those of any order.
-    pub fn amendment(&self, order: OrderId) -> Option<&Arc<Amendment>> {
-        self.amendments.get(order)
-    }
-
-    /// The status of an order at this log index.
-    pub fn status_of(&self, order: &Order) -> OrderStatus {
-        match self.cancelled.contains_key(&order.id) {
-            true => OrderStatus::Cancelled,
-            false => OrderStatus::Placed,
-        }
-    }
-
-    /// The status of the order with this number. Does not wait for the disk.
-    pub fn order_status(&self, id: OrderId) -> Option<OrderStatus> {
-        self.order_row(id)?;
-        Some(match self.cancelled.contains_key(&id) {
-            true => OrderStatus::Cancelled,
-            false => OrderStatus::Placed,
-        })
-    }
-
-    /// Whether the changes after an index are in memory, so that reading them does not wait for the
-    /// disk.
-    pub fn changes_are_in_memory(&self, after: LogIndex) -> bool {
-        self.changes.chunk_after(after) * CHUNK_ROWS >= self.changes.rows.base()
-    }
-
-    /// The lowest log index after which all changes are retained.
-    pub fn changes_complete_after(&self) -> LogIndex {
-        self.changes.complete_after()
-    }
-}
-
 /// A page of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page<T> {
@@ -129,19 +44,6 @@ pub struct Page<T> {
     pub rows: Vec<Arc<T>>,
     /// The next page continues after this number; `None` on the last one.
     pub next_after: Option<u64>,
-}
-
-/// The optional fields that at least one item has. Exports have columns for these only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct UsedItemFields {
-    /// [`Item::sku`].
-    pub sku: bool,
-    /// [`Item::metadata`].
-    pub metadata: bool,
-    /// [`Item::backorder_limit`], unless it is 0.
-    pub backorder_limit: bool,
-    /// [`Item::customer_limit`], unless it is 0.
-    pub customer_limit: bool,
 }
 
 impl View {
@@ -201,44 +103,6 @@ impl View {
     /// The topics, sorted, with the number of their items.
     pub fn topics(&self) -> impl Iterator<Item = (&str, usize)> {
         self.state.topics.iter().map(|(topic, ids)| (&**topic, ids.len()))
-    }
-
-    /// An order. Reads the engine if it left memory.
-    pub fn order(&self, id: OrderId) -> Result<Option<Arc<Order>>> {
-        self.state.find_order(id).load(&self.history)
-    }
-
-    /// The cancellation of an order, if there is one. Reads the engine if it left memory.
-    pub fn cancellation(&self, order: OrderId) -> Result<Option<Arc<Cancellation>>> {
-        let Some(&row) = self.state.cancelled.get(&order) else { return Ok(None) };
-        if let Some(cancellation) = self.state.cancellations.get(row) {
-            return Ok(Some(cancellation.clone()));
-        }
-        self.cancelled_chunk(row / CHUNK_ROWS)?.row(row).cloned().map(Some)
-    }
-
-    /// The cancellation of each order, if there is one. Reads each packed chunk once: cancellations
-    /// of neighbouring orders are often in the same chunk.
-    pub fn cancellations_of(
-        &self,
-        orders: &[Arc<Order>],
-    ) -> Result<Vec<Option<Arc<Cancellation>>>> {
-        let mut found = vec![None; orders.len()];
-        let mut packed: BTreeMap<u64, Vec<(u64, usize)>> = BTreeMap::new();
-        for (position, order) in orders.iter().enumerate() {
-            let Some(&row) = self.state.cancelled.get(&order.id) else { continue };
-            match self.state.cancellations.get(row) {
-                Some(cancellation) => found[position] = Some(cancellation.clone()),
-                None => packed.entry(row / CHUNK_ROWS).or_default().push((row, position)),
-            }
-        }
-        for (number, wanted) in packed {
-            let chunk = self.cancelled_chunk(number)?;
-            for (row, position) in wanted {
-                found[position] = Some(chunk.row(row)?.clone());
-            }
-        }
-        Ok(found)
     }
 
     /// A reservation, unless it was pruned after its end.
@@ -350,7 +214,9 @@ impl View {
     /// Errors: [`Error::Gone`] if some of it was deleted. The newest view always has all retained
     /// history.
     pub fn pin(&self) -> Result<Pin> {
-        self.history.pin(&self.state).ok_or(Error::Gone { what: "the history" })
+        let keys = Pool::ALL.into_iter().filter_map(|pool| self.state.keys.evicted(pool).next());
+        let first = keys.map(Key::Keys).chain([Key::Changes(self.state.changes.first_chunk())]);
+        self.history.pin(self.index(), first).ok_or(Error::Gone { what: "the history" })
     }
 
     /// Orders with numbers above `after` that match a filter, sorted by number, as they were sold.

@@ -2,14 +2,14 @@
 
 use std::{ops::Range, sync::Arc};
 
-use super::{OrderFilter, Page, View, search::fold};
+use super::{AmendmentReader, OrderFilter, Page, View, search::fold};
 use crate::{
     Result,
-    model::{Amendment, Fulfillment, FullOrder, LogTimeMs, Order, OrderId, label_key},
-    packed::{
-        CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary,
-        cold_amendments::AmendmentReader, customer_key, item_key, reference_key,
+    model::{
+        Amendment, Fulfillment, FullOrder, LogTimeMs, Order, OrderId, customer_key, item_key,
+        label_key, reference_key,
     },
+    packed::{CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary},
 };
 
 /// The selection and the direction of a listing of orders.

@@ -10,9 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use super::State;
 use crate::{
-    disk::{Added, Record, codec},
+    disk::{Added, codec},
     model::{ItemId, OrderId, RecordKind, ReservationId, record_hash},
-    persist::checkpoint::ids_of,
 };
 
 /// The most counts. Part of the effect of commands, so it never changes.
@@ -114,19 +113,18 @@ impl CustomerCounts {
         self.owners.range((item, Owner(0))..=(item, Owner(u64::MAX))).map(|(_, owner)| *owner)
     }
 
-    /// The record of a page; `None` if the page is empty.
-    pub(crate) fn page(&self, page: u64) -> Option<Record> {
-        let owners = ids_of(page);
-        let rows = self.from(*owners.start()).take_while(|row| owners.contains(&row.owner.0));
-        let rows: Vec<Count> = rows.collect();
-        (!rows.is_empty()).then(|| Record::of(&rows))
-    }
-
     /// Whether the derived fields equal what the counts yield.
     pub(crate) fn is_consistent(&self) -> bool {
         let mut rebuilt = Self::default();
         self.from(0).for_each(|count| rebuilt.insert(count));
         rebuilt == *self
+    }
+
+    /// Replaces the counts by this many that no command names, without the derived fields.
+    #[cfg(test)]
+    pub(crate) fn fill(&mut self, count: u64) {
+        let filler = (CustomerHash::of("filler"), 1);
+        self.rows = (1..=count).map(|item| ((Owner::order(1 << 40), item), filler)).collect();
     }
 
     /// Adds a count that is missing. Sums wrap, because a damaged record may have any numbers.
@@ -166,68 +164,5 @@ impl State {
     /// The units of an item that count against a customer's limit.
     pub fn counted_units(&self, item: ItemId, customer: &str) -> u64 {
         self.customer_counts.sum(item, CustomerHash::of(customer))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{
-        apply::{ApplyState, Effects, apply},
-        disk::Level,
-        model::{
-            BatchOrder, Command, Outcome, PlaceOrder, PlaceOrderLine, PlaceOrders, Proposal,
-            PutItem, Rejection, Reserve,
-        },
-    };
-
-    #[test]
-    fn page_has_golden_bytes() {
-        let (owner, customer) = (Owner::reservation(3), CustomerHash::of(""));
-        let mut counts = CustomerCounts::default();
-        counts.insert(Count { owner, item: 7, customer, units: 2 });
-        let record = counts.page(owner.0 / 32).unwrap();
-        let hex: String = record.bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-        assert_eq!(hex, "01fd030000000000004007af1349b9f5f9a1a6a0404dea36dcc94902");
-        assert_eq!((record.level, counts.page(0)), (Level::new(11), None));
-    }
-
-    #[test]
-    fn full_counts_refuse_only_further_ones() {
-        let mut state = State::default();
-        let filler = (CustomerHash::of("filler"), 1);
-        let rows = (1..COUNTS_MAX).map(|item| ((Owner::order(1 << 40), item), filler));
-        state.customer_counts.rows = rows.collect();
-        let (mut target, mut index) = (ApplyState::new(state), 0);
-        let mut run = |command| {
-            index += 1;
-            let proposal = Proposal { stamp_ms: 1, key: None, command };
-            apply(&mut target, index, &proposal, &mut Effects::default()).outcome
-        };
-        run(Command::RaiseLevel(Level::LATEST));
-        for (id, customer_limit) in [(1, Some(5)), (2, None)] {
-            run(Command::PutItem(PutItem {
-                id,
-                stock: Some(9),
-                customer_limit,
-                ..PutItem::default()
-            }));
-        }
-        let order = |item| PlaceOrder {
-            lines: vec![PlaceOrderLine { item, quantity: 1, ..PlaceOrderLine::default() }],
-            customer: Some("ada".to_owned()),
-            ..PlaceOrder::default()
-        };
-        let full = Rejection::TooManyCustomerCounts { limit: COUNTS_MAX };
-        let orders = vec![BatchOrder { key: None, order: order(1) }; 2];
-        let Outcome::Batch(batch) = run(Command::PlaceOrders(PlaceOrders { orders })) else {
-            panic!()
-        };
-        assert_eq!((batch.refused[0].position, &batch.refused[0].reason), (1, &full));
-        let PlaceOrder { lines, customer, .. } = order(1);
-        run(Command::Reserve(Reserve { lines, customer, ttl_ms: 9, ..Reserve::default() }));
-        assert_eq!(run(Command::PlaceOrder(order(1))), Outcome::Rejected(full));
-        assert_eq!(run(Command::PlaceOrder(order(2))), Outcome::Ordered(1));
-        assert_eq!(run(Command::ConfirmReservation { id: 1 }), Outcome::Ordered(2));
     }
 }

@@ -6,8 +6,12 @@
 
 mod amendment_set;
 mod changed_items;
+mod changes;
 mod customer_counts;
 mod id_runs;
+mod keys;
+mod meta;
+mod orders;
 
 use std::{
     ops::RangeInclusive,
@@ -16,18 +20,21 @@ use std::{
 
 use serde::Serialize;
 
-pub(crate) use self::{amendment_set::*, changed_items::*, customer_counts::*, id_runs::*};
+pub use self::orders::*;
+pub(crate) use self::{
+    amendment_set::*, changed_items::*, changes::*, customer_counts::*, id_runs::*, keys::*,
+    meta::*,
+};
+pub use crate::packed::Packed;
 use crate::{
-    disk::{Level, Since, level::STOCK_AND_MONEY},
+    disk::{Key, Level, Since, level::STOCK_AND_MONEY},
     model::{
-        Amendment, Cancellation, Change, ChangeKind, ChangeLog, ChunkChange, DATED_CLAIMS, Event,
-        Item, ItemId, KeyCounters, KeyRecord, KeyRecords, LedgerRow, LogIndex, LogTimeMs, Order,
-        OrderId, OrderNumbers, PersonalFields, Policy, Pool, PriceHistory, PriceSpan, RecordKind,
-        Registry, Reservation, ReservationId, StateHash, StockPolicy, Tokens, UsedFields,
-        record_hash,
+        Amendment, Cancellation, Change, ChangeKind, DATED_CLAIMS, Event, Item, ItemId,
+        KeyCounters, KeyRecord, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, OrderNumbers,
+        PersonalFields, Policy, Pool, PriceHistory, PriceSpan, RecordKind, RefundRow, Registry,
+        Reservation, ReservationId, StateHash, StockPolicy, Tokens, UsedFields, record_hash,
     },
     packed::{CHUNK_ROWS, History, Sequence, UndoLog},
-    query::journal::RefundRow,
 };
 
 /// Log entries between two hashes in the [`State::hash_ring`].
@@ -616,25 +623,13 @@ impl State {
     }
 }
 
-/// The extent of the packed history: rows below these numbers are in the engine.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Packed {
-    /// For the orders (row numbers, from 0).
-    pub orders: u64,
-    /// For the ledger.
-    pub ledger: u64,
-    /// For the idempotency records of clients.
-    pub keys: u64,
-    /// For the records of generated keys.
-    pub generated_keys: u64,
-    /// For the cancellations.
-    pub cancellations: u64,
-    /// For the changes.
-    pub changes: u64,
-    /// For the returns of the journal.
-    pub refunds: u64,
-    /// The archive has the amendments of the closed orders with numbers below this one.
-    pub archived_below: OrderId,
-    /// The log index at which it has them.
-    pub index: LogIndex,
+/// The keys of the chunks that have left the memory of a state.
+pub fn packed_chunks(state: &State) -> impl Iterator<Item = Key> + Send + use<> {
+    let chunks = |first, base: u64, key: fn(u64) -> Key| (first..base / CHUNK_ROWS).map(key);
+    chunks(0, state.orders.base(), Key::Orders)
+        .chain(chunks(0, state.ledger.base(), Key::Ledger))
+        .chain(chunks(0, state.cancellations.base(), Key::Cancellations))
+        .chain(chunks(0, state.refunds.base(), Key::Refunds))
+        .chain(chunks(state.changes.first_chunk(), state.changes.rows.base(), Key::Changes))
+        .chain(Pool::ALL.map(|pool| state.keys.evicted(pool)).into_iter().flatten().map(Key::Keys))
 }

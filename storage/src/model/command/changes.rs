@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    AmendOrder, CancelOrder, Command, ConfirmCharged, ItemId, LogIndex, Metadata, MetadataPatch,
-    Order, OrderId, PlaceOrderLine, ReservationId, ReturnUnits, Sold,
+    ConfirmCharged, ItemId, LogIndex, MetadataPatch, OrderId, PlaceOrderLine, RefundAmounts,
+    ReservationId,
 };
 
 /// See [`Command::ChangeOrder`].
@@ -61,23 +61,6 @@ pub enum OrderChange {
     },
 }
 
-/// The amounts of a refund in a request. `None` for one that follows from the sale.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct RefundAmounts {
-    /// The refunded amount, in cents.
-    pub cents: Option<u64>,
-    /// The tax in it, in cents.
-    pub tax_cents: Option<u64>,
-}
-
-impl RefundAmounts {
-    /// A request for these amounts.
-    pub fn new(cents: Option<u64>, tax_cents: Option<u64>) -> Self {
-        Self { cents, tax_cents }
-    }
-}
-
 /// How a request names a line of an order or a reservation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -94,72 +77,6 @@ impl ChangeOrder {
     /// A change of an order, if it has this version.
     pub fn new(order: OrderId, version: Option<LogIndex>, change: OrderChange) -> Self {
         Self { order, version, change }
-    }
-
-    /// The same request for a cluster below the level of this command, with the facts of the sale
-    /// that it needs. `None` if such a cluster has no command for it.
-    pub fn for_earlier_level(&self, sale: Option<&Order>) -> Option<Command> {
-        let order = Some(self.order).filter(|_| self.version.is_none())?;
-        Some(match self.change.clone() {
-            OrderChange::Patch { label, metadata, customer: None, reference: None } => {
-                let sold = sale.map_or_else(Metadata::default, |sale| sale.metadata.clone());
-                Command::AmendOrder(AmendOrder { order, label, metadata, sold })
-            }
-            OrderChange::Cancel { refund, reason } if refund == RefundAmounts::default() => {
-                Command::CancelOrder(match sale {
-                    Some(sale) => CancelOrder::of(sale, reason),
-                    None => CancelOrder { order, lines: Vec::new(), placed_index: 0, reason },
-                })
-            }
-            OrderChange::Return { lines, restock, refund, reason }
-                if refund.tax_cents.is_none() && !lines.is_empty() =>
-            {
-                let lines = lines.into_iter().map(|(name, units)| match name {
-                    LineName::Item(item) => Some((item, units)),
-                    LineName::Sku(_) | LineName::Position(_) => None,
-                });
-                Command::ReturnUnits(ReturnUnits {
-                    order,
-                    lines: lines.collect::<Option<_>>()?,
-                    restock,
-                    refund_cents: refund.cents,
-                    reason,
-                    sold: sale.map_or_else(Sold::default, Sold::of),
-                })
-            }
-            OrderChange::Patch { .. }
-            | OrderChange::Cancel { .. }
-            | OrderChange::Return { .. }
-            | OrderChange::Ship { .. } => return None,
-        })
-    }
-}
-
-impl From<&AmendOrder> for ChangeOrder {
-    fn from(amend: &AmendOrder) -> Self {
-        let (label, metadata) = (amend.label.clone(), amend.metadata.clone());
-        let change = OrderChange::Patch { label, metadata, customer: None, reference: None };
-        Self::new(amend.order, None, change)
-    }
-}
-
-impl From<&CancelOrder> for ChangeOrder {
-    fn from(cancel: &CancelOrder) -> Self {
-        let (refund, reason) = (RefundAmounts::default(), cancel.reason.clone());
-        Self::new(cancel.order, None, OrderChange::Cancel { refund, reason })
-    }
-}
-
-impl From<&ReturnUnits> for ChangeOrder {
-    fn from(request: &ReturnUnits) -> Self {
-        let lines = request.lines.iter().map(|(item, units)| (LineName::Item(*item), *units));
-        let change = OrderChange::Return {
-            lines: lines.collect(),
-            restock: request.restock,
-            refund: RefundAmounts::new(request.refund_cents, None),
-            reason: request.reason.clone(),
-        };
-        Self::new(request.order, None, change)
     }
 }
 

@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use crate::{
     disk::{
-        Added, Since,
+        Added, Since, codec,
         draft::{self, Late},
     },
     model::{
-        Currency, ItemId, LISTED_LINES_MAX, LogIndex, LogTimeMs, Metadata, Money, OrderCharge,
-        OrderId, RETURNS_MAX, RefundAmounts, Rejection, Searched,
+        Currency, Imported, ItemId, LISTED_LINES_MAX, LogIndex, LogTimeMs, Metadata, Money,
+        OrderCharge, OrderId, RETURNS_MAX, RefundAmounts, Rejection, Searched,
     },
 };
 
@@ -206,4 +206,16 @@ pub enum PastRefusal {
          what is missing on the sale in the store, and remove the refund from the file"
     )]
     MayBeRefunded(#[serde(with = "Added::<13>")] OrderId),
+}
+
+impl Imported {
+    /// The key of an order. Stores number their orders alike, so that of an exported one includes
+    /// the second of its sale. The draft has hashed the number alone.
+    pub(crate) fn key_of(order: &PastOrder, is_draft: bool) -> u64 {
+        if is_draft {
+            return codec::hash64(5, order.number.as_bytes());
+        }
+        let second = order.exported_index.map(|_| order.placed_ms / 1000);
+        codec::hash64(5, &codec::encode(&(&order.number, second)))
+    }
 }

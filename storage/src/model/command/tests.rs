@@ -1,7 +1,9 @@
 //! The log format, byte for byte.
 
 use super::*;
-use crate::model::{LineCharge, OrderCharge};
+use crate::model::{
+    LineCharge, MetadataPatch, OrderCharge, Policy, RefundAmounts, Sold, StockReason, WrongState,
+};
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|b| format!("{b:02x}")).collect()

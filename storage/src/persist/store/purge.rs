@@ -11,10 +11,9 @@ use crate::{
     Result,
     disk::Volume,
     model::LogIndex,
-    packed::History,
+    packed::{History, Packed},
     persist::{checkpoint::all_packed, snapshot},
     query::View,
-    state::Packed,
 };
 
 /// A complete and durable state database that is not in use yet.

@@ -2,21 +2,16 @@
 
 use std::sync::Arc;
 
-use super::{
-    Check, Derived, Findings,
-    history::{each_row, is_of_current_item},
-};
+use super::{Check, Derived, Findings, each_row, is_of_current_item};
 use crate::{
     Result,
     disk::level::STOCK_AND_MONEY,
     model::{
-        Amendment, FullOrder, Money, Order, PastRefund, RecordKind, Sale, UsedFields, record_hash,
+        Amendment, EntryKind, FullOrder, Money, Order, PastRefund, RecordKind, RefundRow, Sale,
+        UsedFields, record_hash,
     },
-    packed::cold_amendments::{self, AmendmentReader, PageSummary},
-    query::{
-        View,
-        journal::{EntryKind, RefundRow},
-    },
+    packed::cold_amendments::{self, PageSummary},
+    query::{AmendmentReader, View},
 };
 
 /// The checks of each order with its amendment, during the scan over the orders.

@@ -3,30 +3,17 @@
 use std::sync::Arc;
 
 use super::{
-    Check, Derived, Findings, ReportedChanges, amendments::OrderChecks, charged_total_of, total_of,
+    Check, Derived, Findings, ReportedChanges, amendments::OrderChecks, charged_total_of, each_row,
+    is_of_current_item, total_of,
 };
 use crate::{
     Error, Result,
     model::{
-        Change, ChangeAction, ChangeKind, Event, ItemId, LedgerRow, LogIndex, RecordKind,
-        StockReason, record_hash,
+        Change, ChangeAction, ChangeKind, Event, LedgerRow, RecordKind, StockReason, record_hash,
     },
-    packed::{CHUNK_ROWS, Chunk, Indexed, Sequence, SharedChunk, Summaries},
+    packed::{CHUNK_ROWS, Chunk, Indexed, Summaries},
     query::View,
 };
-
-/// Calls `add` for every row of a history that is never pruned: first the packed rows, then those
-/// in memory.
-pub(super) fn each_row<T>(
-    sequence: &Sequence<Arc<T>>,
-    mut chunk: impl FnMut(u64) -> Result<SharedChunk<T>>,
-    mut add: impl FnMut(&Arc<T>) -> Result<()>,
-) -> Result<()> {
-    for number in 0..sequence.base() / CHUNK_ROWS {
-        chunk(number)?.rows.iter().try_for_each(&mut add)?;
-    }
-    sequence.from(0).try_for_each(add)
-}
 
 pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check> {
     let mut findings = Findings::new();
@@ -201,11 +188,6 @@ pub(super) fn check_orders(
         findings.expect(false, || format!("order {order} is cancelled, but does not exist"));
     }
     Ok(findings.into_check("orders: dense, totals", format!("{expected} orders")))
-}
-
-/// Whether a log index is not before the creation of the current item with this number.
-pub(super) fn is_of_current_item(view: &View, item: ItemId, index: LogIndex) -> bool {
-    view.item(item).is_some_and(|item| item.created_index <= index)
 }
 
 pub(super) fn check_ledger(

@@ -3,9 +3,9 @@
 use super::{Check, Findings};
 use crate::{
     Result,
-    model::{KeyRecord, OrderId, Outcome, Pool, StateHash, Stub},
+    model::{KeyRecord, OrderId, Outcome, Pool, StateHash},
     query::View,
-    state::State,
+    state::{State, Stub},
 };
 
 pub(super) fn check_keys(view: &View, hash: &mut StateHash) -> Result<Check> {

@@ -5,10 +5,10 @@
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
-use super::{Entry, EntryKind};
+use super::Entry;
 use crate::{
     Result,
-    model::{LogTimeMs, Order},
+    model::{EntryKind, LogTimeMs, Order},
     packed::CHUNK_ROWS,
     query::View,
 };

@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use super::{
     Words,
-    bits::Bits,
     fold::{each_word, stem},
     lookup::Search,
     segment::Segment,
-    sorted::SortedItems,
+    sorted::{Layer, SortedItems},
 };
 use crate::{
     model::{Item, ItemId},
@@ -45,26 +44,6 @@ fn has_too_many_words(item: &Item) -> bool {
         each_word(&item.title, |word| bytes += stem(word).len());
     }
     bytes > TITLE_WORD_BYTES_MAX
-}
-
-#[derive(Debug, Clone)]
-pub(super) struct Layer {
-    pub(super) segment: Arc<Segment>,
-    /// The items that a newer segment contains as well.
-    pub(super) hidden: Bits,
-    /// `None` only during a build, because segments that are merged again are not sorted.
-    sorted: Option<Arc<SortedItems>>,
-}
-
-impl Layer {
-    fn new(segment: Segment) -> Self {
-        let hidden = Bits::empty(segment.len());
-        Self { segment: Arc::new(segment), hidden, sorted: None }
-    }
-
-    pub(super) fn sorted(&self) -> &SortedItems {
-        self.sorted.as_deref().expect("a finished index is sorted")
-    }
 }
 
 impl Index {

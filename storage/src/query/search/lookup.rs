@@ -5,8 +5,8 @@ use std::{ops::RangeInclusive, sync::Arc};
 use super::{
     Words,
     fold::QueryWord,
-    index::Layer,
     segment::{Ordinals, WordRanges},
+    sorted::Layer,
 };
 use crate::{
     model::{Item, ItemId},

@@ -1,5 +1,7 @@
 //! The items of a segment, sorted by price and by title.
 
+use std::sync::Arc;
+
 use super::{
     Position, Sort, SortBy,
     bits::Bits,
@@ -118,4 +120,24 @@ pub(super) fn after_position<'o, 'a>(
         }
     }
     if sort.descending { &order[..low] } else { &order[low..] }
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Layer {
+    pub(super) segment: Arc<Segment>,
+    /// The items that a newer segment contains as well.
+    pub(super) hidden: Bits,
+    /// `None` only during a build, because segments that are merged again are not sorted.
+    pub(super) sorted: Option<Arc<SortedItems>>,
+}
+
+impl Layer {
+    pub(super) fn new(segment: Segment) -> Self {
+        let hidden = Bits::empty(segment.len());
+        Self { segment: Arc::new(segment), hidden, sorted: None }
+    }
+
+    pub(super) fn sorted(&self) -> &SortedItems {
+        self.sorted.as_deref().expect("a finished index is sorted")
+    }
 }

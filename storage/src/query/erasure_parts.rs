@@ -6,7 +6,7 @@ use crate::{
     apply::CHUNKS_PER_ENTRY,
     disk::Key,
     model::Erase,
-    packed::{CHUNK_ROWS, cold_amendments::page_of},
+    packed::{CHUNK_ROWS, cold_amendments::cold_page_of},
     state::State,
 };
 
@@ -43,7 +43,7 @@ impl Erase {
         }
         for one in &self.orders {
             let cancelled = state.cancelled.get(&one.order).filter(|_| self.fields.reasons);
-            let mut chunks = vec![Key::Archive(page_of(one.order))];
+            let mut chunks = vec![Key::Archive(cold_page_of(one.order))];
             chunks.extend(cancelled.map(|row| Key::Cancellations(row / CHUNK_ROWS)));
             parts.with_room_for(&chunks).orders.push(*one);
         }

@@ -2,76 +2,31 @@
 
 use std::ops::Range;
 
-use serde::{Deserialize, Serialize};
-
-use crate::{
-    model::{
-        Imported, ImportedKind, ItemId, LogTimeMs, Money, Order, OrderId, PastChange, PastOrder,
-        same_dates,
-    },
-    query::journal::EntryKind,
+use crate::model::{
+    BookedRow, EntryKind, Imported, ImportedKind, ItemId, Likeness, LogTimeMs, Order, PastChange,
+    PastOrder, RowKind, same_dates,
 };
 
 /// The most rows for an order, besides one for each of its refunds. They travel in its log entry.
 const ROWS_MAX: usize = 32;
 /// The most that a refund without a date is taken to be later than its sale.
-pub(super) const UNDATED_MS_MAX: u64 = 400 * 24 * 60 * 60 * 1000;
-
-/// A sale or a refund in the store, as seen from an order of an import.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct BookedRow {
-    pub(super) order: OrderId,
-    /// The date of that order.
-    pub(super) order_ms: LogTimeMs,
-    pub(super) at_ms: LogTimeMs,
-    pub(super) money: Money,
-    pub(super) kind: RowKind,
-    pub(super) likeness: Likeness,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum RowKind {
-    Sale {
-        discount_cents: u64,
-        /// Whether this store has refunded or cancelled it after its import.
-        is_refunded_since: bool,
-    },
-    RefundOfSale,
-    RefundOfCreditNote,
-    /// An amount at the time of its sale, as from a file that has no dates of refunds.
-    UndatedRefund,
-}
-
-/// How the contents of two orders compare, without their amounts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Likeness {
-    Same,
-    /// They share an item.
-    Similar,
-    Other,
-}
-
-impl BookedRow {
-    pub(super) fn is_sale(&self) -> bool {
-        matches!(self.kind, RowKind::Sale { .. })
-    }
-}
+pub(crate) const UNDATED_MS_MAX: u64 = 400 * 24 * 60 * 60 * 1000;
 
 /// Whether rows may be missing because of the limit.
-pub(super) fn is_full(rows: &[BookedRow], wanted: &PastOrder) -> bool {
+pub(crate) fn is_full(rows: &[BookedRow], wanted: &PastOrder) -> bool {
     rows.len() > ROWS_MAX + wanted.refunds.len()
 }
 
-pub(super) fn is_undated(wanted: &PastOrder, refund: &PastChange) -> bool {
+pub(crate) fn is_undated(wanted: &PastOrder, refund: &PastChange) -> bool {
     !wanted.is_credit_note && refund.at_ms == wanted.placed_ms && refund.lines.is_empty()
 }
 
-pub(super) fn discount_cents(wanted: &PastOrder) -> u64 {
+pub(crate) fn discount_cents(wanted: &PastOrder) -> u64 {
     wanted.charge.map_or(0, |charge| charge.discount_cents)
 }
 
 /// The dates of the stored rows that can be the refunds or the discount of an order.
-pub(super) fn refund_dates(wanted: &PastOrder) -> Option<Range<LogTimeMs>> {
+pub(crate) fn refund_dates(wanted: &PastOrder) -> Option<Range<LogTimeMs>> {
     let discount = (discount_cents(wanted) > 0).then_some(wanted.placed_ms);
     let last_ms = wanted.refunds.iter().map(|refund| refund.at_ms).chain(discount).max()?;
     // With repeated numbers, a distant row says nothing about this order.
@@ -82,7 +37,7 @@ pub(super) fn refund_dates(wanted: &PastOrder) -> Option<Range<LogTimeMs>> {
 }
 
 /// Adds the rows of a stored order that has the number of the wanted one.
-pub(super) fn add(
+pub(crate) fn add(
     rows: &mut Vec<BookedRow>,
     wanted: &PastOrder,
     (order, imported): (&Order, &Imported),
@@ -122,7 +77,7 @@ pub(super) fn add(
     }
 }
 
-pub(super) fn differ<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
+pub(crate) fn differ<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
     one.zip(other).is_some_and(|(one, other)| one != other)
 }
 
@@ -145,7 +100,7 @@ fn likeness(wanted: &PastOrder, order: &Order, sees_customers: bool) -> Likeness
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Name<'a> {
+pub(crate) enum Name<'a> {
     Text(&'a str),
     Item(ItemId),
     Unknown,
@@ -153,7 +108,7 @@ pub(super) enum Name<'a> {
 
 /// The lines of both orders, named by what both have. The catalog may have filled in the
 /// number and the title of a stored line, and may have changed since.
-pub(super) fn named_units<'a>(
+pub(crate) fn named_units<'a>(
     wanted: &'a PastOrder,
     order: &'a Order,
 ) -> [Vec<(Name<'a>, u64)>; 2] {
@@ -174,4 +129,10 @@ pub(super) fn named_units<'a>(
     let stored = (order.lines.iter())
         .map(|line| (name(line.sku(), Some(line.item), Some(&line.title)), line.quantity));
     [given.collect(), stored.collect()]
+}
+
+/// The dates of the credit notes that [`stored_order`] needs besides those that `apply` would find.
+pub(super) fn further_dates(wanted: &PastOrder) -> Option<Range<LogTimeMs>> {
+    (!wanted.numbers_repeat && !wanted.refunds.is_empty())
+        .then(|| wanted.placed_ms..wanted.placed_ms.saturating_add(UNDATED_MS_MAX + 1))
 }

@@ -1,5 +1,9 @@
-//! The idempotency records of a state: a [stub](super::stubs) of each one and the newest whole ones
+//! The idempotency records of a state: a [stub](stubs) of each one and the newest whole ones
 //! in memory, the others in packed chunks. No outcome depends on which ones are in memory.
+
+mod index;
+mod stubs;
+mod subjects;
 
 use std::{
     collections::BTreeMap,
@@ -7,10 +11,10 @@ use std::{
     sync::Arc,
 };
 
-use super::{stubs::Stubs, subjects::SubjectSummary};
+pub(crate) use self::{index::*, stubs::*, subjects::*};
 use crate::{
     Error, Result,
-    model::{KeyCounters, KeyRecord, LogIndex, Pool, Stub, Subjects},
+    model::{KeyCounters, KeyRecord, LogIndex, Pool},
     packed::{CHUNK_ROWS, Chunk, History, Sequence, UndoLog},
 };
 
@@ -23,7 +27,7 @@ pub(crate) const RECENT_KEYS: u64 = 4096;
 pub(crate) struct KeyRecords {
     stubs: [Stubs; 2],
     /// For each pool: no record of a later entry than this one was pruned. Maintained from the
-    /// level [`DATED_CLAIMS`](super::DATED_CLAIMS) on.
+    /// level [`DATED_CLAIMS`](crate::model::DATED_CLAIMS) on.
     pub(crate) pruned_up_to: [LogIndex; 2],
     /// The whole records. Those before them fill packed chunks.
     recent: [Sequence<KeyRecord>; 2],

@@ -5,17 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{
-    SAME_ORDER_MS,
-    booked::{BookedRow, Likeness, RowKind, discount_cents, is_full, is_undated},
-};
+use super::booked::{discount_cents, is_full, is_undated};
 use crate::model::{
-    LogTimeMs, Money, Order, PastChange, PastLine, PastOrder, PastRefund, PastRefusal,
-    RefundAmounts,
+    BookedRow, Likeness, LogTimeMs, Money, Order, PastChange, PastLine, PastOrder, PastRefund,
+    PastRefusal, RefundAmounts, RowKind, SAME_ORDER_MS,
 };
 
 /// Begins the reference of a credit note that has further refunds of a stored sale.
-pub(super) const REFERENCE_TO_SALE: &str = "order ";
+pub(crate) const REFERENCE_TO_SALE: &str = "order ";
 
 const MINUTE_MS: u64 = 60 * 1000;
 /// Time zones are multiples of this, and at most [`ZONE_MS_MAX`] from UTC.
@@ -24,7 +21,7 @@ const ZONE_MS_MAX: u64 = 14 * 60 * MINUTE_MS;
 
 /// What lies between two times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Gap {
+pub(crate) enum Gap {
     /// Less than a minute, because a spreadsheet drops the seconds.
     None,
     /// The offset of a time zone.
@@ -35,7 +32,7 @@ pub(super) enum Gap {
     Far,
 }
 
-pub(super) fn gap(one_ms: LogTimeMs, other_ms: LogTimeMs) -> Gap {
+pub(crate) fn gap(one_ms: LogTimeMs, other_ms: LogTimeMs) -> Gap {
     match one_ms.abs_diff(other_ms) {
         ..MINUTE_MS => Gap::None,
         ms @ ..=ZONE_MS_MAX if ms.is_multiple_of(ZONE_STEP_MS) => Gap::Zone,

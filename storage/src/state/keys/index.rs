@@ -2,7 +2,10 @@
 
 use hashbrown::HashTable;
 
-use crate::model::{KeyRecords, Pool, Tag};
+use crate::{
+    model::Pool,
+    state::{KeyRecords, Tag},
+};
 
 /// Number of parts of the index: one for each value of a tag's first byte.
 const PARTS: usize = 256;

@@ -5,16 +5,19 @@
 //! improve them. They change and add rows, and must never remove one: a replica that has packed the
 //! order would offer it again and restore the row, and a replica with it in memory would not.
 
-use std::{collections::BTreeSet, ops::Range};
+use std::collections::BTreeSet;
 
-use super::{
-    booked::{self, BookedRow, Likeness, Name, RowKind, UNDATED_MS_MAX},
-    overlap::{Gap, REFERENCE_TO_SALE, gap},
-};
 use crate::{
     Result,
-    model::{FullOrder, Known, LogTimeMs, Money, Order, OrderId, PastOrder},
-    query::{View, journal::EntryKind},
+    apply::past_orders::{
+        booked::{self, Name, UNDATED_MS_MAX},
+        overlap::{Gap, REFERENCE_TO_SALE, gap},
+    },
+    model::{
+        BookedRow, EntryKind, FullOrder, Known, Likeness, LogTimeMs, Money, Order, OrderId,
+        PastOrder, RowKind,
+    },
+    query::View,
 };
 
 /// An order of the import or of the store, in the terms in which the two are compared.
@@ -131,12 +134,6 @@ fn doubt(order: OrderId, at_ms: LogTimeMs) -> BookedRow {
 /// A row without any effect.
 fn dismissed(order: OrderId) -> BookedRow {
     doubt(order, LogTimeMs::MAX)
-}
-
-/// The dates of the credit notes that [`stored_order`] needs besides those that `apply` would find.
-pub(super) fn further_dates(wanted: &PastOrder) -> Option<Range<LogTimeMs>> {
-    (!wanted.numbers_repeat && !wanted.refunds.is_empty())
-        .then(|| wanted.placed_ms..wanted.placed_ms.saturating_add(UNDATED_MS_MAX + 1))
 }
 
 /// Reviews the rows that [`booked::add`] has just added for an order. May wait for the disk.

@@ -3,99 +3,19 @@
 //! That can lead to a chunk for each of its orders. So its proposer searches them, and `apply`
 //! continues that search in the orders that were added since.
 
-use std::{
-    collections::{BTreeMap, VecDeque},
-    ops::Range,
-};
+use std::{collections::BTreeMap, ops::Range};
 
-use serde::{Deserialize, Serialize};
-
-use super::{
-    booked::{self, BookedRow},
-    review,
-};
+use super::booked;
 use crate::{
     Error, Result,
-    disk::{Level, Since, codec},
+    disk::Level,
     model::{
-        Imported, LogIndex, LogTimeMs, Money, OVERLAPPING_IMPORTS, Order, OrderId, PastOrder,
-        same_dates,
+        BookedRow, Imported, Known, LogTimeMs, OVERLAPPING_IMPORTS, Order, PastOrder, Searched,
+        StoredOrder, same_dates,
     },
     packed::{CHUNK_ROWS, History},
-    query::{OrderLocation, View, journal::EntryKind},
-    state::State,
+    state::{OrderLocation, State},
 };
-
-/// The feature level from which a command carries the result of its proposer's search.
-const SEARCHED_IMPORTS: Level = Level::new(12);
-/// The imports whose search is kept for their retries.
-const SEARCHES_KEPT: usize = 4;
-
-/// What an import compares of an order of the store. None of it ever changes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct StoredOrder {
-    pub(crate) id: OrderId,
-    pub(crate) index: LogIndex,
-    pub(crate) date_ms: LogTimeMs,
-    /// The payment, and the refunds that were imported with it.
-    pub(crate) payments: (Money, Vec<(EntryKind, Money)>),
-}
-
-impl StoredOrder {
-    pub(crate) fn of(order: &Order) -> Self {
-        let refunds = order.imported.iter().flat_map(|imported| &imported.refunds);
-        let payments = (order.paid(), refunds.map(|refund| (refund.kind, refund.money)).collect());
-        Self { id: order.id, index: order.index, date_ms: order.date_ms(), payments }
-    }
-}
-
-/// What the store has of an order of a command.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Known {
-    /// The order that it is. From [`OVERLAPPING_IMPORTS`] on, only if this store has exported it.
-    pub(crate) order: Option<StoredOrder>,
-    /// `None` below that level.
-    #[serde(with = "Since::<13>")]
-    pub(crate) rows: Option<Vec<BookedRow>>,
-}
-
-/// The result of a search in the first rows of the orders. It holds in every later state.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Searched {
-    rows: u64,
-    known: Known,
-}
-
-/// The newest searches of a proposer, by the hash of their orders. A search can take longer than an
-/// attempt of its request may, so the next attempt continues it.
-#[derive(Debug, Default)]
-pub struct Searches(VecDeque<(u128, Vec<Searched>)>);
-
-impl Searches {
-    /// Searches a view for the orders of an import, and adds the results to them, if the feature
-    /// level allows that. May wait for the disk.
-    pub fn search(&mut self, view: &View, orders: &mut [PastOrder]) -> Result<()> {
-        if view.state.level < SEARCHED_IMPORTS {
-            return Ok(());
-        }
-        let hash = codec::hash_of(0, &*orders);
-        let place = self.0.iter().position(|(other, _)| *other == hash);
-        if let Some((_, earlier)) = place.and_then(|place| self.0.remove(place)) {
-            for (order, result) in orders.iter_mut().zip(earlier) {
-                order.searched = Some(result);
-            }
-        }
-        let (rows, found) = (view.state.orders.next(), search_view(view, orders)?);
-        let results: Vec<_> = found.into_iter().map(|known| Searched { rows, known }).collect();
-        for (order, mut result) in orders.iter_mut().zip(results.clone()) {
-            review::later_changes(view, order, &mut result.known)?;
-            order.searched = Some(result);
-        }
-        self.0.push_front((hash, results));
-        self.0.truncate(SEARCHES_KEPT);
-        Ok(())
-    }
-}
 
 /// The result of an earlier search, unless the level has changed the rules since.
 fn searched(order: &PastOrder, level: Level) -> Option<&Searched> {
@@ -120,18 +40,8 @@ pub(crate) struct Matches<'a> {
     sees_customers: bool,
 }
 
-/// Like [`find`], with the proposer's [`review`].
-pub(crate) fn find_in_view(view: &View, orders: &[PastOrder]) -> Result<Vec<Known>> {
-    let mut found = search_view(view, orders)?;
-    for (wanted, found) in orders.iter().zip(&mut found) {
-        review::later_changes(view, wanted, found)?;
-    }
-    Ok(found)
-}
-
-fn search_view(view: &View, orders: &[PastOrder]) -> Result<Vec<Known>> {
-    search(&view.state, Some(&view.history), orders, Some(view))
-}
+/// The proposer's further rules for the rows that a stored order has just added for a wanted one.
+pub(crate) type Review<'a> = &'a dyn Fn(&PastOrder, &Order, &mut Vec<BookedRow>) -> Result<()>;
 
 /// Finds the orders that a state has already. The result does not depend on the rows that are in
 /// memory. May wait for the disk.
@@ -139,15 +49,7 @@ pub(crate) fn find(
     state: &State,
     history: Option<&History>,
     orders: &[PastOrder],
-) -> Result<Vec<Known>> {
-    search(state, history, orders, None)
-}
-
-fn search(
-    state: &State,
-    history: Option<&History>,
-    orders: &[PastOrder],
-    proposer: Option<&View>,
+    proposer: Option<Review<'_>>,
 ) -> Result<Vec<Known>> {
     let history = || history.ok_or(Error::Gone { what: "the history" });
     let first_row = unsearched_from(orders, state.level);
@@ -211,7 +113,7 @@ impl<'a> Matches<'a> {
         &mut self,
         history: &History,
         chunks: Range<u64>,
-        proposer: Option<&View>,
+        proposer: Option<Review<'_>>,
     ) -> Result<()> {
         let mut wanted = Vec::new();
         for ((key, _), positions) in &self.positions {
@@ -220,7 +122,7 @@ impl<'a> Matches<'a> {
                 let (order, found) = (&self.orders[position], &self.found[position]);
                 let dates = order.misread_ms.into_iter().chain([order.placed_ms]);
                 wanted.extend(dates.map(|ms| (same_dates(ms), false, keys)));
-                let further = proposer.and_then(|_| review::further_dates(order));
+                let further = proposer.and_then(|_| booked::further_dates(order));
                 let refunds = booked::refund_dates(order).into_iter().chain(further);
                 let refunds = refunds.filter(|_| found.rows.is_some());
                 wanted.extend(refunds.map(|dates| (dates, true, keys)));
@@ -249,10 +151,10 @@ impl<'a> Matches<'a> {
         Ok(())
     }
 
-    fn offer_stored(&mut self, order: &Order, proposer: Option<&View>) -> Result<()> {
+    fn offer_stored(&mut self, order: &Order, proposer: Option<Review<'_>>) -> Result<()> {
         for position in self.offer(order) {
-            if let (Some(view), Some(rows)) = (proposer, &mut self.found[position].rows) {
-                review::stored_order(view, &self.orders[position], order, rows)?;
+            if let (Some(review), Some(rows)) = (proposer, &mut self.found[position].rows) {
+                review(&self.orders[position], order, rows)?;
             }
         }
         Ok(())

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use super::{OrderFilter, OrderListing, View};
 use crate::{
     Error, Result,
     disk::level::STOCK_AND_MONEY,
     model::{
-        Amendment, Erase, ErasedOrder, FullOrder, KeyRecord, OrderId, PersonalFields,
-        ReservationId, Subjects,
+        Amendment, Erase, ErasedOrder, FullOrder, KeyRecord, OrderId, PersonalFields, ReservationId,
     },
     packed::Chunk,
-    query::{OrderFilter, OrderListing, View},
+    state::Subjects,
 };
 
 /// The most records of each kind that one command erases data from.

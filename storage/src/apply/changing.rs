@@ -1,0 +1,71 @@
+//! What all changes of an order share: its sale, a copy of its amendment, and the names of lines.
+
+use super::Effects;
+use crate::{
+    model::{Amendment, ItemId, LineName, LogIndex, OrderLine, Rejection, Sale},
+    state::State,
+};
+
+/// An order during its change.
+pub(super) struct Changing<'a> {
+    pub(super) state: &'a mut State,
+    pub(super) effects: &'a mut Effects,
+    pub(super) index: LogIndex,
+    pub(super) sale: Sale,
+    /// A copy. [`Changing::store`] stores it.
+    pub(super) amendment: Amendment,
+    pub(super) is_cancelled: bool,
+}
+
+impl Changing<'_> {
+    /// Stores the amendment. Must precede changes of items, which may change open orders.
+    pub(super) fn store(&mut self) {
+        put_amendment(self.state, self.index, std::mem::take(&mut self.amendment), self.effects);
+    }
+
+    /// The position of a line of the order.
+    pub(super) fn find_line(&self, place: u32, name: &LineName) -> Result<usize, Rejection> {
+        let lines = self.sale.order.as_ref().map_or(&[][..], |order| &order.lines);
+        let items = self.sale.sold.lines.iter().map(|line| line.item);
+        find_line(self.state, items, lines, (place, name))
+    }
+}
+
+/// The position of the line that a request names at a place. `items` are those of the lines.
+pub(super) fn find_line(
+    state: &State,
+    items: impl Iterator<Item = ItemId>,
+    lines: &[OrderLine],
+    (place, name): (u32, &LineName),
+) -> Result<usize, Rejection> {
+    let owner = match name {
+        LineName::Sku(sku) => state.skus.get(sku.as_str()).copied(),
+        LineName::Item(_) | LineName::Position(_) => None,
+    };
+    let mut named = items.enumerate().filter(|(position, item)| match name {
+        LineName::Item(wanted) => wanted == item,
+        LineName::Position(wanted) => *wanted as usize == *position,
+        LineName::Sku(wanted) => match lines.get(*position).and_then(OrderLine::sku) {
+            Some(sold) => sold == wanted,
+            // The line is older than the SKU, or than SKUs in lines.
+            None => owner == Some(*item),
+        },
+    });
+    match (named.next(), named.next()) {
+        (Some((position, _)), None) => Ok(position),
+        (Some((_, item)), Some(_)) => Err(Rejection::AmbiguousLine { line: place, item }),
+        (None, _) => Err(Rejection::UnknownLine { line: place }),
+    }
+}
+
+/// Stores a changed amendment.
+pub(super) fn put_amendment(
+    state: &mut State,
+    index: LogIndex,
+    mut amendment: Amendment,
+    effects: &mut Effects,
+) {
+    amendment.index = index;
+    effects.amendments.push(amendment.order);
+    state.put_amendment(amendment);
+}

@@ -1,0 +1,256 @@
+//! The commands that create, change and delete items, and those that change their stock.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    disk::{Level, Since},
+    model::{ItemId, LogIndex, Metadata, MetadataPatch, StockReason},
+};
+
+/// See [`Command::PutItem`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PutItem {
+    /// The item's number.
+    pub id: ItemId,
+    /// The title.
+    pub title: String,
+    /// The topic.
+    pub topic: String,
+    /// Price in cents.
+    pub price_cents: u64,
+    /// Units in stock. `None` keeps the current stock, or means 0 for a new item.
+    pub stock: Option<u64>,
+    /// The condition for the change.
+    pub precondition: Precondition,
+    /// The SKU; `None` keeps the current one.
+    #[serde(with = "Since::<2>")]
+    pub sku: Option<String>,
+    /// The metadata; `None` keeps the current one.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Option<Metadata>,
+    /// Units that may be sold beyond the stock; `None` keeps the current limit.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: Option<u64>,
+    /// Whether it is for sale, and has a stock.
+    #[serde(with = "Since::<8>")]
+    pub flags: ItemFlags,
+    /// The units on hand, if the request has them beside another `stock`. The one of the two that
+    /// differs from the item counts: a client has changed it in an item that it has read.
+    #[serde(with = "Since::<8>")]
+    pub on_hand: Option<u64>,
+    /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: Option<u64>,
+}
+
+/// Switches of an item. `None` keeps the current one; a new item has both on.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ItemFlags {
+    /// Whether it is for sale.
+    pub is_active: Option<bool>,
+    /// Whether orders take units from its stock.
+    pub is_tracked: Option<bool>,
+}
+
+impl ItemFlags {
+    /// These switches.
+    pub fn new(is_active: Option<bool>, is_tracked: Option<bool>) -> Self {
+        Self { is_active, is_tracked }
+    }
+}
+
+/// See [`Command::CreateItem`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateItem {
+    /// The title.
+    pub title: String,
+    /// The topic.
+    pub topic: String,
+    /// Price in cents.
+    pub price_cents: u64,
+    /// Units in stock.
+    pub stock: u64,
+    /// The SKU.
+    #[serde(with = "Since::<2>")]
+    pub sku: Option<String>,
+    /// The metadata.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Metadata,
+    /// Units that may be sold beyond the stock.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: u64,
+    /// Whether it is for sale, and has a stock.
+    #[serde(with = "Since::<8>")]
+    pub flags: ItemFlags,
+    /// The most units for one customer; 0 for no limit.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: u64,
+}
+
+/// See [`Command::PatchItem`]. `None` keeps a value. If no value changes, the version stays the
+/// same.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PatchItem {
+    /// The item's number.
+    pub id: ItemId,
+    /// The new title.
+    pub title: Option<String>,
+    /// The new topic.
+    pub topic: Option<String>,
+    /// The new price in cents.
+    pub price_cents: Option<u64>,
+    /// The condition for the change.
+    pub precondition: Precondition,
+    /// The new SKU; `Some(None)` removes the current one.
+    #[serde(with = "Since::<2>")]
+    pub sku: Option<Option<String>>,
+    /// Changes of the metadata; `Some(None)` removes all of it.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Option<Option<MetadataPatch>>,
+    /// The new number of units that may be sold beyond the stock.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: Option<u64>,
+    /// The new stock, in units.
+    #[serde(with = "Since::<4>")]
+    pub stock: Option<u64>,
+    /// Whether it is for sale, and has a stock.
+    #[serde(with = "Since::<8>")]
+    pub flags: ItemFlags,
+    /// The units on hand, if the request has them beside another `stock`. The one of the two that
+    /// differs from the item counts: a client has changed it in an item that it has read.
+    #[serde(with = "Since::<8>")]
+    pub on_hand: Option<u64>,
+    /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: Option<u64>,
+}
+
+/// See [`Command::DeleteItem`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteItem {
+    /// The item's number.
+    pub id: ItemId,
+    /// The condition for the change.
+    pub precondition: Precondition,
+}
+
+/// See [`Command::PutItems`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PutItems {
+    /// The items, in this order.
+    pub rows: Vec<PutItemsRow>,
+    /// The items whose stock is set.
+    pub stock: ImportStock,
+}
+
+/// One item of a [`PutItems`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PutItemsRow {
+    /// The item's number.
+    pub id: ItemId,
+    /// The title.
+    pub title: String,
+    /// The topic.
+    pub topic: String,
+    /// Price in cents.
+    pub price_cents: u64,
+    /// Units in stock. `None` keeps the current stock, or means 0 for a new item.
+    pub stock: Option<u64>,
+    /// The SKU; `None` keeps the current one.
+    #[serde(with = "Since::<2>")]
+    pub sku: Option<String>,
+    /// The row is for the item that has its SKU, or else for a new one. `id` is ignored.
+    #[serde(with = "Since::<2>")]
+    pub by_sku: bool,
+    /// The metadata; `None` keeps the current one.
+    #[serde(with = "Since::<4>")]
+    pub metadata: Option<Metadata>,
+    /// Units that may be sold beyond the stock; `None` keeps the current limit.
+    #[serde(with = "Since::<4>")]
+    pub backorder_limit: Option<u64>,
+    /// The fields that the file does not have.
+    #[serde(with = "Since::<4>")]
+    pub absent: AbsentFields,
+    /// Whether it is for sale, and has a stock.
+    #[serde(with = "Since::<8>")]
+    pub flags: ItemFlags,
+    /// The most units for one customer, or 0 for no limit; `None` keeps the current one.
+    #[serde(with = "Since::<11>")]
+    pub customer_limit: Option<u64>,
+}
+
+impl PutItemsRow {
+    /// Whether it has all that a new item needs. From feature level 13 on, a row whose topic is
+    /// absent can have one for a new item.
+    pub fn can_create(&self, level: Level) -> bool {
+        let has_default = !self.topic.is_empty() && level >= Level::new(13);
+        !AbsentFields { topic: self.absent.topic && !has_default, ..self.absent }.any()
+    }
+}
+
+/// The fields that a [`PutItemsRow`] does not have: an existing item keeps its own.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AbsentFields {
+    /// The row has no title.
+    pub title: bool,
+    /// The row has no topic.
+    pub topic: bool,
+    /// The row has no price.
+    pub price: bool,
+}
+
+impl AbsentFields {
+    /// Whether a field is absent.
+    pub fn any(self) -> bool {
+        self.title || self.topic || self.price
+    }
+}
+
+/// The items whose stock an import sets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ImportStock {
+    /// New items only. The others keep their stock, which may have changed since the file was
+    /// written.
+    OnlyNew,
+    /// Every item whose row has a stock.
+    Set,
+}
+
+/// See [`Command::ChangeStock`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeStock {
+    /// The item's number.
+    pub item: ItemId,
+    /// The change.
+    pub change: StockChange,
+    /// The reason, for the ledger.
+    pub reason: StockReason,
+    /// The client's own reference, for the ledger.
+    pub reference: Option<String>,
+    /// The condition for the change.
+    pub precondition: Precondition,
+}
+
+/// A change of stock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StockChange {
+    /// Adds units, or removes them if negative.
+    Delta(i64),
+    /// Sets the units on hand.
+    Set(u64),
+}
+
+/// The condition on an item for a write (RFC 9110, section 13).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub enum Precondition {
+    /// No condition.
+    #[default]
+    None,
+    /// The item has this version (`If-Match: "v"`).
+    Version(LogIndex),
+    /// The item exists (`If-Match: *`).
+    Exists,
+    /// The item does not exist (`If-None-Match: *`).
+    Absent,
+}

@@ -1,0 +1,71 @@
+//! Removes erased data from the packed chunks of orders, a few with each checkpoint.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use crate::{
+    Result,
+    disk::{Batch, Engine, Key, Packer, Record, blob},
+    model::Order,
+    packed::{CHUNK_ROWS, Chunk, Replaced, SharedChunk, Summaries},
+    state::State,
+};
+
+/// The most chunks of orders that one checkpoint rewrites.
+const CHUNKS_REWRITTEN_MAX: usize = 16;
+
+/// The chunks of orders that a checkpoint must rewrite, now or later.
+pub(crate) struct Rewrite<'a> {
+    pub(crate) state: &'a State,
+    pub(crate) summaries: &'a Summaries,
+    /// The summaries that the batch has already, by their places. Their chunks are rewritten later.
+    pub(crate) replaced: &'a [Replaced],
+    /// Whether the old chunks are no longer needed.
+    pub(crate) may_rewrite: bool,
+}
+
+impl Rewrite<'_> {
+    /// Adds the rewritten chunks to the batch of a checkpoint, and a mark for each that is left.
+    /// Returns the new summaries with their places, and the number of chunks that are left.
+    pub(crate) fn add(
+        &self,
+        engine: &dyn Engine,
+        batch: &mut Batch,
+        packer: &mut Packer,
+        chunks: &BTreeSet<u64>,
+    ) -> Result<(Vec<Replaced>, usize)> {
+        let mut summaries = Vec::new();
+        let (mut rewritten, mut left) = (0, 0);
+        for &number in chunks {
+            let place = usize::try_from(number).unwrap_or(usize::MAX);
+            let is_free = self.replaced.iter().all(|(other, _)| *other != place);
+            if !self.may_rewrite || !is_free || rewritten == CHUNKS_REWRITTEN_MAX {
+                blob::put(engine, batch, Key::ErasedData(number), &Record::of(&number))?;
+                left += 1;
+                continue;
+            }
+            rewritten += 1;
+            let chunk = self.chunk(engine, number)?;
+            blob::put(engine, batch, Key::Orders(number), &packer.pack(&chunk)?)?;
+            blob::delete(engine, batch, Key::ErasedData(number))?;
+            if let Some(before) = self.summaries.get(place) {
+                let summary = before.rebuilt(&chunk);
+                blob::put(engine, batch, Key::OrderSummary(number), &Record::of(&summary))?;
+                summaries.push((place, Arc::new(summary)));
+            }
+        }
+        Ok((summaries, left))
+    }
+
+    /// The orders of a chunk without erased data. Those in memory have none, and the chunk in the
+    /// engine may have fewer rows.
+    fn chunk(&self, engine: &dyn Engine, number: u64) -> Result<SharedChunk<Order>> {
+        let orders = &self.state.orders;
+        match number * CHUNK_ROWS >= orders.base() {
+            true => Ok(Arc::new(orders.chunk(number))),
+            false => {
+                let chunk = Chunk::read(engine, Key::Orders(number))?;
+                Ok(self.state.without_erased(Arc::new(chunk)))
+            }
+        }
+    }
+}

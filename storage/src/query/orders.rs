@@ -1,0 +1,138 @@
+//! Reads orders with their amendments and cancellations, from memory or from the history.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use super::View;
+use crate::{
+    Result,
+    model::{Amendment, Cancellation, FullOrder, Order, OrderId},
+    packed::{
+        CHUNK_ROWS, Chunk, SharedChunk,
+        cold_amendments::{ColdPage, PageSummaries, PageSummary, cold_page_of, orders_of},
+    },
+};
+
+impl View {
+    /// An order. Reads the engine if it left memory.
+    pub fn order(&self, id: OrderId) -> Result<Option<Arc<Order>>> {
+        self.state.find_order(id).load(&self.history)
+    }
+
+    /// The cancellation of an order, if there is one. Reads the engine if it left memory.
+    pub fn cancellation(&self, order: OrderId) -> Result<Option<Arc<Cancellation>>> {
+        let Some(&row) = self.state.cancelled.get(&order) else { return Ok(None) };
+        if let Some(cancellation) = self.state.cancellations.get(row) {
+            return Ok(Some(cancellation.clone()));
+        }
+        self.cancelled_chunk(row / CHUNK_ROWS)?.row(row).cloned().map(Some)
+    }
+
+    /// The cancellation of each order, if there is one. Reads each packed chunk once: cancellations
+    /// of neighbouring orders are often in the same chunk.
+    pub fn cancellations_of(
+        &self,
+        orders: &[Arc<Order>],
+    ) -> Result<Vec<Option<Arc<Cancellation>>>> {
+        let mut found = vec![None; orders.len()];
+        let mut packed: BTreeMap<u64, Vec<(u64, usize)>> = BTreeMap::new();
+        for (position, order) in orders.iter().enumerate() {
+            let Some(&row) = self.state.cancelled.get(&order.id) else { continue };
+            match self.state.cancellations.get(row) {
+                Some(cancellation) => found[position] = Some(cancellation.clone()),
+                None => packed.entry(row / CHUNK_ROWS).or_default().push((row, position)),
+            }
+        }
+        for (number, wanted) in packed {
+            let chunk = self.cancelled_chunk(number)?;
+            for (row, position) in wanted {
+                found[position] = Some(chunk.row(row)?.clone());
+            }
+        }
+        Ok(found)
+    }
+
+    /// An order with its later changes. May wait for the disk.
+    pub fn full_order(&self, id: OrderId) -> Result<Option<FullOrder>> {
+        let Some(order) = self.order(id)? else { return Ok(None) };
+        let amendment = AmendmentReader::new(self).get(id)?;
+        Ok(Some(FullOrder { order, amendment, cancellation: self.cancellation(id)? }))
+    }
+
+    /// Whether [`full_order`](Self::full_order) needs no disk.
+    pub fn is_in_memory(&self, id: OrderId) -> bool {
+        let state = &self.state;
+        state.is_recent_order(id)
+            && state.cancelled.get(&id).is_none_or(|row| *row >= state.cancellations.base())
+    }
+
+    /// The orders of a chunk of the packed history, for a scan.
+    pub(crate) fn order_chunk(&self, number: u64) -> Result<SharedChunk<Order>> {
+        Ok(self.state.without_erased(self.history.order_chunk(number)?))
+    }
+
+    /// The cancellations of a chunk of the packed history.
+    pub(crate) fn cancelled_chunk(&self, number: u64) -> Result<SharedChunk<Cancellation>> {
+        let Chunk { first, rows } = self.history.cancellation_chunk(number)?;
+        let rows = rows.into_iter().map(|row| self.state.without_erased_reason(row)).collect();
+        Ok(Arc::new(Chunk { first, rows }))
+    }
+
+    /// The amendments of a stored page that are valid in this view, and not in its memory.
+    pub(crate) fn valid_rows(&self, stored: ColdPage) -> ColdPage {
+        let (state, index) = (&self.state, self.index());
+        let archived = stored.into_iter().filter(|row| state.amendments.get(row.order).is_none());
+        let valid = archived.filter_map(|row| match row.index <= index {
+            true => Some(row),
+            false => state.undo.oldest(row.order).filter(|earlier| earlier.index <= index),
+        });
+        valid.collect()
+    }
+
+    /// Whether all amendments of a page with this summary are [valid](Self::valid_rows).
+    pub(crate) fn is_valid_page(&self, page: u64, summary: &PageSummary) -> bool {
+        summary.index <= self.index()
+            && self.state.amendments.range(orders_of(page)).next().is_none()
+    }
+}
+
+/// Reads the amendments of a view. Keeps the last page, because callers read neighbouring orders.
+pub(crate) struct AmendmentReader<'a> {
+    view: &'a View,
+    summaries: PageSummaries,
+    page: Option<(u64, ColdPage)>,
+}
+
+impl<'a> AmendmentReader<'a> {
+    pub(crate) fn new(view: &'a View) -> Self {
+        Self { view, summaries: view.history.archive_summaries(), page: None }
+    }
+
+    /// The amendment of an order. May wait for the disk.
+    pub(crate) fn get(&mut self, order: OrderId) -> Result<Option<Arc<Amendment>>> {
+        let state = &self.view.state;
+        if state.has_in_memory(order) {
+            return Ok(state.amendments.get(order).cloned());
+        }
+        let number = cold_page_of(order);
+        let rows = match &mut self.page {
+            Some((current, rows)) if *current == number => rows,
+            page => {
+                let rows = self.view.valid_rows(self.view.history.archive_page(number)?);
+                &page.insert((number, rows)).1
+            }
+        };
+        Ok(rows.binary_search_by_key(&order, |row| row.order).ok().map(|at| rows[at].clone()))
+    }
+
+    /// A test whether an amendment of the orders from `first` to `last` may have a text with this
+    /// key. `false` is certain.
+    pub(crate) fn text_test(&self) -> impl Fn(u64, OrderId, OrderId) -> bool + use<'a> {
+        let (view, summaries) = (self.view, self.summaries.clone());
+        move |key, first, last| {
+            view.state.amendments.has_text(key, first, last)
+                || summaries.range(cold_page_of(first)..=cold_page_of(last)).any(|(_, summary)| {
+                    summary.index > view.index() || summary.texts.may_contain(key)
+                })
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! The change history: the changes of the state in log order, for feeds and caches.
+
+use crate::{
+    model::{Change, LogIndex},
+    packed::{CHUNK_ROWS, Sequence},
+};
+
+/// The retained changes. They are pruned in whole chunks, because rows that have left memory cannot
+/// be counted one by one, and the number pruned must not depend on which rows are in memory.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ChangeLog {
+    /// The rows in memory.
+    pub(crate) rows: Sequence<Change>,
+    /// The oldest retained chunk.
+    first_chunk: u64,
+    /// The log index of the newest pruned change. All later changes are retained.
+    complete_after: LogIndex,
+    /// Derived: the full chunks.
+    full: imbl::Vector<FullChunk>,
+    /// Derived: the sum over the rows of the last chunk, which is not full.
+    open_sum: u128,
+}
+
+impl ChangeLog {
+    /// An empty history that starts with this chunk.
+    pub(crate) fn starting_at(first_chunk: u64, complete_after: LogIndex) -> Self {
+        let rows = Sequence::with_rows(first_chunk * CHUNK_ROWS, []);
+        Self { rows, first_chunk, complete_after, ..Self::default() }
+    }
+
+    pub(crate) fn first_chunk(&self) -> u64 {
+        self.first_chunk
+    }
+
+    /// The number of the next change.
+    pub(crate) fn next(&self) -> u64 {
+        self.rows.next()
+    }
+
+    pub(crate) fn complete_after(&self) -> LogIndex {
+        self.complete_after
+    }
+
+    /// The number of retained changes.
+    pub(crate) fn count(&self) -> u64 {
+        self.next() - self.first_chunk * CHUNK_ROWS
+    }
+
+    /// Adds a change and returns its hash.
+    pub(crate) fn push(&mut self, change: Change) -> u128 {
+        let hash = change.hash();
+        self.open_sum = self.open_sum.wrapping_add(hash);
+        let number = self.rows.push(change);
+        if (number + 1).is_multiple_of(CHUNK_ROWS) {
+            let sum = std::mem::take(&mut self.open_sum);
+            self.full.push_back(FullChunk { sum, last_index: change.index });
+        }
+        hash
+    }
+
+    /// Prunes the oldest chunk if at least `keep` changes remain. Returns the sum over the pruned
+    /// rows.
+    pub(crate) fn pop_chunk(&mut self, keep: u64) -> Option<u128> {
+        if self.count().saturating_sub(CHUNK_ROWS) < keep {
+            return None;
+        }
+        let oldest = self.full.pop_front()?;
+        self.first_chunk += 1;
+        self.complete_after = oldest.last_index;
+        self.rows.drop_below(self.first_chunk * CHUNK_ROWS);
+        Some(oldest.sum)
+    }
+
+    /// The chunk with the first change after an index, or the one that the next change will be in.
+    pub(crate) fn chunk_after(&self, after: LogIndex) -> u64 {
+        let (mut low, mut high) = (0, self.full.len());
+        while low < high {
+            let middle = low.midpoint(high);
+            match self.full.get(middle).is_some_and(|chunk| chunk.last_index <= after) {
+                true => low = middle + 1,
+                false => high = middle,
+            }
+        }
+        self.first_chunk + low as u64
+    }
+
+    /// The log index of the last change of a full chunk.
+    pub(crate) fn last_index_of(&self, chunk: u64) -> Option<LogIndex> {
+        let offset = usize::try_from(chunk.checked_sub(self.first_chunk)?).ok()?;
+        self.full.get(offset).map(|full| full.last_index)
+    }
+
+    /// Whether these are the sums over each chunk.
+    pub(crate) fn has_sums(&self, sums: &[u128]) -> bool {
+        let full = self.full.iter().map(|chunk| chunk.sum);
+        let open = (!self.next().is_multiple_of(CHUNK_ROWS)).then_some(self.open_sum);
+        full.chain(open).eq(sums.iter().copied())
+    }
+}
+
+/// Facts about a full chunk that must be known without reading it.
+#[derive(Debug, Clone, Copy)]
+struct FullChunk {
+    sum: u128,
+    last_index: LogIndex,
+}
