@@ -4,7 +4,7 @@
 
 pub use crate::{
     disk::blob,
-    persist::{snapshot, store, verify},
+    persist::{snapshot, store},
     query::search,
 };
 
@@ -152,6 +152,9 @@ pub mod state_hash {
 }
 pub mod tokens {
     pub use crate::model::{TOKENS_MAX, Token, TokenChange, TokenHash, TokenRefusal, Tokens};
+}
+pub mod verify {
+    pub use crate::{persist::verify::verify, state::Check};
 }
 pub mod volume {
     pub use crate::disk::{

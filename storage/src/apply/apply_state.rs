@@ -39,12 +39,12 @@ impl ApplyState {
 
     /// See [`State::set_raft`].
     pub fn set_raft(&mut self, bytes: Arc<[u8]>) {
-        self.state.raft = bytes;
+        self.state.set_raft(bytes);
     }
 
     /// Reads old records from this copy of the history from now on.
     pub fn set_history(&mut self, history: &Arc<History>) {
-        self.state.history = Arc::downgrade(history);
+        self.state.set_history(history);
     }
 
     /// See [`State::evict_packed`].
@@ -71,12 +71,12 @@ impl ApplyState {
     /// Whether a record has expired at a log time, and a claim has the same outcome with it as
     /// without it. A batch can reuse a thousand such keys in as many chunks, so none is read.
     fn is_spent(&self, number: u64, claim: &KeyClaim, now_ms: LogTimeMs) -> bool {
-        let State { keys, policy, log_time_ms, .. } = &self.state;
+        let (keys, now_ms) = (&self.state.keys, now_ms.max(self.state.log_time_ms()));
         // Otherwise the record decides the pool of its successor.
         let is_of_client = Pool::of(number) == Pool::Client && !claim.is_generated;
         is_of_client
             && keys[Pool::Client].end_of_chunk(number).is_some_and(|newest| {
-                newest.at_ms.saturating_add(policy.key_retention_ms) <= now_ms.max(*log_time_ms)
+                self.state.policy().is_key_expired(newest.at_ms, now_ms)
                     && claim.since.is_none_or(|since| newest.index <= since)
             })
     }
@@ -101,7 +101,7 @@ impl ApplyState {
         // Each chunk is read once, and the newest record of a key comes last.
         found.sort_unstable();
         for (number, key) in found {
-            let record = records.get(number, self.state.history.upgrade().as_deref())?;
+            let record = records.get(number, self.state.history().as_deref())?;
             if record.key == key {
                 self.fetched.insert(key, (Pool::of(number), record));
             }
@@ -127,7 +127,7 @@ impl ApplyState {
     /// Adds an idempotency record.
     pub(crate) fn push_key(&mut self, record: KeyRecord, is_generated: bool) {
         let key = record.key;
-        let number = self.state.push_key(self.pool_of(&key, is_generated), record);
+        let number = self.state.keys.push(self.pool_of(&key, is_generated), record);
         self.index.insert(Tag::of(&key), number, &self.state.keys);
     }
 

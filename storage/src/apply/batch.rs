@@ -15,15 +15,15 @@ use std::{
 };
 
 use super::{
-    ApplyState, Effects,
+    ApplyState,
     customer_limits::BatchCounts,
     expiry,
     idempotency::{find_record, store_record},
     orders::{Plan, Shortfall, add_order, plan_order, sale_terms},
 };
 use crate::model::{
-    BatchOrder, BatchOutcome, BatchRefusal, Item, ItemId, KeyClaim, KeyHash, LogIndex, OrderId,
-    Outcome, PlaceOrders, Rejection,
+    BatchOrder, BatchOutcome, BatchRefusal, Item, ItemId, KeyClaim, KeyHash, OrderId, Outcome,
+    PlaceOrders, Rejection,
 };
 
 /// Refused orders that an outcome lists. Orders after them are not planned, so that the record of a
@@ -43,12 +43,7 @@ enum Decision {
     },
 }
 
-pub(super) fn place_orders(
-    target: &mut ApplyState,
-    index: LogIndex,
-    batch: &PlaceOrders,
-    effects: &mut Effects,
-) -> Outcome {
+pub(super) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outcome {
     let first = target.state.next_order_number();
     let mut count = 0;
     let (mut replayed, mut refused) = (Vec::new(), Vec::new());
@@ -69,9 +64,7 @@ pub(super) fn place_orders(
                 loop {
                     match plan_order(&target.state, &one.order, Some(&counts), sellable) {
                         Ok(plan) => break Decision::New(plan),
-                        Err(reason)
-                            if expiry::after(target, index, (&reason, attempt), effects) =>
-                        {
+                        Err(reason) if expiry::after(target, (&reason, attempt)) => {
                             attempt += 1;
                         }
                         Err(reason) => break Decision::Refused(reason),
@@ -91,7 +84,7 @@ pub(super) fn place_orders(
             Decision::Replayed(id) => replayed.push((position, id)),
             Decision::Refused(reason) => {
                 if let Some(claim) = one.key {
-                    store_record(target, index, claim, Outcome::Rejected(reason.clone()));
+                    store_record(target, claim, Outcome::Rejected(reason.clone()));
                 }
                 refused.push(BatchRefusal { position, reason, replayed: false });
             }
@@ -103,19 +96,19 @@ pub(super) fn place_orders(
     }
     if refused.is_empty() {
         // Nothing is refused from here on.
-        let (mut shortfall, sale) = (Shortfall::default(), (index, sale_terms(&target.state)));
+        let (mut shortfall, sale) = (Shortfall::default(), sale_terms(&target.state));
         for units in taken {
-            shortfall.sell(&mut target.state, sale, units, effects, |_| ());
+            shortfall.sell(&mut target.state, sale, units, |_| ());
         }
         // The last orders wait.
         let waiting = plans.iter().rev().map(|(_, plan)| shortfall.take(&plan.lines));
         let mut waiting: Vec<_> = waiting.collect();
         for (one, plan) in plans {
             let plan = (plan, waiting.pop().flatten());
-            let id = add_order(&mut target.state, index, &one.order, plan, effects);
+            let id = add_order(&mut target.state, &one.order, plan);
             if let Some(claim) = one.key {
                 let claim = KeyClaim { is_generated: false, ..claim };
-                store_record(target, index, claim, Outcome::Ordered(id));
+                store_record(target, claim, Outcome::Ordered(id));
             }
         }
     }

@@ -14,8 +14,8 @@ pub(super) fn cancel(
     amounts: RefundAmounts,
     reason: Option<&str>,
 ) -> Result<Event, Rejection> {
-    let Changing { state, sale, amendment, index, is_cancelled, .. } = changing;
-    let (order, index) = (amendment.order, *index);
+    let Changing { state, sale, amendment, is_cancelled, .. } = changing;
+    let order = amendment.order;
     if *is_cancelled {
         return Err(WrongState::OrderCancelled { order }.into());
     }
@@ -45,22 +45,22 @@ pub(super) fn cancel(
         }
     }
     // Nothing is refused from here on.
-    let refund = Some(refund).filter(|_| state.level >= STOCK_AND_MONEY);
+    let refund = Some(refund).filter(|_| state.level() >= STOCK_AND_MONEY);
     let cancellation = Cancellation {
         order,
         // Readers would not see it.
         reason: reason.filter(|_| !amendment.erased.reasons).map(Arc::from),
-        index,
-        at_ms: state.log_time_ms,
+        index: state.index(),
+        at_ms: state.log_time_ms(),
         refund,
         currency: sale.currency(),
         imported_ms: None,
     };
-    state.push_cancellation(Arc::new(cancellation));
+    state.orders.push_cancellation(Arc::new(cancellation));
     if refund.is_some() {
         (amendment.open, amendment.cancel_refund) = (Vec::new(), refund);
         changing.store();
     }
-    restocked.store(changing, StockReason::Cancelled, true);
+    restocked.store(changing.state, StockReason::Cancelled, true);
     Ok(Event::Cancelled)
 }

@@ -4,23 +4,18 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Effects,
     customer_limits::{self, Buyer},
     orders::plan,
     reservations::{check_version, find_held, free_units, hold_units, put},
 };
 use crate::{
-    model::{
-        Event, Item, ItemId, LogIndex, OrderLine, Outcome, Rejection, ReplaceLines, Reservation,
-    },
+    model::{Event, Item, ItemId, OrderLine, Outcome, Rejection, ReplaceLines, Reservation},
     state::{Owner, State},
 };
 
 pub(super) fn replace_lines(
     state: &mut State,
-    index: LogIndex,
     request: &ReplaceLines,
-    effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     if let Some(version) = request.version {
         check_version(state, request.id, version)?;
@@ -35,21 +30,21 @@ pub(super) fn replace_lines(
     // Nothing is refused from here on.
     let after = reserved_units(&plan.lines);
     for (&item, &had) in before.iter().filter(|(item, had)| **had > units(&after, **item)) {
-        free_units(state, index, (item, had - units(&after, item)), Event::Released, effects);
+        free_units(state, (item, had - units(&after, item)), Event::Released);
     }
     for (&item, &has) in after.iter().filter(|(item, has)| **has > units(&before, **item)) {
-        hold_units(state, index, (item, has - units(&before, item)), effects);
+        hold_units(state, (item, has - units(&before, item)));
     }
-    customer_limits::remove(state, owner, effects);
-    plan.counts.store(state, owner, effects);
-    let (lines, total_cents, currency) = (plan.lines, plan.total_cents, state.policy.currency);
+    customer_limits::remove(state, owner);
+    plan.counts.store(state, owner);
+    let (lines, total_cents, currency) = (plan.lines, plan.total_cents, state.policy().currency);
     if (&lines, currency) == (&held.lines, held.currency) {
         return Ok(Outcome::Reservation(held));
     }
-    let changed = Some(index);
+    let changed = Some(state.index());
     let replaced =
         Reservation { lines, total_cents, currency, changed, ..Reservation::clone(&held) };
-    Ok(Outcome::Reservation(put(state, index, replaced, Event::Edited, effects)))
+    Ok(Outcome::Reservation(put(state, replaced, Event::Edited)))
 }
 
 /// The units of each item that these lines reserve.

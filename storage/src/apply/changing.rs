@@ -1,16 +1,13 @@
 //! What all changes of an order share: its sale, a copy of its amendment, and the names of lines.
 
-use super::Effects;
 use crate::{
-    model::{Amendment, ItemId, LineName, LogIndex, OrderLine, Rejection, Sale},
+    model::{Amendment, ItemId, LineName, OrderLine, Rejection, Sale},
     state::State,
 };
 
 /// An order during its change.
 pub(super) struct Changing<'a> {
     pub(super) state: &'a mut State,
-    pub(super) effects: &'a mut Effects,
-    pub(super) index: LogIndex,
     pub(super) sale: Sale,
     /// A copy. [`Changing::store`] stores it.
     pub(super) amendment: Amendment,
@@ -20,7 +17,7 @@ pub(super) struct Changing<'a> {
 impl Changing<'_> {
     /// Stores the amendment. Must precede changes of items, which may change open orders.
     pub(super) fn store(&mut self) {
-        put_amendment(self.state, self.index, std::mem::take(&mut self.amendment), self.effects);
+        self.state.amend(std::mem::take(&mut self.amendment));
     }
 
     /// The position of a line of the order.
@@ -39,7 +36,7 @@ pub(super) fn find_line(
     (place, name): (u32, &LineName),
 ) -> Result<usize, Rejection> {
     let owner = match name {
-        LineName::Sku(sku) => state.skus.get(sku.as_str()).copied(),
+        LineName::Sku(sku) => state.catalog.skus().get(sku.as_str()).copied(),
         LineName::Item(_) | LineName::Position(_) => None,
     };
     let mut named = items.enumerate().filter(|(position, item)| match name {
@@ -56,16 +53,4 @@ pub(super) fn find_line(
         (Some((_, item)), Some(_)) => Err(Rejection::AmbiguousLine { line: place, item }),
         (None, _) => Err(Rejection::UnknownLine { line: place }),
     }
-}
-
-/// Stores a changed amendment.
-pub(super) fn put_amendment(
-    state: &mut State,
-    index: LogIndex,
-    mut amendment: Amendment,
-    effects: &mut Effects,
-) {
-    amendment.index = index;
-    effects.amendments.push(amendment.order);
-    state.put_amendment(amendment);
 }

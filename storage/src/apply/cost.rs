@@ -25,7 +25,7 @@ impl ApplyState {
                 batch.orders.iter().filter_map(|one| one.key.as_ref()).map(of_key).sum()
             }
             Command::ImportOrders(orders)
-                if unsearched_from(orders, state.level) < state.orders.base() =>
+                if unsearched_from(orders, state.level()) < state.orders.sales().base() =>
             {
                 CHUNKS_PER_ENTRY
             }
@@ -36,7 +36,7 @@ impl ApplyState {
             Command::ReturnUnits(request) => of_change(state, request.order),
             // The refusal for a confirmed reservation has its order.
             _ => {
-                let row = command.reservation().and_then(|id| state.reservations.get(&id));
+                let row = command.reservation().and_then(|id| state.holds.all().get(&id));
                 row.and_then(|row| row.status.order()).map_or(0, |id| of_order(state, id))
             }
         };
@@ -45,7 +45,7 @@ impl ApplyState {
 }
 
 fn of_order(state: &State, id: OrderId) -> usize {
-    usize::from(state.order_row(id).is_some_and(|row| row < state.orders.base()))
+    usize::from(state.orders.row_of(id).is_some_and(|row| row < state.orders.sales().base()))
 }
 
 /// The order and its amendment.

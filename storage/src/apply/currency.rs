@@ -1,18 +1,14 @@
 //! Changes of the store's currency.
 
 use crate::{
-    model::{ChangeKind, Currency, Event, LogIndex, Outcome, Rejection, WrongState},
+    model::{ChangeKind, Currency, Event, Outcome, Rejection, WrongState},
     state::State,
 };
 
-pub(super) fn set(
-    state: &mut State,
-    index: LogIndex,
-    currency: Option<Currency>,
-) -> Result<Outcome, Rejection> {
+pub(super) fn set(state: &mut State, currency: Option<Currency>) -> Result<Outcome, Rejection> {
     check_decimals(state, currency)?;
-    state.policy.currency = currency;
-    state.push_change(index, ChangeKind::Policy, 0, Event::Edited);
+    state.cluster.set_currency(currency);
+    state.push_change(ChangeKind::Policy, 0, Event::Edited);
     Ok(Outcome::PolicySet)
 }
 
@@ -21,9 +17,9 @@ pub(super) fn set(
 ///
 /// Below feature level 8 every currency has two decimals, so no entry of those levels is refused.
 pub(super) fn check_decimals(state: &State, wanted: Option<Currency>) -> Result<(), Rejection> {
-    let current = Currency::decimals_of(state.policy.currency);
+    let current = Currency::decimals_of(state.policy().currency);
     let wanted = Currency::decimals_of(wanted);
-    match current == wanted || state.items.is_empty() {
+    match current == wanted || state.catalog.items().is_empty() {
         true => Ok(()),
         false => Err(WrongState::DecimalsInUse { current, wanted }.into()),
     }

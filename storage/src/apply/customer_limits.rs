@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Effects, refused_lines::RefusedLines};
+use super::refused_lines::RefusedLines;
 use crate::{
     disk::Level,
     model::{ItemId, OrderId, OrderLine, RefusedLine, Rejection, Reservation, Sale},
@@ -118,12 +118,11 @@ impl NewCounts {
 
     /// Stores the counts for an order or a reservation that has none.
     #[inline]
-    pub(super) fn store(&self, state: &mut State, owner: Owner, effects: &mut Effects) {
+    pub(super) fn store(&self, state: &mut State, owner: Owner) {
         let Some(customer) = self.customer else { return };
         for &Limited { item, units, .. } in &self.items {
-            state.put_customer_count(Count { owner, item, customer, units });
+            state.customer_counts.put(Count { owner, item, customer, units });
         }
-        effects.customer_counts.push(owner.0);
     }
 }
 
@@ -146,7 +145,7 @@ impl Buyer<'_> {
 }
 
 fn limit_of(state: &State, item: ItemId) -> u64 {
-    state.items.get(&item).map_or(0, |item| item.customer_limit)
+    state.item(item).map_or(0, |item| item.customer_limit)
 }
 
 /// The counts of the order that confirms a reservation, for this customer.
@@ -182,47 +181,47 @@ pub(super) fn plan_correction(
 }
 
 /// Gives back the units of an order that were cancelled or returned.
-pub(super) fn give_back(state: &mut State, order: OrderId, sale: &Sale, effects: &mut Effects) {
+pub(super) fn give_back(state: &mut State, order: OrderId, sale: &Sale) {
     let counts: Vec<Count> = state.customer_counts.of(Owner::order(order)).collect();
     if counts.is_empty() {
         return;
     }
-    let kept = sale.kept_units(&state.amendment_of(order), state.cancelled.contains_key(&order));
+    let kept = sale.kept_units(
+        &state.orders.amendment_of(order),
+        state.orders.cancelled().contains_key(&order),
+    );
     for count in counts {
         let units = kept.get(&count.item).copied().unwrap_or(0);
-        state.put_customer_count(Count { units, ..count });
+        state.customer_counts.put(Count { units, ..count });
     }
-    effects.customer_counts.push(Owner::order(order).0);
 }
 
 /// Removes the counts of an order or a reservation.
-pub(super) fn remove(state: &mut State, owner: Owner, effects: &mut Effects) {
+pub(super) fn remove(state: &mut State, owner: Owner) {
     if state.customer_counts.is_empty() {
         return;
     }
     let items: Vec<ItemId> = state.customer_counts.of(owner).map(|count| count.item).collect();
-    effects.customer_counts.extend((!items.is_empty()).then_some(owner.0));
-    items.into_iter().for_each(|item| state.remove_customer_count(owner, item));
+    items.into_iter().for_each(|item| state.customer_counts.remove(owner, item));
 }
 
 /// Takes the counts of an order from its customer. The order keeps them for the next customer that
 /// it gets, because otherwise two corrections would free a limit.
-pub(super) fn remove_customer(state: &mut State, order: OrderId, effects: &mut Effects) {
+pub(super) fn remove_customer(state: &mut State, order: OrderId) {
     let counts: Vec<Count> = state.customer_counts.of(Owner::order(order)).collect();
-    remove(state, Owner::order(order), effects);
-    if state.level >= COUNTS_WITHOUT_CUSTOMER {
+    remove(state, Owner::order(order));
+    if state.level() >= COUNTS_WITHOUT_CUSTOMER {
         for count in counts {
-            state.put_customer_count(Count { customer: CustomerHash::REMOVED, ..count });
+            state.customer_counts.put(Count { customer: CustomerHash::REMOVED, ..count });
         }
     }
 }
 
 /// Removes the counts of an item that loses its limit, or is deleted.
-pub(super) fn remove_of_item(state: &mut State, item: ItemId, effects: &mut Effects) {
+pub(super) fn remove_of_item(state: &mut State, item: ItemId) {
     let owners: Vec<Owner> = state.customer_counts.owners(item).collect();
     for owner in owners {
-        state.remove_customer_count(owner, item);
-        effects.customer_counts.push(owner.0);
+        state.customer_counts.remove(owner, item);
     }
 }
 
@@ -235,6 +234,7 @@ mod tests {
             BatchOrder, Command, Outcome, PlaceOrder, PlaceOrderLine, PlaceOrders, Proposal,
             PutItem, Reserve,
         },
+        state::Effects,
     };
 
     #[test]

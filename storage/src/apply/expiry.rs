@@ -6,12 +6,12 @@
 //! or is refused because of one. The commands of a checkout do so from the level [`PACED_EXPIRY`]
 //! on, and all others from [`PACED_FOR_ALL`] on.
 
-use super::{ApplyState, Effects, overdue::OverdueIndex, reservations::expire};
+use super::{ApplyState, overdue::OverdueIndex, reservations::expire};
 use crate::{
     disk::Level,
     model::{
-        ChangeStock, Command, ItemId, LogIndex, PACED_EXPIRY, RefusedLine, Rejection,
-        ReservationId, WrongState,
+        ChangeStock, Command, ItemId, PACED_EXPIRY, RefusedLine, Rejection, ReservationId,
+        WrongState,
     },
     state::State,
 };
@@ -25,39 +25,39 @@ const LINES_PER_TICK: usize = 256;
 
 /// Expires reservations before a command is applied.
 #[inline]
-pub(super) fn before(
-    ApplyState { state, overdue, .. }: &mut ApplyState,
-    index: LogIndex,
-    command: &Command,
-    effects: &mut Effects,
-) {
+pub(super) fn before(ApplyState { state, overdue, .. }: &mut ApplyState, command: &Command) {
     if oldest_overdue(state).is_none() {
         return overdue.clear();
     }
-    let is_backlog = state.level >= PACED_EXPIRY
-        && state.expiries.iter().nth(OVERDUE_MAX).is_some_and(|(due, _)| *due <= state.log_time_ms);
+    let is_backlog = state.level() >= PACED_EXPIRY
+        && state
+            .holds
+            .expiries()
+            .iter()
+            .nth(OVERDUE_MAX)
+            .is_some_and(|(due, _)| *due <= state.log_time_ms());
     if !is_backlog {
         overdue.clear();
-        return expire_oldest(state, index, usize::MAX, effects);
+        return expire_oldest(state, usize::MAX);
     }
     if let Some(own) = command.reservation() {
-        let (row, now_ms) = (state.reservations.get(&own), state.log_time_ms);
+        let (row, now_ms) = (state.holds.all().get(&own), state.log_time_ms());
         if row.is_some_and(|row| row.ended.is_none() && row.expires_ms <= now_ms) {
-            expire(state, index, own, effects);
+            expire(state, own);
         }
         return;
     }
     match command {
-        Command::Tick => expire_oldest(state, index, LINES_PER_TICK, effects),
-        _ if state.level >= PACED_FOR_ALL => {}
+        Command::Tick => expire_oldest(state, LINES_PER_TICK),
+        _ if state.level() >= PACED_FOR_ALL => {}
         Command::PlaceOrder(_)
         | Command::PlaceOrderOfBatch(_)
         | Command::Reserve(_)
         | Command::ChangeOrder(_) => {}
         Command::ChangeStock(ChangeStock { item, .. }) => {
-            expire_of_item((state, overdue), index, (*item, usize::MAX), effects);
+            expire_of_item((state, overdue), (*item, usize::MAX));
         }
-        _ => expire_oldest(state, index, usize::MAX, effects),
+        _ => expire_oldest(state, usize::MAX),
     }
 }
 
@@ -66,9 +66,7 @@ pub(super) fn before(
 #[inline]
 pub(super) fn after(
     ApplyState { state, overdue, .. }: &mut ApplyState,
-    index: LogIndex,
     (reason, attempt): (&Rejection, u32),
-    effects: &mut Effects,
 ) -> bool {
     if oldest_overdue(state).is_none() {
         return false;
@@ -88,14 +86,14 @@ pub(super) fn after(
         | Rejection::WrongState(WrongState::ItemReserved { item, .. }) => vec![*item],
         Rejection::Lines { lines } => lines.iter().filter_map(short).collect(),
         Rejection::TooManyReservations { .. } | Rejection::TooManyCustomerCounts { .. } => {
-            expire_oldest(state, index, count, effects);
+            expire_oldest(state, count);
             return true;
         }
         _ => return false,
     };
     let mut has_expired = false;
     for item in items {
-        has_expired |= expire_of_item((state, overdue), index, (item, count), effects);
+        has_expired |= expire_of_item((state, overdue), (item, count));
     }
     has_expired
 }
@@ -103,29 +101,32 @@ pub(super) fn after(
 /// Expires at most this many overdue reservations with an item. Returns whether there was one.
 fn expire_of_item(
     (state, overdue): (&mut State, &mut OverdueIndex),
-    index: LogIndex,
     (item, count): (ItemId, usize),
-    effects: &mut Effects,
 ) -> bool {
     let mut left = count;
     while left > 0
         && let Some(id) = overdue.take(state, item)
     {
-        expire(state, index, id, effects);
+        expire(state, id);
         left -= 1;
     }
     left < count
 }
 
 fn oldest_overdue(state: &State) -> Option<ReservationId> {
-    state.expiries.get_min().filter(|(due, _)| *due <= state.log_time_ms).map(|(_, id)| *id)
+    state
+        .holds
+        .expiries()
+        .get_min()
+        .filter(|(due, _)| *due <= state.log_time_ms())
+        .map(|(_, id)| *id)
 }
 
 /// Expires overdue reservations until they had this many lines, or none is left.
-fn expire_oldest(state: &mut State, index: LogIndex, mut lines: usize, effects: &mut Effects) {
+fn expire_oldest(state: &mut State, mut lines: usize) {
     while lines > 0
         && let Some(id) = oldest_overdue(state)
     {
-        lines = lines.saturating_sub(expire(state, index, id, effects));
+        lines = lines.saturating_sub(expire(state, id));
     }
 }

@@ -32,13 +32,13 @@ pub(super) struct Fetched {
 pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetched>> {
     let order = match command {
         Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
-        _ if state.level < STOCK_AND_MONEY => return Ok(None),
+        _ if state.level() < STOCK_AND_MONEY => return Ok(None),
         Command::ChangeOrder(change) => change.order,
         Command::CancelOrder(cancel) => cancel.order,
         Command::AmendOrder(amend) => amend.order,
         Command::ReturnUnits(request) => request.order,
         Command::ImportOrders(orders) => {
-            let imported = find(state, state.history.upgrade().as_deref(), orders, None)?;
+            let imported = find(state, state.history().as_deref(), orders, None)?;
             return Ok(Some(Fetched { imported, ..Fetched::default() }));
         }
         _ => return Ok(None),
@@ -50,14 +50,15 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
     };
     fetch_amendments(state, [order])?;
     // A cancellation from before the level has left no amendment, but gives the order's version.
-    let has_refund = state.amendments.get(order).is_some_and(|row| row.cancel_refund.is_some());
+    let has_refund =
+        state.orders.amendments().get(order).is_some_and(|row| row.cancel_refund.is_some());
     let cancellations = if has_refund { Vec::new() } else { cancellations(state, [order])? };
     Ok(Some(Fetched { order: sale, cancellations, ..Fetched::default() }))
 }
 
 fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
     let keys = prepare_keys(state, erase)?;
-    if state.level < STOCK_AND_MONEY {
+    if state.level() < STOCK_AND_MONEY {
         return Ok(Fetched { keys, ..Fetched::default() });
     }
     let orders = || erase.orders.iter().map(|one| one.order);
@@ -76,8 +77,7 @@ fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>
             page = (cold_page_of(order), history(state)?.archive_page(cold_page_of(order))?);
         }
         if let Some(row) = page.1.iter().find(|row| row.order == order) {
-            state.undo.add(order, Arc::clone(row));
-            state.amendments.insert(Arc::clone(row));
+            state.orders.recall(row);
         }
     }
     Ok(())
@@ -90,8 +90,8 @@ fn cancellations(
 ) -> Result<Vec<Arc<Cancellation>>> {
     let (mut found, mut packed) = (Vec::new(), Vec::new());
     for order in orders {
-        let Some(&row) = state.cancelled.get(&order) else { continue };
-        match state.cancellations.get(row) {
+        let Some(&row) = state.orders.cancelled().get(&order) else { continue };
+        match state.orders.cancellations().get(row) {
             Some(cancellation) => found.push(Arc::clone(cancellation)),
             None => packed.push(row),
         }
@@ -119,13 +119,13 @@ fn read_cancellations(
 }
 
 fn history(state: &State) -> Result<Arc<History>> {
-    state.history.upgrade().ok_or(Error::Gone { what: "the history" })
+    state.history().ok_or(Error::Gone { what: "the history" })
 }
 
 /// Reads the idempotency records that an erasure changes: those that it names, and those of changes
 /// of its orders that the proposer could not know yet.
 fn prepare_keys(state: &State, erase: &Erase) -> Result<Vec<ChunkChange>> {
-    let (history, mut numbers) = (state.history.upgrade(), erase.keys.clone());
+    let (history, mut numbers) = (state.history(), erase.keys.clone());
     let own = erase.orders.iter().filter(|one| !one.is_former);
     let orders: BTreeSet<OrderId> = own.map(|one| one.order).collect();
     if let Some(found_at) = erase.found_at.filter(|_| !orders.is_empty()) {

@@ -58,8 +58,8 @@ impl ApplyState {
         now_ms: LogTimeMs,
     ) -> Result<Vec<Option<Applied>>> {
         self.fetch_keys(claims.iter(), now_ms)?;
-        self.state.log_time_ms = self.state.log_time_ms.max(now_ms);
-        let index = self.state.applied.unwrap_or(0);
+        let index = self.state.index();
+        self.state.begin_entry(index + 1, now_ms);
         let too_late = |claim: &KeyClaim| {
             self.key(&claim.key)?;
             let outcome = Outcome::Rejected(forgotten(&self, index + 1, claim)?);
@@ -74,7 +74,7 @@ impl ApplyState {
 /// one.
 fn forgotten(target: &ApplyState, index: LogIndex, claim: &KeyClaim) -> Option<Rejection> {
     let (since, state) = (claim.since?, &target.state);
-    let [of_clients, generated] = state.keys.pruned_up_to;
+    let [of_clients, generated] = state.keys.counters().pruned_up_to;
     // A generated key may be from the time before it had a pool of its own.
     let pruned_up_to = if claim.is_generated { generated.max(of_clients) } else { of_clients };
     // An index that this log has not reached is from another one, as before a restore.
@@ -84,32 +84,6 @@ fn forgotten(target: &ApplyState, index: LogIndex, claim: &KeyClaim) -> Option<R
         None => is_doubtful,
     };
     is_forgotten.then_some(Rejection::KeyForgotten { since })
-}
-
-/// Accounts for the records that were pruned before the entry at this index enabled dated claims.
-pub(super) fn begin_dating(state: &mut State, index: LogIndex) {
-    let keys = &mut state.keys;
-    if keys[Pool::Client].base() > 0 {
-        let oldest = keys[Pool::Client].oldest().map_or(index, |date| date.index);
-        keys.pruned_up_to[Pool::Client as usize] = oldest;
-    }
-}
-
-/// The record of a key, unless it has expired.
-pub(super) fn find_record<'a>(target: &'a ApplyState, claim: &KeyClaim) -> Option<&'a KeyRecord> {
-    target.key(&claim.key).filter(|record| !is_expired(&target.state, record.at_ms))
-}
-
-/// Records the outcome of a request.
-pub(super) fn store_record(
-    target: &mut ApplyState,
-    index: LogIndex,
-    claim: KeyClaim,
-    outcome: Outcome,
-) {
-    let KeyClaim { key, fingerprint, is_generated, .. } = claim;
-    let record = KeyRecord { key, fingerprint, outcome, index, at_ms: target.state.log_time_ms };
-    target.push_key(record, is_generated);
 }
 
 /// The recorded outcome of a claim, or a refusal if the key was used for another request.
@@ -122,14 +96,27 @@ fn replay_claim(target: &ApplyState, index: LogIndex, claim: &KeyClaim) -> Optio
     Some(Applied { index, replayed, outcome })
 }
 
+/// The record of a key, unless it has expired.
+pub(super) fn find_record<'a>(target: &'a ApplyState, claim: &KeyClaim) -> Option<&'a KeyRecord> {
+    target.key(&claim.key).filter(|record| !is_expired(&target.state, record.at_ms))
+}
+
+/// Records the outcome of a request.
+pub(super) fn store_record(target: &mut ApplyState, claim: KeyClaim, outcome: Outcome) {
+    let KeyClaim { key, fingerprint, is_generated, .. } = claim;
+    let (index, at_ms) = (target.state.index(), target.state.log_time_ms());
+    let record = KeyRecord { key, fingerprint, outcome, index, at_ms };
+    target.push_key(record, is_generated);
+}
+
 fn is_expired(state: &State, at_ms: LogTimeMs) -> bool {
-    at_ms.saturating_add(state.policy.key_retention_ms) <= state.log_time_ms
+    state.policy().is_key_expired(at_ms, state.log_time_ms())
 }
 
 /// Prunes expired records and those over the limit. Generated keys get what clients leave of the
 /// limit, and at least their share.
 pub(super) fn prune_keys(state: &mut State, at_most: u64) {
-    let limit = state.policy.key_limit;
+    let limit = state.policy().key_limit;
     prune_pool(state, Pool::Client, limit, at_most);
     let left = limit.saturating_sub(state.keys[Pool::Client].count());
     prune_pool(state, Pool::Generated, left.max(limit.div_ceil(GENERATED_SHARE)), at_most);
@@ -141,6 +128,6 @@ fn prune_pool(state: &mut State, pool: Pool, limit: u64, at_most: u64) {
         if state.keys[pool].count() <= limit && !is_expired(state, oldest.at_ms) {
             return;
         }
-        state.pop_key(pool);
+        state.keys.pop(pool, state.level());
     }
 }

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use super::{Effects, allocation::serve_waiting};
+use super::allocation::serve_waiting;
 use crate::{
-    model::{ChangeKind, Event, Item, ItemId, LogIndex, Precondition, Rejection},
+    model::{ChangeKind, Event, Item, ItemId, Precondition, Rejection},
     state::State,
 };
 
 /// The item with this number, or a rejection.
 pub(super) fn existing(state: &State, id: ItemId) -> Result<Arc<Item>, Rejection> {
-    let item = state.items.get(&id).cloned();
+    let item = state.item(id).cloned();
     item.ok_or(Rejection::UnknownItem { line: 0, item: id })
 }
 
@@ -32,15 +32,12 @@ pub(super) fn check(precondition: Precondition, item: Option<&Item>) -> Result<(
 /// sale makes it, so the item is changed in place unless a reader still holds it.
 pub(super) fn update_counts(
     state: &mut State,
-    index: LogIndex,
     (id, event): (ItemId, Event),
-    effects: &mut Effects,
     change: impl FnOnce(&mut Item),
 ) {
-    effects.items.push((index, id));
-    state.push_change(index, ChangeKind::Item, id, event);
-    let now_ms = state.log_time_ms;
-    state.update_item_counts(id, |item| {
+    state.push_change(ChangeKind::Item, id, event);
+    let (index, now_ms) = (state.index(), state.log_time_ms());
+    state.catalog.update_counts(id, |item| {
         change(item);
         debug_assert!(item.is_consistent(), "{item:?}");
         item.version = index;
@@ -49,19 +46,13 @@ pub(super) fn update_counts(
 }
 
 /// Stores a new version of an item. Orders that wait for it get the units that it has gained.
-pub(super) fn update_item(
-    state: &mut State,
-    index: LogIndex,
-    (mut item, event): (Item, Event),
-    effects: &mut Effects,
-) -> Arc<Item> {
-    serve_waiting(state, index, &mut item, effects);
+pub(super) fn update_item(state: &mut State, (mut item, event): (Item, Event)) -> Arc<Item> {
+    serve_waiting(state, &mut item);
     debug_assert!(item.is_consistent(), "{item:?}");
-    item.version = index;
-    item.updated_ms = state.log_time_ms;
-    effects.items.push((index, item.id));
-    state.push_change(index, ChangeKind::Item, item.id, event);
+    item.version = state.index();
+    item.updated_ms = state.log_time_ms();
+    state.push_change(ChangeKind::Item, item.id, event);
     let item = Arc::new(item);
-    state.put_item(item.clone());
+    state.catalog.put(item.clone());
     item
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{
-    Effects, customer_limits,
+    customer_limits,
     item_change::{check, existing, update_item},
     stock::{Shortage, StockMove},
 };
@@ -11,8 +11,8 @@ use crate::{
     disk::level::STOCK_AND_MONEY,
     model::{
         ChangeKind, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
-        ItemFlags, ItemId, LogIndex, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata,
-        MetadataPatch, Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, StockReason,
+        ItemFlags, ItemId, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch,
+        Outcome, PatchItem, PriceSpan, PutItem, PutItems, PutItemsRow, Rejection, StockReason,
         WrongState,
     },
     state::State,
@@ -21,13 +21,8 @@ use crate::{
 /// Refused rows that the outcome of an import lists. Keeps its record small.
 pub const IMPORT_REFUSALS_MAX: usize = 100;
 
-pub(super) fn put(
-    state: &mut State,
-    index: LogIndex,
-    put: &PutItem,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
-    let before = state.items.get(&put.id).cloned();
+pub(super) fn put(state: &mut State, put: &PutItem) -> Result<Outcome, Rejection> {
+    let before = state.item(put.id).cloned();
     check(put.precondition, before.as_deref())?;
     let attributes = NewAttributes {
         title: Some(&put.title),
@@ -39,9 +34,9 @@ pub(super) fn put(
         flags: put.flags,
         customer_limit: put.customer_limit,
     };
-    let item = attributes.item(state, index, put.id, before.as_deref());
+    let item = attributes.item(state, put.id, before.as_deref());
     let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
-    Ok(Outcome::Item(replace(state, index, item, before.as_deref(), stock, effects)?))
+    Ok(Outcome::Item(replace(state, item, before.as_deref(), stock)?))
 }
 
 /// The units on hand that a request sets; see [`PutItem::on_hand`].
@@ -64,11 +59,11 @@ struct NewAttributes<'a> {
 
 impl NewAttributes<'_> {
     /// The item with these attributes, or a new one. Not stored yet.
-    fn item(self, state: &State, index: LogIndex, id: ItemId, before: Option<&Item>) -> Item {
-        let created_ms = state.log_time_ms;
+    fn item(self, state: &State, id: ItemId, before: Option<&Item>) -> Item {
+        let (created_index, created_ms) = (state.index(), state.log_time_ms());
         let mut item = match before {
             Some(before) => before.clone(),
-            None => Item { id, created_index: index, created_ms, ..Item::default() },
+            None => Item { id, created_index, created_ms, ..Item::default() },
         };
         for (text, new) in [(&mut item.title, self.title), (&mut item.topic, self.topic)] {
             if let Some(new) = new.filter(|new| **new != **text) {
@@ -93,14 +88,12 @@ impl NewAttributes<'_> {
 /// Stores an item with new attributes, and sets its stock if one is given.
 fn replace(
     state: &mut State,
-    index: LogIndex,
     mut item: Item,
     before: Option<&Item>,
     (stock, shortage): (Option<u64>, Shortage),
-    effects: &mut Effects,
 ) -> Result<Arc<Item>, Rejection> {
     if let Some(sku) = &item.sku
-        && let Some(&owner) = state.skus.get(sku)
+        && let Some(&owner) = state.catalog.skus().get(sku)
         && owner != item.id
     {
         return Err(Rejection::SkuTaken { item: owner, sku: sku.clone() });
@@ -113,30 +106,26 @@ fn replace(
         None => (StockReason::Received, Event::Created),
     };
     if let Some(stock) = stock {
-        StockMove::count(state, &item, stock, shortage, reason)?
-            .apply(state, index, &mut item, effects)?;
+        StockMove::count(state, &item, stock, shortage, reason)?.apply(state, &mut item)?;
     }
     // Nothing is refused from here on.
     if let Some(before) = before.filter(|before| before.price_cents != item.price_cents) {
-        state.push_price(before, index, item.price_cents);
+        let (price_cents, from_ms) = (item.price_cents, state.log_time_ms());
+        let span = PriceSpan { price_cents, from_ms, index: state.index() };
+        state.catalog.push_price(before, span, state.policy().price_history);
     }
     if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
-        customer_limits::remove_of_item(state, item.id, effects);
+        customer_limits::remove_of_item(state, item.id);
     }
-    let item = update_item(state, index, (item, event), effects);
+    let item = update_item(state, (item, event));
     if before.is_none() {
         skip_used_ids(state);
     }
     Ok(item)
 }
 
-pub(super) fn create(
-    state: &mut State,
-    index: LogIndex,
-    create: &CreateItem,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
-    let (id, next) = free_id(state)?;
+pub(super) fn create(state: &mut State, create: &CreateItem) -> Result<Outcome, Rejection> {
+    let id = state.catalog.free_id()?;
     let attributes = NewAttributes {
         title: Some(&create.title),
         topic: Some(&create.topic),
@@ -147,41 +136,23 @@ pub(super) fn create(
         flags: create.flags,
         customer_limit: Some(create.customer_limit),
     };
-    let item = attributes.item(state, index, id, None);
-    let item = replace(state, index, item, None, (Some(create.stock), Shortage::Refused), effects)?;
-    state.next_item_id = state.next_item_id.max(next);
+    let item = attributes.item(state, id, None);
+    let item = replace(state, item, None, (Some(create.stock), Shortage::Refused))?;
+    state.catalog.skip_ids_below(id + 1);
     Ok(Outcome::Item(item))
-}
-
-/// The next number that the store assigns to an item, and the lowest candidate for the one after
-/// it.
-fn free_id(state: &State) -> Result<(ItemId, ItemId), Rejection> {
-    let mut from = state.next_item_id.max(1);
-    loop {
-        let id = state.id_runs.next_unused(&state.items, from).ok_or(Rejection::Overflow)?;
-        from = id.checked_add(1).ok_or(Rejection::Overflow)?;
-        if !state.deleted.contains(&id) {
-            return Ok((id, from));
-        }
-    }
 }
 
 /// Passes the numbers that clients have used. Each is passed once, so that no refused command
 /// repeats a scan over those of deleted items.
 fn skip_used_ids(state: &mut State) {
-    if state.level >= STOCK_AND_MONEY
-        && let Ok((id, _)) = free_id(state)
+    if state.level() >= STOCK_AND_MONEY
+        && let Ok(id) = state.catalog.free_id()
     {
-        state.next_item_id = id;
+        state.catalog.skip_ids_below(id);
     }
 }
 
-pub(super) fn patch(
-    state: &mut State,
-    index: LogIndex,
-    patch: &PatchItem,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
+pub(super) fn patch(state: &mut State, patch: &PatchItem) -> Result<Outcome, Rejection> {
     let before = existing(state, patch.id)?;
     check(patch.precondition, Some(&before))?;
     let attributes = NewAttributes {
@@ -194,13 +165,12 @@ pub(super) fn patch(
         flags: patch.flags,
         customer_limit: patch.customer_limit,
     };
-    let item = attributes.item(state, index, patch.id, Some(&before));
+    let item = attributes.item(state, patch.id, Some(&before));
     let stock = changed_stock(patch.stock, patch.on_hand, &item);
     let is_same_stock = stock.is_none_or(|stock| stock == before.on_hand());
     match item == *before && is_same_stock {
         true => Ok(Outcome::Item(before)),
-        false => replace(state, index, item, Some(&before), (stock, Shortage::Refused), effects)
-            .map(Outcome::Item),
+        false => replace(state, item, Some(&before), (stock, Shortage::Refused)).map(Outcome::Item),
     }
 }
 
@@ -221,12 +191,7 @@ pub(super) fn patched_metadata(
     }
 }
 
-pub(super) fn delete(
-    state: &mut State,
-    index: LogIndex,
-    delete: &DeleteItem,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
+pub(super) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, Rejection> {
     let before = existing(state, delete.id)?;
     check(delete.precondition, Some(&before))?;
     if before.reserved > 0 {
@@ -243,27 +208,21 @@ pub(super) fn delete(
     // The remaining stock gets a ledger row, so that the ledger adds up for each item that has this
     // number over time.
     StockMove::count(state, &last, 0, Shortage::Refused, StockReason::Deleted)?
-        .apply(state, index, &mut last, effects)?;
+        .apply(state, &mut last)?;
     skip_used_ids(state);
-    if state.level >= STOCK_AND_MONEY && before.id >= state.next_item_id {
-        state.put_deleted(before.id);
+    if state.level() >= STOCK_AND_MONEY && before.id >= state.catalog.next_id() {
+        state.catalog.put_deleted(before.id);
     }
-    customer_limits::remove_of_item(state, before.id, effects);
-    state.remove_item(before.id);
-    state.push_change(index, ChangeKind::Item, before.id, Event::Deleted);
-    effects.items.push((index, before.id));
+    customer_limits::remove_of_item(state, before.id);
+    state.catalog.remove(before.id);
+    state.push_change(ChangeKind::Item, before.id, Event::Deleted);
     Ok(Outcome::Deleted { item: before.id, version: before.version })
 }
 
-pub(super) fn put_many(
-    state: &mut State,
-    index: LogIndex,
-    import: &PutItems,
-    effects: &mut Effects,
-) -> Outcome {
+pub(super) fn put_many(state: &mut State, import: &PutItems) -> Outcome {
     let mut outcome = ImportOutcome::default();
     for (position, row) in (0u32..).zip(&import.rows) {
-        match put_row(state, index, row, import.stock, effects) {
+        match put_row(state, row, import.stock) {
             Ok(Some(Event::Created)) => outcome.created += 1,
             Ok(Some(_)) => outcome.replaced += 1,
             Ok(None) => outcome.unchanged += 1,
@@ -281,19 +240,17 @@ pub(super) fn put_many(
 /// Applies a row of an import. `None` if the item already has these values.
 fn put_row(
     state: &mut State,
-    index: LogIndex,
     row: &PutItemsRow,
     stock: ImportStock,
-    effects: &mut Effects,
 ) -> Result<Option<Event>, Rejection> {
-    let of_sku = row.sku.as_deref().and_then(|sku| state.skus.get(sku)).copied();
-    let (id, next_item_id) = match (row.by_sku, of_sku) {
-        (false, _) => (row.id, state.next_item_id),
-        (true, Some(id)) => (id, state.next_item_id),
-        (true, None) => free_id(state)?,
+    let of_sku = row.sku.as_deref().and_then(|sku| state.catalog.skus().get(sku)).copied();
+    let id = match (row.by_sku, of_sku) {
+        (false, _) => row.id,
+        (true, Some(id)) => id,
+        (true, None) => state.catalog.free_id()?,
     };
-    let before = state.items.get(&id).cloned();
-    if before.is_none() && !row.can_create(state.level) {
+    let before = state.item(id).cloned();
+    if before.is_none() && !row.can_create(state.level()) {
         return Err(match &row.sku {
             Some(sku) if row.by_sku => Rejection::UnknownSku { line: 0, sku: sku.as_str().into() },
             Some(_) | None => Rejection::UnknownItem { line: 0, item: id },
@@ -309,7 +266,7 @@ fn put_row(
         flags: row.flags,
         customer_limit: row.customer_limit,
     };
-    let item = attributes.item(state, index, id, before.as_deref());
+    let item = attributes.item(state, id, before.as_deref());
     let stock = match (stock, &before) {
         (ImportStock::OnlyNew, Some(_)) => None,
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,
@@ -321,8 +278,11 @@ fn put_row(
         Some(_) => Event::Edited,
         None => Event::Created,
     };
-    let shortage = if state.level >= STOCK_AND_MONEY { Shortage::Owed } else { Shortage::Refused };
-    replace(state, index, item, before.as_deref(), (stock, shortage), effects)?;
-    state.next_item_id = state.next_item_id.max(next_item_id);
+    let shortage =
+        if state.level() >= STOCK_AND_MONEY { Shortage::Owed } else { Shortage::Refused };
+    replace(state, item, before.as_deref(), (stock, shortage))?;
+    if row.by_sku && of_sku.is_none() {
+        state.catalog.skip_ids_below(id + 1);
+    }
     Ok(Some(action))
 }

@@ -1,4 +1,4 @@
-//! `(State, entry) -> (State, Outcome)`: the only place where a command has an effect.
+//! Layer 5: `(State, entry) -> (State, Outcome)`, the only place where a command has an effect.
 //!
 //! The result depends on the state and the entry alone: no clock, no randomness, no environment, no
 //! iteration in random order. Every replica applies the same entries and must reach the same state,
@@ -38,11 +38,12 @@ pub use self::{
     apply_state::ApplyState, batch::BATCH_REFUSALS_MAX, cost::CHUNKS_PER_ENTRY,
     items::IMPORT_REFUSALS_MAX,
 };
+pub use crate::state::Effects;
 use crate::{
     disk::level::STOCK_AND_MONEY,
     model::{
-        Applied, ChangeKind, ChangeOrder, Command, DATED_CLAIMS, Event, ItemId, LogIndex, OrderId,
-        Outcome, Policy, Proposal, Rejection, ReservationId, SKIPPED_NUMBER_MAX, Sale,
+        Applied, ChangeKind, ChangeOrder, Command, DATED_CLAIMS, Event, LogIndex, Outcome, Policy,
+        Proposal, Rejection, SKIPPED_NUMBER_MAX, Sale,
     },
     packed::CHUNK_ROWS,
     state::State,
@@ -55,24 +56,6 @@ const PRUNED_PER_ENTRY: u64 = 8;
 /// batches would exceed the limits.
 const PRUNED_PER_ADDED: u64 = 2;
 
-/// The records that entries changed, for structures derived from the state, such as checkpoints.
-/// Not part of the state.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Effects {
-    /// The changed items, in the order of the changes.
-    pub items: Vec<(LogIndex, ItemId)>,
-    /// The changed or pruned reservations.
-    pub reservations: Vec<ReservationId>,
-    /// The amended orders.
-    pub amendments: Vec<OrderId>,
-    /// The owners of changed counts against customers' limits.
-    pub customer_counts: Vec<u64>,
-    /// The orders from which personal data was erased.
-    pub erased: Vec<OrderId>,
-    /// The rows of changed idempotency records.
-    pub keys: Vec<u64>,
-}
-
 /// Numbers of records of the kinds that are pruned.
 struct RecordCounts {
     keys: u64,
@@ -82,7 +65,7 @@ struct RecordCounts {
 
 impl RecordCounts {
     fn of(state: &State) -> Self {
-        let ended = state.ended.len() as u64;
+        let ended = state.holds.ended().len() as u64;
         Self { keys: state.keys.stored(), ended, changes: state.changes.next() }
     }
 }
@@ -115,12 +98,12 @@ pub fn try_apply(
     let state = &mut target.state;
     let fetched = fetch::fetch(state, &proposal.command)?;
     debug_assert!(
-        state.applied.is_none_or(|applied| applied < index),
+        state.applied().is_none_or(|applied| applied < index),
         "entries are applied in log order"
     );
-    state.log_time_ms = state.log_time_ms.max(proposal.stamp_ms);
+    state.begin_entry(index, proposal.stamp_ms);
     let before = RecordCounts::of(state);
-    expiry::before(target, index, &proposal.command, effects);
+    expiry::before(target, &proposal.command);
     let applied = match idempotency::replay(target, index, proposal) {
         Some(applied) => applied,
         // Without an idempotency record, so that the same request can succeed after the
@@ -132,35 +115,34 @@ pub fn try_apply(
         None => {
             let mut attempt = 0;
             let outcome = loop {
-                let outcome =
-                    execute(target, index, (&proposal.command, fetched.as_ref()), effects);
+                let outcome = execute(target, (&proposal.command, fetched.as_ref()));
                 match &outcome {
-                    Outcome::Rejected(reason)
-                        if expiry::after(target, index, (reason, attempt), effects) =>
-                    {
+                    Outcome::Rejected(reason) if expiry::after(target, (reason, attempt)) => {
                         attempt += 1;
                     }
                     _ => break outcome,
                 }
             };
             if let Some(claim) = proposal.key {
-                idempotency::store_record(target, index, claim, outcome.clone());
+                idempotency::store_record(target, claim, outcome.clone());
             }
             Applied { index, replayed: false, outcome }
         }
     };
-    prune(target, &before, effects);
-    target.state.finish_entry(index);
+    prune(target, &before);
+    target.state.take_dirty(effects);
+    target.state.finish_entry();
     Ok(applied)
 }
 
 /// Applies an entry without a command: a blank one or a membership change.
 pub fn apply_blank(target: &mut ApplyState, index: LogIndex) {
-    target.state.finish_entry(index);
+    target.state.begin_entry(index, 0);
+    target.state.finish_entry();
 }
 
 fn is_refused_in_maintenance(target: &ApplyState, command: &Command) -> bool {
-    if !target.state.maintenance || command.is_allowed_in_maintenance() {
+    if !target.state.maintenance() || command.is_allowed_in_maintenance() {
         return false;
     }
     match command {
@@ -172,124 +154,114 @@ fn is_refused_in_maintenance(target: &ApplyState, command: &Command) -> bool {
 
 /// Prunes expired records and those over their limits, oldest first. The number depends on the
 /// state and the entry alone, so every replica prunes the same records.
-fn prune(target: &mut ApplyState, before: &RecordCounts, effects: &mut Effects) {
+fn prune(target: &mut ApplyState, before: &RecordCounts) {
     let at_most = |added: u64| PRUNED_PER_ENTRY.max(added * PRUNED_PER_ADDED);
     let now = RecordCounts::of(&target.state);
     let state = &mut target.state;
     idempotency::prune_keys(state, at_most(now.keys - before.keys));
-    reservations::prune(state, at_most(now.ended - before.ended), effects);
+    reservations::prune(state, at_most(now.ended - before.ended));
     for _ in 0..=(now.changes - before.changes) * PRUNED_PER_ADDED / CHUNK_ROWS {
-        if !state.pop_changes() {
+        if state.changes.pop_chunk(state.policy().change_history).is_none() {
             return;
         }
     }
 }
 
-fn execute(
-    target: &mut ApplyState,
-    index: LogIndex,
-    (command, fetched): (&Command, Option<&Fetched>),
-    effects: &mut Effects,
-) -> Outcome {
+fn execute(target: &mut ApplyState, (command, fetched): (&Command, Option<&Fetched>)) -> Outcome {
     let state = &mut target.state;
     let result = match command {
-        Command::PlaceOrder(order) => orders::place_order(state, index, order, effects),
-        Command::PlaceOrderOfBatch(one) => orders::place_order(state, index, &one.order, effects),
-        Command::PlaceOrders(batch) => Ok(batch::place_orders(target, index, batch, effects)),
-        Command::PutItem(put) => items::put(state, index, put, effects),
-        Command::CreateItem(create) => items::create(state, index, create, effects),
-        Command::PatchItem(patch) => items::patch(state, index, patch, effects),
-        Command::DeleteItem(delete) => items::delete(state, index, delete, effects),
-        Command::PutItems(import) => Ok(items::put_many(state, index, import, effects)),
-        Command::ChangeStock(change) => stock::change(state, index, (change.item, change), effects),
-        Command::ChangeStockOfSku { sku, change } => match state.skus.get(sku.as_str()) {
-            Some(&id) => stock::change(state, index, (id, change), effects),
+        Command::PlaceOrder(order) => orders::place_order(state, order),
+        Command::PlaceOrderOfBatch(one) => orders::place_order(state, &one.order),
+        Command::PlaceOrders(batch) => Ok(batch::place_orders(target, batch)),
+        Command::PutItem(put) => items::put(state, put),
+        Command::CreateItem(create) => items::create(state, create),
+        Command::PatchItem(patch) => items::patch(state, patch),
+        Command::DeleteItem(delete) => items::delete(state, delete),
+        Command::PutItems(import) => Ok(items::put_many(state, import)),
+        Command::ChangeStock(change) => stock::change(state, (change.item, change)),
+        Command::ChangeStockOfSku { sku, change } => match state.catalog.skus().get(sku.as_str()) {
+            Some(&id) => stock::change(state, (id, change)),
             None => Err(Rejection::UnknownSku { line: 0, sku: sku.as_str().into() }),
         },
-        Command::Restock => Ok(stock::restock(state, index, effects)),
+        Command::Restock => Ok(stock::restock(state)),
         Command::ChangeOrder(change) => {
-            order_change::change_order(state, index, (change, fetched), Sale::default, effects)
+            order_change::change_order(state, (change, fetched), Sale::default)
         }
         Command::CancelOrder(cancel) => {
             let changed = (cancel.into(), cancel.into());
-            change_as_before(state, index, changed, fetched, effects).map(|_| {
-                let newest = state.cancellations.get(state.cancellations.next() - 1);
+            change_as_before(state, changed, fetched).map(|_| {
+                let newest =
+                    state.orders.cancellations().get(state.orders.cancellations().next() - 1);
                 Outcome::Cancelled(Arc::clone(newest.expect("it was just added")))
             })
         }
         Command::AmendOrder(amend) => {
             let sale = Sale { metadata: amend.sold.clone(), ..Sale::default() };
-            change_as_before(state, index, (amend.into(), sale), fetched, effects)
+            change_as_before(state, (amend.into(), sale), fetched)
         }
         Command::ReturnUnits(request) => {
             let sale = Sale { sold: request.sold.clone(), ..Sale::default() };
-            change_as_before(state, index, (request.into(), sale), fetched, effects)
+            change_as_before(state, (request.into(), sale), fetched)
         }
         Command::ChangeReservationIf { id, version, change } => {
-            reservations::change_if(state, index, (*id, *version, change), effects)
+            reservations::change_if(state, (*id, *version, change))
         }
-        Command::Reserve(request) => reservations::reserve(state, index, request, effects),
-        Command::ReplaceLines(request) => cart::replace_lines(state, index, request, effects),
-        Command::ConfirmReservation { id } => reservations::confirm(state, index, *id, effects),
+        Command::Reserve(request) => reservations::reserve(state, request),
+        Command::ReplaceLines(request) => cart::replace_lines(state, request),
+        Command::ConfirmReservation { id } => reservations::confirm(state, *id),
         Command::ConfirmCharged(confirm) => {
-            reservations::confirm_charged(state, index, (confirm.id, confirm), effects)
+            reservations::confirm_charged(state, (confirm.id, confirm))
         }
-        Command::ReleaseReservation { id } => reservations::release(state, index, *id, effects),
-        Command::ExtendReservation { id, ttl_ms } => {
-            reservations::extend(state, index, (*id, *ttl_ms), effects)
-        }
-        Command::Erase(erase) => Ok(erase::erase(state, index, (erase, fetched), effects)),
+        Command::ReleaseReservation { id } => reservations::release(state, *id),
+        Command::ExtendReservation { id, ttl_ms } => reservations::extend(state, (*id, *ttl_ms)),
+        Command::Erase(erase) => Ok(erase::erase(state, (erase, fetched))),
         Command::ImportOrders(orders) => {
             let known = fetched.map_or(&[][..], |fetched| &fetched.imported);
-            Ok(past_orders::import(state, index, (orders, known), effects))
+            Ok(past_orders::import(state, (orders, known)))
         }
         Command::SetStockPolicy(policy) => {
-            state.stock_policy = *policy;
-            state.push_change(index, ChangeKind::Policy, 0, Event::Edited);
+            state.cluster.set_stock_policy(*policy);
+            state.push_change(ChangeKind::Policy, 0, Event::Edited);
             Ok(Outcome::PolicySet)
         }
-        Command::SetPolicy(policy) => set_policy(state, index, policy),
-        Command::SetPolicyIf { version, policy } => match state.policy_index {
-            Some(current) if current == *version => set_policy(state, index, policy),
+        Command::SetPolicy(policy) => set_policy(state, policy),
+        Command::SetPolicyIf { version, policy } => match state.policy_index() {
+            Some(current) if current == *version => set_policy(state, policy),
             current => Err(Rejection::VersionMismatch { current }),
         },
-        Command::SetCurrency(wanted) => currency::set(state, index, *wanted),
+        Command::SetCurrency(wanted) => currency::set(state, *wanted),
         Command::SetMaintenance(on) => {
-            state.maintenance = *on;
+            state.cluster.set_maintenance(*on);
             Ok(Outcome::MaintenanceSet(*on))
         }
-        Command::ChangeToken(change) => Arc::make_mut(&mut state.tokens)
-            .apply(change, state.log_time_ms)
-            .map(Outcome::TokenChanged),
+        Command::ChangeToken(change) => {
+            state.cluster.change_token(change, state.log_time_ms()).map(Outcome::TokenChanged)
+        }
         Command::ChangeRegistry(change) => {
-            Arc::make_mut(&mut state.registry).apply(change, index).map(Outcome::RegistryChanged)
+            state.cluster.change_registry(change, state.index()).map(Outcome::RegistryChanged)
         }
         Command::SkipNumbers { last_order, last_reservation } => {
-            let [order, reservation] =
-                [last_order, last_reservation].map(|id| SKIPPED_NUMBER_MAX.min(*id));
-            state.order_numbers.skip(state.orders.next(), order + 1);
-            state.reservation_count = state.reservation_count.max(reservation);
+            state.orders.skip_ids_up_to(SKIPPED_NUMBER_MAX.min(*last_order));
+            state.holds.skip_ids_up_to(SKIPPED_NUMBER_MAX.min(*last_reservation));
             Ok(Outcome::NumbersSkipped(()))
         }
         Command::Purge(()) => {
-            state.purge_index = Some(index);
+            state.cluster.start_purge(state.index());
             Ok(Outcome::PurgeStarted(()))
         }
         Command::Tick => Ok(Outcome::Ticked),
         Command::RaiseLevel(level) => {
-            if state.level < DATED_CLAIMS && *level >= DATED_CLAIMS {
-                idempotency::begin_dating(state, index);
+            if state.level() < DATED_CLAIMS && *level >= DATED_CLAIMS {
+                state.keys.begin_dating(state.index());
             }
-            if state.level < STOCK_AND_MONEY && *level >= STOCK_AND_MONEY {
+            if state.level() < STOCK_AND_MONEY && *level >= STOCK_AND_MONEY {
                 returns::open_journal(state);
             }
-            state.level = state.level.max(*level);
-            Ok(Outcome::Level(state.level))
+            state.cluster.raise_level(*level);
+            Ok(Outcome::Level(state.level()))
         }
         Command::ReserveNodeId { at_least } => {
-            let id = state.next_node_id.max(*at_least);
-            state.next_node_id = id.saturating_add(1);
-            Ok(Outcome::NodeId(id))
+            Ok(Outcome::NodeId(state.cluster.take_node_id(*at_least)))
         }
     };
     result.unwrap_or_else(Outcome::Rejected)
@@ -299,12 +271,10 @@ fn execute(
 /// outcomes that it always had.
 fn change_as_before(
     state: &mut State,
-    index: LogIndex,
     (change, sale): (ChangeOrder, Sale),
     fetched: Option<&Fetched>,
-    effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
-    match order_change::change_order(state, index, (&change, fetched), || sale, effects) {
+    match order_change::change_order(state, (&change, fetched), || sale) {
         Ok(_) => Ok(Outcome::Amended(change.order)),
         Err(Rejection::LineNotReturnable { order, item, requested, left, .. }) => {
             Err(Rejection::NotReturnable { order, item, requested, left })
@@ -313,11 +283,10 @@ fn change_as_before(
     }
 }
 
-fn set_policy(state: &mut State, index: LogIndex, policy: &Policy) -> Result<Outcome, Rejection> {
-    let currency = policy.currency.or(state.policy.currency);
+fn set_policy(state: &mut State, policy: &Policy) -> Result<Outcome, Rejection> {
+    let currency = policy.currency.or(state.policy().currency);
     currency::check_decimals(state, currency)?;
-    state.policy = Policy { currency, ..policy.clone() };
-    state.policy_index = Some(index);
-    state.push_change(index, ChangeKind::Policy, 0, Event::Edited);
+    state.cluster.set_policy(Policy { currency, ..policy.clone() }, state.index());
+    state.push_change(ChangeKind::Policy, 0, Event::Edited);
     Ok(Outcome::PolicySet)
 }

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use super::{
-    Effects, cancel, changing::Changing, customer_limits, fetch::Fetched, items::patched_metadata,
-    returns, ship,
+    cancel, changing::Changing, customer_limits, fetch::Fetched, items::patched_metadata, returns,
+    ship,
 };
 use crate::{
     model::{
-        ChangeKind, ChangeOrder, Event, LogIndex, Metadata, MetadataPatch, OrderChange, Outcome,
-        Rejection, Revision, Sale,
+        ChangeKind, ChangeOrder, Event, Metadata, MetadataPatch, OrderChange, Outcome, Rejection,
+        Revision, Sale,
     },
     state::{Owner, State},
 };
@@ -18,23 +18,21 @@ use crate::{
 /// Applies a change. `carried` has the facts of the sale if they were not fetched.
 pub(super) fn change_order(
     state: &mut State,
-    index: LogIndex,
     (request, fetched): (&ChangeOrder, Option<&Fetched>),
     carried: impl FnOnce() -> Sale,
-    effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let order = request.order;
     state.order_status(order).ok_or(Rejection::UnknownOrder { order })?;
     let sale = fetched.and_then(|fetched| fetched.order.as_ref()).map_or_else(carried, Sale::of);
     let cancelled = fetched.and_then(|fetched| fetched.cancellations.first());
     let unamended = cancelled.map_or(sale.sold.index, |cancellation| cancellation.index);
-    let amendment = state.amendment_of(order);
+    let amendment = state.orders.amendment_of(order);
     let current = amendment.index.max(unamended);
     if request.version.is_some_and(|version| version != current) {
         return Err(Rejection::VersionMismatch { current: Some(current) });
     }
-    let is_cancelled = state.cancelled.contains_key(&order);
-    let mut changing = Changing { state, effects, index, sale, amendment, is_cancelled };
+    let is_cancelled = state.orders.cancelled().contains_key(&order);
+    let mut changing = Changing { state, sale, amendment, is_cancelled };
     let event = match &request.change {
         OrderChange::Patch { label, metadata, customer, reference } => {
             let moved = customer.as_ref().and_then(Option::as_deref).map(|customer| {
@@ -43,10 +41,10 @@ pub(super) fn change_order(
             let moved = moved.transpose()?;
             let event = changing.patch([label, customer, reference], metadata.as_ref())?;
             if let Some(counts) = moved {
-                customer_limits::remove(changing.state, Owner::order(order), changing.effects);
-                counts.store(changing.state, Owner::order(order), changing.effects);
+                customer_limits::remove(changing.state, Owner::order(order));
+                counts.store(changing.state, Owner::order(order));
             } else if customer.is_some() {
-                customer_limits::remove_customer(changing.state, order, changing.effects);
+                customer_limits::remove_customer(changing.state, order);
             }
             event
         }
@@ -61,13 +59,13 @@ pub(super) fn change_order(
         }
     };
     if matches!(event, Some(Event::Cancelled | Event::Returned)) {
-        customer_limits::give_back(changing.state, order, &changing.sale, changing.effects);
+        customer_limits::give_back(changing.state, order, &changing.sale);
     }
     if let Some(event) = event {
-        state.push_change(index, ChangeKind::Order, order, event);
+        state.push_change(ChangeKind::Order, order, event);
     }
     // Read again, because returned units may have served this order, too.
-    let amendment = state.amendment_of(order);
+    let amendment = state.orders.amendment_of(order);
     let version = amendment.index.max(current);
     Ok(Outcome::OrderChanged(Arc::new(Revision::of(amendment, version))))
 }

@@ -3,8 +3,6 @@
 use std::sync::Arc;
 
 use super::{
-    Effects,
-    changing::put_amendment,
     customer_limits::{BatchCounts, Buyer, NewCounts},
     item_change::update_counts,
     refused_lines::RefusedLines,
@@ -12,9 +10,9 @@ use super::{
 use crate::{
     disk::level::STOCK_AND_MONEY,
     model::{
-        Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku,
-        LogIndex, Order, OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine,
-        RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes,
+        Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku, Order,
+        OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine, RefusedLine,
+        Rejection, SaleTerms, check_total, text_bytes, title_bytes,
     },
     state::{Owner, State},
 };
@@ -56,12 +54,11 @@ impl Shortfall {
     pub(super) fn sell(
         &mut self,
         state: &mut State,
-        (index, terms): (LogIndex, SaleTerms),
+        terms: SaleTerms,
         (id, units): (ItemId, u64),
-        effects: &mut Effects,
         release: impl FnOnce(&mut Item),
     ) {
-        update_counts(state, index, (id, Event::Sold), effects, |item| {
+        update_counts(state, (id, Event::Sold), |item| {
             release(item);
             let owed = item.sell(units, terms);
             if owed > 0 && terms.is_queued {
@@ -93,29 +90,24 @@ impl Shortfall {
 /// The terms of the next sale. Back-orders are not refused at the limit of open orders unless the
 /// policy commits stock: they are owed to no known order then.
 pub(super) fn sale_terms(state: &State) -> SaleTerms {
-    let (commits, has_level) = (state.stock_policy.commits, state.level >= STOCK_AND_MONEY);
+    let (commits, has_level) = (state.stock_policy().commits, state.level() >= STOCK_AND_MONEY);
     let is_queued = commits || has_level && !is_full(state);
     SaleTerms { commits, is_queued, spares_reserved: has_level }
 }
 
 fn is_full(state: &State) -> bool {
-    state.open_order_count() >= state.stock_policy.open_order_limit
+    state.open_order_count() >= state.stock_policy().open_order_limit
 }
 
-pub(super) fn place_order(
-    state: &mut State,
-    index: LogIndex,
-    order: &PlaceOrder,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
+pub(super) fn place_order(state: &mut State, order: &PlaceOrder) -> Result<Outcome, Rejection> {
     let plan = plan_order(state, order, None, Item::sellable)?;
     // Nothing is refused from here on.
-    let (mut shortfall, sale) = (Shortfall::default(), (index, sale_terms(state)));
+    let (mut shortfall, sale) = (Shortfall::default(), sale_terms(state));
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
-        shortfall.sell(state, sale, (line.item, line.quantity), effects, |_| ());
+        shortfall.sell(state, sale, (line.item, line.quantity), |_| ());
     }
     let backordered = shortfall.take(&plan.lines);
-    Ok(Outcome::Ordered(add_order(state, index, order, (plan, backordered), effects)))
+    Ok(Outcome::Ordered(add_order(state, order, (plan, backordered))))
 }
 
 /// Checks an order: its lines against the stock, and its amounts. `batch` has the counts of the
@@ -143,8 +135,8 @@ pub(super) fn plan(
     buyer: Buyer<'_>,
     sellable: impl Fn(&Item) -> u64,
 ) -> Result<Plan, Rejection> {
-    if state.stock_policy.commits && is_full(state) {
-        return Err(Rejection::TooManyOpenOrders { limit: state.stock_policy.open_order_limit });
+    if state.stock_policy().commits && is_full(state) {
+        return Err(Rejection::TooManyOpenOrders { limit: state.stock_policy().open_order_limit });
     }
     let mut refused = RefusedLines::default();
     let merged = merge_lines(state, lines, charges, sellable, &mut refused)?;
@@ -169,7 +161,7 @@ pub(super) fn plan(
         (Some(charges), Some(charged)) => Some(charge(state, &lines, charged, charges.order)?),
         _ => None,
     };
-    if state.level >= STOCK_AND_MONEY {
+    if state.level() >= STOCK_AND_MONEY {
         check_text_bytes(&lines)?;
     }
     Ok(Plan { lines, total_cents, charged, counts })
@@ -193,7 +185,7 @@ pub(super) fn charge(
     order: OrderCharge,
 ) -> Result<Box<Charged>, Rejection> {
     let charged = Charged::new(sold, lines, order)?;
-    if state.level >= STOCK_AND_MONEY {
+    if state.level() >= STOCK_AND_MONEY {
         charged.check_tax(sold)?;
     }
     Ok(Box::new(charged))
@@ -202,13 +194,11 @@ pub(super) fn charge(
 /// Adds a planned order and returns its number.
 pub(super) fn add_order(
     state: &mut State,
-    index: LogIndex,
     order: &PlaceOrder,
     (plan, backordered): (Plan, Option<Box<[u64]>>),
-    effects: &mut Effects,
 ) -> OrderId {
     let id = state.next_order_number();
-    plan.counts.store(state, Owner::order(id), effects);
+    plan.counts.store(state, Owner::order(id));
     push_order(
         state,
         Order {
@@ -217,28 +207,27 @@ pub(super) fn add_order(
             lines: plan.lines,
             customer: order.customer.as_deref().map(Arc::from),
             reference: order.reference.as_deref().map(Arc::from),
-            index,
-            placed_ms: state.log_time_ms,
+            index: state.index(),
+            placed_ms: state.log_time_ms(),
             reservation: None,
             charged: plan.charged,
-            currency: state.policy.currency,
+            currency: state.policy().currency,
             metadata: order.metadata.clone(),
-            commits: state.stock_policy.commits,
+            commits: state.stock_policy().commits,
             backordered,
             imported: None,
         },
-        effects,
     );
     id
 }
 
-pub(super) fn push_order(state: &mut State, order: Order, effects: &mut Effects) {
-    state.push_change(order.index, ChangeKind::Order, order.id, Event::Placed);
+pub(super) fn push_order(state: &mut State, order: Order) {
+    state.push_change(ChangeKind::Order, order.id, Event::Placed);
     if let Some(amendment) = Amendment::of_sale(&order) {
-        put_amendment(state, order.index, amendment, effects);
+        state.amend(amendment);
     }
-    state.title_bytes = state.title_bytes.wrapping_add(title_bytes(&order.lines));
-    state.push_order(Arc::new(order));
+    let bytes = title_bytes(&order.lines);
+    state.orders.push(Arc::new(order), bytes);
 }
 
 /// The lines of an order. Those of the same item are merged, unless they are to stay apart.
@@ -284,7 +273,7 @@ fn merge_lines(
                     Some(earlier) => earlier.available.saturating_sub(earlier.sum.quantity),
                     None => sellable(item),
                 };
-                let sku = item.sku.as_ref().filter(|_| state.level >= STOCK_AND_MONEY);
+                let sku = item.sku.as_ref().filter(|_| state.level() >= STOCK_AND_MONEY);
                 let sum = OrderLine {
                     item: item.id,
                     title: item.title.clone(),
@@ -310,8 +299,8 @@ fn find_item<'a>(
     line: u32,
     requested: &PlaceOrderLine,
 ) -> Result<Option<&'a Arc<Item>>, Rejection> {
-    let Some(sku) = &requested.sku else { return Ok(state.items.get(&requested.item)) };
-    match state.skus.get(sku.as_str()).and_then(|id| state.items.get(id)) {
+    let Some(sku) = &requested.sku else { return Ok(state.item(requested.item)) };
+    match state.catalog.skus().get(sku.as_str()).and_then(|id| state.item(*id)) {
         Some(item) => Ok(Some(item)),
         None => Err(Rejection::UnknownSku { line, sku: sku.as_str().into() }),
     }

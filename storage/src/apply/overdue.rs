@@ -26,15 +26,15 @@ impl OverdueIndex {
     /// Removes the oldest overdue reservation with an item. The caller expires it.
     pub(crate) fn take(&mut self, state: &State, item: ItemId) -> Option<ReservationId> {
         let from = self.read_up_to.map_or(Bound::Unbounded, Bound::Excluded);
-        let unread = state.expiries.range((from, Bound::Unbounded));
-        for &(due, id) in unread.take_while(|(due, _)| *due <= state.log_time_ms) {
-            for line in state.reservations.get(&id).into_iter().flat_map(|row| &row.lines) {
+        let unread = state.holds.expiries().range((from, Bound::Unbounded));
+        for &(due, id) in unread.take_while(|(due, _)| *due <= state.log_time_ms()) {
+            for line in state.holds.all().get(&id).into_iter().flat_map(|row| &row.lines) {
                 self.by_item.entry(line.item).or_default().push_back(id);
             }
             self.read_up_to = Some((due, id));
         }
         let ids = self.by_item.get_mut(&item)?;
-        let is_held = |id: &_| state.reservations.get(id).is_some_and(|row| row.ended.is_none());
+        let is_held = |id: &_| state.holds.all().get(id).is_some_and(|row| row.ended.is_none());
         std::iter::from_fn(|| ids.pop_front()).find(is_held)
     }
 

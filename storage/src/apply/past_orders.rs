@@ -11,7 +11,7 @@ use self::{
     overlap::{Missing, ZoneShifts},
     search::Matches,
 };
-use super::{Effects, IMPORT_REFUSALS_MAX, changing::put_amendment, orders};
+use super::{IMPORT_REFUSALS_MAX, orders};
 use crate::{
     model::{
         Amendment, Cancellation, ChangeKind, ChargedLine, EntryKind, Event, Imported, ImportedKind,
@@ -37,26 +37,21 @@ pub(crate) struct Stamp {
     pub(crate) at_ms: LogTimeMs,
 }
 
-pub(super) fn import(
-    state: &mut State,
-    index: LogIndex,
-    (orders, known): (&[PastOrder], &[Known]),
-    effects: &mut Effects,
-) -> Outcome {
-    let (planned, outcome) =
-        plan_import(state, Stamp { index, at_ms: state.log_time_ms }, orders, known);
+pub(super) fn import(state: &mut State, (orders, known): (&[PastOrder], &[Known])) -> Outcome {
+    let stamp = Stamp { index: state.index(), at_ms: state.log_time_ms() };
+    let (planned, outcome) = plan_import(state, stamp, orders, known);
     for Planned { order, amendment, cancellation } in planned {
-        state.push_change(index, ChangeKind::Order, order.id, Event::Imported);
+        state.push_change(ChangeKind::Order, order.id, Event::Imported);
         if amendment != (Amendment { order: order.id, ..Amendment::default() }) {
-            put_amendment(state, index, amendment, effects);
+            state.amend(amendment);
         }
         if let Some(cancellation) = cancellation {
-            state.push_cancellation(Arc::new(cancellation));
+            state.orders.push_cancellation(Arc::new(cancellation));
         }
         // These lines share no texts, and arrive faster than those of sales.
         let bytes = order.lines.iter().map(|line| size_of::<OrderLine>() + text_bytes(line));
-        state.title_bytes = bytes.fold(state.title_bytes, usize::wrapping_add);
-        state.push_order(order);
+        let bytes = bytes.sum();
+        state.orders.push(order, bytes);
     }
     Outcome::OrdersImported(Arc::new(outcome))
 }
@@ -71,7 +66,7 @@ pub(crate) fn plan_import(
     let shifts = ZoneShifts::of(orders.iter().zip(rows));
     let mut matches = Matches::new(orders, known.to_vec());
     let mut outcome = OrdersImported { first: state.next_order_number(), ..Default::default() };
-    outcome.sums = (state.level >= OVERLAPPING_IMPORTS).then(Vec::new);
+    outcome.sums = (state.level() >= OVERLAPPING_IMPORTS).then(Vec::new);
     let mut planned = Vec::with_capacity(orders.len());
     for (position, past) in (0u32..).zip(orders) {
         let id = outcome.first + u64::from(outcome.created);
@@ -238,7 +233,7 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
         index: stamp.index,
         placed_ms: stamp.at_ms,
         reservation: None,
-        currency: past.currency.or(state.policy.currency),
+        currency: past.currency.or(state.policy().currency),
         metadata: past.metadata.clone(),
         commits: false,
         backordered: None,
@@ -253,10 +248,10 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
 fn line(state: &State, past: &PastLine) -> OrderLine {
     let sku = past.sku.as_deref();
     let is_other =
-        |id: &u64| sku.is_some() && state.items.get(id).is_some_and(|item| item.sku.is_some());
-    let id = sku.and_then(|sku| state.skus.get(sku).copied());
+        |id: &u64| sku.is_some() && state.item(*id).is_some_and(|item| item.sku.is_some());
+    let id = sku.and_then(|sku| state.catalog.skus().get(sku).copied());
     let id = id.or(past.item.filter(|id| !is_other(id)));
-    let item = id.and_then(|id| state.items.get(&id));
+    let item = id.and_then(|id| state.item(id));
     let title = match (past.title.as_deref(), item) {
         (Some(title), Some(item)) if title == &*item.title => Arc::clone(&item.title),
         (Some(title), _) => title.into(),

@@ -20,7 +20,7 @@ pub(super) struct RefusedLines(Vec<RefusedLine>);
 impl RefusedLines {
     /// Adds a line. Below [`LEVEL`], the first one refuses the order at once.
     pub(super) fn add(&mut self, state: &State, line: RefusedLine) -> Result<(), Rejection> {
-        if state.level < LEVEL {
+        if state.level() < LEVEL {
             return Err(line.into());
         }
         if self.0.len() < REFUSED_LINES_MAX {

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::{
-    Effects,
     changing::find_line,
     customer_limits::{self, Buyer},
     item_change::{update_counts, update_item},
@@ -19,14 +18,9 @@ use crate::{
     state::{Owner, State},
 };
 
-pub(super) fn reserve(
-    state: &mut State,
-    index: LogIndex,
-    request: &Reserve,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
+pub(super) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, Rejection> {
     check_ttl(state, request.ttl_ms)?;
-    let limit = state.policy.reservation_limit;
+    let limit = state.policy().reservation_limit;
     if state.held_count() >= limit {
         return Err(Rejection::TooManyReservations { limit });
     }
@@ -36,44 +30,39 @@ pub(super) fn reserve(
     let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, Item::sellable)?;
     // Nothing is refused from here on.
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
-        hold_units(state, index, (line.item, line.quantity), effects);
+        hold_units(state, (line.item, line.quantity));
     }
-    state.reservation_count += 1;
-    plan.counts.store(state, Owner::reservation(state.reservation_count), effects);
+    let id = state.holds.take_id();
+    plan.counts.store(state, Owner::reservation(id));
     let reservation = Reservation {
-        id: state.reservation_count,
+        id,
         total_cents: plan.total_cents,
         lines: plan.lines,
         status: ReservationStatus::Held,
         customer: request.customer.as_deref().map(Arc::from),
         reference: request.reference.as_deref().map(Arc::from),
-        index,
-        created_ms: state.log_time_ms,
+        index: state.index(),
+        created_ms: state.log_time_ms(),
         expires_ms,
         ended: None,
-        currency: state.policy.currency,
+        currency: state.policy().currency,
         metadata: request.metadata.clone(),
         changed: None,
     };
-    let reservation = put(state, index, reservation, Event::Reserved, effects);
+    let reservation = put(state, reservation, Event::Reserved);
     Ok(Outcome::Reservation(reservation))
 }
 
 /// Reserves units that a plan has found.
-pub(super) fn hold_units(
-    state: &mut State,
-    index: LogIndex,
-    (id, units): (ItemId, u64),
-    effects: &mut Effects,
-) {
-    update_counts(state, index, (id, Event::Reserved), effects, |item| {
+pub(super) fn hold_units(state: &mut State, (id, units): (ItemId, u64)) {
+    update_counts(state, (id, Event::Reserved), |item| {
         item.reserve(units).expect("availability was checked in the plan");
     });
 }
 
 /// Refuses a longer duration than the policy allows.
 fn check_ttl(state: &State, ttl_ms: u64) -> Result<(), Rejection> {
-    let max_ms = state.policy.reservation_ttl_max_ms;
+    let max_ms = state.policy().reservation_ttl_max_ms;
     match ttl_ms <= max_ms {
         true => Ok(()),
         false => Err(Rejection::TtlTooLong { ttl_ms, max_ms }),
@@ -83,23 +72,19 @@ fn check_ttl(state: &State, ttl_ms: u64) -> Result<(), Rejection> {
 /// The log time at which a reservation expires that lasts for this time from now on.
 fn expiry(state: &State, ttl_ms: u64) -> Result<LogTimeMs, Rejection> {
     // At least 1 ms: a reservation that expires at once would still be held until the next entry.
-    state.log_time_ms.checked_add(ttl_ms.max(1)).ok_or(Rejection::Overflow)
+    state.log_time_ms().checked_add(ttl_ms.max(1)).ok_or(Rejection::Overflow)
 }
 
 /// Changes a reservation if it has a version.
 pub(super) fn change_if(
     state: &mut State,
-    index: LogIndex,
     (id, version, change): (ReservationId, LogIndex, &ReservationChange),
-    effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     check_version(state, id, version)?;
     match change {
-        ReservationChange::Confirm(request) => {
-            confirm_charged(state, index, (id, request), effects)
-        }
-        ReservationChange::Extend { ttl_ms } => extend(state, index, (id, *ttl_ms), effects),
-        ReservationChange::Release => release(state, index, id, effects),
+        ReservationChange::Confirm(request) => confirm_charged(state, (id, request)),
+        ReservationChange::Extend { ttl_ms } => extend(state, (id, *ttl_ms)),
+        ReservationChange::Release => release(state, id),
     }
 }
 
@@ -109,7 +94,7 @@ pub(super) fn check_version(
     id: ReservationId,
     version: LogIndex,
 ) -> Result<(), Rejection> {
-    let current = state.reservations.get(&id).map(|row| row.version());
+    let current = state.holds.all().get(&id).map(|row| row.version());
     match current.is_some_and(|current| current != version) {
         true => Err(Rejection::VersionMismatch { current }),
         false => Ok(()),
@@ -119,9 +104,7 @@ pub(super) fn check_version(
 /// Prolongs a reservation. It never expires earlier than before.
 pub(super) fn extend(
     state: &mut State,
-    index: LogIndex,
     (id, ttl_ms): (ReservationId, u64),
-    effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     check_ttl(state, ttl_ms)?;
     let held = find_held(state, id)?;
@@ -129,29 +112,22 @@ pub(super) fn extend(
     if expires_ms <= held.expires_ms {
         return Ok(Outcome::Reservation(held));
     }
-    let changed = Some(index);
+    let changed = Some(state.index());
     let extended = Reservation { expires_ms, changed, ..Reservation::clone(&held) };
-    let extended = put(state, index, extended, Event::Extended, effects);
+    let extended = put(state, extended, Event::Extended);
     Ok(Outcome::Reservation(extended))
 }
 
 /// Sells the reserved units at the prices of the reservation.
-pub(super) fn confirm(
-    state: &mut State,
-    index: LogIndex,
-    id: ReservationId,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
+pub(super) fn confirm(state: &mut State, id: ReservationId) -> Result<Outcome, Rejection> {
     let held = find_held(state, id)?;
-    sell(state, index, &held, Confirmation::default(), effects).map(Outcome::Ordered)
+    sell(state, &held, Confirmation::default()).map(Outcome::Ordered)
 }
 
 /// Sells the reserved units for amounts that the shop gives.
 pub(super) fn confirm_charged(
     state: &mut State,
-    index: LogIndex,
     (id, request): (ReservationId, &ConfirmCharged),
-    effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let held = find_held(state, id)?;
     let confirmation = Confirmation {
@@ -159,7 +135,7 @@ pub(super) fn confirm_charged(
         customer: request.customer.as_deref().map(Arc::from),
         reference: request.reference.as_deref().map(Arc::from),
     };
-    sell(state, index, &held, confirmation, effects).map(Outcome::Ordered)
+    sell(state, &held, confirmation).map(Outcome::Ordered)
 }
 
 /// The parts of an order that are not those of its reservation.
@@ -203,10 +179,8 @@ fn charge(
 /// Turns a reservation into an order, and returns the order's number.
 fn sell(
     state: &mut State,
-    index: LogIndex,
     held: &Reservation,
     Confirmation { charged, customer, reference }: Confirmation,
-    effects: &mut Effects,
 ) -> Result<OrderId, Rejection> {
     let customer = customer.or_else(|| held.customer.clone());
     let counts = customer_limits::plan_confirmation(state, held, customer.as_deref())?;
@@ -216,10 +190,10 @@ fn sell(
     // A back-order that was reserved is sold, even if the limit is lower now.
     for line in held.lines.iter().filter(|line| !line.is_untracked) {
         let units = (line.item, line.quantity);
-        shortfall.sell(state, (index, terms), units, effects, |item| release_units(item, units.1));
+        shortfall.sell(state, terms, units, |item| release_units(item, units.1));
     }
     let order = state.next_order_number();
-    counts.store(state, Owner::order(order), effects);
+    counts.store(state, Owner::order(order));
     push_order(
         state,
         Order {
@@ -228,8 +202,8 @@ fn sell(
             total_cents: held.total_cents,
             customer,
             reference: reference.or_else(|| held.reference.clone()),
-            index,
-            placed_ms: state.log_time_ms,
+            index: state.index(),
+            placed_ms: state.log_time_ms(),
             reservation: Some(held.id),
             charged,
             currency: held.currency,
@@ -238,52 +212,40 @@ fn sell(
             backordered: shortfall.take(&held.lines),
             imported: None,
         },
-        effects,
     );
-    finish(state, index, held, ReservationStatus::Confirmed(order), effects);
+    finish(state, held, ReservationStatus::Confirmed(order));
     Ok(order)
 }
 
 /// Releases the reserved units.
-pub(super) fn release(
-    state: &mut State,
-    index: LogIndex,
-    id: ReservationId,
-    effects: &mut Effects,
-) -> Result<Outcome, Rejection> {
+pub(super) fn release(state: &mut State, id: ReservationId) -> Result<Outcome, Rejection> {
     let held = find_held(state, id)?;
-    free_lines(state, index, &held.lines, Event::Released, effects);
-    Ok(Outcome::Reservation(finish(state, index, &held, ReservationStatus::Released, effects)))
+    free_lines(state, &held.lines, Event::Released);
+    Ok(Outcome::Reservation(finish(state, &held, ReservationStatus::Released)))
 }
 
 /// Ends a held reservation as expired. Returns the number of its lines.
-pub(super) fn expire(
-    state: &mut State,
-    index: LogIndex,
-    id: ReservationId,
-    effects: &mut Effects,
-) -> usize {
+pub(super) fn expire(state: &mut State, id: ReservationId) -> usize {
     let held = find_held(state, id).expect("expiries are derived from the reservations");
-    free_lines(state, index, &held.lines, Event::Expired, effects);
-    finish(state, index, &held, ReservationStatus::Expired, effects);
+    free_lines(state, &held.lines, Event::Expired);
+    finish(state, &held, ReservationStatus::Expired);
     held.lines.len()
 }
 
 /// Prunes ended reservations over the limit, the earliest ended first.
-pub(super) fn prune(state: &mut State, at_most: u64, effects: &mut Effects) {
+pub(super) fn prune(state: &mut State, at_most: u64) {
     for _ in 0..at_most {
-        if state.ended.len() as u64 <= state.policy.reservation_history {
+        if state.holds.ended().len() as u64 <= state.policy().reservation_history {
             return;
         }
-        let Some(&(_, id)) = state.ended.get_min() else { return };
-        state.remove_reservation(id);
-        effects.reservations.push(id);
+        let Some(&(_, id)) = state.holds.ended().get_min() else { return };
+        state.holds.remove(id);
     }
 }
 
 /// The reservation with this number, if it is held.
 pub(super) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservation>, Rejection> {
-    let found = state.reservations.get(&id).cloned();
+    let found = state.holds.all().get(&id).cloned();
     let found = found.ok_or(Rejection::UnknownReservation { reservation: id })?;
     match found.status {
         ReservationStatus::Held => Ok(found),
@@ -295,71 +257,44 @@ pub(super) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservat
     }
 }
 
-fn free_lines(
-    state: &mut State,
-    index: LogIndex,
-    lines: &[OrderLine],
-    event: Event,
-    effects: &mut Effects,
-) {
+fn free_lines(state: &mut State, lines: &[OrderLine], event: Event) {
     for line in lines.iter().filter(|line| !line.is_untracked) {
-        free_units(state, index, (line.item, line.quantity), event, effects);
+        free_units(state, (line.item, line.quantity), event);
     }
 }
 
 /// Frees reserved units: for waiting orders first.
-pub(super) fn free_units(
-    state: &mut State,
-    index: LogIndex,
-    (id, units): (ItemId, u64),
-    event: Event,
-    effects: &mut Effects,
-) {
+pub(super) fn free_units(state: &mut State, (id, units): (ItemId, u64), event: Event) {
     // The item exists, because an item with reserved units cannot be deleted.
-    let Some(owing) = state.items.get(&id).filter(|item| item.owed > 0) else {
-        return update_counts(state, index, (id, event), effects, |item| {
-            release_units(item, units)
-        });
+    let Some(owing) = state.item(id).filter(|item| item.owed > 0) else {
+        return update_counts(state, (id, event), |item| release_units(item, units));
     };
     let mut item = Item::clone(owing);
     release_units(&mut item, units);
     item.deliver_available();
-    update_item(state, index, (item, event), effects);
+    update_item(state, (item, event));
 }
 
 fn release_units(item: &mut Item, units: u64) {
     item.release(units).expect("the units are reserved while it is held");
 }
 
-fn finish(
-    state: &mut State,
-    index: LogIndex,
-    held: &Reservation,
-    status: ReservationStatus,
-    effects: &mut Effects,
-) -> Arc<Reservation> {
+fn finish(state: &mut State, held: &Reservation, status: ReservationStatus) -> Arc<Reservation> {
     let event = match status {
         ReservationStatus::Held => Event::Edited,
         ReservationStatus::Confirmed(_) => Event::Confirmed,
         ReservationStatus::Released => Event::Released,
         ReservationStatus::Expired => Event::Expired,
     };
-    customer_limits::remove(state, Owner::reservation(held.id), effects);
-    let ended = Some((index, state.log_time_ms));
-    put(state, index, Reservation { status, ended, ..held.clone() }, event, effects)
+    customer_limits::remove(state, Owner::reservation(held.id));
+    let ended = Some((state.index(), state.log_time_ms()));
+    put(state, Reservation { status, ended, ..held.clone() }, event)
 }
 
 /// Stores a new or changed reservation.
-pub(super) fn put(
-    state: &mut State,
-    index: LogIndex,
-    reservation: Reservation,
-    event: Event,
-    effects: &mut Effects,
-) -> Arc<Reservation> {
-    state.push_change(index, ChangeKind::Reservation, reservation.id, event);
-    effects.reservations.push(reservation.id);
+pub(super) fn put(state: &mut State, reservation: Reservation, event: Event) -> Arc<Reservation> {
+    state.push_change(ChangeKind::Reservation, reservation.id, event);
     let reservation = Arc::new(reservation);
-    state.put_reservation(reservation.clone());
+    state.holds.put(&reservation);
     reservation
 }

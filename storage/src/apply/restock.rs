@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{changing::Changing, item_change::update_item};
+use super::item_change::update_item;
 use crate::{
     model::{Event, Item, ItemId, LedgerRow, LogIndex, OrderId, Rejection, StockReason},
     state::State,
@@ -30,7 +30,7 @@ impl Restocked {
         id: ItemId,
         units: u64,
     ) -> Result<Option<&mut Item>, Rejection> {
-        let sold = state.items.get(&id).filter(|item| item.created_index <= self.placed_index);
+        let sold = state.item(id).filter(|item| item.created_index <= self.placed_index);
         let Some(sold) = sold else { return Ok(None) };
         let place = *self.places.entry(id).or_insert_with(|| {
             self.items.push((Item::clone(sold), 0));
@@ -42,16 +42,15 @@ impl Restocked {
     }
 
     /// Stores the items and their ledger rows. Units that are not `sellable` are written off.
-    pub(super) fn store(self, changing: &mut Changing<'_>, reason: StockReason, is_sellable: bool) {
-        let Changing { state, index, effects, .. } = changing;
-        let (index, at_ms, order) = (*index, state.log_time_ms, Some(self.order));
+    pub(super) fn store(self, state: &mut State, reason: StockReason, is_sellable: bool) {
+        let (index, at_ms, order) = (state.index(), state.log_time_ms(), Some(self.order));
         let event =
             if reason == StockReason::Cancelled { Event::Cancelled } else { Event::Returned };
         for (item, units) in self.items {
             let rows = [(units, reason), (-units, StockReason::Damaged)];
             for (delta, reason) in rows.into_iter().take(if is_sellable { 1 } else { 2 }) {
                 let (item, reference) = (item.id, None);
-                state.push_ledger(LedgerRow {
+                state.catalog.push_ledger(LedgerRow {
                     item,
                     delta,
                     reason,
@@ -61,7 +60,7 @@ impl Restocked {
                     order,
                 });
             }
-            update_item(state, index, (item, event), effects);
+            update_item(state, (item, event));
         }
     }
 }

@@ -31,7 +31,7 @@ pub(super) fn take_back(
     reason: Option<&str>,
 ) -> Result<Event, Rejection> {
     let (order, is_cancelled) = (changing.amendment.order, changing.is_cancelled);
-    let has_books = changing.state.level >= STOCK_AND_MONEY;
+    let has_books = changing.state.level() >= STOCK_AND_MONEY;
     // After a cancellation, the customer has only the units of shipments.
     if is_cancelled && !(has_books && named.is_empty()) && changing.amendment.shipments.is_empty() {
         return Err(WrongState::OrderCancelled { order }.into());
@@ -52,19 +52,24 @@ pub(super) fn take_back(
         restocked: restock,
         refund_cents: refund.cents,
         reason: reason.map(Arc::from),
-        index: changing.index,
-        at_ms: changing.state.log_time_ms,
+        index: changing.state.index(),
+        at_ms: changing.state.log_time_ms(),
         positions: positions.filter(|_| has_books).collect(),
         tax_cents: has_books.then_some(refund.tax_cents),
         not_restocked: if has_books && restock { not_restocked } else { Vec::new() },
     };
     if has_books {
         let number = u32::try_from(changing.amendment.returns.len() + 1).expect("it is limited");
-        changing.state.push_refund(RefundRow::of(order, number, &one, changing.sale.currency()));
+        changing.state.orders.push_refund(RefundRow::of(
+            order,
+            number,
+            &one,
+            changing.sale.currency(),
+        ));
     }
     changing.amendment.returns.push(one);
     changing.store();
-    restocked.store(changing, StockReason::Returned, restock);
+    restocked.store(changing.state, StockReason::Returned, restock);
     Ok(if lines.is_empty() { Event::Refunded } else { Event::Returned })
 }
 
@@ -150,12 +155,12 @@ fn move_units(
 /// Adds the returns from before the journal to it. All amendments are still in memory.
 pub(super) fn open_journal(state: &mut State) {
     let mut rows = Vec::new();
-    for amendment in state.amendments.range(..) {
+    for amendment in state.orders.amendments().range(..) {
         let numbered = (1..).zip(&amendment.returns);
         rows.extend(
             numbered.map(|(number, one)| RefundRow::of(amendment.order, number, one, None)),
         );
     }
     rows.sort_unstable_by_key(|row| row.index);
-    rows.into_iter().for_each(|row| state.push_refund(row));
+    rows.into_iter().for_each(|row| state.orders.push_refund(row));
 }

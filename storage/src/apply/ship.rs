@@ -56,12 +56,12 @@ pub(super) fn ship(
         return Err(WrongState::TooManyShipments { order }.into());
     }
     // Nothing is refused from here on.
-    let (index, at_ms) = (changing.index, changing.state.log_time_ms);
+    let (index, at_ms) = (changing.state.index(), changing.state.log_time_ms());
     let reference = reference.map(Arc::from);
     changing.amendment.shipments.push(Shipment { lines, reference, index, at_ms });
     changing.store();
     for (id, units) in items {
-        update_counts(changing.state, index, (id, Event::Shipped), changing.effects, |item| {
+        update_counts(changing.state, (id, Event::Shipped), |item| {
             item.allocated -= units;
         });
     }

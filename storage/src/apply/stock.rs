@@ -3,15 +3,13 @@
 use std::sync::Arc;
 
 use super::{
-    Effects,
     allocation::withdraw,
     item_change::{check, existing, update_item},
 };
 use crate::{
     disk::{Level, level::STOCK_AND_MONEY},
     model::{
-        ChangeStock, Event, Item, ItemId, LedgerRow, LogIndex, Outcome, Rejection, StockChange,
-        StockReason,
+        ChangeStock, Event, Item, ItemId, LedgerRow, Outcome, Rejection, StockChange, StockReason,
     },
     state::State,
 };
@@ -52,7 +50,7 @@ impl StockMove {
         if reason == StockReason::Restock {
             delta += i128::from(item.allocated);
         }
-        if delta != 0 && (reason == StockReason::Restock || state.level < STOCK_AND_MONEY) {
+        if delta != 0 && (reason == StockReason::Restock || state.level() < STOCK_AND_MONEY) {
             delta += i128::from(item.owed);
         }
         let delta = i64::try_from(delta).map_err(|_| Rejection::Overflow)?;
@@ -60,13 +58,7 @@ impl StockMove {
     }
 
     /// Changes an item that is not stored yet, and adds the ledger row: both or neither.
-    pub(super) fn apply(
-        self,
-        state: &mut State,
-        index: LogIndex,
-        item: &mut Item,
-        effects: &mut Effects,
-    ) -> Result<(), Rejection> {
+    pub(super) fn apply(self, state: &mut State, item: &mut Item) -> Result<(), Rejection> {
         let Self { delta, shortage, reason, reference } = self;
         let units = delta.unsigned_abs();
         let is_count = shortage == Shortage::Owed;
@@ -83,15 +75,23 @@ impl StockMove {
                 requested: units,
             })?;
             if sold > 0 {
-                withdraw(state, index, item, sold, effects);
+                withdraw(state, item, sold);
             }
         }
         if is_count {
             item.reserve_counted(reserved);
         }
         if delta != 0 {
-            let (item, at_ms, order) = (item.id, state.log_time_ms, None);
-            state.push_ledger(LedgerRow { item, delta, reason, reference, index, at_ms, order });
+            let (item, index, at_ms, order) = (item.id, state.index(), state.log_time_ms(), None);
+            state.catalog.push_ledger(LedgerRow {
+                item,
+                delta,
+                reason,
+                reference,
+                index,
+                at_ms,
+                order,
+            });
         }
         Ok(())
     }
@@ -99,9 +99,7 @@ impl StockMove {
 
 pub(super) fn change(
     state: &mut State,
-    index: LogIndex,
     (id, request): (ItemId, &ChangeStock),
-    effects: &mut Effects,
 ) -> Result<Outcome, Rejection> {
     let mut item = Arc::unwrap_or_clone(existing(state, id)?);
     check(request.precondition, Some(&item))?;
@@ -111,25 +109,25 @@ pub(super) fn change(
             StockMove { delta, shortage: Shortage::Refused, reason, reference }
         }
         StockChange::Set(units) => {
-            let is_true = state.level >= SHORT_COUNT_LEVEL;
+            let is_true = state.level() >= SHORT_COUNT_LEVEL;
             let shortage = if is_true { Shortage::Owed } else { Shortage::Refused };
             StockMove { reference, ..StockMove::count(state, &item, units, shortage, reason)? }
         }
     };
-    change.apply(state, index, &mut item, effects)?;
-    Ok(Outcome::Item(update_item(state, index, (item, Event::StockChanged), effects)))
+    change.apply(state, &mut item)?;
+    Ok(Outcome::Item(update_item(state, (item, Event::StockChanged))))
 }
 
-pub(super) fn restock(state: &mut State, index: LogIndex, effects: &mut Effects) -> Outcome {
-    let quantity = state.policy.restock_quantity;
+pub(super) fn restock(state: &mut State) -> Outcome {
+    let quantity = state.policy().restock_quantity;
     let mut restocked = 0;
-    for id in state.sold_out.clone() {
+    for id in state.catalog.sold_out().clone() {
         let Ok(mut item) = existing(state, id).map(Arc::unwrap_or_clone) else { continue };
         let change =
             StockMove::count(state, &item, quantity, Shortage::Refused, StockReason::Restock);
         // Skips only an item whose counters would overflow.
-        if change.and_then(|change| change.apply(state, index, &mut item, effects)).is_ok() {
-            update_item(state, index, (item, Event::StockChanged), effects);
+        if change.and_then(|change| change.apply(state, &mut item)).is_ok() {
+            update_item(state, (item, Event::StockChanged));
             restocked += 1;
         }
     }

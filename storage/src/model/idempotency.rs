@@ -8,7 +8,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{KeyHash, LogIndex, LogTimeMs, Outcome, RecordKind, record_hash};
+use super::{KeyHash, LogIndex, LogTimeMs, Outcome};
 use crate::disk::{Level, codec};
 
 /// The feature level from which claims have [`since`](crate::model::KeyClaim::since) and
@@ -30,13 +30,6 @@ pub struct KeyRecord {
     pub index: LogIndex,
     /// Log time of the request. The retention period starts here.
     pub at_ms: LogTimeMs,
-}
-
-impl KeyRecord {
-    /// Its share of the state hash.
-    pub(crate) fn hash(&self) -> u128 {
-        record_hash(RecordKind::Key, self)
-    }
 }
 
 /// The origin of a key. A key has records in one pool only.

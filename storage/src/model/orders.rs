@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Charged, Currency, Imported, ImportedKind, LogIndex, LogTimeMs, Metadata, Money, OrderId,
-    OrderLine, RecordKind, ReservationId, record_hash,
+    OrderLine, ReservationId,
 };
-use crate::disk::{Since, draft};
+use crate::disk::Since;
 
 /// The status of an order. It is derived from the cancellations, because an order's record never
 /// changes.
@@ -91,15 +91,6 @@ impl Order {
             ImportedKind::CreditNote => true,
             ImportedKind::Draft => self.paid_cents() == 0 && !imported.refunds.is_empty(),
         })
-    }
-
-    /// Its share of the state hash. An order keeps the hash with which it was stored.
-    pub(crate) fn hash(&self) -> u128 {
-        let hash = || record_hash(RecordKind::Order, self);
-        match &self.imported {
-            Some(imported) if imported.is_draft() => draft::with(9, hash),
-            _ => hash(),
-        }
     }
 
     /// The total that the customer pays, in cents.

@@ -5,7 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::disk::{Since, codec};
+use super::{Amendment, Cancellation, Item, KeyRecord, LedgerRow, Order, RefundRow, Reservation};
+use crate::disk::{Since, codec, draft};
 
 /// The sums for each kind of record. Equal on every replica at the same log index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -78,4 +79,54 @@ pub(crate) enum RecordKind {
 /// The hash of one record.
 pub(crate) fn record_hash<T: Serialize>(kind: RecordKind, record: &T) -> u128 {
     codec::hash_of(kind as u8, record)
+}
+
+/// A record that has a share in the state hash.
+pub(crate) trait Hashed: Serialize + Sized {
+    const KIND: RecordKind;
+
+    fn hash(&self) -> u128 {
+        record_hash(Self::KIND, self)
+    }
+}
+
+impl Hashed for Order {
+    const KIND: RecordKind = RecordKind::Order;
+
+    /// An order keeps the hash with which it was stored.
+    fn hash(&self) -> u128 {
+        let hash = || record_hash(Self::KIND, self);
+        match &self.imported {
+            Some(imported) if imported.is_draft() => draft::with(9, hash),
+            _ => hash(),
+        }
+    }
+}
+
+impl Hashed for Item {
+    const KIND: RecordKind = RecordKind::Item;
+}
+
+impl Hashed for LedgerRow {
+    const KIND: RecordKind = RecordKind::Ledger;
+}
+
+impl Hashed for Reservation {
+    const KIND: RecordKind = RecordKind::Reservation;
+}
+
+impl Hashed for Cancellation {
+    const KIND: RecordKind = RecordKind::Cancellation;
+}
+
+impl Hashed for Amendment {
+    const KIND: RecordKind = RecordKind::Amendment;
+}
+
+impl Hashed for RefundRow {
+    const KIND: RecordKind = RecordKind::Refund;
+}
+
+impl Hashed for KeyRecord {
+    const KIND: RecordKind = RecordKind::Key;
 }

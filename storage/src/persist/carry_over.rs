@@ -55,19 +55,19 @@ impl CarryOver {
     pub fn add_command(&mut self, state: &State, command: &Command) {
         match command {
             Command::ChangeToken(TokenChange::Revoke(name))
-                if state.tokens.list().iter().any(|token| token.name == *name) =>
+                if state.tokens().list().iter().any(|token| token.name == *name) =>
             {
                 self.revoked.insert(name.clone());
             }
-            Command::ChangeRegistry(change) if state.registry.get(&change.name).is_some() => {
+            Command::ChangeRegistry(change) if state.registry().get(&change.name).is_some() => {
                 self.attempted.insert(change.name.clone());
             }
             Command::Erase(Erase { fields, orders, reservations, keys, .. }) => {
-                for one in orders.iter().filter(|one| state.order_row(one.order).is_some()) {
+                for one in orders.iter().filter(|one| state.orders.row_of(one.order).is_some()) {
                     self.erasure(*fields, one.is_former).orders.insert(one.order);
                 }
                 let erasure = self.erasure(*fields, false);
-                let held = reservations.iter().filter(|id| state.reservations.contains_key(*id));
+                let held = reservations.iter().filter(|id| state.holds.all().contains_key(*id));
                 erasure.reservations.extend(held);
                 erasure.keys.extend(keys.iter().filter(|row| state.keys.contains(**row)));
             }
@@ -77,12 +77,13 @@ impl CarryOver {
 
     /// Adds the differences of a later snapshot, for a part of the log that is missing.
     pub fn add_snapshot(&mut self, state: &State, input: &mut dyn Read) -> Result<()> {
-        let mut pruned: BTreeSet<ReservationId> = state.reservations.keys().copied().collect();
+        let mut pruned: BTreeSet<ReservationId> = state.holds.all().keys().copied().collect();
         snapshot::each_record(input, &mut |key, record| {
             let amendments: Vec<Amendment> = match key {
                 Key::Meta => {
                     let later = Meta::read(&record, "the meta frame of a snapshot")?;
-                    self.revoked.extend(state.tokens.missing_in(&later.tokens).map(str::to_owned));
+                    self.revoked
+                        .extend(state.tokens().missing_in(&later.tokens).map(str::to_owned));
                     self.add_registry(state, &later.registry);
                     return Ok(());
                 }
@@ -112,7 +113,7 @@ impl CarryOver {
     /// Adds the registry of a later state.
     pub fn add_registry(&mut self, state: &State, later: &Registry) {
         for (name, record) in &later.0 {
-            let known = self.records.get(name).or_else(|| state.registry.get(name));
+            let known = self.records.get(name).or_else(|| state.registry().get(name));
             if known.is_some_and(|known| known.version < record.version) {
                 self.records.insert(name.clone(), record.clone());
             }
@@ -131,7 +132,7 @@ impl CarryOver {
     }
 
     fn add_reservation(&mut self, state: &State, id: ReservationId, later: Option<&Reservation>) {
-        let Some(own) = state.reservations.get(&id) else { return };
+        let Some(own) = state.holds.all().get(&id) else { return };
         let fields = PersonalFields {
             customer: own.customer.is_some() && later.is_none_or(|row| row.customer.is_none()),
             reference: own.reference.is_some() && later.is_none_or(|row| row.reference.is_none()),
@@ -145,8 +146,8 @@ impl CarryOver {
 
     fn add_amendment(&mut self, state: &State, later: Amendment) {
         let (order, erased) = (later.order, later.erased);
-        let is_later = Some(later.index) > state.applied;
-        if !erased.any() || !is_later || state.order_row(order).is_none() {
+        let is_later = Some(later.index) > state.applied();
+        if !erased.any() || !is_later || state.orders.row_of(order).is_none() {
             return;
         }
         if later.clone().without(erased, false) == later {
@@ -154,7 +155,7 @@ impl CarryOver {
             return;
         }
         // It has got new data since an erasure, or only its former customer was erased.
-        let before = state.erased.get(&order).copied().unwrap_or_default();
+        let before = state.orders.erased().get(&order).copied().unwrap_or_default();
         if before.with(erased) != before {
             let is_former = later.customer.is_some() && erased == erased.for_order(true);
             self.erasure(erased, is_former).orders.insert(order);

@@ -46,7 +46,7 @@ pub fn write(
         changes: state.changes.first_chunk(),
         keys: Pool::ALL.map(|pool| state.keys.chunks(pool).start),
     });
-    let packer = codec::Packer::for_readers(state.level)?;
+    let packer = codec::Packer::for_readers(state.level())?;
     let mut writer = BatchWriter { engine, batch: Batch::default(), packer, pages: 0, throttle };
     for &page in &dirty.items {
         writer.page(Key::ItemPage(page), item_page(state, page))?;
@@ -59,20 +59,20 @@ pub fn write(
         writer.page(Key::CustomerCountPage(page), count_page(state, page))?;
     }
     let archived_below = archived_below(state);
-    let closed: Vec<OrderId> = state.amendments.closed_below(archived_below).collect();
+    let closed: Vec<OrderId> = state.orders.amendments().closed_below(archived_below).collect();
     let archived = writer.archive(history, state, &closed)?;
     for &page in dirty.amendments.union(&closed.into_iter().map(page_of).collect()) {
         writer.page(Key::AmendmentPage(page), amendment_page(state, page, archived_below))?;
     }
-    writer.pack(&state.refunds, packed.refunds, Key::Refunds)?;
-    writer.pack(&state.orders, packed.orders, Key::Orders)?;
-    writer.pack(&state.ledger, packed.ledger, Key::Ledger)?;
-    writer.pack(&state.cancellations, packed.cancellations, Key::Cancellations)?;
+    writer.pack(state.orders.refunds(), packed.refunds, Key::Refunds)?;
+    writer.pack(state.orders.sales(), packed.orders, Key::Orders)?;
+    writer.pack(state.catalog.ledger(), packed.ledger, Key::Ledger)?;
+    writer.pack(state.orders.cancellations(), packed.cancellations, Key::Cancellations)?;
     // Whole chunks of these may have been pruned since the last checkpoint, packed or not.
     let changes_begin = state.changes.first_chunk();
     writer.delete_chunks(0..retained.changes, Key::Changes)?;
     let unpacked = packed.changes.max(changes_begin * CHUNK_ROWS);
-    writer.pack(&state.changes.rows, unpacked, Key::Changes)?;
+    writer.pack(state.changes.rows(), unpacked, Key::Changes)?;
     for (pool, packed) in Pool::ALL.into_iter().zip([packed.keys, packed.generated_keys]) {
         let (recent, kept) = (state.keys.recent(pool), retained.keys[pool as usize]);
         writer.delete_chunks(pool.first() / CHUNK_ROWS..kept, Key::Keys)?;
@@ -86,20 +86,21 @@ pub fn write(
     let mut new_summaries = index.add_summaries(
         engine,
         &mut batch,
-        &state.orders,
-        &state.ledger,
-        state.level,
+        state.orders.sales(),
+        state.catalog.ledger(),
+        state.level(),
         throttle,
     )?;
     let mut erased = unfinished(engine)?;
-    erased.extend(dirty.erased.iter().filter_map(|id| Some(state.order_row(*id)? / CHUNK_ROWS)));
+    erased
+        .extend(dirty.erased.iter().filter_map(|id| Some(state.orders.row_of(*id)? / CHUNK_ROWS)));
     let mut is_left = false;
     if !erased.is_empty() {
         let rewrite = Rewrite {
             state,
             summaries: &summaries,
             replaced: &new_summaries.replaced,
-            may_rewrite: history.allow_rewrite(state.applied.unwrap_or(0)),
+            may_rewrite: history.allow_rewrite(state.index()),
         };
         let (replaced, left) = rewrite.add(engine, &mut batch, &mut packer, &erased)?;
         new_summaries.replaced.extend(replaced);
@@ -116,15 +117,15 @@ pub fn write(
 
 pub(crate) fn all_packed(state: &State) -> Packed {
     Packed {
-        orders: state.orders.next(),
-        ledger: state.ledger.next(),
+        orders: state.order_count(),
+        ledger: state.catalog.ledger().next(),
         keys: state.keys[Pool::Client].next(),
         generated_keys: state.keys[Pool::Generated].next(),
-        cancellations: state.cancellations.next(),
+        cancellations: state.orders.cancellations().next(),
         changes: state.changes.next(),
-        refunds: state.refunds.next(),
+        refunds: state.orders.refunds().next(),
         archived_below: 0,
-        index: state.applied.unwrap_or(0),
+        index: state.index(),
     }
 }
 
@@ -164,7 +165,8 @@ impl BatchWriter<'_> {
         let mut summaries = Vec::new();
         for orders in orders.chunk_by(|one, next| cold_page_of(*one) == cold_page_of(*next)) {
             let page = cold_page_of(orders[0]);
-            let newer = orders.iter().filter_map(|order| state.amendments.get(*order).cloned());
+            let newer =
+                orders.iter().filter_map(|order| state.orders.amendments().get(*order).cloned());
             let rows = cold_amendments::merged(history.archive_page(page)?, newer);
             let (records, summary) = cold_amendments::encode(page, &rows, &mut self.packer)?;
             for (key, record) in records {
@@ -220,10 +222,10 @@ const ARCHIVED_MAX: usize = 200_000;
 /// A checkpoint of this state archives the closed orders with numbers below the returned one. They
 /// leave memory with that checkpoint, so an order in memory has its amendment there, too.
 fn archived_below(state: &State) -> OrderId {
-    if state.level < STOCK_AND_MONEY {
+    if state.level() < STOCK_AND_MONEY {
         return 0;
     }
     let chunk = state.order_count().saturating_sub(RECENT_ORDERS) / CHUNK_ROWS;
-    let end = *state.orders_of_chunk(chunk).start();
-    state.amendments.closed_below(end).nth(ARCHIVED_MAX).unwrap_or(end)
+    let end = *state.orders.ids_of_chunk(chunk).start();
+    state.orders.amendments().closed_below(end).nth(ARCHIVED_MAX).unwrap_or(end)
 }

@@ -8,15 +8,15 @@
 
 use std::sync::Arc;
 
-use serde::{Serialize, de::DeserializeOwned};
+use serde::de::DeserializeOwned;
 
 use super::{ItemPage, decode_reservations, encode_reservations};
 use crate::{
     Result,
     disk::{Key, Packer, Record},
     model::{
-        Amendment, Cancellation, Item, KeyRecord, LedgerRow, LogTimeMs, Order, Outcome, RecordKind,
-        RefundRow, Reservation, StateHash, record_hash,
+        Amendment, Cancellation, Hashed, Item, KeyRecord, LedgerRow, LogTimeMs, Order, Outcome,
+        RefundRow, Reservation, StateHash,
     },
     packed::{Chunk, Summary},
     state::Meta,
@@ -181,7 +181,7 @@ impl Correction {
         if *row == before {
             return false;
         }
-        let change = row.share().wrapping_sub(before.share());
+        let change = row.hash().wrapping_sub(before.hash());
         let sum = T::sum(&mut self.change);
         *sum = sum.wrapping_add(change);
         true
@@ -189,14 +189,7 @@ impl Correction {
 }
 
 /// A record with times.
-trait Dated: Clone + PartialEq + Serialize {
-    const KIND: RecordKind;
-
-    /// Its share of the state hash.
-    fn share(&self) -> u128 {
-        record_hash(Self::KIND, self)
-    }
-
+trait Dated: Clone + PartialEq + Hashed {
     /// The sum over the records of this kind.
     fn sum(hash: &mut StateHash) -> &mut u128;
 
@@ -207,8 +200,6 @@ trait Dated: Clone + PartialEq + Serialize {
 }
 
 impl Dated for Item {
-    const KIND: RecordKind = RecordKind::Item;
-
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.items
     }
@@ -224,12 +215,6 @@ impl Dated for Item {
 }
 
 impl Dated for Order {
-    const KIND: RecordKind = RecordKind::Order;
-
-    fn share(&self) -> u128 {
-        self.hash()
-    }
-
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.orders
     }
@@ -248,8 +233,6 @@ impl Dated for Order {
 }
 
 impl Dated for LedgerRow {
-    const KIND: RecordKind = RecordKind::Ledger;
-
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.ledger
     }
@@ -264,8 +247,6 @@ impl Dated for LedgerRow {
 }
 
 impl Dated for Cancellation {
-    const KIND: RecordKind = RecordKind::Cancellation;
-
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.cancellations
     }
@@ -281,8 +262,6 @@ impl Dated for Cancellation {
 }
 
 impl Dated for Amendment {
-    const KIND: RecordKind = RecordKind::Amendment;
-
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.amendments
     }
@@ -304,8 +283,6 @@ impl Dated for Amendment {
 }
 
 impl Dated for RefundRow {
-    const KIND: RecordKind = RecordKind::Refund;
-
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.refunds
     }
@@ -320,8 +297,6 @@ impl Dated for RefundRow {
 }
 
 impl Dated for Reservation {
-    const KIND: RecordKind = RecordKind::Reservation;
-
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.reservations
     }
@@ -343,8 +318,6 @@ impl Dated for Reservation {
 }
 
 impl Dated for KeyRecord {
-    const KIND: RecordKind = RecordKind::Key;
-
     fn sum(hash: &mut StateHash) -> &mut u128 {
         &mut hash.keys
     }

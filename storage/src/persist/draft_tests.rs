@@ -6,12 +6,18 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::{
-    apply::{ApplyState, Effects, apply},
+    apply::{ApplyState, apply},
     disk::{Level, Packer, Record, draft},
     model::{Command, Order, PastChange, PastLine, PastOrder, Proposal, RefundAmounts},
     packed::Chunk,
-    state::{Meta, State},
+    state::{Effects, Meta, State},
 };
+
+fn at_level(level: u8) -> State {
+    let mut state = State::default();
+    state.cluster.raise_level(Level::new(level));
+    state
+}
 
 /// Its numbers are small, because those are easiest to take for a tag or a length.
 fn random_order(random: &mut ChaCha8Rng) -> PastOrder {
@@ -49,9 +55,9 @@ fn imports_of_draft_are_never_misread() {
         let entry = Proposal { stamp_ms: 9, key: None, command: Command::ImportOrders(orders) };
         assert_eq!(Proposal::decode(&entry.encode()).unwrap(), entry);
 
-        let mut target = ApplyState::new(State { level: Level::new(9), ..State::default() });
+        let mut target = ApplyState::new(at_level(9));
         apply(&mut target, 1, &entry, &mut Effects::default());
-        let chunk = target.state.orders.chunk(0);
+        let chunk = target.state.orders.sales().chunk(0);
         imported += chunk.rows.len();
         // As the first build has packed it, and as the next checkpoint does.
         for record in [draft::with(9, || packer.pack(&chunk)), packer.pack(&chunk)] {
@@ -64,7 +70,7 @@ fn imports_of_draft_are_never_misread() {
 
 #[test]
 fn meta_of_draft_loses_only_earlier_hashes() {
-    let meta = Meta::of(&State { level: Level::new(10), ..State::default() });
+    let meta = Meta::of(&at_level(10));
     let with_ring = Meta { ring: vec![(1024, 7)], ..meta.clone() };
     assert_eq!(Meta::read(&draft::with(10, || Record::of(&with_ring)), "it").unwrap(), meta);
     assert_eq!(Meta::read(&Record::of(&with_ring), "it").unwrap(), with_ring);

@@ -5,7 +5,7 @@ use std::{ops::RangeInclusive, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Result,
+    Error, Result,
     disk::{Key, Level, Packer, Record, Since, texts::NUMBERED},
     model::{Amendment, Item, ItemId, OrderId, PriceHistory, Reservation},
     state::{Count, PAGE_IDS, State},
@@ -35,9 +35,11 @@ pub struct ItemPage {
 
 /// The record of an item page of a state; `None` if the page is empty.
 pub(crate) fn item_page(state: &State, page: u64) -> Option<Record> {
-    let items: Vec<_> = state.items.range(ids_of(page)).map(|(_, item)| item.clone()).collect();
-    let prices = state.prices.range(ids_of(page)).map(|(id, prices)| (*id, prices.clone()));
-    let deleted: Vec<_> = state.deleted.range(ids_of(page)).copied().collect();
+    let items: Vec<_> =
+        state.catalog.items().range(ids_of(page)).map(|(_, item)| item.clone()).collect();
+    let prices =
+        state.catalog.prices().range(ids_of(page)).map(|(id, prices)| (*id, prices.clone()));
+    let deleted: Vec<_> = state.catalog.deleted().range(ids_of(page)).copied().collect();
     let is_empty = items.is_empty() && deleted.is_empty();
     (!is_empty).then(|| Record::of(&ItemPage { items, prices: prices.collect(), deleted }))
 }
@@ -46,7 +48,7 @@ pub(crate) fn item_page(state: &State, page: u64) -> Option<Record> {
 /// number; `None` if the page is empty.
 pub(crate) fn amendment_page(state: &State, page: u64, archived_below: OrderId) -> Option<Record> {
     let stays = |row: &&Arc<Amendment>| row.order >= archived_below || !row.open.is_empty();
-    let rows: Vec<_> = state.amendments.range(ids_of(page)).filter(stays).collect();
+    let rows: Vec<_> = state.orders.amendments().range(ids_of(page)).filter(stays).collect();
     (!rows.is_empty()).then(|| Record::of(&rows))
 }
 
@@ -64,8 +66,8 @@ pub(crate) fn reservation_page(
     page: u64,
     packer: &mut Packer,
 ) -> Result<Option<Record>> {
-    let rows: Vec<_> = state.reservations.range(ids_of(page)).map(|(_, row)| row).collect();
-    (!rows.is_empty()).then(|| encode_reservations(&rows, state.level, packer)).transpose()
+    let rows: Vec<_> = state.holds.all().range(ids_of(page)).map(|(_, row)| row).collect();
+    (!rows.is_empty()).then(|| encode_reservations(&rows, state.level(), packer)).transpose()
 }
 
 /// Encodes reservations for readers that support a level. From the form [`NUMBERED`] on the record
@@ -88,6 +90,33 @@ pub(crate) fn decode_reservations(key: Key, record: &Record) -> Result<Vec<Reser
     if record.level >= NUMBERED { record.unpack(&what) } else { record.decode(&what) }
 }
 
+/// Adds the records of a page to a state.
+pub(crate) fn load_page(state: &mut State, key: Key, record: &Record) -> Result<()> {
+    let what = format!("{key:?}");
+    match key {
+        Key::ItemPage(_) => {
+            let ItemPage { items, prices, deleted } = record.decode(&what)?;
+            items.into_iter().for_each(|item| state.catalog.put(item));
+            deleted.into_iter().for_each(|id| state.catalog.put_deleted(id));
+            prices.into_iter().for_each(|(id, prices)| state.catalog.put_prices(id, prices));
+        }
+        Key::ReservationPage(_) => {
+            let rows = decode_reservations(key, record)?;
+            rows.into_iter().for_each(|row| state.holds.put(&Arc::new(row)));
+        }
+        Key::CustomerCountPage(_) => {
+            let rows: Vec<Count> = record.decode(&what)?;
+            rows.into_iter().for_each(|row| state.customer_counts.put(row));
+        }
+        Key::AmendmentPage(_) => {
+            let rows: Vec<Amendment> = record.decode(&what)?;
+            rows.into_iter().for_each(|row| state.orders.put_amendment(row));
+        }
+        _ => return Err(Error::corrupt(what, "it is no page")),
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -97,7 +126,7 @@ mod tests {
     fn page_has_golden_bytes() {
         let (owner, customer) = (Owner::reservation(3), CustomerHash::of(""));
         let mut state = State::default();
-        state.put_customer_count(Count { owner, item: 7, customer, units: 2 });
+        state.customer_counts.put(Count { owner, item: 7, customer, units: 2 });
         let record = count_page(&state, owner.0 / 32).unwrap();
         let hex: String = record.bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(hex, "01fd030000000000004007af1349b9f5f9a1a6a0404dea36dcc94902");

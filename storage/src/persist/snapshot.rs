@@ -51,14 +51,22 @@ pub struct Header {
 /// Errors: [`Gone`](crate::Error::Gone) for a view that is too old; see [`View::pin`].
 pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     let _pin = view.pin()?;
-    let mut writer = FrameWriter::begin(out, view.state.level)?;
+    let mut writer = FrameWriter::begin(out, view.state.level())?;
     let state = &view.state;
     writer.frame(Key::Meta, &Record::of(&Meta::of(state)))?;
 
     let mut next = Some(0);
     let item_from = |next| {
-        let deleted = state.deleted.range(next..).next();
-        state.items.range(next..).next().map(|(id, _)| id).into_iter().chain(deleted).min()
+        let deleted = state.catalog.deleted().range(next..).next();
+        state
+            .catalog
+            .items()
+            .range(next..)
+            .next()
+            .map(|(id, _)| id)
+            .into_iter()
+            .chain(deleted)
+            .min()
     };
     while let Some(&id) = next.and_then(item_from) {
         let page = page_of(id);
@@ -66,14 +74,14 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
         next = first_id_after(page);
     }
     next = Some(0);
-    while let Some((&id, _)) = next.and_then(|next| state.reservations.range(next..).next()) {
+    while let Some((&id, _)) = next.and_then(|next| state.holds.all().range(next..).next()) {
         let page = page_of(id);
         let record = reservation_page(state, page, &mut writer.packer)?;
         writer.page(Key::ReservationPage(page), record)?;
         next = first_id_after(page);
     }
     next = Some(0);
-    while let Some(row) = next.and_then(|next| state.amendments.range(next..).next()) {
+    while let Some(row) = next.and_then(|next| state.orders.amendments().range(next..).next()) {
         let page = page_of(row.order);
         writer.page(Key::AmendmentPage(page), amendment_page(state, page, 0))?;
         next = first_id_after(page);
@@ -85,15 +93,15 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
         next = first_id_after(page);
     }
     export_archive(view, &mut writer)?;
-    export_history(view, &mut writer, &state.refunds, 0, Key::Refunds)?;
+    export_history(view, &mut writer, state.orders.refunds(), 0, Key::Refunds)?;
     let order_summaries = export_orders(view, &mut writer)?;
-    export_history(view, &mut writer, &state.ledger, 0, Key::Ledger)?;
-    let (index, level) = (view.history.index(), state.level);
-    export_summaries(&mut writer, &state.orders, &order_summaries, level)?;
-    export_summaries(&mut writer, &state.ledger, &index.ledger(), level)?;
+    export_history(view, &mut writer, state.catalog.ledger(), 0, Key::Ledger)?;
+    let (index, level) = (view.history.index(), state.level());
+    export_summaries(&mut writer, state.orders.sales(), &order_summaries, level)?;
+    export_summaries(&mut writer, state.catalog.ledger(), &index.ledger(), level)?;
     export_cancellations(view, &mut writer)?;
     let first_chunk = state.changes.first_chunk();
-    export_history(view, &mut writer, &state.changes.rows, first_chunk, Key::Changes)?;
+    export_history(view, &mut writer, state.changes.rows(), first_chunk, Key::Changes)?;
     export_keys(view, &mut writer)?;
     writer.end()
 }
@@ -106,16 +114,16 @@ fn first_id_after(page: u64) -> Option<u64> {
 /// Like [`export_history`], but without erased data that the packed chunks still have. Returns the
 /// summaries of the exported chunks.
 fn export_orders(view: &View, writer: &mut FrameWriter<'_>) -> Result<Summaries> {
-    let (orders, history) = (&view.state.orders, &view.history);
+    let (orders, history) = (view.state.orders.sales(), &view.history);
     let mut summaries = history.index().orders();
     for number in 0..orders.base() / CHUNK_ROWS {
         let key = Key::Orders(number);
-        if !view.state.has_erased(number) {
+        if !view.state.orders.has_erased(number) {
             copy_chunk(view, writer, key)?;
             continue;
         }
         let packed = history.order_chunk(number)?;
-        let chunk = view.state.without_erased(packed.clone());
+        let chunk = view.state.orders.without_erased(packed.clone());
         if Arc::ptr_eq(&packed, &chunk) {
             copy_chunk(view, writer, key)?;
             continue;
@@ -130,7 +138,9 @@ fn export_orders(view: &View, writer: &mut FrameWriter<'_>) -> Result<Summaries>
         let chunk = orders.chunk(number);
         writer.chunk(Key::Orders(number), &chunk)?;
         let place = usize::try_from(number).unwrap_or(usize::MAX);
-        if let Some(summary) = summaries.get_mut(place).filter(|_| view.state.has_erased(number)) {
+        if let Some(summary) =
+            summaries.get_mut(place).filter(|_| view.state.orders.has_erased(number))
+        {
             *summary = Arc::new(summary.rebuilt(&chunk));
         }
     }
@@ -158,8 +168,8 @@ fn export_archive(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
 
 /// Like [`export_history`], but without erased reasons that the packed chunks still have.
 fn export_cancellations(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
-    let rows = &view.state.cancellations;
-    let has_erased = view.state.erased.values().any(|fields| fields.reasons);
+    let rows = view.state.orders.cancellations();
+    let has_erased = view.state.orders.erased().values().any(|fields| fields.reasons);
     let rewritten = if has_erased { rows.base() / CHUNK_ROWS } else { 0 };
     for number in 0..rewritten {
         writer.chunk(Key::Cancellations(number), &*view.cancelled_chunk(number)?)?;

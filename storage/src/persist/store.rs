@@ -130,7 +130,7 @@ impl StateStore {
         mut state: State,
         packed: Packed,
     ) -> (Self, View) {
-        state.history = Arc::downgrade(&history);
+        state.set_history(&history);
         history.damage.attach(&volume, &engine_name(generation));
         let view = View { state, history: history.clone() };
         (Self { volume, generation, history, packed }, view)
@@ -471,9 +471,9 @@ mod tests {
     fn newest_snapshot_is_found_during_replacement() {
         let volume = MemoryVolume::new();
         let (_, mut view, _) = StateStore::open(Arc::new(volume.clone())).unwrap();
-        view.state.applied = Some(7);
+        view.state.begin_entry(7, 0);
         build_snapshot(&volume, &view, &mut || ()).unwrap();
-        view.state.applied = Some(8);
+        view.state.begin_entry(8, 0);
         let racing = Racing { volume, newer: Mutex::new(Some(view)) };
         let (name, header, _) = newest_snapshot(&racing).unwrap().unwrap();
         assert_eq!((name, header.applied), (snapshot_name(Some(8)), Some(8)));
@@ -483,9 +483,9 @@ mod tests {
     fn build_keeps_snapshot_accepted_meanwhile() {
         let volume = MemoryVolume::new();
         let (_, mut view, _) = StateStore::open(Arc::new(volume.clone())).unwrap();
-        view.state.applied = Some(8);
+        view.state.begin_entry(8, 0);
         let racing = Racing { volume, newer: Mutex::new(Some(view.clone())) };
-        view.state.applied = Some(7);
+        view.state.begin_entry(7, 0);
         build_snapshot(&racing, &view, &mut || ()).unwrap();
         assert_eq!(racing.files().unwrap(), [snapshot_name(Some(8))]);
     }
@@ -495,7 +495,7 @@ mod tests {
         let volume = MemoryVolume::new();
         let (_, mut view, _) = StateStore::open(Arc::new(volume.clone())).unwrap();
         let mut build = |index| {
-            view.state.applied = Some(index);
+            view.state.begin_entry(index, 0);
             build_snapshot(&volume, &view, &mut || ()).unwrap();
             volume.files().unwrap()
         };

@@ -25,49 +25,14 @@ use self::{
 use crate::{
     Result,
     model::{
-        Cancellation, Change, ChangeAction, Charged, Item, ItemId, LogIndex, Order, OrderId,
+        Cancellation, Change, ChangeAction, Charged, Hashed, ItemId, LogIndex, Order, OrderId,
         OrderLine, PACED_EXPIRY, RecordKind, RefundRow, ReservationId, ReservationStatus,
         StateHash, record_hash,
     },
     packed::{CHUNK_ROWS, Sequence, SharedChunk},
     query::View,
-    state::IdRuns,
+    state::{Check, Findings},
 };
-
-/// The result of one check.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Check {
-    /// The name of the check.
-    pub name: &'static str,
-    /// The number of checked objects.
-    pub counted: String,
-    /// The first mismatches.
-    pub mismatches: Vec<String>,
-}
-
-/// The most mismatches that a check reports.
-const MISMATCHES_MAX: usize = 10;
-
-#[derive(Default)]
-struct Findings {
-    mismatches: Vec<String>,
-}
-
-impl Findings {
-    fn new() -> Self {
-        Self { mismatches: Vec::new() }
-    }
-
-    fn expect(&mut self, holds: bool, reported: impl FnOnce() -> String) {
-        if !holds && self.mismatches.len() < MISMATCHES_MAX {
-            self.mismatches.push(reported());
-        }
-    }
-
-    fn into_check(self, name: &'static str, counted: String) -> Check {
-        Check { name, counted, mismatches: self.mismatches }
-    }
-}
 
 /// The unit counters of an item according to its history.
 #[derive(Default, Clone, Copy)]
@@ -139,8 +104,8 @@ pub fn verify(view: &View) -> Result<Vec<Check>> {
         check_reservations(view, &mut derived),
         std::mem::take(&mut derived.counts).finish(&view.state, &mut derived.hash),
         check_prices(view, &mut derived),
-        check_lists(view),
-        check_skus(view),
+        view.state.catalog.check_lists(),
+        view.state.catalog.check_skus(),
         keys::check_keys(view, &mut derived.hash)?,
         check_hash(view, &derived.hash),
     ];
@@ -152,8 +117,8 @@ pub fn verify(view: &View) -> Result<Vec<Check>> {
 
 fn check_hash(view: &View, hash: &StateHash) -> Check {
     let mut findings = Findings::new();
-    findings.expect(*hash == view.state.hash, || {
-        format!("the records have the hash {hash:?}, the state has {:?}", view.state.hash)
+    findings.expect(*hash == view.state.sums(), || {
+        format!("the records have the hash {hash:?}, the state has {:?}", view.state.sums())
     });
     findings.into_check("state hash", format!("{:032x}", view.state.state_hash()))
 }
@@ -183,7 +148,7 @@ fn charged_total_of(lines: &[OrderLine], charged: &Charged) -> Option<u128> {
 fn check_items(view: &View, derived: &mut Derived) -> Check {
     let mut findings = Findings::new();
     let complete_after = view.state.changes.complete_after();
-    for (id, item) in &view.state.items {
+    for (id, item) in view.state.catalog.items().range(..) {
         let tally = derived.tallies.remove(id).unwrap_or_default();
         findings.expect(item.id == *id, || {
             format!("the record of item {id} has the number {}", item.id)
@@ -212,9 +177,9 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
         findings.expect(reported == expected, || {
             format!("item {id} changed at {}, the change history has {change:?}", item.version)
         });
-        derived.hash.items = derived.hash.items.wrapping_add(record_hash(RecordKind::Item, item));
+        derived.hash.items = derived.hash.items.wrapping_add(item.hash());
     }
-    for id in &view.state.deleted {
+    for id in view.state.catalog.deleted() {
         let hash = record_hash(RecordKind::DeletedItem, id);
         derived.hash.items = derived.hash.items.wrapping_add(hash);
     }
@@ -228,7 +193,7 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
             format!("{change:?} belongs to an item that does not exist")
         });
     }
-    let counted = format!("{} items", view.state.items.len());
+    let counted = format!("{} items", view.state.item_count());
     findings.into_check("stock: received = stock + sold + written off", counted)
 }
 
@@ -237,12 +202,13 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
     let state = &view.state;
     let complete_after = state.changes.complete_after();
     let mut held: BTreeMap<ItemId, u128> = BTreeMap::new();
-    let (mut expiries, mut ended) = (BTreeSet::new(), BTreeSet::new());
-    for (id, row) in &state.reservations {
-        findings.expect(row.id == *id && (1..=state.reservation_count).contains(id), || {
+
+    for (id, row) in state.holds.all().range(..) {
+        findings.expect(row.id == *id && (1..=state.reservation_count()).contains(id), || {
             format!(
                 "the record of reservation {id} has the number {} of {}",
-                row.id, state.reservation_count
+                row.id,
+                state.reservation_count()
             )
         });
         let total = total_of(&row.lines);
@@ -256,10 +222,7 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
         findings.expect(holds == row.ended.is_none(), || {
             format!("reservation {id} is {}, but has the end {:?}", row.status.as_str(), row.ended)
         });
-        match row.ended {
-            None => expiries.insert((row.expires_ms, *id)),
-            Some((index, _)) => ended.insert((index, *id)),
-        };
+
         for line in row.lines.iter().filter(|line| holds && !line.is_untracked) {
             *held.entry(line.item).or_default() += u128::from(line.quantity);
         }
@@ -272,10 +235,9 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
         findings.expect(reported == (newest > complete_after).then_some(newest), || {
             format!("reservation {id} changed at {newest}, the change history has {reported:?}")
         });
-        let hash = record_hash(RecordKind::Reservation, row);
-        derived.hash.reservations = derived.hash.reservations.wrapping_add(hash);
+        derived.hash.reservations = derived.hash.reservations.wrapping_add(row.hash());
     }
-    for (id, item) in &state.items {
+    for (id, item) in state.catalog.items().range(..) {
         let held = held.remove(id).unwrap_or(0);
         findings.expect(held == u128::from(item.reserved), || {
             format!("item {id} has {} reserved units, its reservations hold {held}", item.reserved)
@@ -284,14 +246,10 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
     for item in held.keys() {
         findings.expect(false, || format!("item {item} is reserved, but does not exist"));
     }
-    findings.expect(expiries.iter().eq(state.expiries.iter()), || {
-        "the list of expiry times does not match the reservations".to_owned()
-    });
-    findings.expect(ended.iter().eq(state.ended.iter()), || {
-        "the list of ended reservations does not match the reservations".to_owned()
-    });
-    let early = expiries.iter().take_while(|(at_ms, _)| *at_ms <= state.log_time_ms).count();
-    findings.expect(early == 0 || state.level >= PACED_EXPIRY, || {
+    state.holds.check_lists(&mut findings);
+    let (expiries, ended) = (state.holds.expiries(), state.holds.ended());
+    let early = expiries.iter().take_while(|(at_ms, _)| *at_ms <= state.log_time_ms()).count();
+    findings.expect(early == 0 || state.level() >= PACED_EXPIRY, || {
         format!("{early} reservations are held past their expiry")
     });
     for change in derived.changes.reservations.values() {
@@ -300,7 +258,7 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
         });
     }
     for id in &derived.confirmed {
-        findings.expect((1..=state.reservation_count).contains(id), || {
+        findings.expect((1..=state.reservation_count()).contains(id), || {
             format!("an order belongs to reservation {id}, which never existed")
         });
     }
@@ -310,7 +268,7 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
 
 fn check_prices(view: &View, derived: &mut Derived) -> Check {
     let mut findings = Findings::new();
-    for (id, prices) in &view.state.prices {
+    for (id, prices) in view.state.catalog.prices() {
         let item = view.item(*id);
         let last = prices.spans.last().map(|span| span.price_cents);
         findings.expect(last.is_some() && last == item.map(|item| item.price_cents), || {
@@ -328,49 +286,7 @@ fn check_prices(view: &View, derived: &mut Derived) -> Check {
         });
         derived.hash.prices = derived.hash.prices.wrapping_add(prices.hash(*id));
     }
-    findings.into_check("prices", format!("{} items", view.state.prices.len()))
-}
-
-fn check_lists(view: &View) -> Check {
-    let mut findings = Findings::new();
-    let state = &view.state;
-    let mut listed = 0;
-    for (topic, ids) in &state.topics {
-        listed += ids.len();
-        for id in ids {
-            let right = state.items.get(id).is_some_and(|item: &Arc<Item>| item.topic == *topic);
-            findings
-                .expect(right, || format!("item {id} is listed under the wrong topic {topic:?}"));
-        }
-    }
-    findings.expect(listed == state.items.len(), || {
-        format!("{listed} items are listed under topics, {} exist", state.items.len())
-    });
-    let sold_out = state.items.iter().filter(|(_, item)| item.is_sold_out()).map(|(id, _)| id);
-    findings.expect(sold_out.eq(state.sold_out.iter()), || {
-        "the list of sold-out items does not match the items".to_owned()
-    });
-    findings.expect(state.id_runs == IdRuns::of(&state.items), || {
-        "the runs of item numbers do not match the items".to_owned()
-    });
-    findings.into_check("topics and sold-out items", format!("{} topics", state.topics.len()))
-}
-
-fn check_skus(view: &View) -> Check {
-    let mut findings = Findings::new();
-    let (state, mut count) = (&view.state, 0);
-    for (id, item) in &state.items {
-        let Some(sku) = &item.sku else { continue };
-        count += 1;
-        let listed = state.skus.get(sku);
-        findings.expect(listed == Some(id), || {
-            format!("item {id} has the SKU {sku:?}, which is listed for {listed:?}")
-        });
-    }
-    findings.expect(count == state.skus.len(), || {
-        format!("{count} items have a SKU, {} are listed", state.skus.len())
-    });
-    findings.into_check("SKUs: unique", format!("{count} items"))
+    findings.into_check("prices", format!("{} items", view.state.catalog.prices().len()))
 }
 
 /// Calls `add` for every row of a history that is never pruned: first the packed rows, then those
@@ -407,7 +323,7 @@ mod tests {
             sku: None,
         };
         let mut state = State::default();
-        state.push_order(Arc::new(Order {
+        let order = Arc::new(Order {
             id: 1,
             lines: vec![most; 2],
             total_cents: 1,
@@ -422,7 +338,8 @@ mod tests {
             metadata: Metadata::default(),
             backordered: None,
             commits: false,
-        }));
+        });
+        state.orders.push(order, 0);
         let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));
         let checks = verify(&View { state, history }).unwrap();
         let mismatches = checks.iter().flat_map(|check| &check.mismatches);

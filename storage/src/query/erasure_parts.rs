@@ -42,7 +42,8 @@ impl Erase {
             parts.with_room_for(&[Key::Keys(number / CHUNK_ROWS)]).keys.push(number);
         }
         for one in &self.orders {
-            let cancelled = state.cancelled.get(&one.order).filter(|_| self.fields.reasons);
+            let cancelled =
+                state.orders.cancelled().get(&one.order).filter(|_| self.fields.reasons);
             let mut chunks = vec![Key::Archive(cold_page_of(one.order))];
             chunks.extend(cancelled.map(|row| Key::Cancellations(row / CHUNK_ROWS)));
             parts.with_room_for(&chunks).orders.push(*one);

@@ -7,7 +7,8 @@ use crate::{
     Error, Result,
     disk::level::STOCK_AND_MONEY,
     model::{
-        Amendment, Erase, ErasedOrder, FullOrder, KeyRecord, OrderId, PersonalFields, ReservationId,
+        Amendment, Erase, ErasedOrder, FullOrder, Hashed, KeyRecord, OrderId, PersonalFields,
+        ReservationId,
     },
     packed::Chunk,
     state::Subjects,
@@ -88,7 +89,8 @@ impl View {
         };
         let reservations = self
             .state
-            .reservations
+            .holds
+            .all()
             .values()
             .filter(|row| subjects.own_reservation(row) && row.without(fields).is_some());
         let (keys, has_all_keys) = self.plan_keys(&subjects, fields)?;
@@ -97,7 +99,7 @@ impl View {
             orders: Vec::new(),
             reservations: reservations.map(|row| row.id).take(ERASED_PER_ENTRY).collect(),
             keys,
-            found_at: (self.state.level >= STOCK_AND_MONEY).then(|| self.index()),
+            found_at: (self.state.level() >= STOCK_AND_MONEY).then(|| self.index()),
         };
         let is_complete = has_all_keys && erase.reservations.len() < ERASED_PER_ENTRY;
         if is_complete {

@@ -72,9 +72,19 @@ impl View {
         let [sale, returned, cancelled] = position.unwrap_or_default();
         let mut reader = JournalReader {
             view: self,
-            sales: Rows::new(self, &state.orders, View::order_chunk, sale),
-            returns: Rows::new(self, &state.refunds, |v, n| v.history.refund_chunk(n), returned),
-            cancellations: Rows::new(self, &state.cancellations, View::cancelled_chunk, cancelled),
+            sales: Rows::new(self, state.orders.sales(), View::order_chunk, sale),
+            returns: Rows::new(
+                self,
+                state.orders.refunds(),
+                |v, n| v.history.refund_chunk(n),
+                returned,
+            ),
+            cancellations: Rows::new(
+                self,
+                state.orders.cancellations(),
+                View::cancelled_chunk,
+                cancelled,
+            ),
             imported: None,
             period_ms: period_ms.clone(),
         };
@@ -95,7 +105,7 @@ impl JournalReader<'_> {
     #[must_use]
     pub fn with_imported(self, position: ImportedPosition) -> Self {
         let rows = || ImportedRows::new(self.view, self.period_ms.clone(), position);
-        Self { imported: self.view.state.order_fields.imported.then(rows), ..self }
+        Self { imported: self.view.state.order_fields().imported.then(rows), ..self }
     }
 
     /// The position of the next imported row.

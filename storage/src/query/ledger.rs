@@ -85,7 +85,7 @@ impl View {
         let criteria = Criteria { keys: vec![item_key(item)], ..Criteria::default() };
         let (state, history) = (&self.state, &*self.history);
         let mut sales = Head::new(HistoryScan::new(
-            &state.orders,
+            state.orders.sales(),
             history.index().orders(),
             |number| self.order_chunk(number),
             criteria.clone(),
@@ -93,7 +93,7 @@ impl View {
             0..before.orders,
         ));
         let mut changes = Head::new(HistoryScan::new(
-            &state.ledger,
+            state.catalog.ledger(),
             history.index().ledger(),
             |number| history.ledger_chunk(number),
             criteria,

@@ -60,7 +60,7 @@ impl View {
     /// The optional fields of the items. Reads all items, unless the first ones have all fields.
     pub fn item_fields(&self) -> UsedItemFields {
         let mut used = UsedItemFields { sku: self.state.has_skus(), ..UsedItemFields::default() };
-        for item in self.state.items.values() {
+        for item in self.state.catalog.items().values() {
             used.metadata |= !item.metadata.is_empty();
             used.backorder_limit |= item.backorder_limit.unwrap_or(0) > 0;
             used.customer_limit |= item.customer_limit > 0;
@@ -85,10 +85,10 @@ impl View {
         };
         let rows: Vec<Arc<Item>> = match topic {
             None => {
-                let range = self.state.items.range(from..);
+                let range = self.state.catalog.items().range(from..);
                 range.take(limit + 1).map(|(_, item)| item.clone()).collect()
             }
-            Some(topic) => match self.state.topics.get(topic) {
+            Some(topic) => match self.state.catalog.topics().get(topic) {
                 Some(ids) => ids
                     .range(from..)
                     .filter_map(|id| self.item(*id).cloned())
@@ -102,12 +102,12 @@ impl View {
 
     /// The topics, sorted, with the number of their items.
     pub fn topics(&self) -> impl Iterator<Item = (&str, usize)> {
-        self.state.topics.iter().map(|(topic, ids)| (&**topic, ids.len()))
+        self.state.catalog.topics().iter().map(|(topic, ids)| (&**topic, ids.len()))
     }
 
     /// A reservation, unless it was pruned after its end.
     pub fn reservation(&self, id: ReservationId) -> Option<&Arc<Reservation>> {
-        self.state.reservations.get(&id)
+        self.state.holds.all().get(&id)
     }
 
     /// Reservations with numbers above `after`, sorted by number: those with this status and this
@@ -124,7 +124,7 @@ impl View {
     ) -> Page<Reservation> {
         let from = after.unwrap_or(0).saturating_add(1);
         let mut rows: Vec<Arc<Reservation>> = Vec::new();
-        for (scanned, (id, reservation)) in self.state.reservations.range(from..).enumerate() {
+        for (scanned, (id, reservation)) in self.state.holds.all().range(from..).enumerate() {
             if rows.len() == limit || scanned == RESERVATIONS_SCANNED_MAX {
                 // All reservations before this one were checked.
                 return Page { rows, next_after: Some(id - 1) };
@@ -141,8 +141,8 @@ impl View {
     /// The retained prices of an item.
     pub fn prices(&self, id: ItemId) -> Option<Prices> {
         let item = self.item(id)?;
-        let history = self.state.prices.get(&id);
-        Some(Prices::of(item, history.map(|history| &**history), self.state.log_time_ms))
+        let history = self.state.catalog.prices().get(&id);
+        Some(Prices::of(item, history.map(|history| &**history), self.state.log_time_ms()))
     }
 
     /// The changes after an index, about `limit` of them: those of one log index stay together.
@@ -153,7 +153,7 @@ impl View {
             return Ok(Changes::Gone { oldest: log.complete_after() });
         }
         let mut page = ChangePageBuilder { after, limit, changes: Vec::new() };
-        for chunk in log.chunk_after(after)..log.rows.base() / CHUNK_ROWS {
+        for chunk in log.chunk_after(after)..log.rows().base() / CHUNK_ROWS {
             let Some(packed) = self.history.change_chunk(chunk)? else {
                 // The view is old, and its changes were pruned.
                 let oldest = log.last_index_of(chunk).unwrap_or_else(|| self.index());
@@ -163,8 +163,8 @@ impl View {
                 return Ok(page.partial());
             }
         }
-        let from = log.rows.partition_point(|change| change.index <= after);
-        match log.rows.from(from).all(|change| page.take(change)) {
+        let from = log.rows().partition_point(|change| change.index <= after);
+        match log.rows().from(from).all(|change| page.take(change)) {
             true => {
                 let next_after = self.index().max(after);
                 Ok(Changes::Page(ChangePage { changes: page.changes, next_after }))
@@ -186,7 +186,7 @@ impl View {
         };
         let is_earlier = |change: &Change| change.index <= after;
         let first = if self.state.changes_are_in_memory(after) {
-            log.rows.partition_point(is_earlier)
+            log.rows().partition_point(is_earlier)
         } else {
             let chunk = log.chunk_after(after);
             let Some(packed) = self.history.change_chunk(chunk)? else { return gone(chunk) };
@@ -195,7 +195,7 @@ impl View {
         // One more change tells up to which index the slice is complete.
         let (first, count) = (first.saturating_add(skip), limit.saturating_add(1));
         let mut changes: Vec<Change> = Vec::new();
-        for chunk in first / CHUNK_ROWS..log.rows.base() / CHUNK_ROWS {
+        for chunk in first / CHUNK_ROWS..log.rows().base() / CHUNK_ROWS {
             if changes.len() == count {
                 break;
             }
@@ -203,7 +203,7 @@ impl View {
             let rows = (packed.first..).zip(&packed.rows).filter(|(row, _)| *row >= first);
             changes.extend(rows.map(|(_, change)| *change).take(count - changes.len()));
         }
-        changes.extend(log.rows.from(first).take(count - changes.len()));
+        changes.extend(log.rows().from(first).take(count - changes.len()));
         let next_after = changes.get(limit).map_or(self.index().max(after), |next| next.index - 1);
         changes.truncate(limit);
         Ok(Changes::Page(ChangePage { changes, next_after }))

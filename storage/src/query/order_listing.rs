@@ -92,7 +92,7 @@ impl View {
         limit: usize,
     ) -> Result<OrderPage> {
         let (state, filter) = (&self.state, &listing.filter);
-        let numbers = &state.order_numbers;
+        let numbers = state.orders.numbers();
         let rows_below = |id: OrderId| numbers.rows_up_to(id.saturating_sub(1));
         let (direction, rows) = match listing.newest_first {
             true => (ScanOrder::NewestFirst, 0..after.map_or(u64::MAX, rows_below)),
@@ -118,13 +118,13 @@ impl View {
         let chunk_may_match = |summary: &Summary| {
             let has = |key: Option<u64>| key.is_some_and(|key| summary.filter.may_contain(key));
             let sold_with = [has(customer), !summary.has_references || has(reference)];
-            let (first, last) = state.orders_of_chunk(summary.first / CHUNK_ROWS).into_inner();
+            let (first, last) = state.orders.ids_of_chunk(summary.first / CHUNK_ROWS).into_inner();
             is_in_period(summary) && may_match(first, last, sold_with)
         };
         let open_row = |rows: Range<u64>| {
             let is_wanted = |row: &&Arc<Amendment>| row.fulfillment() == listing.fulfillment;
             let ids = numbers.of_row(rows.start)..numbers.of_row(rows.end);
-            let mut open = state.amendments.range(ids).filter(is_wanted);
+            let mut open = state.orders.amendments().range(ids).filter(is_wanted);
             let found = if listing.newest_first { open.next_back() } else { open.next() };
             found.map(|row| rows_below(row.order))
         };
@@ -132,13 +132,14 @@ impl View {
             keys: filter.item.map(item_key).into_iter().collect(),
             from_ms: period_ms.start,
             // The date of an imported order is before its log time.
-            to_ms: filter.to_ms.filter(|_| !state.order_fields.imported),
+            to_ms: filter.to_ms.filter(|_| !state.order_fields().imported),
             chunks: Some(&chunk_may_match),
             rows: listing.fulfillment.is_some().then_some(&open_row),
         };
         let read = |number| self.order_chunk(number);
         let summaries = self.history.index().orders();
-        let mut scan = HistoryScan::new(&state.orders, summaries, read, criteria, direction, rows);
+        let mut scan =
+            HistoryScan::new(state.orders.sales(), summaries, read, criteria, direction, rows);
         let is_candidate = |order: &Order| {
             let sold_with = [
                 order.customer.as_deref() == filter.customer.as_deref(),

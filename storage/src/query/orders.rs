@@ -20,8 +20,8 @@ impl View {
 
     /// The cancellation of an order, if there is one. Reads the engine if it left memory.
     pub fn cancellation(&self, order: OrderId) -> Result<Option<Arc<Cancellation>>> {
-        let Some(&row) = self.state.cancelled.get(&order) else { return Ok(None) };
-        if let Some(cancellation) = self.state.cancellations.get(row) {
+        let Some(&row) = self.state.orders.cancelled().get(&order) else { return Ok(None) };
+        if let Some(cancellation) = self.state.orders.cancellations().get(row) {
             return Ok(Some(cancellation.clone()));
         }
         self.cancelled_chunk(row / CHUNK_ROWS)?.row(row).cloned().map(Some)
@@ -36,8 +36,8 @@ impl View {
         let mut found = vec![None; orders.len()];
         let mut packed: BTreeMap<u64, Vec<(u64, usize)>> = BTreeMap::new();
         for (position, order) in orders.iter().enumerate() {
-            let Some(&row) = self.state.cancelled.get(&order.id) else { continue };
-            match self.state.cancellations.get(row) {
+            let Some(&row) = self.state.orders.cancelled().get(&order.id) else { continue };
+            match self.state.orders.cancellations().get(row) {
                 Some(cancellation) => found[position] = Some(cancellation.clone()),
                 None => packed.entry(row / CHUNK_ROWS).or_default().push((row, position)),
             }
@@ -61,29 +61,38 @@ impl View {
     /// Whether [`full_order`](Self::full_order) needs no disk.
     pub fn is_in_memory(&self, id: OrderId) -> bool {
         let state = &self.state;
-        state.is_recent_order(id)
-            && state.cancelled.get(&id).is_none_or(|row| *row >= state.cancellations.base())
+        state.orders.is_recent(id)
+            && state
+                .orders
+                .cancelled()
+                .get(&id)
+                .is_none_or(|row| *row >= state.orders.cancellations().base())
     }
 
     /// The orders of a chunk of the packed history, for a scan.
     pub(crate) fn order_chunk(&self, number: u64) -> Result<SharedChunk<Order>> {
-        Ok(self.state.without_erased(self.history.order_chunk(number)?))
+        Ok(self.state.orders.without_erased(self.history.order_chunk(number)?))
     }
 
     /// The cancellations of a chunk of the packed history.
     pub(crate) fn cancelled_chunk(&self, number: u64) -> Result<SharedChunk<Cancellation>> {
         let Chunk { first, rows } = self.history.cancellation_chunk(number)?;
-        let rows = rows.into_iter().map(|row| self.state.without_erased_reason(row)).collect();
+        let rows =
+            rows.into_iter().map(|row| self.state.orders.without_erased_reason(row)).collect();
         Ok(Arc::new(Chunk { first, rows }))
     }
 
     /// The amendments of a stored page that are valid in this view, and not in its memory.
     pub(crate) fn valid_rows(&self, stored: ColdPage) -> ColdPage {
         let (state, index) = (&self.state, self.index());
-        let archived = stored.into_iter().filter(|row| state.amendments.get(row.order).is_none());
+        let archived =
+            stored.into_iter().filter(|row| state.orders.amendments().get(row.order).is_none());
         let valid = archived.filter_map(|row| match row.index <= index {
             true => Some(row),
-            false => state.undo.oldest(row.order).filter(|earlier| earlier.index <= index),
+            false => state
+                .orders
+                .before_later_changes(row.order)
+                .filter(|earlier| earlier.index <= index),
         });
         valid.collect()
     }
@@ -91,7 +100,7 @@ impl View {
     /// Whether all amendments of a page with this summary are [valid](Self::valid_rows).
     pub(crate) fn is_valid_page(&self, page: u64, summary: &PageSummary) -> bool {
         summary.index <= self.index()
-            && self.state.amendments.range(orders_of(page)).next().is_none()
+            && self.state.orders.amendments().range(orders_of(page)).next().is_none()
     }
 }
 
@@ -111,7 +120,7 @@ impl<'a> AmendmentReader<'a> {
     pub(crate) fn get(&mut self, order: OrderId) -> Result<Option<Arc<Amendment>>> {
         let state = &self.view.state;
         if state.has_in_memory(order) {
-            return Ok(state.amendments.get(order).cloned());
+            return Ok(state.orders.amendments().get(order).cloned());
         }
         let number = cold_page_of(order);
         let rows = match &mut self.page {
@@ -129,7 +138,7 @@ impl<'a> AmendmentReader<'a> {
     pub(crate) fn text_test(&self) -> impl Fn(u64, OrderId, OrderId) -> bool + use<'a> {
         let (view, summaries) = (self.view, self.summaries.clone());
         move |key, first, last| {
-            view.state.amendments.has_text(key, first, last)
+            view.state.orders.amendments().has_text(key, first, last)
                 || summaries.range(cold_page_of(first)..=cold_page_of(last)).any(|(_, summary)| {
                     summary.index > view.index() || summary.texts.may_contain(key)
                 })

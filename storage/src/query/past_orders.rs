@@ -31,7 +31,7 @@ impl Searches {
     /// Searches a view for the orders of an import, and adds the results to them, if the feature
     /// level allows that. May wait for the disk.
     pub fn search(&mut self, view: &View, orders: &mut [PastOrder]) -> Result<()> {
-        if view.state.level < SEARCHED_IMPORTS {
+        if view.state.level() < SEARCHED_IMPORTS {
             return Ok(());
         }
         let hash = codec::hash_of(0, &*orders);
@@ -41,7 +41,7 @@ impl Searches {
                 order.searched = Some(result);
             }
         }
-        let (rows, found) = (view.state.orders.next(), view.find_imported(orders)?);
+        let (rows, found) = (view.state.order_count(), view.find_imported(orders)?);
         let results: Vec<_> = found.into_iter().map(|known| Searched { rows, known }).collect();
         for (order, mut result) in orders.iter_mut().zip(results.clone()) {
             review::later_changes(view, order, &mut result.known)?;
@@ -64,7 +64,7 @@ impl View {
         for (wanted, found) in orders.iter().zip(&mut known) {
             review::later_changes(self, wanted, found)?;
         }
-        let stamp = Stamp { index: self.index() + 1, at_ms: self.state.log_time_ms.max(now_ms) };
+        let stamp = Stamp { index: self.index() + 1, at_ms: self.state.log_time_ms().max(now_ms) };
         Ok(plan_import(&self.state, stamp, orders, &known).1)
     }
 

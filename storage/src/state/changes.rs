@@ -1,16 +1,23 @@
 //! The change history: the changes of the state in log order, for feeds and caches.
 
+use std::num::Wrapping;
+
+use super::State;
 use crate::{
-    model::{Change, LogIndex},
+    disk::level::STOCK_AND_MONEY,
+    model::{Change, ChangeKind, Event, LogIndex},
     packed::{CHUNK_ROWS, Sequence},
 };
+
+/// The fewest changes that stay in memory.
+pub const RECENT_CHANGES: u64 = 4096;
 
 /// The retained changes. They are pruned in whole chunks, because rows that have left memory cannot
 /// be counted one by one, and the number pruned must not depend on which rows are in memory.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ChangeLog {
     /// The rows in memory.
-    pub(crate) rows: Sequence<Change>,
+    rows: Sequence<Change>,
     /// The oldest retained chunk.
     first_chunk: u64,
     /// The log index of the newest pruned change. All later changes are retained.
@@ -19,6 +26,7 @@ pub(crate) struct ChangeLog {
     full: imbl::Vector<FullChunk>,
     /// Derived: the sum over the rows of the last chunk, which is not full.
     open_sum: u128,
+    sum: Wrapping<u128>,
 }
 
 impl ChangeLog {
@@ -26,6 +34,19 @@ impl ChangeLog {
     pub(crate) fn starting_at(first_chunk: u64, complete_after: LogIndex) -> Self {
         let rows = Sequence::with_rows(first_chunk * CHUNK_ROWS, []);
         Self { rows, first_chunk, complete_after, ..Self::default() }
+    }
+
+    pub(crate) fn rows(&self) -> &Sequence<Change> {
+        &self.rows
+    }
+
+    pub(super) fn sum(&self) -> u128 {
+        self.sum.0
+    }
+
+    /// Evicts the rows below a number from memory, except for the newest.
+    pub(crate) fn evict_packed(&mut self, packed: u64) {
+        self.rows.evict_packed(packed, RECENT_CHANGES);
     }
 
     pub(crate) fn first_chunk(&self) -> u64 {
@@ -46,21 +67,19 @@ impl ChangeLog {
         self.next() - self.first_chunk * CHUNK_ROWS
     }
 
-    /// Adds a change and returns its hash.
-    pub(crate) fn push(&mut self, change: Change) -> u128 {
+    pub(crate) fn push(&mut self, change: Change) {
         let hash = change.hash();
+        self.sum += hash;
         self.open_sum = self.open_sum.wrapping_add(hash);
         let number = self.rows.push(change);
         if (number + 1).is_multiple_of(CHUNK_ROWS) {
             let sum = std::mem::take(&mut self.open_sum);
             self.full.push_back(FullChunk { sum, last_index: change.index });
         }
-        hash
     }
 
-    /// Prunes the oldest chunk if at least `keep` changes remain. Returns the sum over the pruned
-    /// rows.
-    pub(crate) fn pop_chunk(&mut self, keep: u64) -> Option<u128> {
+    /// Prunes the oldest chunk if at least `keep` changes remain. `None` if it stays.
+    pub(crate) fn pop_chunk(&mut self, keep: u64) -> Option<()> {
         if self.count().saturating_sub(CHUNK_ROWS) < keep {
             return None;
         }
@@ -68,7 +87,8 @@ impl ChangeLog {
         self.first_chunk += 1;
         self.complete_after = oldest.last_index;
         self.rows.drop_below(self.first_chunk * CHUNK_ROWS);
-        Some(oldest.sum)
+        self.sum -= oldest.sum;
+        Some(())
     }
 
     /// The chunk with the first change after an index, or the one that the next change will be in.
@@ -103,4 +123,29 @@ impl ChangeLog {
 struct FullChunk {
     sum: u128,
     last_index: LogIndex,
+}
+
+impl State {
+    /// The number of changes ever made to items, orders, reservations and the policy.
+    pub fn change_count(&self) -> u64 {
+        self.changes.next()
+    }
+
+    /// Whether the changes after an index are in memory, so that reading them does not wait for the
+    /// disk.
+    pub fn changes_are_in_memory(&self, after: LogIndex) -> bool {
+        self.changes.chunk_after(after) * CHUNK_ROWS >= self.changes.rows.base()
+    }
+
+    /// The lowest log index after which all changes are retained.
+    pub fn changes_complete_after(&self) -> LogIndex {
+        self.changes.complete_after()
+    }
+
+    /// Adds an event of the current entry to the change history.
+    pub(crate) fn push_change(&mut self, kind: ChangeKind, id: u64, event: Event) {
+        let (index, action) = (self.index(), event.action(kind));
+        let event = (self.level() >= STOCK_AND_MONEY).then_some(event);
+        self.changes.push(Change { index, kind, id, action, event });
+    }
 }

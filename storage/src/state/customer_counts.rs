@@ -4,11 +4,11 @@
 //! stored. The sum of a customer is derived from them, so no change can give back more than it has
 //! taken. A count has a hash in place of the customer's name, and therefore a fixed size.
 
-use std::ops::RangeBounds;
+use std::{num::Wrapping, ops::RangeBounds};
 
 use serde::{Deserialize, Serialize};
 
-use super::State;
+use super::{Effects, State};
 use crate::{
     disk::{Added, codec},
     model::{ItemId, OrderId, RecordKind, ReservationId, record_hash},
@@ -67,13 +67,16 @@ impl Count {
 }
 
 /// All counts.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct CustomerCounts {
     rows: imbl::OrdMap<(Owner, ItemId), (CustomerHash, u64)>,
     /// Derived: the units of each customer.
     sums: imbl::OrdMap<(ItemId, CustomerHash), u64>,
     /// Derived: the counts of each item.
     owners: imbl::OrdSet<(ItemId, Owner)>,
+    hash: Wrapping<u128>,
+    /// The owners whose counts the current entry has changed.
+    dirty: Vec<u64>,
 }
 
 impl CustomerCounts {
@@ -116,8 +119,8 @@ impl CustomerCounts {
     /// Whether the derived fields equal what the counts yield.
     pub(crate) fn is_consistent(&self) -> bool {
         let mut rebuilt = Self::default();
-        self.from(0).for_each(|count| rebuilt.insert(count));
-        rebuilt == *self
+        self.from(0).for_each(|count| rebuilt.put(count));
+        (&rebuilt.sums, &rebuilt.owners) == (&self.sums, &self.owners)
     }
 
     /// Replaces the counts by this many that no command names, without the derived fields.
@@ -127,40 +130,40 @@ impl CustomerCounts {
         self.rows = (1..=count).map(|item| ((Owner::order(1 << 40), item), filler)).collect();
     }
 
-    /// Adds a count that is missing. Sums wrap, because a damaged record may have any numbers.
-    fn insert(&mut self, Count { owner, item, customer, units }: Count) {
-        self.rows.insert((owner, item), (customer, units));
-        self.owners.insert((item, owner));
-        self.sums.insert((item, customer), self.sum(item, customer).wrapping_add(units));
+    /// Stores a count, replacing the earlier one. A count of 0 units only removes that. Sums wrap,
+    /// because a damaged record may have any numbers.
+    pub(crate) fn put(&mut self, count @ Count { owner, item, customer, units }: Count) {
+        self.remove(owner, item);
+        if units > 0 {
+            self.rows.insert((owner, item), (customer, units));
+            self.owners.insert((item, owner));
+            self.sums.insert((item, customer), self.sum(item, customer).wrapping_add(units));
+            self.hash += count.hash();
+            self.dirty.push(owner.0);
+        }
     }
 
-    fn remove(&mut self, owner: Owner, item: ItemId) -> Option<Count> {
-        let (customer, units) = self.rows.remove(&(owner, item))?;
+    pub(crate) fn remove(&mut self, owner: Owner, item: ItemId) {
+        let Some((customer, units)) = self.rows.remove(&(owner, item)) else { return };
         self.owners.remove(&(item, owner));
         match self.sum(item, customer).wrapping_sub(units) {
             0 => self.sums.remove(&(item, customer)),
             left => self.sums.insert((item, customer), left),
         };
-        Some(Count { owner, item, customer, units })
+        self.hash -= Count { owner, item, customer, units }.hash();
+        self.dirty.push(owner.0);
+    }
+
+    pub(super) fn hash(&self) -> u128 {
+        self.hash.0
+    }
+
+    pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
+        effects.customer_counts.append(&mut self.dirty);
     }
 }
 
 impl State {
-    /// Stores a count, replacing the earlier one. A count of 0 units only removes that.
-    pub(crate) fn put_customer_count(&mut self, count: Count) {
-        self.remove_customer_count(count.owner, count.item);
-        if count.units > 0 {
-            self.hash.customer_counts = self.hash.customer_counts.wrapping_add(count.hash());
-            self.customer_counts.insert(count);
-        }
-    }
-
-    pub(crate) fn remove_customer_count(&mut self, owner: Owner, item: ItemId) {
-        if let Some(before) = self.customer_counts.remove(owner, item) {
-            self.hash.customer_counts = self.hash.customer_counts.wrapping_sub(before.hash());
-        }
-    }
-
     /// The units of an item that count against a customer's limit.
     pub fn counted_units(&self, item: ItemId, customer: &str) -> u64 {
         self.customer_counts.sum(item, CustomerHash::of(customer))

@@ -7,14 +7,17 @@ mod subjects;
 
 use std::{
     collections::BTreeMap,
+    num::Wrapping,
     ops::{Index, Range},
     sync::Arc,
 };
 
 pub(crate) use self::{index::*, stubs::*, subjects::*};
+use super::{Effects, State};
 use crate::{
     Error, Result,
-    model::{KeyCounters, KeyRecord, LogIndex, Pool},
+    disk::Level,
+    model::{DATED_CLAIMS, Hashed, KeyCounters, KeyRecord, LogIndex, LogTimeMs, Pool},
     packed::{CHUNK_ROWS, Chunk, History, Sequence, UndoLog},
 };
 
@@ -28,7 +31,7 @@ pub(crate) struct KeyRecords {
     stubs: [Stubs; 2],
     /// For each pool: no record of a later entry than this one was pruned. Maintained from the
     /// level [`DATED_CLAIMS`](crate::model::DATED_CLAIMS) on.
-    pub(crate) pruned_up_to: [LogIndex; 2],
+    pruned_up_to: [LogIndex; 2],
     /// The whole records. Those before them fill packed chunks.
     recent: [Sequence<KeyRecord>; 2],
     /// Derived: for each full chunk.
@@ -37,6 +40,9 @@ pub(crate) struct KeyRecords {
     changed: imbl::OrdMap<u64, (LogIndex, KeyRecord)>,
     /// The records that were changed after this state.
     undo: UndoLog<KeyRecord>,
+    sum: Wrapping<u128>,
+    /// The records that the current entry has changed.
+    dirty: Vec<u64>,
 }
 
 /// A change of some records of one chunk, prepared without an effect.
@@ -46,12 +52,6 @@ pub(crate) struct ChunkChange {
     /// Each with its number, before and after.
     rows: Vec<(u64, KeyRecord, KeyRecord)>,
     summary: Arc<SubjectSummary>,
-}
-
-impl ChunkChange {
-    pub(crate) fn numbers(&self) -> impl Iterator<Item = u64> {
-        self.rows.iter().map(|(number, ..)| *number)
-    }
 }
 
 fn numbers_of(chunk: u64) -> Range<u64> {
@@ -69,6 +69,8 @@ impl KeyRecords {
             summaries: imbl::OrdMap::new(),
             changed: imbl::OrdMap::new(),
             undo: UndoLog::default(),
+            sum: Wrapping(0),
+            dirty: Vec::new(),
         }
     }
 
@@ -117,8 +119,8 @@ impl KeyRecords {
         self[pool].base() / CHUNK_ROWS..self.recent(pool).base() / CHUNK_ROWS
     }
 
-    /// Adds a record. Returns its number and its hash.
-    pub(crate) fn push(&mut self, pool: Pool, record: KeyRecord) -> (u64, u128) {
+    /// Adds a record and returns its number.
+    pub(crate) fn push(&mut self, pool: Pool, record: KeyRecord) -> u64 {
         let (stub, recent) = (Stub::of(&record), &mut self.recent[pool as usize]);
         self.stubs[pool as usize].push(stub);
         let number = recent.push(record);
@@ -126,20 +128,40 @@ impl KeyRecords {
             let summary = SubjectSummary::of(recent.from(number + 1 - CHUNK_ROWS));
             self.summaries.insert(number / CHUNK_ROWS, Arc::new(summary));
         }
-        (number, stub.hash)
+        self.sum += stub.hash;
+        number
     }
 
-    /// Removes the oldest record of a pool.
-    pub(crate) fn pop(&mut self, pool: Pool) -> Option<Stub> {
+    /// Removes the oldest record of a pool, in a cluster of this level.
+    pub(crate) fn pop(&mut self, pool: Pool, level: Level) {
         let (stubs, recent) = (&mut self.stubs[pool as usize], &mut self.recent[pool as usize]);
-        let stub = stubs.pop()?;
+        let Some(stub) = stubs.pop() else { return };
         if recent.base() < stubs.base() {
             recent.pop();
         }
         if stubs.base().is_multiple_of(CHUNK_ROWS) {
             self.summaries.remove(&(stubs.base() / CHUNK_ROWS - 1));
         }
-        Some(stub)
+        self.sum -= stub.hash;
+        if level >= DATED_CLAIMS {
+            self.pruned_up_to[pool as usize] = stub.date.index;
+        }
+    }
+
+    /// Accounts for the records that were pruned before this log index enabled dated claims.
+    pub(crate) fn begin_dating(&mut self, index: LogIndex) {
+        if self[Pool::Client].base() > 0 {
+            let oldest = self[Pool::Client].oldest().map_or(index, |date| date.index);
+            self.pruned_up_to[Pool::Client as usize] = oldest;
+        }
+    }
+
+    pub(super) fn sum(&self) -> u128 {
+        self.sum.0
+    }
+
+    pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
+        effects.keys.append(&mut self.dirty);
     }
 
     /// Evicts the records of each pool below a number, which a checkpoint at a log index has.
@@ -279,16 +301,16 @@ impl KeyRecords {
         by_chunk.into_iter().map(prepare).collect()
     }
 
-    /// Applies a change at a log index. Returns the difference of the hashes.
-    pub(crate) fn change(&mut self, index: LogIndex, change: &ChunkChange) -> u128 {
+    /// Applies a change at a log index.
+    pub(crate) fn change(&mut self, index: LogIndex, change: &ChunkChange) {
         if let Some(summary) = self.summaries.get_mut(&change.chunk) {
             *summary = Arc::clone(&change.summary);
         }
-        let mut difference = 0u128;
         for (number, before, after) in change.rows.iter().cloned() {
             let (pool, hash) = (Pool::of(number) as usize, after.hash());
-            let replaced = self.stubs[pool].replace_hash(number, hash);
-            difference = difference.wrapping_add(hash).wrapping_sub(replaced);
+            self.sum += hash;
+            self.sum -= self.stubs[pool].replace_hash(number, hash);
+            self.dirty.push(number);
             match self.recent[pool].get_mut(number) {
                 Some(record) => record.clone_from(&after),
                 None => self.undo.add(number, before),
@@ -296,7 +318,6 @@ impl KeyRecords {
             // Also one in memory: a checkpoint from before the change can lead to its eviction.
             self.changed.insert(number, (index, after));
         }
-        difference
     }
 }
 
@@ -311,5 +332,21 @@ impl Index<Pool> for KeyRecords {
 
     fn index(&self, pool: Pool) -> &Self::Output {
         &self.stubs[pool as usize]
+    }
+}
+
+impl State {
+    /// The number of idempotency records.
+    pub fn key_count(&self) -> u64 {
+        self.keys.count()
+    }
+
+    /// How long the keys of clients are kept, if `key_limit` removes them before their retention
+    /// ends: the age of the oldest one.
+    pub fn shortened_key_retention_ms(&self) -> Option<LogTimeMs> {
+        let age_ms = self.log_time_ms.saturating_sub(self.keys[Pool::Client].oldest()?.at_ms);
+        let is_shortened = self.keys[Pool::Client].count() >= self.policy().key_limit
+            && age_ms < self.policy().key_retention_ms;
+        is_shortened.then_some(age_ms)
     }
 }

@@ -12,8 +12,8 @@ use crate::{
         draft::{self, Late},
     },
     model::{
-        ItemId, KeyCounters, LogIndex, LogTimeMs, OrderNumbers, Policy, Pool, Registry,
-        ReservationId, StateHash, StockPolicy, Tokens, UsedFields,
+        ItemId, KeyCounters, LogIndex, LogTimeMs, OrderNumbers, Policy, Pool, RecordKind, Registry,
+        ReservationId, StateHash, StockPolicy, Tokens, UsedFields, record_hash,
     },
 };
 
@@ -90,35 +90,35 @@ impl Meta {
 
     pub(crate) fn of(state: &State) -> Self {
         Self {
-            applied: state.applied,
+            applied: state.applied(),
             raft: state.raft.to_vec(),
-            log_time_ms: state.log_time_ms,
-            policy: state.policy.clone(),
-            policy_index: state.policy_index,
-            next_node_id: state.next_node_id,
-            item_count: state.items.len() as u64,
-            orders_next: state.orders.next(),
-            ledger_next: state.ledger.next(),
+            log_time_ms: state.log_time_ms(),
+            policy: state.policy().clone(),
+            policy_index: state.policy_index(),
+            next_node_id: state.cluster.next_node_id(),
+            item_count: state.item_count() as u64,
+            orders_next: state.order_count(),
+            ledger_next: state.catalog.ledger().next(),
             keys_base: state.keys[Pool::Client].base(),
             keys_next: state.keys[Pool::Client].next(),
-            hash: state.hash,
+            hash: state.sums(),
             ring: state.ring.iter().copied().collect(),
-            next_item_id: state.next_item_id,
-            maintenance: state.maintenance,
-            reservation_count: state.reservation_count,
-            cancellations_next: state.cancellations.next(),
+            next_item_id: state.catalog.next_id(),
+            maintenance: state.maintenance(),
+            reservation_count: state.reservation_count(),
+            cancellations_next: state.orders.cancellations().next(),
             changes_first_chunk: state.changes.first_chunk(),
             changes_next: state.changes.next(),
             changes_complete_after: state.changes.complete_after(),
-            level: state.level,
-            order_fields: state.order_fields,
-            tokens: state.tokens.clone(),
+            level: state.level(),
+            order_fields: state.order_fields(),
+            tokens: state.tokens().clone(),
             key_counters: state.keys.counters(),
-            purge_index: state.purge_index,
-            stock_policy: state.stock_policy,
-            refunds_next: state.refunds.next(),
-            registry: state.registry.clone(),
-            order_numbers: state.order_numbers.clone(),
+            purge_index: state.purge_index(),
+            stock_policy: state.stock_policy(),
+            refunds_next: state.orders.refunds().next(),
+            registry: state.registry().clone(),
+            order_numbers: state.orders.numbers().clone(),
         }
     }
 }
@@ -133,3 +133,52 @@ fn read_ring<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<(LogIndex, u128)>
 /// The highest count or log index that is accepted. No store reaches it, and sums with it do not
 /// overflow.
 const COUNT_MAX: u64 = 1 << 53;
+
+/// Hashed fields that were added after the first release.
+#[derive(Serialize)]
+struct AddedFields {
+    #[serde(with = "Since::<2>")]
+    level: Level,
+    #[serde(with = "Since::<4>")]
+    order_fields: UsedFields,
+    #[serde(with = "Since::<4>")]
+    tokens: Arc<Tokens>,
+    #[serde(with = "Since::<7>")]
+    keys: KeyCounters,
+    #[serde(with = "Since::<8>")]
+    purge_index: Option<LogIndex>,
+    #[serde(with = "Since::<8>")]
+    stock_policy: StockPolicy,
+    #[serde(with = "Since::<8>")]
+    refunds: u64,
+    #[serde(with = "Since::<10>")]
+    registry: Arc<Registry>,
+    #[serde(with = "Since::<10>")]
+    order_numbers: OrderNumbers,
+}
+
+impl Meta {
+    /// The state hash. The order of the fields is that of the first release.
+    pub(super) fn into_hash(self) -> u128 {
+        let fields = (
+            (self.applied, self.log_time_ms, self.policy, self.policy_index, self.next_node_id),
+            (self.orders_next, self.ledger_next, self.keys_base, self.keys_next),
+            (self.next_item_id, self.maintenance, self.reservation_count),
+            (self.cancellations_next, self.changes_first_chunk, self.changes_next),
+            self.changes_complete_after,
+            self.hash,
+            AddedFields {
+                level: self.level,
+                order_fields: self.order_fields,
+                tokens: self.tokens,
+                keys: self.key_counters,
+                purge_index: self.purge_index,
+                stock_policy: self.stock_policy,
+                refunds: self.refunds_next,
+                registry: self.registry,
+                order_numbers: self.order_numbers,
+            },
+        );
+        record_hash(RecordKind::Fields, &fields)
+    }
+}

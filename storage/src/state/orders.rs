@@ -1,16 +1,52 @@
-//! The orders.
+//! The orders, and all that has happened to them since their sale.
 
-use std::sync::Arc;
+mod erased;
 
-use super::State;
+use std::{num::Wrapping, ops::RangeInclusive, sync::Arc};
+
+use super::{AmendmentSet, Effects, Meta, State, table::RowLog};
 use crate::{
     Result,
+    disk::level::STOCK_AND_MONEY,
     model::{
-        Amendment, Cancellation, FullOrder, Item, ItemId, LogIndex, Order, OrderId, OrderStatus,
-        PersonalFields,
+        Amendment, Cancellation, FullOrder, Hashed, Order, OrderId, OrderNumbers, OrderStatus,
+        PersonalFields, RefundRow, StateHash, UsedFields,
     },
-    packed::{CHUNK_ROWS, Chunk, History, SharedChunk},
+    packed::{
+        CHUNK_ROWS, Chunk, History, Packed, Sequence, UndoLog, cold_amendments::PageSummaries,
+    },
 };
+
+/// The fewest orders that stay in memory after they are packed.
+pub const RECENT_ORDERS: u64 = 4096;
+/// The fewest cancellations, and the fewest returns of the journal, that stay in memory.
+pub const RECENT_CANCELLATIONS: u64 = 1024;
+
+/// Orders are numbered in log order. One that is in memory has its amendment there, too.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Orders {
+    sales: RowLog<Order>,
+    /// The number of the order in each row.
+    numbers: OrderNumbers,
+    cancellations: RowLog<Cancellation>,
+    refunds: RowLog<RefundRow>,
+    /// The amendments in memory. The sum includes the cold ones.
+    amendments: AmendmentSet,
+    amendments_sum: Wrapping<u128>,
+    /// Derived: the optional fields of the orders.
+    fields: UsedFields,
+    /// Derived: for each cancelled order, the row of its cancellation.
+    cancelled: imbl::OrdMap<OrderId, u64>,
+    /// Derived: the orders from which personal data was erased.
+    erased: imbl::OrdMap<OrderId, PersonalFields>,
+    /// Not part of the content: cold amendments that were changed after this state.
+    undo: UndoLog<Arc<Amendment>>,
+    /// Not part of the content: the share of new orders in `ApplyState::take_title_bytes`.
+    title_bytes: usize,
+    /// The orders that the current entry has amended, and those that it has erased data from.
+    dirty: Vec<OrderId>,
+    dirty_erased: Vec<OrderId>,
+}
 
 /// The location of an order.
 #[derive(Debug, Clone)]
@@ -44,89 +80,65 @@ impl OrderLocation {
 }
 
 impl State {
-    /// A packed cancellation without its reason, if that was erased.
-    pub(crate) fn without_erased_reason(&self, row: Arc<Cancellation>) -> Arc<Cancellation> {
-        let erased = self.erased.get(&row.order).and_then(|fields| row.without(*fields));
-        erased.map_or(row, Arc::new)
+    /// The number of orders ever placed.
+    pub fn order_count(&self) -> OrderId {
+        self.orders.sales().next()
     }
 
-    /// A chunk of the packed history without the data that was erased from its orders. The same
-    /// one if it has none of that.
-    pub(crate) fn without_erased(&self, chunk: SharedChunk<Order>) -> SharedChunk<Order> {
-        let mut erased =
-            self.erased.range(self.orders_of_chunk(chunk.first / CHUNK_ROWS)).peekable();
-        if erased.peek().is_none() {
-            return chunk;
-        }
-        let (mut rows, mut has_changed) = (chunk.rows.clone(), false);
-        for (id, fields) in erased {
-            let row = rows.binary_search_by_key(id, |row| row.id).ok().map(|at| &mut rows[at]);
-            if let Some(row) = row
-                && let Some(order) = row.without(*fields)
-            {
-                *row = Arc::new(order);
-                has_changed = true;
-            }
-        }
-        match has_changed {
-            true => Arc::new(Chunk { first: chunk.first, rows }),
-            false => chunk,
-        }
+    /// The number of orders with unshipped units.
+    pub fn open_order_count(&self) -> u64 {
+        self.orders.amendments.open_count()
     }
 
-    /// Whether data was erased from an order of this chunk.
-    pub(crate) fn has_erased(&self, chunk: u64) -> bool {
-        self.erased.range(self.orders_of_chunk(chunk)).next().is_some()
-    }
-}
-
-impl State {
-    /// An order with its later changes, if it exists and needs no disk.
-    pub fn recent_order(&self, id: OrderId) -> Option<FullOrder> {
-        let order = Arc::clone(self.orders.get(self.order_row(id)?)?);
-        let cancellation = match self.cancelled.get(&id) {
-            Some(row) => Some(Arc::clone(self.cancellations.get(*row)?)),
-            None => None,
-        };
-        Some(FullOrder { order, amendment: self.amendments.get(id).cloned(), cancellation })
-    }
-}
-
-impl State {
-    /// An item.
-    pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
-        self.items.get(&id)
+    /// Whether an order was ever cancelled.
+    pub fn has_cancellations(&self) -> bool {
+        self.orders.cancellations().next() > 0
     }
 
-    /// The item with a SKU.
-    pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
-        self.item(*self.skus.get(sku)?)
+    /// The number that the next order gets.
+    pub fn next_order_number(&self) -> OrderId {
+        self.orders.numbers.of_row(self.orders.sales().next())
+    }
+
+    /// The optional fields that at least one order has had.
+    pub fn order_fields(&self) -> UsedFields {
+        self.orders.fields
     }
 
     /// The location of an order. Does not wait for the disk.
     pub fn find_order(&self, id: OrderId) -> OrderLocation {
-        match self.order_row(id) {
+        match self.orders.row_of(id) {
             None => OrderLocation::Missing,
-            Some(row) => match self.orders.get(row) {
+            Some(row) => match self.orders.sales().get(row) {
                 Some(order) => OrderLocation::InMemory(order.clone()),
                 None => {
-                    let erased = self.erased.get(&id).copied().unwrap_or_default();
+                    let erased = self.orders.erased.get(&id).copied().unwrap_or_default();
                     OrderLocation::InHistory { row, erased }
                 }
             },
         }
     }
 
+    /// An order with its later changes, if it exists and needs no disk.
+    pub fn recent_order(&self, id: OrderId) -> Option<FullOrder> {
+        let order = Arc::clone(self.orders.sales().get(self.orders.row_of(id)?)?);
+        let cancellation = match self.orders.cancelled.get(&id) {
+            Some(row) => Some(Arc::clone(self.orders.cancellations().get(*row)?)),
+            None => None,
+        };
+        Some(FullOrder { order, amendment: self.orders.amendments.get(id).cloned(), cancellation })
+    }
+
     /// The changes of an order since its sale, if they are in memory: the order is open, among
     /// the [`RECENT_ORDERS`](crate::state::RECENT_ORDERS), or was just changed.
     /// [`View::full_order`] finds those of any order.
     pub fn amendment(&self, order: OrderId) -> Option<&Arc<Amendment>> {
-        self.amendments.get(order)
+        self.orders.amendments.get(order)
     }
 
     /// The status of an order at this log index.
     pub fn status_of(&self, order: &Order) -> OrderStatus {
-        match self.cancelled.contains_key(&order.id) {
+        match self.orders.cancelled.contains_key(&order.id) {
             true => OrderStatus::Cancelled,
             false => OrderStatus::Placed,
         }
@@ -134,21 +146,178 @@ impl State {
 
     /// The status of the order with this number. Does not wait for the disk.
     pub fn order_status(&self, id: OrderId) -> Option<OrderStatus> {
-        self.order_row(id)?;
-        Some(match self.cancelled.contains_key(&id) {
+        self.orders.row_of(id)?;
+        Some(match self.orders.cancelled.contains_key(&id) {
             true => OrderStatus::Cancelled,
             false => OrderStatus::Placed,
         })
     }
 
-    /// Whether the changes after an index are in memory, so that reading them does not wait for the
-    /// disk.
-    pub fn changes_are_in_memory(&self, after: LogIndex) -> bool {
-        self.changes.chunk_after(after) * CHUNK_ROWS >= self.changes.rows.base()
+    /// Whether the amendment of an order is in memory, if it has one.
+    pub(crate) fn has_in_memory(&self, order: OrderId) -> bool {
+        self.level() < STOCK_AND_MONEY
+            || self.orders.is_recent(order)
+            || self.orders.amendments.get(order).is_some()
     }
 
-    /// The lowest log index after which all changes are retained.
-    pub fn changes_complete_after(&self) -> LogIndex {
-        self.changes.complete_after()
+    /// Stores an amendment that the current entry has changed.
+    pub(crate) fn amend(&mut self, amendment: Amendment) {
+        self.orders.put_amendment(Amendment { index: self.index(), ..amendment });
+    }
+}
+
+impl Orders {
+    pub(super) fn resume(
+        meta: &Meta,
+        sales: Sequence<Arc<Order>>,
+        refunds: Sequence<Arc<RefundRow>>,
+    ) -> Self {
+        Self {
+            sales: RowLog::new(sales, meta.hash.orders),
+            numbers: meta.order_numbers.clone(),
+            refunds: RowLog::new(refunds, meta.hash.refunds),
+            fields: meta.order_fields,
+            ..Self::default()
+        }
+    }
+
+    /// Adds what is known of the cold amendments, after all others were loaded.
+    pub(crate) fn load_cold(&mut self, meta: &Meta, summaries: &PageSummaries) {
+        for &(order, fields) in summaries.values().flat_map(|summary| &summary.erased) {
+            self.erased.entry(order).or_insert(fields);
+        }
+        // The packed orders may still have erased data.
+        for (order, fields) in &self.erased.clone() {
+            self.clear(*order, *fields);
+        }
+        if meta.level >= STOCK_AND_MONEY {
+            self.amendments_sum = Wrapping(meta.hash.amendments);
+        }
+    }
+
+    /// Adds the next packed chunk of cancellations. Only the newest ones stay in memory.
+    pub(crate) fn load_cancellations(&mut self, chunk: Chunk<Arc<Cancellation>>) {
+        for row in chunk.rows {
+            self.push_cancellation(self.without_erased_reason(row));
+        }
+        self.cancellations.rows.evict_packed(u64::MAX, RECENT_CANCELLATIONS);
+    }
+
+    pub(crate) fn sales(&self) -> &Sequence<Arc<Order>> {
+        &self.sales.rows
+    }
+
+    pub(crate) fn cancellations(&self) -> &Sequence<Arc<Cancellation>> {
+        &self.cancellations.rows
+    }
+
+    pub(crate) fn refunds(&self) -> &Sequence<Arc<RefundRow>> {
+        &self.refunds.rows
+    }
+
+    pub(crate) fn numbers(&self) -> &OrderNumbers {
+        &self.numbers
+    }
+
+    pub(crate) fn amendments(&self) -> &AmendmentSet {
+        &self.amendments
+    }
+
+    pub(crate) fn cancelled(&self) -> &imbl::OrdMap<OrderId, u64> {
+        &self.cancelled
+    }
+
+    pub(crate) fn erased(&self) -> &imbl::OrdMap<OrderId, PersonalFields> {
+        &self.erased
+    }
+
+    /// A cold amendment as it was before its first change after this state.
+    pub(crate) fn before_later_changes(&self, order: OrderId) -> Option<Arc<Amendment>> {
+        self.undo.oldest(order)
+    }
+
+    /// The row of an order that exists.
+    pub(crate) fn row_of(&self, id: OrderId) -> Option<u64> {
+        self.numbers.row_of(id).filter(|row| *row < self.sales.rows.next())
+    }
+
+    /// The numbers that the orders of a chunk have or will have, with the gaps between them.
+    pub(crate) fn ids_of_chunk(&self, chunk: u64) -> RangeInclusive<OrderId> {
+        let first = chunk * CHUNK_ROWS;
+        self.numbers.of_row(first)..=self.numbers.of_row(first + CHUNK_ROWS - 1)
+    }
+
+    /// Whether no order with this number or a higher one has left memory.
+    pub(crate) fn is_recent(&self, id: OrderId) -> bool {
+        self.numbers.rows_up_to(id) > self.sales.rows.base()
+    }
+
+    /// A copy of the amendment of an order that is open or was fetched; a new one if it has none.
+    pub(crate) fn amendment_of(&self, order: OrderId) -> Amendment {
+        match self.amendments.get(order) {
+            Some(amendment) => Amendment::clone(amendment),
+            None => Amendment { order, ..Amendment::default() },
+        }
+    }
+
+    /// Adds an order under the next number. Its texts add these bytes to the next checkpoint.
+    pub(crate) fn push(&mut self, order: Arc<Order>, title_bytes: usize) {
+        self.title_bytes = self.title_bytes.wrapping_add(title_bytes);
+        self.fields.add(&order);
+        self.sales.push(order);
+    }
+
+    /// Gives no number up to this one any more.
+    pub(crate) fn skip_ids_up_to(&mut self, id: OrderId) {
+        self.numbers.skip(self.sales.rows.next(), id + 1);
+    }
+
+    /// Stores an amendment, replacing the earlier one of the order.
+    pub(crate) fn put_amendment(&mut self, amendment: Amendment) {
+        if amendment.erased.any() {
+            self.erased.insert(amendment.order, amendment.erased);
+        }
+        self.fields.amend(&amendment);
+        self.dirty.push(amendment.order);
+        self.amendments_sum += amendment.hash();
+        if let Some(before) = self.amendments.insert(Arc::new(amendment)) {
+            self.amendments_sum -= before.hash();
+        }
+    }
+
+    /// Brings a cold amendment back into memory, for a change.
+    pub(crate) fn recall(&mut self, row: &Arc<Amendment>) {
+        self.undo.add(row.order, Arc::clone(row));
+        self.amendments.insert(Arc::clone(row));
+    }
+
+    pub(crate) fn push_refund(&mut self, row: RefundRow) {
+        self.refunds.push(Arc::new(row));
+    }
+
+    pub(crate) fn push_cancellation(&mut self, row: Arc<Cancellation>) {
+        self.cancelled.insert(row.order, self.cancellations.push(row));
+    }
+
+    pub(crate) fn take_title_bytes(&mut self) -> usize {
+        std::mem::take(&mut self.title_bytes)
+    }
+
+    pub(super) fn evict_packed(&mut self, packed: Packed) {
+        self.sales.rows.evict_packed(packed.orders, RECENT_ORDERS);
+        self.cancellations.rows.evict_packed(packed.cancellations, RECENT_CANCELLATIONS);
+        self.refunds.rows.evict_packed(packed.refunds, RECENT_CANCELLATIONS);
+        self.amendments.evict(packed.archived_below, packed.index);
+        self.undo.begin_segment();
+    }
+
+    pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
+        effects.amendments.append(&mut self.dirty);
+        effects.erased.append(&mut self.dirty_erased);
+    }
+
+    pub(super) fn set_sums(&self, hash: &mut StateHash) {
+        (hash.orders, hash.amendments) = (self.sales.sum.0, self.amendments_sum.0);
+        (hash.cancellations, hash.refunds) = (self.cancellations.sum.0, self.refunds.sum.0);
     }
 }

@@ -52,10 +52,10 @@ pub(crate) fn find(
     proposer: Option<Review<'_>>,
 ) -> Result<Vec<Known>> {
     let history = || history.ok_or(Error::Gone { what: "the history" });
-    let first_row = unsearched_from(orders, state.level);
-    let known = orders.iter().map(|order| match searched(order, state.level) {
+    let first_row = unsearched_from(orders, state.level());
+    let known = orders.iter().map(|order| match searched(order, state.level()) {
         Some(found) => found.known.clone(),
-        None => Known { order: None, rows: (state.level >= OVERLAPPING_IMPORTS).then(Vec::new) },
+        None => Known { order: None, rows: (state.level() >= OVERLAPPING_IMPORTS).then(Vec::new) },
     });
     let sees_customers = proposer.is_some();
     let mut matches = Matches { sees_customers, ..Matches::new(orders, known.collect()) };
@@ -64,7 +64,7 @@ pub(crate) fn find(
     exported.sort_unstable();
     for (exported, position) in exported {
         let Some((id, index)) = exported else { continue };
-        if state.order_row(id).is_none_or(|row| row < first_row) {
+        if state.orders.row_of(id).is_none_or(|row| row < first_row) {
             continue;
         }
         let own = match state.find_order(id) {
@@ -85,12 +85,16 @@ pub(crate) fn find(
             matches.found[position].order = Some(StoredOrder::of(&own));
         }
     }
-    if state.order_fields.imported {
-        if state.orders.base() > first_row {
-            let chunks = first_row / CHUNK_ROWS..state.orders.base() / CHUNK_ROWS;
+    if state.order_fields().imported {
+        if state.orders.sales().base() > first_row {
+            let chunks = first_row / CHUNK_ROWS..state.orders.sales().base() / CHUNK_ROWS;
             matches.search_packed(history()?, chunks, proposer)?;
         }
-        state.orders.from(first_row).try_for_each(|order| matches.offer_stored(order, proposer))?;
+        state
+            .orders
+            .sales()
+            .from(first_row)
+            .try_for_each(|order| matches.offer_stored(order, proposer))?;
     }
     Ok(matches.found)
 }

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    apply::{ApplyState, Effects},
+    apply::ApplyState,
     model::{OrderId, ReservationId, title_bytes},
     packed::CHUNK_ROWS,
     persist::{ids_of, page_of},
-    state::State,
+    state::{Effects, State},
 };
 
 /// The pages and chunks that changed since the last checkpoint.
@@ -37,7 +37,7 @@ impl DirtyPages {
     /// Adds the page of a reservation. Returns the bytes of titles that this may add.
     pub(crate) fn add_reservation(&mut self, state: &State, id: ReservationId) -> usize {
         let ids = if self.reservations.insert(page_of(id)) { ids_of(page_of(id)) } else { id..=id };
-        state.reservations.range(ids).map(|(_, row)| title_bytes(&row.lines)).sum()
+        state.holds.all().range(ids).map(|(_, row)| title_bytes(&row.lines)).sum()
     }
 
     /// Adds the pages of another set.
@@ -62,6 +62,6 @@ impl ApplyState {
     pub fn take_title_bytes(&mut self, effects: &mut Effects, dirty: &mut DirtyPages) -> usize {
         let changed = effects.reservations.drain(..);
         let reservations: usize = changed.map(|id| dirty.add_reservation(&self.state, id)).sum();
-        reservations + std::mem::take(&mut self.state.title_bytes)
+        reservations + self.state.orders.take_title_bytes()
     }
 }

@@ -1,19 +1,18 @@
 //! Reads the newest checkpoint, which rebuilds all derived data, and compares it with its hash.
 
-use std::{ops::Range, sync::Arc};
+use std::ops::Range;
 
 use serde::de::DeserializeOwned;
 
 use super::{PAGES_PER_PAUSE, all_packed};
 use crate::{
     Error, Result,
-    disk::{Engine, Key, blob, level::STOCK_AND_MONEY, texts},
-    model::{Amendment, Cancellation, Change, Pool, StateHash},
+    disk::{Engine, Key, blob, texts},
+    model::Pool,
     packed::{CHUNK_ROWS, Chunk, Packed, Sequence, cold_amendments},
-    persist::{ItemPage, decode_reservations},
+    persist::load_page,
     state::{
-        ChangeLog, ChangedItems, Count, KeyRecords, Meta, RECENT_CANCELLATIONS, RECENT_CHANGES,
-        RECENT_KEYS, RECENT_LEDGER, RECENT_ORDERS, State,
+        Effects, Meta, RECENT_CANCELLATIONS, RECENT_KEYS, RECENT_LEDGER, RECENT_ORDERS, State,
     },
 };
 
@@ -42,86 +41,45 @@ fn read_state(
 ) -> Result<Option<(State, Packed)>> {
     let Some(record) = blob::get(engine, Key::Meta)? else { return Ok(None) };
     let meta = Meta::read(&record, "the meta record")?;
-    let mut state = State {
-        applied: meta.applied,
-        raft: meta.raft.into(),
-        log_time_ms: meta.log_time_ms,
-        policy: meta.policy,
-        policy_index: meta.policy_index,
-        stock_policy: meta.stock_policy,
-        refunds: load_tail(engine, meta.refunds_next, RECENT_CANCELLATIONS, Key::Refunds)?,
-        next_node_id: meta.next_node_id,
-        next_item_id: meta.next_item_id,
-        maintenance: meta.maintenance,
-        reservation_count: meta.reservation_count,
-        level: meta.level,
-        purge_index: meta.purge_index,
-        changes: ChangeLog::starting_at(meta.changes_first_chunk, meta.changes_complete_after),
-        orders: load_tail(engine, meta.orders_next, RECENT_ORDERS, Key::Orders)?,
-        order_fields: meta.order_fields,
-        tokens: meta.tokens,
-        registry: meta.registry,
-        order_numbers: meta.order_numbers,
-        ledger: load_tail(engine, meta.ledger_next, RECENT_LEDGER, Key::Ledger)?,
-        keys: KeyRecords::starting_at(meta.keys_base, meta.key_counters),
-        ring: meta.ring.into_iter().collect(),
-        ..State::default()
-    };
-    for (count, page) in (1..).zip(blob::scan(engine, Key::ItemPage(0))) {
+    let mut state = State::resume(
+        &meta,
+        load_tail(engine, meta.orders_next, RECENT_ORDERS, Key::Orders)?,
+        load_tail(engine, meta.refunds_next, RECENT_CANCELLATIONS, Key::Refunds)?,
+        load_tail(engine, meta.ledger_next, RECENT_LEDGER, Key::Ledger)?,
+    );
+    let kinds = [Key::ItemPage, Key::ReservationPage, Key::CustomerCountPage, Key::AmendmentPage];
+    let pages = kinds.into_iter().flat_map(|kind| blob::scan(engine, kind(0)));
+    for (count, page) in (1..).zip(pages) {
         let (key, record) = page?;
-        let page: ItemPage = record.decode(&format!("{key:?}"))?;
-        page.items.into_iter().for_each(|item| state.put_item(item));
-        page.deleted.into_iter().for_each(|id| state.put_deleted(id));
-        page.prices.into_iter().for_each(|(id, prices)| state.put_prices(id, prices));
+        load_page(&mut state, key, &record)?;
+        // Loaded records are no changes.
+        state.take_dirty(&mut Effects::default());
         if usize::is_multiple_of(count, PAGES_PER_PAUSE) {
             throttle();
         }
     }
-    for page in blob::scan(engine, Key::ReservationPage(0)) {
-        let (key, record) = page?;
-        let rows = decode_reservations(key, &record)?;
-        rows.into_iter().for_each(|row| state.put_reservation(Arc::new(row)));
+    state.catalog.reset_changed_items();
+    state.orders.load_cold(&meta, &cold_amendments::load_summaries(engine)?);
+    // Derived fields depend on these two histories, so they are read from their start.
+    for number in 0..meta.cancellations_next.div_ceil(CHUNK_ROWS) {
+        state.orders.load_cancellations(Chunk::read(engine, Key::Cancellations(number))?);
+        throttle();
     }
-    for (count, page) in (1..).zip(blob::scan(engine, Key::CustomerCountPage(0))) {
-        let (key, record) = page?;
-        let rows: Vec<Count> = record.decode(&format!("{key:?}"))?;
-        rows.into_iter().for_each(|row| state.put_customer_count(row));
-        if usize::is_multiple_of(count, PAGES_PER_PAUSE) {
-            throttle();
-        }
+    for number in meta.changes_first_chunk..meta.changes_next.div_ceil(CHUNK_ROWS) {
+        let chunk = Chunk::read(engine, Key::Changes(number))?;
+        chunk.rows.into_iter().for_each(|change| state.changes.push(change));
+        state.changes.evict_packed(u64::MAX);
+        throttle();
     }
-    for summary in cold_amendments::load_summaries(engine)?.values() {
-        state.erased.extend(summary.erased.iter().copied());
-    }
-    for (count, page) in (1..).zip(blob::scan(engine, Key::AmendmentPage(0))) {
-        let (key, record) = page?;
-        let rows: Vec<Amendment> = record.decode(&format!("{key:?}"))?;
-        rows.into_iter().for_each(|row| state.put_amendment(row));
-        if usize::is_multiple_of(count, PAGES_PER_PAUSE) {
-            throttle();
-        }
-    }
-    // The packed orders may still have erased data.
-    for (order, fields) in &state.erased.clone() {
-        state.clear_order(*order, *fields);
-    }
-    load_whole_history(engine, &mut state, (meta.cancellations_next, meta.changes_next), throttle)?;
-    // Loaded items are not changes: a search index starts from the whole state.
-    state.changed_items = ChangedItems::default();
     let keys_next = [meta.keys_next, Pool::Generated.first() + meta.key_counters.generated];
     for (pool, next) in Pool::ALL.into_iter().zip(keys_next) {
         let evicted_below = if evicts_keys { next.saturating_sub(RECENT_KEYS) } else { 0 };
         load_keys(engine, &mut state, pool, evicted_below..next, throttle)?;
     }
-    // The other sums were computed again above. These are taken from the record, because most of
-    // their rows were not read; `verify` checks them.
-    let StateHash { orders, ledger, refunds, .. } = meta.hash;
-    let amendments = if state.level < STOCK_AND_MONEY { state.hash } else { meta.hash }.amendments;
-    state.hash = StateHash { orders, ledger, amendments, refunds, ..state.hash };
     let keys = Pool::ALL.map(|pool| state.keys[pool].next());
-    let next = (keys, state.cancellations.next(), state.changes.next());
+    let next = (keys, state.orders.cancellations().next(), state.changes.next());
     let stored = (keys_next, meta.cancellations_next, meta.changes_next);
-    let found = (state.items.len() as u64, next, state.hash);
+    let found = (state.item_count() as u64, next, state.sums());
     if found != (meta.item_count, stored, meta.hash) {
         return Err(Error::corrupt("the state", "its records do not match the stored hash"));
     }
@@ -145,38 +103,12 @@ fn load_keys(
         let chunk = if is_evicted { texts::unshared(read) } else { read() }?;
         for (number, row) in (chunk.first..).zip(chunk.rows) {
             if number == state.keys[pool].next() {
-                state.push_key(pool, row);
+                state.keys.push(pool, row);
             }
         }
         if is_evicted {
             state.keys.evict_loaded(pool);
         }
-        throttle();
-    }
-    Ok(())
-}
-
-/// Reads the histories that derived fields depend on, from their start.
-fn load_whole_history(
-    engine: &dyn Engine,
-    state: &mut State,
-    (cancellations_next, changes_next): (u64, u64),
-    throttle: &mut dyn FnMut(),
-) -> Result<()> {
-    for number in 0..cancellations_next.div_ceil(CHUNK_ROWS) {
-        let chunk: Chunk<Arc<Cancellation>> = Chunk::read(engine, Key::Cancellations(number))?;
-        for row in chunk.rows {
-            state.push_cancellation(state.without_erased_reason(row));
-        }
-        let upto = state.cancellations.next();
-        state.cancellations.evict_packed(upto, RECENT_CANCELLATIONS);
-        throttle();
-    }
-    for number in state.changes.first_chunk()..changes_next.div_ceil(CHUNK_ROWS) {
-        let chunk: Chunk<Change> = Chunk::read(engine, Key::Changes(number))?;
-        chunk.rows.into_iter().for_each(|change| state.push_change_row(change));
-        let upto = state.changes.next();
-        state.changes.rows.evict_packed(upto, RECENT_CHANGES);
         throttle();
     }
     Ok(())

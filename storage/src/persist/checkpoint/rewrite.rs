@@ -59,12 +59,12 @@ impl Rewrite<'_> {
     /// The orders of a chunk without erased data. Those in memory have none, and the chunk in the
     /// engine may have fewer rows.
     fn chunk(&self, engine: &dyn Engine, number: u64) -> Result<SharedChunk<Order>> {
-        let orders = &self.state.orders;
+        let orders = self.state.orders.sales();
         match number * CHUNK_ROWS >= orders.base() {
             true => Ok(Arc::new(orders.chunk(number))),
             false => {
                 let chunk = Chunk::read(engine, Key::Orders(number))?;
-                Ok(self.state.without_erased(Arc::new(chunk)))
+                Ok(self.state.orders.without_erased(Arc::new(chunk)))
             }
         }
     }

@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
-use super::{Check, Derived, Findings, each_row, is_of_current_item};
+use super::{Derived, each_row, is_of_current_item};
 use crate::{
     Result,
     disk::level::STOCK_AND_MONEY,
     model::{
-        Amendment, EntryKind, FullOrder, Money, Order, PastRefund, RecordKind, RefundRow, Sale,
-        UsedFields, record_hash,
+        Amendment, EntryKind, FullOrder, Hashed, Money, Order, PastRefund, RefundRow, Sale,
+        UsedFields,
     },
     packed::cold_amendments::{self, PageSummary},
     query::{AmendmentReader, View},
+    state::{Check, Findings},
 };
 
 /// The checks of each order with its amendment, during the scan over the orders.
@@ -53,7 +54,7 @@ impl<'a> OrderChecks<'a> {
         self.amended += 1;
         self.erased += usize::from(amendment.erased.any());
         self.fields.amend(amendment);
-        let erased = state.erased.get(&id).copied().unwrap_or_default();
+        let erased = state.orders.erased().get(&id).copied().unwrap_or_default();
         self.findings.expect(erased == amendment.erased, || {
             format!("the list of erased data does not match the amendment of order {id}")
         });
@@ -67,8 +68,7 @@ impl<'a> OrderChecks<'a> {
         self.findings.expect(is_right, || {
             format!("order {id} changed at {index}, the change history has {reported:?}")
         });
-        let hash = record_hash(RecordKind::Amendment, amendment);
-        derived.hash.amendments = derived.hash.amendments.wrapping_add(hash);
+        derived.hash.amendments = derived.hash.amendments.wrapping_add(amendment.hash());
     }
 
     /// Each unit of a line waits, is on the shelf, was shipped, or was cancelled.
@@ -178,13 +178,13 @@ impl<'a> OrderChecks<'a> {
             findings
                 .expect(false, || format!("only the change history has a change of order {order}"));
         }
-        findings.expect(state.order_fields.include(self.fields), || {
-            format!("the orders have {:?}, the state has {:?}", self.fields, state.order_fields)
+        findings.expect(state.order_fields().include(self.fields), || {
+            format!("the orders have {:?}, the state has {:?}", self.fields, state.order_fields())
         });
-        findings
-            .expect(state.amendments.is_consistent() && self.erased == state.erased.len(), || {
-                "the lists of orders do not match the amendments".to_owned()
-            });
+        findings.expect(
+            state.orders.amendments().is_consistent() && self.erased == state.orders.erased().len(),
+            || "the lists of orders do not match the amendments".to_owned(),
+        );
         for page in view.history.archive_pages().map(|key| key.number()) {
             let Some((record, summary)) = view.history.archive_record(page)? else { continue };
             let rows = cold_amendments::decode(page, &record)?;
@@ -209,17 +209,16 @@ fn book(balance: &mut [i128; 2], kind: EntryKind, money: Money) {
 pub(super) fn check_refunds(view: &View, derived: &mut Derived) -> Result<Check> {
     let mut findings = Findings::new();
     let read = |number| view.history.refund_chunk(number);
-    each_row(&view.state.refunds, read, |row| {
+    each_row(view.state.orders.refunds(), read, |row| {
         let expected = derived.refund_rows.pop_first().map(|(_, row)| row);
         findings.expect(expected.as_ref() == Some(row), || {
             format!("the journal has {row:?}, the orders have {expected:?}")
         });
-        let hash = record_hash(RecordKind::Refund, row);
-        derived.hash.refunds = derived.hash.refunds.wrapping_add(hash);
+        derived.hash.refunds = derived.hash.refunds.wrapping_add(row.hash());
         Ok(())
     })?;
     let (mut rows, mut balance) = (0u64, [0; 2]);
-    if view.state.level >= STOCK_AND_MONEY && findings.mismatches.is_empty() {
+    if view.state.level() >= STOCK_AND_MONEY && findings.mismatches.is_empty() {
         let mut journal = view.journal(0..u64::MAX, None)?.with_imported([0; 3]);
         while let Some(entry) = journal.read()? {
             book(&mut balance, entry.kind, entry.money);

@@ -1,9 +1,8 @@
 //! Checks that each count against a customer's limit has the customer and the units of its owner.
 
-use super::{Check, Findings};
 use crate::{
     model::{FullOrder, ItemId, Sale, StateHash},
-    state::{CustomerHash, Owner, State},
+    state::{Check, CustomerHash, Findings, Owner, State},
 };
 
 /// The checks of the counts. Those of orders are made during the scan over the orders.
@@ -33,7 +32,7 @@ impl CountChecks {
     ) {
         for count in state.customer_counts.of(owner) {
             self.checked += 1;
-            let has_limit = state.items.get(&count.item).is_some_and(|one| one.customer_limit > 0);
+            let has_limit = state.item(count.item).is_some_and(|one| one.customer_limit > 0);
             let is_theirs =
                 customer.map_or(CustomerHash::REMOVED, CustomerHash::of) == count.customer;
             self.findings
@@ -44,7 +43,7 @@ impl CountChecks {
     }
 
     pub(super) fn finish(mut self, state: &State, hash: &mut StateHash) -> Check {
-        for held in state.reservations.values().filter(|row| row.ended.is_none()) {
+        for held in state.holds.all().values().filter(|row| row.ended.is_none()) {
             self.check(state, Owner::reservation(held.id), held.customer.as_deref(), |item| {
                 let lines = held.lines.iter().filter(|line| line.item == item);
                 lines.map(|line| line.quantity).fold(0, u64::saturating_add)

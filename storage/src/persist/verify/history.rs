@@ -3,16 +3,15 @@
 use std::sync::Arc;
 
 use super::{
-    Check, Derived, Findings, ReportedChanges, amendments::OrderChecks, charged_total_of, each_row,
+    Derived, ReportedChanges, amendments::OrderChecks, charged_total_of, each_row,
     is_of_current_item, total_of,
 };
 use crate::{
     Error, Result,
-    model::{
-        Change, ChangeAction, ChangeKind, Event, LedgerRow, RecordKind, StockReason, record_hash,
-    },
+    model::{Change, ChangeAction, ChangeKind, Event, Hashed, LedgerRow, StockReason},
     packed::{CHUNK_ROWS, Chunk, Indexed, Summaries},
     query::View,
+    state::{Check, Findings},
 };
 
 pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check> {
@@ -35,12 +34,12 @@ pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check>
             derived.changes.add(change);
         }
     };
-    for number in log.first_chunk()..log.rows.base() / CHUNK_ROWS {
+    for number in log.first_chunk()..log.rows().base() / CHUNK_ROWS {
         let chunk = view.history.change_chunk(number)?;
         let chunk = chunk.ok_or(Error::Gone { what: "the change history" })?;
         chunk.rows.iter().for_each(&mut add);
     }
-    log.rows.from(0).for_each(&mut add);
+    log.rows().from(0).for_each(&mut add);
     findings.expect(count == log.count(), || {
         format!("{count} changes found, {} expected", log.count())
     });
@@ -75,13 +74,13 @@ pub(super) fn check_cancellations(view: &View, derived: &mut Derived) -> Result<
     let complete_after = state.changes.complete_after();
     let (mut rows, mut index) = (0, 0);
     let read = |number| view.cancelled_chunk(number);
-    each_row(&state.cancellations, read, |cancellation| {
+    each_row(state.orders.cancellations(), read, |cancellation| {
         let order = cancellation.order;
         findings.expect(cancellation.index >= index, || {
             format!("the cancellation of order {order} is out of order")
         });
         index = cancellation.index;
-        findings.expect(state.cancelled.get(&order) == Some(&rows), || {
+        findings.expect(state.orders.cancelled().get(&order) == Some(&rows), || {
             format!("the cancellation of order {order} is in row {rows}, but indexed elsewhere")
         });
         let reported = derived.changes.cancelled.remove(&order);
@@ -92,16 +91,15 @@ pub(super) fn check_cancellations(view: &View, derived: &mut Derived) -> Result<
         });
         let twice = derived.cancellations.insert(order, cancellation.clone()).is_some();
         findings.expect(!twice, || format!("order {order} is cancelled twice"));
-        let hash = record_hash(RecordKind::Cancellation, cancellation);
-        derived.hash.cancellations = derived.hash.cancellations.wrapping_add(hash);
+        derived.hash.cancellations = derived.hash.cancellations.wrapping_add(cancellation.hash());
         rows += 1;
         Ok(())
     })?;
-    findings.expect(rows == state.cancellations.next(), || {
-        format!("{rows} cancellations found, {} expected", state.cancellations.next())
+    findings.expect(rows == state.orders.cancellations().next(), || {
+        format!("{rows} cancellations found, {} expected", state.orders.cancellations().next())
     });
-    findings.expect(rows == state.cancelled.len() as u64, || {
-        format!("{rows} cancellations found, {} indexed", state.cancelled.len())
+    findings.expect(rows == state.orders.cancelled().len() as u64, || {
+        format!("{rows} cancellations found, {} indexed", state.orders.cancelled().len())
     });
     for order in derived.changes.cancelled.keys() {
         findings.expect(false, || {
@@ -124,16 +122,16 @@ pub(super) fn check_orders(
     let (mut expected, mut index) = (0, 0);
     let summaries = view.history.index().orders();
     each_row(
-        &state.orders,
+        state.orders.sales(),
         |number| {
             let chunk = view.order_chunk(number)?;
             // A summary is replaced after its chunk.
-            let is_exact = !state.has_erased(number);
+            let is_exact = !state.orders.has_erased(number);
             check_summary(&chunk, &summaries, is_exact, summary_findings);
             Ok(chunk)
         },
         |order| {
-            let (id, number) = (order.id, state.order_numbers.of_row(expected));
+            let (id, number) = (order.id, state.orders.numbers().of_row(expected));
             expected += 1;
             findings.expect(id == number, || format!("order {id} is in row {expected}"));
             findings.expect(order.index >= index, || format!("order {id} is out of order"));
@@ -171,7 +169,7 @@ pub(super) fn check_orders(
             if let Some(reservation) = order.reservation {
                 let is_first = derived.confirmed.insert(reservation);
                 findings.expect(is_first, || format!("reservation {reservation} was sold twice"));
-                if state.reservations.contains_key(&reservation) {
+                if state.holds.all().contains_key(&reservation) {
                     derived.sold_as.insert(reservation, order.clone());
                 }
             }
@@ -179,8 +177,8 @@ pub(super) fn check_orders(
             amended.check(order, derived)
         },
     )?;
-    findings.expect(expected == state.orders.next(), || {
-        format!("{expected} orders found, {} expected", state.orders.next())
+    findings.expect(expected == state.order_count(), || {
+        format!("{expected} orders found, {} expected", state.order_count())
     });
     findings
         .expect(reported.next().is_none(), || "the change history has further orders".to_owned());
@@ -203,7 +201,7 @@ pub(super) fn check_ledger(
         check_summary(&chunk, &summaries, true, summary_findings);
         Ok(chunk)
     };
-    each_row(&view.state.ledger, read, |row: &Arc<LedgerRow>| {
+    each_row(view.state.catalog.ledger(), read, |row: &Arc<LedgerRow>| {
         rows += 1;
         let tally = derived.tallies.entry(row.item).or_default();
         let delta = i128::from(row.delta);
@@ -225,12 +223,11 @@ pub(super) fn check_ledger(
             let is_right = expected.is_some_and(|(units, _)| units == delta.abs());
             findings.expect(is_right, || format!("the row {row:?} does not match its order"));
         }
-        derived.hash.ledger =
-            derived.hash.ledger.wrapping_add(record_hash(RecordKind::Ledger, row));
+        derived.hash.ledger = derived.hash.ledger.wrapping_add(row.hash());
         Ok(())
     })?;
-    findings.expect(rows == view.state.ledger.next(), || {
-        format!("{rows} rows found, {} expected", view.state.ledger.next())
+    findings.expect(rows == view.state.catalog.ledger().next(), || {
+        format!("{rows} rows found, {} expected", view.state.catalog.ledger().next())
     });
     for ((order, item, index, _), (units, is_needed)) in &derived.ledger_rows {
         findings.expect(!is_needed, || {

@@ -1,11 +1,10 @@
 //! Checks the idempotency records, and the stubs and summaries that are derived from them.
 
-use super::{Check, Findings};
 use crate::{
     Result,
     model::{KeyRecord, OrderId, Outcome, Pool, StateHash},
     query::View,
-    state::{State, Stub},
+    state::{Check, Findings, State, Stub},
 };
 
 pub(super) fn check_keys(view: &View, hash: &mut StateHash) -> Result<Check> {
@@ -37,7 +36,7 @@ pub(super) fn check_keys(view: &View, hash: &mut StateHash) -> Result<Check> {
 
 fn check_orders(state: &State, record: &KeyRecord, findings: &mut Findings) {
     let mut check_order = |id: OrderId| {
-        findings.expect(state.order_row(id).is_some(), || {
+        findings.expect(state.orders.row_of(id).is_some(), || {
             format!("{:?} has placed order {id}, which does not exist", record.key)
         });
     };

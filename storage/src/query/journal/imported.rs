@@ -67,11 +67,12 @@ impl<'a> ImportedRows<'a> {
     fn collect(&mut self) -> Result<()> {
         let view = self.view;
         self.capacity = COLLECTED_MAX.min(4 * self.capacity);
-        view.state.orders.from(0).for_each(|order| self.add(order));
-        let packed = (0..view.state.orders.base() / CHUNK_ROWS).zip(view.history.index().orders());
+        view.state.orders.sales().from(0).for_each(|order| self.add(order));
+        let packed =
+            (0..view.state.orders.sales().base() / CHUNK_ROWS).zip(view.history.index().orders());
         let chunks = packed.filter_map(|(number, summary)| {
             let span = summary.imported?;
-            let ids = view.state.orders_of_chunk(number);
+            let ids = view.state.orders.ids_of_chunk(number);
             let last = [span.last_ms, *ids.end(), u64::MAX];
             let is_needed = self.next <= last && span.first_ms < self.to_ms;
             is_needed.then_some(([span.first_ms, *ids.start(), 0], number))

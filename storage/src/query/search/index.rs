@@ -52,12 +52,13 @@ impl Index {
     /// A build takes some seconds for a million items. The cost of an update depends on the number
     /// of changes.
     pub fn advance(before: Option<&Self>, state: &State) -> Option<Self> {
-        let behind =
-            before.and_then(|index| Some((index, state.changed_items.since(&index.covers)?)));
-        let covers = state.changed_items.mark();
+        let behind = before
+            .and_then(|index| Some((index, state.catalog.changed_items().since(&index.covers)?)));
+        let covers = state.catalog.changed_items().mark();
         let Some((before, changed_items)) = behind else {
             let mut index = Self { covers, layers: Vec::new(), left_out: imbl::OrdSet::new() };
-            let mut items = state.items.iter().map(|(id, item)| (*id, Some(&**item))).peekable();
+            let mut items =
+                state.catalog.items().range(..).map(|(id, item)| (*id, Some(&**item))).peekable();
             while items.peek().is_some() {
                 index.add(items.by_ref().take(SEGMENT_ITEMS));
             }
@@ -70,7 +71,7 @@ impl Index {
         }
         let mut index = Self { covers, ..before.clone() };
         for ids in changed_items.chunks(SEGMENT_ITEMS) {
-            let items = ids.iter().map(|id| (*id, state.items.get(id).map(|item| &**item)));
+            let items = ids.iter().map(|id| (*id, state.item(*id).map(|item| &**item)));
             index.add(items);
         }
         index.sort(state);
@@ -136,7 +137,7 @@ impl Index {
         state: &'a State,
         words: Option<&'a Words>,
     ) -> Option<Search<'a>> {
-        let mut uncovered = state.changed_items.since(&self.covers)?;
+        let mut uncovered = state.catalog.changed_items().since(&self.covers)?;
         uncovered.extend(&self.left_out);
         uncovered.sort();
         uncovered.dedup();

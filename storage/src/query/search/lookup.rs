@@ -70,7 +70,7 @@ impl<'a> Search<'a> {
 
     /// Whether an item that the segments have found has the whole words of the query.
     pub(super) fn confirms(&self, id: ItemId) -> bool {
-        let has = |words: &Words| self.state.items.get(&id).is_some_and(|item| words.are_in(item));
+        let has = |words: &Words| self.state.item(id).is_some_and(|item| words.are_in(item));
         self.recheck.is_none_or(has)
     }
 
@@ -81,7 +81,7 @@ impl<'a> Search<'a> {
 
     /// The items whose current values are not in the segments, matching or not.
     pub(super) fn uncovered(&self) -> impl Iterator<Item = &'a Arc<Item>> {
-        self.uncovered.iter().filter_map(|id| self.state.items.get(id))
+        self.uncovered.iter().filter_map(|id| self.state.item(*id))
     }
 
     /// The numbers of the matching items in a range, in ascending or descending order. The query
@@ -104,7 +104,7 @@ impl<'a> Search<'a> {
         let uncovered = self.uncovered[begin..begin.max(end)]
             .iter()
             .copied()
-            .filter(|id| self.state.items.get(id).is_some_and(|item| self.matches(item)));
+            .filter(|id| self.state.item(*id).is_some_and(|item| self.matches(item)));
         runs.push(directed(uncovered, descending));
         merged(runs, descending)
     }

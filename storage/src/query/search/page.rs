@@ -73,17 +73,18 @@ type Items<'s> = Box<dyn Iterator<Item = &'s Arc<Item>> + 's>;
 
 impl<'a> PageQuery<'a> {
     fn sort_max(&self) -> usize {
-        SORT_MAX.max(self.state.items.len() / SORT_SHARE)
+        SORT_MAX.max(self.state.item_count() / SORT_SHARE)
     }
 
     /// The source with the fewest items, and their maximum number.
     fn smallest_source(&self) -> (Source, usize) {
         let (state, listing) = (self.state, self.listing);
-        let of_topic = |topic: &String| state.topics.get(&**topic).map_or(0, |ids| ids.len());
+        let of_topic =
+            |topic: &String| state.catalog.topics().get(&**topic).map_or(0, |ids| ids.len());
         let of_words = self.search.filter(|_| listing.words.is_some()).map(Search::candidates);
         // Unlike the others, this source must be collected and sorted before it yields the first
         // item.
-        let unavailable = Some(state.sold_out.len() + state.expiries.len())
+        let unavailable = Some(state.catalog.sold_out().len() + state.holds.expiries().len())
             .filter(|n| listing.in_stock == Some(false) && *n <= self.sort_max());
         let sources = [
             (Source::Sku, listing.sku.as_ref().map(|_| 1)),
@@ -98,31 +99,33 @@ impl<'a> PageQuery<'a> {
     /// The items of a source in a range of numbers, in ascending or descending order.
     fn items(&self, source: Source, range: &RangeInclusive<ItemId>) -> Items<'_> {
         let (state, descending) = (self.state, self.listing.sort.descending);
-        let topic = self.listing.topic.as_deref().and_then(|topic| state.topics.get(topic));
+        let topic =
+            self.listing.topic.as_deref().and_then(|topic| state.catalog.topics().get(topic));
         match (source, topic, self.search) {
             (Source::Topic, Some(ids), _) => {
-                directed(ids.range(range.clone()).filter_map(|id| state.items.get(id)), descending)
+                directed(ids.range(range.clone()).filter_map(|id| state.item(*id)), descending)
             }
             (Source::Sku, _, _) => {
-                let id = self.listing.sku.as_deref().and_then(|sku| state.skus.get(sku));
-                let item = id.filter(|id| range.contains(id)).and_then(|id| state.items.get(id));
+                let id = self.listing.sku.as_deref().and_then(|sku| state.catalog.skus().get(sku));
+                let item = id.filter(|id| range.contains(id)).and_then(|id| state.item(*id));
                 Box::new(item.into_iter())
             }
             (Source::Words, _, Some(search)) => {
-                Box::new(search.ids(range, descending).filter_map(|id| state.items.get(&id)))
+                Box::new(search.ids(range, descending).filter_map(|id| state.item(id)))
             }
             (Source::Unavailable, _, _) => {
-                let held = state.held_items().filter(|id| range.contains(id));
+                let held = state.holds.held_items().filter(|id| range.contains(id));
                 let mut ids: Vec<ItemId> =
-                    state.sold_out.range(range.clone()).copied().chain(held).collect();
+                    state.catalog.sold_out().range(range.clone()).copied().chain(held).collect();
                 ids.sort_unstable();
                 ids.dedup();
-                directed(ids.into_iter().filter_map(|id| state.items.get(&id)), descending)
+                directed(ids.into_iter().filter_map(|id| state.item(id)), descending)
             }
             (Source::Topic, None, _) => Box::new(std::iter::empty()),
-            (Source::All | Source::Words, _, _) => {
-                directed(state.items.range(range.clone()).map(|(_, item)| item), descending)
-            }
+            (Source::All | Source::Words, _, _) => directed(
+                state.catalog.items().range(range.clone()).map(|(_, item)| item),
+                descending,
+            ),
         }
     }
 

@@ -84,7 +84,7 @@ impl<'a> SegmentScan<'a> {
     fn tests(&self, limit: usize) -> usize {
         let len = self.part.layer.segment.len();
         let topic = self.listing.topic.as_deref();
-        let of_topic = topic.and_then(|topic| self.search.state.topics.get(topic));
+        let of_topic = topic.and_then(|topic| self.search.state.catalog.topics().get(topic));
         let candidates = self.part.candidates().min(of_topic.map_or(len, |ids| ids.len()));
         let words = self.part.ranges.as_ref().map_or(0, Vec::len);
         let tests = (self.part.entries() + len) / (BITS_PER_WORD * (1 + words));
@@ -96,10 +96,10 @@ impl<'a> SegmentScan<'a> {
     /// probably need more.
     fn misses(&self, limit: usize) -> Option<usize> {
         let (state, len) = (self.search.state, self.part.layer.segment.len());
-        let (items, sold_out) = (state.items.len(), state.sold_out.len());
+        let (items, sold_out) = (state.item_count(), state.catalog.sold_out().len());
         let (wanted, held) = match self.listing.in_stock? {
             true => (items.saturating_sub(sold_out), 0),
-            false => (sold_out, state.expiries.len()),
+            false => (sold_out, state.holds.expiries().len()),
         };
         let misses = (sold_out + len / COMMON) / SOLD_OUT_PER_ITEM + held;
         let expected = items.saturating_mul(limit) / wanted.max(1);
@@ -184,7 +184,7 @@ impl<'a> SegmentScan<'a> {
         let state = self.search.state;
         let segment = &self.part.layer.segment;
         let (mut sold_out, mut at) = (Bits::empty(segment.len()), 0);
-        for id in &state.sold_out {
+        for id in state.catalog.sold_out() {
             at = segment.seek(at, *id);
             if at == segment.len() {
                 break;
@@ -197,7 +197,7 @@ impl<'a> SegmentScan<'a> {
             // The others may be unavailable as well, if all units are reserved.
             Some(true) => sold_out.complement(segment.len()),
             Some(false) => {
-                let held = state.held_items().filter_map(|id| segment.ordinal(id));
+                let held = state.holds.held_items().filter_map(|id| segment.ordinal(id));
                 held.for_each(|ordinal| sold_out.add(ordinal));
                 sold_out
             }
@@ -233,5 +233,5 @@ impl<'a> Iterator for SegmentScan<'a> {
 fn live<'a>(search: &Search<'a>, part: &Part<'a>, ordinal: usize) -> Option<&'a Arc<Item>> {
     let id = part.layer.segment.id(ordinal);
     let is_live = !part.layer.hidden.has(ordinal) && search.covers(id);
-    search.state.items.get(&id).filter(|_| is_live)
+    search.state.item(id).filter(|_| is_live)
 }

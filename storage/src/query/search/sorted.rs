@@ -55,7 +55,7 @@ impl SortedItems {
     pub(super) fn of(segment: &Segment, hidden: &Bits, state: &State) -> Self {
         let ordinals = (0..segment.len()).filter(|at| !segment.is_deleted(*at) && !hidden.has(*at));
         let items: Vec<(u32, &Item)> = ordinals
-            .filter_map(|at| Some((to_u32(at), &**state.items.get(&segment.id(at))?)))
+            .filter_map(|at| Some((to_u32(at), &**state.catalog.items().get(&segment.id(at))?)))
             .collect();
         Self { by_price: by_price(&items), by_title: by_title(&items) }
     }

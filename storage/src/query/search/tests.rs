@@ -9,10 +9,7 @@ use rand::Rng;
 
 use self::catalog::{Store, expected, places};
 use super::{Index, Listing, Position, QueryError, Sort, SortKey, Words};
-use crate::{
-    model::{Item, ItemId},
-    state::ChangedItems,
-};
+use crate::model::{Item, ItemId};
 
 /// Reads all pages, and calls `between` after each one.
 fn read_pages(
@@ -60,7 +57,7 @@ fn listing_equals_simple_implementation() {
             }
             if store.random.random_bool(0.02) {
                 // Like the installation of a snapshot: a state that the index does not belong to.
-                store.state.changed_items = ChangedItems::default();
+                store.state.catalog.reset_changed_items();
             }
             let (listing, query) = store.listing();
             let limit = store.pick(&[1, 7, 50, 1000]);
@@ -156,9 +153,9 @@ fn sale_keeps_index_fresh() {
         store.sell(id);
     }
     assert!(Index::advance(store.index.as_ref(), &store.state).is_none());
-    let mut dearer = Item::clone(&store.state.items[&7]);
+    let mut dearer = Item::clone(store.state.item(7).unwrap());
     dearer.price_cents += 1;
-    store.state.put_item(Arc::new(dearer));
+    store.state.catalog.put(Arc::new(dearer));
     assert!(Index::advance(store.index.as_ref(), &store.state).is_some());
 }
 
@@ -180,7 +177,7 @@ fn index_merges_segments_and_drops_deleted_items() {
         most = most.max(store.index.as_ref().unwrap().segments());
     }
     assert!((2..=10).contains(&most), "{most} segments");
-    let ids: Vec<ItemId> = store.state.items.keys().copied().collect();
+    let ids: Vec<ItemId> = store.state.catalog.items().keys().copied().collect();
     for id in ids {
         store.remove(id);
     }
@@ -201,9 +198,9 @@ fn long_codes_are_found_outside_index() {
         let code: String = (0..400).flat_map(|_| [letter('a'..='z'), letter('A'..='Z')]).collect();
         let id = store.random.random_range(0..100);
         store.put(id);
-        let item = &store.state.items[&id];
+        let item = store.state.item(id).unwrap();
         let title = format!("{} {code}", item.title).into();
-        store.state.put_item(Arc::new(Item { title, ..Item::clone(item) }));
+        store.state.catalog.put(Arc::new(Item { title, ..Item::clone(item) }));
         store.change(round);
         if store.random.random_bool(0.7) {
             store.advance();

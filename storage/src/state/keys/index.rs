@@ -108,7 +108,10 @@ impl Default for KeyIndex {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{KeyCounters, KeyHash, KeyRecord, Outcome};
+    use crate::{
+        disk::Level,
+        model::{KeyCounters, KeyHash, KeyRecord, Outcome},
+    };
 
     #[test]
     fn numbers_are_found_across_wrap_of_slots() {
@@ -119,10 +122,10 @@ mod tests {
         let record = KeyRecord { key, fingerprint: [0; 16], outcome, index: 1, at_ms: 1 };
         let mut index = KeyIndex::default();
         for pool in Pool::ALL.into_iter().cycle().take(8) {
-            let (number, _) = records.push(pool, record.clone());
+            let number = records.push(pool, record.clone());
             index.insert(Tag::of(&key), number, &records);
         }
-        records.pop(Pool::Client);
+        records.pop(Pool::Client, Level::FIRST);
         let mut found: Vec<u64> = index.find(Tag::of(&key), &records).collect();
         found.sort_unstable();
         let generated = Pool::Generated.first() + base;

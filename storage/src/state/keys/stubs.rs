@@ -2,7 +2,7 @@
 //! without a read of the disk.
 
 use crate::{
-    model::{KeyHash, KeyRecord, LogIndex, LogTimeMs},
+    model::{Hashed, KeyHash, KeyRecord, LogIndex, LogTimeMs},
     packed::{CHUNK_ROWS, Sequence},
 };
 

@@ -120,7 +120,7 @@ impl Store {
             sku: self.random.random_bool(0.8).then(|| format!("SKU-{id}").into()),
             ..Item::default()
         };
-        if let Some(before) = self.state.items.get(&id)
+        if let Some(before) = self.state.item(id)
             && self.random.random_bool(0.3)
         {
             // Keeps the words.
@@ -131,7 +131,7 @@ impl Store {
 
     /// Stores an item, and a reservation for its reserved units.
     fn place(&mut self, item: Item) {
-        self.state.remove_reservation(item.id);
+        self.state.holds.remove(item.id);
         if item.reserved > 0 {
             let line = OrderLine {
                 item: item.id,
@@ -141,7 +141,7 @@ impl Store {
                 is_untracked: false,
                 sku: None,
             };
-            self.state.put_reservation(Arc::new(Reservation {
+            self.state.holds.put(&Arc::new(Reservation {
                 id: item.id,
                 lines: vec![line],
                 total_cents: 0,
@@ -157,12 +157,12 @@ impl Store {
                 changed: None,
             }));
         }
-        self.state.put_item(Arc::new(item));
+        self.state.catalog.put(Arc::new(item));
     }
 
     /// Changes only the unit counters and the time, which do not matter to an index.
     pub(super) fn sell(&mut self, id: ItemId) {
-        if let Some(item) = self.state.items.get(&id) {
+        if let Some(item) = self.state.item(id) {
             let mut item = Item::clone(item);
             item.stock = self.random.random_range(0..3);
             item.reserved = self.random.random_range(0..=item.stock);
@@ -172,8 +172,8 @@ impl Store {
     }
 
     pub(super) fn remove(&mut self, id: ItemId) {
-        self.state.remove_reservation(id);
-        self.state.remove_item(id);
+        self.state.holds.remove(id);
+        self.state.catalog.remove(id);
     }
 
     pub(super) fn change(&mut self, id: ItemId) {
@@ -245,7 +245,7 @@ pub(super) fn places(state: &State, listing: &Listing, query: Option<&str>) -> V
         SortBy::Price => SortKey::Number(item.price_cents),
         SortBy::Updated => SortKey::Number(item.updated_ms),
     };
-    let items = state.items.values().filter(|item| wanted(item));
+    let items = state.catalog.items().values().filter(|item| wanted(item));
     let mut places: Vec<Position> =
         items.map(|item| Position { key: key(item), id: item.id }).collect();
     places.sort();

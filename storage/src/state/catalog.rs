@@ -1,0 +1,293 @@
+//! The items with their prices, the lists that find them, and the ledger of their stock.
+
+use std::{num::Wrapping, sync::Arc};
+
+use super::{ChangedItems, Check, Effects, Findings, IdRuns, Meta, State, Table, table::RowLog};
+use crate::{
+    model::{
+        Item, ItemId, LedgerRow, LogIndex, PriceHistory, PriceSpan, RecordKind, Rejection,
+        StateHash, record_hash,
+    },
+    packed::{Packed, Sequence},
+};
+
+/// The fewest ledger rows that stay in memory.
+pub const RECENT_LEDGER: u64 = 1024;
+
+/// Every item has the invariants of [`Item`], and every derived field equals what the items yield.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Catalog {
+    items: Table<Item>,
+    /// New items get this number or a higher one.
+    next_id: ItemId,
+    /// The numbers that were not below `next_id` when their items were deleted.
+    deleted: imbl::OrdSet<ItemId>,
+    deleted_sum: Wrapping<u128>,
+    /// The price histories of the items whose price has changed.
+    prices: imbl::OrdMap<ItemId, Arc<PriceHistory>>,
+    prices_sum: Wrapping<u128>,
+    ledger: RowLog<LedgerRow>,
+    /// Derived: the runs of consecutive item numbers.
+    id_runs: IdRuns,
+    /// Derived: the items of each topic.
+    topics: imbl::OrdMap<Arc<str>, imbl::OrdSet<ItemId>>,
+    /// Derived: the item of each SKU.
+    skus: imbl::OrdMap<Arc<str>, ItemId>,
+    /// Derived: the items without stock.
+    sold_out: imbl::OrdSet<ItemId>,
+    /// Derived: the items that changed recently in more than their stock. The search index catches
+    /// up from it.
+    changed_items: ChangedItems,
+}
+
+impl State {
+    /// An item.
+    pub fn item(&self, id: ItemId) -> Option<&Arc<Item>> {
+        self.catalog.items.get(&id)
+    }
+
+    /// The item with a SKU.
+    pub fn item_with_sku(&self, sku: &str) -> Option<&Arc<Item>> {
+        self.item(*self.catalog.skus.get(sku)?)
+    }
+
+    /// The number of items.
+    pub fn item_count(&self) -> usize {
+        self.catalog.items.len()
+    }
+
+    /// Whether an item is sold out, so that a restock has an effect.
+    pub fn has_sold_out(&self) -> bool {
+        !self.catalog.sold_out.is_empty()
+    }
+
+    /// Whether an item has a SKU.
+    pub fn has_skus(&self) -> bool {
+        !self.catalog.skus.is_empty()
+    }
+}
+
+impl Catalog {
+    pub(super) fn resume(meta: &Meta, ledger: Sequence<Arc<LedgerRow>>) -> Self {
+        let ledger = RowLog::new(ledger, meta.hash.ledger);
+        Self { next_id: meta.next_item_id, ledger, ..Self::default() }
+    }
+
+    pub(crate) fn items(&self) -> &Table<Item> {
+        &self.items
+    }
+
+    pub(crate) fn deleted(&self) -> &imbl::OrdSet<ItemId> {
+        &self.deleted
+    }
+
+    pub(crate) fn prices(&self) -> &imbl::OrdMap<ItemId, Arc<PriceHistory>> {
+        &self.prices
+    }
+
+    pub(crate) fn topics(&self) -> &imbl::OrdMap<Arc<str>, imbl::OrdSet<ItemId>> {
+        &self.topics
+    }
+
+    pub(crate) fn skus(&self) -> &imbl::OrdMap<Arc<str>, ItemId> {
+        &self.skus
+    }
+
+    pub(crate) fn sold_out(&self) -> &imbl::OrdSet<ItemId> {
+        &self.sold_out
+    }
+
+    pub(crate) fn changed_items(&self) -> &ChangedItems {
+        &self.changed_items
+    }
+
+    pub(crate) fn ledger(&self) -> &Sequence<Arc<LedgerRow>> {
+        &self.ledger.rows
+    }
+
+    pub(crate) fn next_id(&self) -> ItemId {
+        self.next_id
+    }
+
+    /// The next number that the store assigns to an item. It is below the highest number.
+    pub(crate) fn free_id(&self) -> Result<ItemId, Rejection> {
+        let mut from = self.next_id.max(1);
+        loop {
+            let id = self.id_runs.next_unused(&self.items, from).ok_or(Rejection::Overflow)?;
+            from = id.checked_add(1).ok_or(Rejection::Overflow)?;
+            if !self.deleted.contains(&id) {
+                return Ok(id);
+            }
+        }
+    }
+
+    /// Assigns no number below this one any more.
+    pub(crate) fn skip_ids_below(&mut self, id: ItemId) {
+        self.next_id = self.next_id.max(id);
+    }
+
+    /// Stores an item, replacing the one with its number, and updates the derived fields.
+    pub(crate) fn put(&mut self, item: Arc<Item>) {
+        let id = item.id;
+        let before = self.items.insert(id, item.clone());
+        if before.is_none() {
+            self.id_runs.update(&self.items, id);
+        }
+        let is_listed_as = |before: &Item| {
+            (before.price_cents, &before.title, &before.topic)
+                == (item.price_cents, &item.title, &item.topic)
+        };
+        if !before.as_deref().is_some_and(is_listed_as) {
+            self.changed_items.push(id);
+        }
+        if before.as_ref().is_none_or(|b| b.topic != item.topic) {
+            if let Some(before) = &before {
+                self.remove_from_topic(&before.topic, id);
+            }
+            self.topics.entry(item.topic.clone()).or_default().insert(id);
+        }
+        if before.as_ref().is_none_or(|b| b.sku != item.sku) {
+            if let Some(sku) = before.as_ref().and_then(|b| b.sku.as_ref()) {
+                self.skus.remove(sku);
+            }
+            if let Some(sku) = &item.sku {
+                self.skus.insert(sku.clone(), id);
+            }
+        }
+        let sold_out = item.is_sold_out();
+        if before.is_none_or(|b| b.is_sold_out() != sold_out) {
+            match sold_out {
+                true => self.sold_out.insert(id),
+                false => self.sold_out.remove(&id),
+            };
+        }
+    }
+
+    /// Changes only the unit counters, version and times of an existing item.
+    pub(crate) fn update_counts(&mut self, id: ItemId, change: impl FnOnce(&mut Item)) {
+        self.items.update(id, |item| {
+            let was_sold_out = item.is_sold_out();
+            change(item);
+            match (was_sold_out, item.is_sold_out()) {
+                (false, true) => self.sold_out.insert(id),
+                (true, false) => self.sold_out.remove(&id),
+                (true, true) | (false, false) => None,
+            };
+        });
+    }
+
+    /// Deletes an item and the data derived from it.
+    pub(crate) fn remove(&mut self, id: ItemId) {
+        let Some(before) = self.items.remove(id) else { return };
+        self.id_runs.update(&self.items, id);
+        self.remove_from_topic(&before.topic, id);
+        if let Some(sku) = &before.sku {
+            self.skus.remove(sku);
+        }
+        self.changed_items.push(id);
+        self.sold_out.remove(&id);
+        if let Some(prices) = self.prices.remove(&id) {
+            self.prices_sum -= prices.hash(id);
+        }
+    }
+
+    fn remove_from_topic(&mut self, topic: &Arc<str>, id: ItemId) {
+        if let Some(ids) = self.topics.get_mut(topic) {
+            ids.remove(&id);
+            if ids.is_empty() {
+                self.topics.remove(topic);
+            }
+        }
+    }
+
+    /// Records the number of a deleted item, so that it is not assigned again.
+    pub(crate) fn put_deleted(&mut self, id: ItemId) {
+        if self.deleted.insert(id).is_none() {
+            self.deleted_sum += record_hash(RecordKind::DeletedItem, &id);
+        }
+    }
+
+    /// Stores the price history of an item.
+    pub(crate) fn put_prices(&mut self, id: ItemId, prices: Arc<PriceHistory>) {
+        self.prices_sum += prices.hash(id);
+        self.prices_sum -= self.prices.insert(id, prices).map_or(0, |before| before.hash(id));
+    }
+
+    /// Adds a new current price to the history of an item that still has the old one.
+    pub(crate) fn push_price(&mut self, before: &Item, span: PriceSpan, keep: u64) {
+        let Some(prices) = self.prices.get_mut(&before.id) else {
+            let (with_price, _) = PriceHistory::of(before).with_price(span, keep);
+            return self.put_prices(before.id, Arc::new(with_price));
+        };
+        let (with_price, pruned) = prices.with_price(span, keep);
+        self.prices_sum += span.hash(before.id);
+        pruned.iter().for_each(|span| self.prices_sum -= span.hash(before.id));
+        *prices = Arc::new(with_price);
+    }
+
+    pub(crate) fn push_ledger(&mut self, row: LedgerRow) {
+        self.ledger.push(Arc::new(row));
+    }
+
+    /// Makes each search index start again from the whole catalog.
+    pub(crate) fn reset_changed_items(&mut self) {
+        self.changed_items = ChangedItems::default();
+    }
+
+    pub(super) fn evict_packed(&mut self, packed: Packed) {
+        self.ledger.rows.evict_packed(packed.ledger, RECENT_LEDGER);
+    }
+
+    pub(super) fn take_dirty(&mut self, index: LogIndex, effects: &mut Effects) {
+        effects.items.extend(self.items.take_dirty().map(|id| (index, id)));
+    }
+
+    pub(super) fn set_sums(&self, hash: &mut StateHash) {
+        hash.items = self.items.sum().wrapping_add(self.deleted_sum.0);
+        (hash.prices, hash.ledger) = (self.prices_sum.0, self.ledger.sum.0);
+    }
+
+    /// Derives the lists of items a second time.
+    pub(crate) fn check_lists(&self) -> Check {
+        let mut findings = Findings::new();
+        let mut listed = 0;
+        for (topic, ids) in &self.topics {
+            listed += ids.len();
+            for id in ids {
+                let right = self.items.get(id).is_some_and(|item: &Arc<Item>| item.topic == *topic);
+                findings.expect(right, || {
+                    format!("item {id} is listed under the wrong topic {topic:?}")
+                });
+            }
+        }
+        findings.expect(listed == self.items.len(), || {
+            format!("{listed} items are listed under topics, {} exist", self.items.len())
+        });
+        let sold_out =
+            self.items.range(..).filter(|(_, item)| item.is_sold_out()).map(|(id, _)| id);
+        findings.expect(sold_out.eq(self.sold_out.iter()), || {
+            "the list of sold-out items does not match the items".to_owned()
+        });
+        findings.expect(self.id_runs == IdRuns::of(&self.items), || {
+            "the runs of item numbers do not match the items".to_owned()
+        });
+        findings.into_check("topics and sold-out items", format!("{} topics", self.topics.len()))
+    }
+
+    pub(crate) fn check_skus(&self) -> Check {
+        let mut findings = Findings::new();
+        let mut count = 0;
+        for (id, item) in self.items.range(..) {
+            let Some(sku) = &item.sku else { continue };
+            count += 1;
+            let listed = self.skus.get(sku);
+            findings.expect(listed == Some(id), || {
+                format!("item {id} has the SKU {sku:?}, which is listed for {listed:?}")
+            });
+        }
+        findings.expect(count == self.skus.len(), || {
+            format!("{count} items have a SKU, {} are listed", self.skus.len())
+        });
+        findings.into_check("SKUs: unique", format!("{count} items"))
+    }
+}

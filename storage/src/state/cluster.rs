@@ -1,0 +1,141 @@
+//! The settings that all members share: policies, tokens, the registry and the feature level.
+
+use std::sync::Arc;
+
+use super::{Meta, State};
+use crate::{
+    disk::Level,
+    model::{
+        Currency, LogIndex, LogTimeMs, Policy, Registry, RegistryChange, Rejection, StockPolicy,
+        TokenChange, Tokens,
+    },
+};
+
+/// All fields are in the [`Meta`] record, so this part has no pages and no sum.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Cluster {
+    policy: Policy,
+    /// Log index at which the policy was last set; `None` for the built-in one.
+    policy_index: Option<LogIndex>,
+    stock_policy: StockPolicy,
+    next_node_id: u64,
+    maintenance: bool,
+    tokens: Arc<Tokens>,
+    registry: Arc<Registry>,
+    level: Level,
+    purge_index: Option<LogIndex>,
+}
+
+impl State {
+    /// The current policy.
+    pub fn policy(&self) -> &Policy {
+        &self.cluster.policy
+    }
+
+    /// When the units of new orders leave the shelf.
+    pub fn stock_policy(&self) -> StockPolicy {
+        self.cluster.stock_policy
+    }
+
+    /// Whether the policy was set by a command. Otherwise the built-in one is in force.
+    pub fn policy_is_set(&self) -> bool {
+        self.cluster.policy_index.is_some()
+    }
+
+    /// The log index at which the policy was last set.
+    pub fn policy_index(&self) -> Option<LogIndex> {
+        self.cluster.policy_index
+    }
+
+    /// Whether maintenance is on.
+    pub fn maintenance(&self) -> bool {
+        self.cluster.maintenance
+    }
+
+    /// The settings and the machines of the cluster.
+    pub fn registry(&self) -> &Arc<Registry> {
+        &self.cluster.registry
+    }
+
+    /// The access tokens.
+    pub fn tokens(&self) -> &Arc<Tokens> {
+        &self.cluster.tokens
+    }
+
+    /// The feature level of the cluster.
+    pub fn level(&self) -> Level {
+        self.cluster.level
+    }
+
+    /// The log index of the newest purge of erased data.
+    pub fn purge_index(&self) -> Option<LogIndex> {
+        self.cluster.purge_index
+    }
+}
+
+impl Cluster {
+    pub(super) fn resume(meta: &Meta) -> Self {
+        Self {
+            policy: meta.policy.clone(),
+            policy_index: meta.policy_index,
+            stock_policy: meta.stock_policy,
+            next_node_id: meta.next_node_id,
+            maintenance: meta.maintenance,
+            tokens: meta.tokens.clone(),
+            registry: meta.registry.clone(),
+            level: meta.level,
+            purge_index: meta.purge_index,
+        }
+    }
+
+    pub(super) fn next_node_id(&self) -> u64 {
+        self.next_node_id
+    }
+
+    pub(crate) fn take_node_id(&mut self, at_least: u64) -> u64 {
+        let id = self.next_node_id.max(at_least);
+        self.next_node_id = id.saturating_add(1);
+        id
+    }
+
+    pub(crate) fn set_policy(&mut self, policy: Policy, index: LogIndex) {
+        (self.policy, self.policy_index) = (policy, Some(index));
+    }
+
+    pub(crate) fn set_currency(&mut self, currency: Option<Currency>) {
+        self.policy.currency = currency;
+    }
+
+    pub(crate) fn set_stock_policy(&mut self, policy: StockPolicy) {
+        self.stock_policy = policy;
+    }
+
+    pub(crate) fn set_maintenance(&mut self, is_on: bool) {
+        self.maintenance = is_on;
+    }
+
+    pub(crate) fn change_token(
+        &mut self,
+        change: &TokenChange,
+        now_ms: LogTimeMs,
+    ) -> Result<(), Rejection> {
+        Arc::make_mut(&mut self.tokens).apply(change, now_ms)
+    }
+
+    pub(crate) fn change_registry(
+        &mut self,
+        change: &RegistryChange,
+        index: LogIndex,
+    ) -> Result<(), Rejection> {
+        Arc::make_mut(&mut self.registry).apply(change, index)
+    }
+
+    pub(crate) fn start_purge(&mut self, index: LogIndex) {
+        self.purge_index = Some(index);
+    }
+
+    /// The level is never lowered.
+    pub(crate) fn raise_level(&mut self, level: Level) {
+        self.level = self.level.max(level);
+    }
+}
