@@ -97,7 +97,7 @@ pub mod history_scan {
     pub use crate::packed::CHUNKS_READ_MAX;
 }
 pub mod idempotency {
-    pub use crate::model::{DATED_CLAIMS, KeyRecord};
+    pub use crate::{disk::level::DATED_CLAIMS, model::KeyRecord};
 }
 pub mod ids {
     pub use crate::model::{ItemId, LogIndex, LogTimeMs, OrderId, ReservationId};
@@ -139,7 +139,10 @@ pub mod refunds {
     pub use crate::model::{Money, Sold, SoldLine};
 }
 pub mod registry {
-    pub use crate::model::{REGISTRY, REGISTRY_BYTES_MAX, Registered, Registry, RegistryChange};
+    pub use crate::{
+        disk::level::REGISTRY,
+        model::{REGISTRY_BYTES_MAX, Registered, Registry, RegistryChange},
+    };
 }
 pub mod reservations {
     pub use crate::model::{Reservation, ReservationStatus};

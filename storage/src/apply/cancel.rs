@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{changing::Changing, restock::Restocked};
 use crate::{
-    disk::level::STOCK_AND_MONEY,
+    disk::level::JOURNAL,
     model::{Cancellation, Event, RefundAmounts, Rejection, StockReason, WrongState},
 };
 
@@ -45,7 +45,7 @@ pub(super) fn cancel(
         }
     }
     // Nothing is refused from here on.
-    let refund = Some(refund).filter(|_| state.level() >= STOCK_AND_MONEY);
+    let refund = Some(refund).filter(|_| state.level() >= JOURNAL);
     let cancellation = Cancellation {
         order,
         // Readers would not see it.

@@ -7,13 +7,10 @@ use std::collections::BTreeMap;
 
 use super::refused_lines::RefusedLines;
 use crate::{
-    disk::Level,
+    disk::level::COUNTS_WITHOUT_CUSTOMER,
     model::{ItemId, OrderId, OrderLine, RefusedLine, Rejection, Reservation, Sale},
     state::{COUNTS_MAX, Count, CustomerHash, Owner, State},
 };
-
-/// The feature level from which an order keeps its counts while it has no customer.
-const COUNTS_WITHOUT_CUSTOMER: Level = Level::new(12);
 
 /// The customer of an order or a reservation that is being planned.
 #[derive(Clone, Copy, Default)]
@@ -230,6 +227,7 @@ mod tests {
     use super::*;
     use crate::{
         apply::{ApplyState, apply},
+        disk::Level,
         model::{
             BatchOrder, Command, Outcome, PlaceOrder, PlaceOrderLine, PlaceOrders, Proposal,
             PutItem, Reserve,

@@ -2,7 +2,7 @@
 
 use super::{customer_limits, fetch::Fetched, reservations};
 use crate::{
-    disk::level::STOCK_AND_MONEY,
+    disk::level::REPEATED_ERASURE,
     model::{ChangeKind, Erase, ErasedOrder, Event, Outcome, PersonalFields, Reservation},
     state::{Owner, State},
 };
@@ -41,7 +41,7 @@ fn erase_order(state: &mut State, one: &ErasedOrder, fields: PersonalFields) -> 
     let ErasedOrder { order, before, hash_change, is_former } = *one;
     let current = state.orders.amendment_of(order);
     // Earlier versions change an order only for a further field, and then erase all of them again.
-    let is_repeatable = state.level() >= STOCK_AND_MONEY;
+    let is_repeatable = state.level() >= REPEATED_ERASURE;
     let fields = if is_repeatable { fields } else { before.with(fields) };
     let amendment = current.clone().without(fields, is_former);
     let is_new = if is_repeatable { amendment != current } else { fields != before };

@@ -8,16 +8,11 @@
 
 use super::{ApplyState, overdue::OverdueIndex, reservations::expire};
 use crate::{
-    disk::Level,
-    model::{
-        ChangeStock, Command, ItemId, PACED_EXPIRY, RefusedLine, Rejection, ReservationId,
-        WrongState,
-    },
+    disk::level::{PACED_EXPIRY, PACED_FOR_ALL},
+    model::{ChangeStock, Command, ItemId, RefusedLine, Rejection, ReservationId, WrongState},
     state::State,
 };
 
-/// The feature level from which no command expires a whole backlog.
-const PACED_FOR_ALL: Level = Level::new(12);
 /// More overdue reservations than these are a backlog.
 const OVERDUE_MAX: usize = 16;
 /// The lines that a tick expires of a backlog, in about a millisecond.

@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::past_orders::search::find;
 use crate::{
     Error, Result,
-    disk::level::STOCK_AND_MONEY,
+    disk::level::COLD_AMENDMENTS,
     model::{Cancellation, Command, Erase, KeyRecord, Known, Order, OrderId},
     packed::{CHUNK_ROWS, History, cold_amendments::cold_page_of},
     state::{ChunkChange, OrderLocation, State, Subjects},
@@ -27,12 +27,12 @@ pub(super) struct Fetched {
     pub(super) keys: Vec<ChunkChange>,
 }
 
-/// Below the level [`STOCK_AND_MONEY`], commands carry the facts of the sale, and all amendments
+/// Below the level [`COLD_AMENDMENTS`], commands carry the facts of the sale, and all amendments
 /// are in memory.
 pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetched>> {
     let order = match command {
         Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
-        _ if state.level() < STOCK_AND_MONEY => return Ok(None),
+        _ if state.level() < COLD_AMENDMENTS => return Ok(None),
         Command::ChangeOrder(change) => change.order,
         Command::CancelOrder(cancel) => cancel.order,
         Command::AmendOrder(amend) => amend.order,
@@ -58,7 +58,7 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
 
 fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
     let keys = prepare_keys(state, erase)?;
-    if state.level() < STOCK_AND_MONEY {
+    if state.level() < COLD_AMENDMENTS {
         return Ok(Fetched { keys, ..Fetched::default() });
     }
     let orders = || erase.orders.iter().map(|one| one.order);

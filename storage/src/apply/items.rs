@@ -8,7 +8,7 @@ use super::{
     stock::{Shortage, StockMove},
 };
 use crate::{
-    disk::level::STOCK_AND_MONEY,
+    disk::level::{RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
         ChangeKind, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
         ItemFlags, ItemId, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch,
@@ -145,7 +145,7 @@ pub(super) fn create(state: &mut State, create: &CreateItem) -> Result<Outcome, 
 /// Passes the numbers that clients have used. Each is passed once, so that no refused command
 /// repeats a scan over those of deleted items.
 fn skip_used_ids(state: &mut State) {
-    if state.level() >= STOCK_AND_MONEY
+    if state.level() >= RETIRED_ITEM_IDS
         && let Ok(id) = state.catalog.free_id()
     {
         state.catalog.skip_ids_below(id);
@@ -210,7 +210,7 @@ pub(super) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, 
     StockMove::count(state, &last, 0, Shortage::Refused, StockReason::Deleted)?
         .apply(state, &mut last)?;
     skip_used_ids(state);
-    if state.level() >= STOCK_AND_MONEY && before.id >= state.catalog.next_id() {
+    if state.level() >= RETIRED_ITEM_IDS && before.id >= state.catalog.next_id() {
         state.catalog.put_deleted(before.id);
     }
     customer_limits::remove_of_item(state, before.id);
@@ -278,8 +278,7 @@ fn put_row(
         Some(_) => Event::Edited,
         None => Event::Created,
     };
-    let shortage =
-        if state.level() >= STOCK_AND_MONEY { Shortage::Owed } else { Shortage::Refused };
+    let shortage = if state.level() >= TRUE_COUNTS { Shortage::Owed } else { Shortage::Refused };
     replace(state, item, before.as_deref(), (stock, shortage))?;
     if row.by_sku && of_sku.is_none() {
         state.catalog.skip_ids_below(id + 1);

@@ -40,10 +40,10 @@ pub use self::{
 };
 pub use crate::state::Effects;
 use crate::{
-    disk::level::STOCK_AND_MONEY,
+    disk::level::{DATED_CLAIMS, JOURNAL},
     model::{
-        Applied, ChangeKind, ChangeOrder, Command, DATED_CLAIMS, Event, LogIndex, Outcome, Policy,
-        Proposal, Rejection, SKIPPED_NUMBER_MAX, Sale,
+        Applied, ChangeKind, ChangeOrder, Command, Event, LogIndex, Outcome, Policy, Proposal,
+        Rejection, SKIPPED_NUMBER_MAX, Sale,
     },
     packed::CHUNK_ROWS,
     state::State,
@@ -254,7 +254,7 @@ fn execute(target: &mut ApplyState, (command, fetched): (&Command, Option<&Fetch
             if state.level() < DATED_CLAIMS && *level >= DATED_CLAIMS {
                 state.keys.begin_dating(state.index());
             }
-            if state.level() < STOCK_AND_MONEY && *level >= STOCK_AND_MONEY {
+            if state.level() < JOURNAL && *level >= JOURNAL {
                 returns::open_journal(state);
             }
             state.cluster.raise_level(*level);

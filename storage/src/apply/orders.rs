@@ -8,7 +8,7 @@ use super::{
     refused_lines::RefusedLines,
 };
 use crate::{
-    disk::level::STOCK_AND_MONEY,
+    disk::level::{CHECKED_TAX, LINE_SKUS, STOCK_AND_MONEY},
     model::{
         Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku, Order,
         OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine, RefusedLine,
@@ -161,7 +161,7 @@ pub(super) fn plan(
         (Some(charges), Some(charged)) => Some(charge(state, &lines, charged, charges.order)?),
         _ => None,
     };
-    if state.level() >= STOCK_AND_MONEY {
+    if state.level() >= LINE_SKUS {
         check_text_bytes(&lines)?;
     }
     Ok(Plan { lines, total_cents, charged, counts })
@@ -185,7 +185,7 @@ pub(super) fn charge(
     order: OrderCharge,
 ) -> Result<Box<Charged>, Rejection> {
     let charged = Charged::new(sold, lines, order)?;
-    if state.level() >= STOCK_AND_MONEY {
+    if state.level() >= CHECKED_TAX {
         charged.check_tax(sold)?;
     }
     Ok(Box::new(charged))
@@ -273,7 +273,7 @@ fn merge_lines(
                     Some(earlier) => earlier.available.saturating_sub(earlier.sum.quantity),
                     None => sellable(item),
                 };
-                let sku = item.sku.as_ref().filter(|_| state.level() >= STOCK_AND_MONEY);
+                let sku = item.sku.as_ref().filter(|_| state.level() >= LINE_SKUS);
                 let sum = OrderLine {
                     item: item.id,
                     title: item.title.clone(),

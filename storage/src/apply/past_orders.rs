@@ -13,12 +13,13 @@ use self::{
 };
 use super::{IMPORT_REFUSALS_MAX, orders};
 use crate::{
+    disk::level::OVERLAPPING_IMPORTS,
     model::{
         Amendment, Cancellation, ChangeKind, ChargedLine, EntryKind, Event, Imported, ImportedKind,
-        ImportedSums, Known, LISTED_LINES_MAX, LineSku, LogIndex, LogTimeMs, Money,
-        OVERLAPPING_IMPORTS, Order, OrderId, OrderLine, OrdersImported, Outcome, PastChange,
-        PastLine, PastOrder, PastRefund, PastRefusal, RETURNS_MAX, Rejection, Return, Sale,
-        StoredOrder, check_total, same_dates, text_bytes,
+        ImportedSums, Known, LISTED_LINES_MAX, LineSku, LogIndex, LogTimeMs, Money, Order, OrderId,
+        OrderLine, OrdersImported, Outcome, PastChange, PastLine, PastOrder, PastRefund,
+        PastRefusal, RETURNS_MAX, Rejection, Return, Sale, StoredOrder, check_total, same_dates,
+        text_bytes,
     },
     state::State,
 };

@@ -1,14 +1,10 @@
 //! Collects all refused lines of an order, so that a customer can correct them together.
 
 use crate::{
-    disk::Level,
+    disk::level::ALL_REFUSED_LINES,
     model::{RefusedLine, Rejection},
     state::State,
 };
-
-/// The feature level from which an outcome lists all refused lines. Members of earlier versions
-/// return the first one, and all members must reach the same outcome.
-const LEVEL: Level = Level::new(4);
 
 /// Refused lines that an outcome lists. Outcomes are retained as long as their keys.
 const REFUSED_LINES_MAX: usize = 100;
@@ -18,9 +14,9 @@ const REFUSED_LINES_MAX: usize = 100;
 pub(super) struct RefusedLines(Vec<RefusedLine>);
 
 impl RefusedLines {
-    /// Adds a line. Below [`LEVEL`], the first one refuses the order at once.
+    /// Adds a line. Below [`ALL_REFUSED_LINES`], the first one refuses the order at once.
     pub(super) fn add(&mut self, state: &State, line: RefusedLine) -> Result<(), Rejection> {
-        if state.level() < LEVEL {
+        if state.level() < ALL_REFUSED_LINES {
             return Err(line.into());
         }
         if self.0.len() < REFUSED_LINES_MAX {

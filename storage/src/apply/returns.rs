@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{changing::Changing, restock::Restocked};
 use crate::{
-    disk::level::STOCK_AND_MONEY,
+    disk::level::JOURNAL,
     model::{
         Event, ItemId, LISTED_LINES_MAX, LineName, Money, OpenLine, RETURNS_MAX, RefundAmounts,
         RefundRow, Rejection, Return, StockReason, WrongState,
@@ -31,7 +31,7 @@ pub(super) fn take_back(
     reason: Option<&str>,
 ) -> Result<Event, Rejection> {
     let (order, is_cancelled) = (changing.amendment.order, changing.is_cancelled);
-    let has_books = changing.state.level() >= STOCK_AND_MONEY;
+    let has_books = changing.state.level() >= JOURNAL;
     // After a cancellation, the customer has only the units of shipments.
     if is_cancelled && !(has_books && named.is_empty()) && changing.amendment.shipments.is_empty() {
         return Err(WrongState::OrderCancelled { order }.into());

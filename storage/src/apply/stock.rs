@@ -7,16 +7,12 @@ use super::{
     item_change::{check, existing, update_item},
 };
 use crate::{
-    disk::{Level, level::STOCK_AND_MONEY},
+    disk::level::{SHORT_COUNTS, TRUE_COUNTS},
     model::{
         ChangeStock, Event, Item, ItemId, LedgerRow, Outcome, Rejection, StockChange, StockReason,
     },
     state::State,
 };
-
-/// The feature level from which a count can find fewer units than are reserved. Members of earlier
-/// versions refuse it, and all members must reach the same outcome.
-const SHORT_COUNT_LEVEL: Level = Level::new(4);
 
 /// What happens if a change removes reserved or allocated units.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -50,7 +46,7 @@ impl StockMove {
         if reason == StockReason::Restock {
             delta += i128::from(item.allocated);
         }
-        if delta != 0 && (reason == StockReason::Restock || state.level() < STOCK_AND_MONEY) {
+        if delta != 0 && (reason == StockReason::Restock || state.level() < TRUE_COUNTS) {
             delta += i128::from(item.owed);
         }
         let delta = i64::try_from(delta).map_err(|_| Rejection::Overflow)?;
@@ -109,7 +105,7 @@ pub(super) fn change(
             StockMove { delta, shortage: Shortage::Refused, reason, reference }
         }
         StockChange::Set(units) => {
-            let is_true = state.level() >= SHORT_COUNT_LEVEL;
+            let is_true = state.level() >= SHORT_COUNTS;
             let shortage = if is_true { Shortage::Owed } else { Shortage::Refused };
             StockMove { reference, ..StockMove::count(state, &item, units, shortage, reason)? }
         }

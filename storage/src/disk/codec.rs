@@ -16,7 +16,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128_with_seed};
 
 use super::{
     Level, draft,
-    level::{self, Written},
+    level::{self, NUMBERED, Written},
     texts,
 };
 use crate::{Error, Result};
@@ -214,9 +214,7 @@ impl Packer {
             match self.buffer.get(..length) {
                 _ if written.complete > level => level = written.complete,
                 Some(encoded) => break self.compressor.compress(encoded),
-                None if level < texts::NUMBERED && self.readers >= texts::NUMBERED => {
-                    level = texts::NUMBERED
-                }
+                None if level < NUMBERED && self.readers >= NUMBERED => level = NUMBERED,
                 None => break texts::packing(level, || pack_stream(level, value, length)),
             }
         };
@@ -503,7 +501,7 @@ mod tests {
             sku: None,
         };
         let lines = ["A", "B", "B", "A"].map(line).to_vec();
-        let packed = Packer::new().unwrap().pack_from(texts::NUMBERED, &lines).unwrap();
+        let packed = Packer::new().unwrap().pack_from(NUMBERED, &lines).unwrap();
         let mut bytes = zstd::bulk::decompress(&packed.bytes, 100).unwrap();
         assert_eq!(
             bytes,

@@ -20,8 +20,51 @@ use crate::{Error, Result};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Level(u8);
 
-/// The level of committed stock, the journal, and versions of orders.
+// Each rule holds from its level on. Below it, a member must do what earlier versions do, because
+// all members must reach the same outcome.
+
+/// An outcome lists all refused lines, not only the first.
+pub(crate) const ALL_REFUSED_LINES: Level = Level(4);
+/// A count can find fewer units than are reserved.
+pub(crate) const SHORT_COUNTS: Level = Level(4);
+/// The summaries of orders have their references.
+pub(crate) const INDEXED_REFERENCES: Level = Level(4);
+/// A packed record has each title once, and then its number.
+pub(crate) const NUMBERED: Level = Level(6);
+/// The claim of an idempotency key has a date, and says whether a server has generated the key.
+pub const DATED_CLAIMS: Level = Level(7);
+/// Stock can be committed, back-orders wait in line, and orders have versions.
 pub const STOCK_AND_MONEY: Level = Level(8);
+/// Returns and cancellations record their amounts for the journal.
+pub(crate) const JOURNAL: Level = Level(8);
+/// Old amendments leave memory, and `apply` itself reads the order that a command changes.
+pub(crate) const COLD_AMENDMENTS: Level = Level(8);
+/// A count delivers no owed units, and that of an import can find fewer than are reserved.
+pub(crate) const TRUE_COUNTS: Level = Level(8);
+/// The number of a deleted item is not assigned again.
+pub(crate) const RETIRED_ITEM_IDS: Level = Level(8);
+/// The lines of orders have SKUs, and their texts have a limit.
+pub(crate) const LINE_SKUS: Level = Level(8);
+/// A tax above its amount is refused.
+pub(crate) const CHECKED_TAX: Level = Level(8);
+/// The rows of the change history have events.
+pub(crate) const CHANGE_EVENTS: Level = Level(8);
+/// An erasure also removes data that was added since its plan, or since an earlier erasure.
+pub(crate) const REPEATED_ERASURE: Level = Level(8);
+/// The state has a registry of settings and machines.
+pub const REGISTRY: Level = Level(10);
+/// The commands of a checkout leave a backlog of overdue reservations to the leader's ticks.
+pub(crate) const PACED_EXPIRY: Level = Level(11);
+/// All other commands do so, too.
+pub(crate) const PACED_FOR_ALL: Level = Level(12);
+/// An order keeps its counts against the limits for each customer while it has no customer.
+pub(crate) const COUNTS_WITHOUT_CUSTOMER: Level = Level(12);
+/// An import of orders carries the result of its proposer's search.
+pub(crate) const SEARCHED_IMPORTS: Level = Level(12);
+/// An import of orders adds only the sales and refunds that are missing, and reports its sums.
+pub const OVERLAPPING_IMPORTS: Level = Level(13);
+/// A row of an import whose topic is absent can have one for a new item.
+pub(crate) const DEFAULT_TOPICS: Level = Level(13);
 
 impl Level {
     /// The level of the first release, and of records without a level.

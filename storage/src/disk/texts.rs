@@ -10,10 +10,10 @@ use std::{cell::RefCell, hash::Hash, sync::Arc, thread::LocalKey};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
-use super::{Level, level};
-
-/// The first form in which a packed record numbers its titles.
-pub(crate) const NUMBERED: Level = Level::new(6);
+use super::{
+    Level,
+    level::{self, NUMBERED},
+};
 
 // These are never iterated, so their random order has no effect.
 #[allow(clippy::disallowed_types)]

@@ -9,11 +9,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{KeyHash, LogIndex, LogTimeMs, Outcome};
-use crate::disk::{Level, codec};
-
-/// The feature level from which claims have [`since`](crate::model::KeyClaim::since) and
-/// [`is_generated`](crate::model::KeyClaim::is_generated).
-pub const DATED_CLAIMS: Level = Level::new(7);
+use crate::disk::codec;
 
 /// The outcome of a request that carried an idempotency key. Written by the same log entry as the
 /// effect, so that the effect happens once.

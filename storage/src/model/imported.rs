@@ -9,14 +9,11 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::{EntryKind, LogTimeMs, Money};
-use crate::disk::{Level, codec, draft::Late};
+use crate::disk::{codec, draft::Late};
 
 /// Two orders with the same number can be the same if their dates are at most this far apart: the
 /// greatest difference between two time zones.
 pub(crate) const SAME_ORDER_MS: u64 = 26 * 60 * 60 * 1000;
-
-/// The feature level from which an import decides by [`overlap`], and reports its sums.
-pub(crate) const OVERLAPPING_IMPORTS: Level = Level::new(13);
 
 /// The past of an imported order. It never changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,10 +8,6 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use super::{LogIndex, Rejection};
-use crate::disk::Level;
-
-/// The feature level of the registry, and of tokens that expire.
-pub const REGISTRY: Level = Level::new(10);
 
 /// The most bytes of all names and values. Each checkpoint writes all of them.
 pub const REGISTRY_BYTES_MAX: usize = 512 << 10;

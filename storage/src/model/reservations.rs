@@ -6,10 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{Currency, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, ReservationId};
-use crate::disk::{Level, Since};
-
-/// The feature level from which a reservation can stay held after its time, while many are due.
-pub(crate) const PACED_EXPIRY: Level = Level::new(11);
+use crate::disk::Since;
 
 /// Units of items, held at the titles and prices of the time of the reservation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

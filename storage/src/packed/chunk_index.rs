@@ -21,14 +21,12 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::{CHUNK_ROWS, Chunk, Packed, Sequence};
 use crate::{
     Error, Result,
-    disk::{Batch, Engine, Filter, Key, Level, Record, Since, blob},
+    disk::{Batch, Engine, Filter, Key, Level, Record, Since, blob, level::INDEXED_REFERENCES},
     model::{Imported, LedgerRow, LogTimeMs, Order, customer_key, item_key, reference_key},
 };
 
 /// Bytes of rebuilt summaries in one batch.
 const REBUILD_BATCH_BYTES: usize = 1 << 20;
-/// The feature level from which on the summaries of orders have references.
-const REFERENCES_SINCE: Level = Level::new(4);
 /// The most old summaries that one checkpoint adds references to.
 const REFERENCES_ADDED_MAX: usize = 16;
 
@@ -139,7 +137,7 @@ impl Summary {
 
     /// The summary of a chunk in a cluster of this feature level.
     pub fn for_level<T: Indexed>(chunk: &Chunk<Arc<T>>, level: Level) -> Self {
-        Self::build(chunk, T::HAS_REFERENCES && level >= REFERENCES_SINCE)
+        Self::build(chunk, T::HAS_REFERENCES && level >= INDEXED_REFERENCES)
     }
 
     /// Whether it is the summary of a chunk.
@@ -240,7 +238,7 @@ impl ChunkIndex {
         Ok(NewSummaries {
             orders: add_summaries(batch, sales, orders.len() as u64, level)?,
             ledger: add_summaries(batch, ledger, self.ledger().len() as u64, level)?,
-            replaced: match level >= REFERENCES_SINCE {
+            replaced: match level >= INDEXED_REFERENCES {
                 true => add_references(engine, batch, &orders, level, throttle)?,
                 false => Vec::new(),
             },

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Error, Result,
-    disk::{Engine, Filter, Key, Packer, Record, blob, level::STOCK_AND_MONEY},
+    disk::{Engine, Filter, Key, Packer, Record, blob, level::COLD_AMENDMENTS},
     model::{Amendment, LogIndex, OrderId, PersonalFields},
 };
 
@@ -49,7 +49,7 @@ pub(crate) fn encode(
 ) -> Result<([(Key, Record); 2], PageSummary)> {
     let summary = PageSummary::of(rows);
     let records = [
-        (Key::Archive(page), packer.pack_from(STOCK_AND_MONEY, rows)?),
+        (Key::Archive(page), packer.pack_from(COLD_AMENDMENTS, rows)?),
         (Key::ArchiveSummary(page), Record::of(&summary)),
     ];
     Ok((records, summary))

@@ -17,7 +17,7 @@ pub use self::{dirty::*, load::*};
 use super::{amendment_page, count_page, item_page, page_of, reservation_page};
 use crate::{
     Error, Result,
-    disk::{Batch, Engine, Key, Record, blob, codec, level::STOCK_AND_MONEY},
+    disk::{Batch, Engine, Key, Record, blob, codec, level::COLD_AMENDMENTS},
     model::{OrderId, Pool},
     packed::{
         CHUNK_ROWS, Chunk, FirstChunks, History, Packed, Sequence,
@@ -222,7 +222,7 @@ const ARCHIVED_MAX: usize = 200_000;
 /// A checkpoint of this state archives the closed orders with numbers below the returned one. They
 /// leave memory with that checkpoint, so an order in memory has its amendment there, too.
 fn archived_below(state: &State) -> OrderId {
-    if state.level() < STOCK_AND_MONEY {
+    if state.level() < COLD_AMENDMENTS {
         return 0;
     }
     let chunk = state.order_count().saturating_sub(RECENT_ORDERS) / CHUNK_ROWS;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Error, Result,
-    disk::{Key, Level, Packer, Record, Since, texts::NUMBERED},
+    disk::{Key, Level, Packer, Record, Since, level::NUMBERED},
     model::{Amendment, Item, ItemId, OrderId, PriceHistory, Reservation},
     state::{Count, PAGE_IDS, State},
 };

@@ -24,10 +24,10 @@ use self::{
 };
 use crate::{
     Result,
+    disk::level::PACED_EXPIRY,
     model::{
         Cancellation, Change, ChangeAction, Charged, Hashed, ItemId, LogIndex, Order, OrderId,
-        OrderLine, PACED_EXPIRY, RecordKind, RefundRow, ReservationId, ReservationStatus,
-        StateHash, record_hash,
+        OrderLine, RecordKind, RefundRow, ReservationId, ReservationStatus, StateHash, record_hash,
     },
     packed::{CHUNK_ROWS, Sequence, SharedChunk},
     query::View,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{OrderFilter, OrderListing, View};
 use crate::{
     Error, Result,
-    disk::level::STOCK_AND_MONEY,
+    disk::level::REPEATED_ERASURE,
     model::{
         Amendment, Erase, ErasedOrder, FullOrder, Hashed, KeyRecord, OrderId, PersonalFields,
         ReservationId,
@@ -99,7 +99,7 @@ impl View {
             orders: Vec::new(),
             reservations: reservations.map(|row| row.id).take(ERASED_PER_ENTRY).collect(),
             keys,
-            found_at: (self.state.level() >= STOCK_AND_MONEY).then(|| self.index()),
+            found_at: (self.state.level() >= REPEATED_ERASURE).then(|| self.index()),
         };
         let is_complete = has_all_keys && erase.reservations.len() < ERASED_PER_ENTRY;
         if is_complete {

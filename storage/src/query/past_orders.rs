@@ -12,12 +12,9 @@ use crate::{
         Stamp, plan_import,
         search::{Review, find},
     },
-    disk::{Level, codec},
+    disk::{codec, level::SEARCHED_IMPORTS},
     model::{Known, LogTimeMs, OrdersImported, PastOrder, Searched},
 };
-
-/// The feature level from which a command carries the result of its proposer's search.
-const SEARCHED_IMPORTS: Level = Level::new(12);
 
 /// The imports whose search is kept for their retries.
 const SEARCHES_KEPT: usize = 4;

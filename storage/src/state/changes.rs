@@ -4,7 +4,7 @@ use std::num::Wrapping;
 
 use super::State;
 use crate::{
-    disk::level::STOCK_AND_MONEY,
+    disk::level::CHANGE_EVENTS,
     model::{Change, ChangeKind, Event, LogIndex},
     packed::{CHUNK_ROWS, Sequence},
 };
@@ -145,7 +145,7 @@ impl State {
     /// Adds an event of the current entry to the change history.
     pub(crate) fn push_change(&mut self, kind: ChangeKind, id: u64, event: Event) {
         let (index, action) = (self.index(), event.action(kind));
-        let event = (self.level() >= STOCK_AND_MONEY).then_some(event);
+        let event = (self.level() >= CHANGE_EVENTS).then_some(event);
         self.changes.push(Change { index, kind, id, action, event });
     }
 }

@@ -16,8 +16,8 @@ pub(crate) use self::{index::*, stubs::*, subjects::*};
 use super::{Effects, State};
 use crate::{
     Error, Result,
-    disk::Level,
-    model::{DATED_CLAIMS, Hashed, KeyCounters, KeyRecord, LogIndex, LogTimeMs, Pool},
+    disk::{Level, level::DATED_CLAIMS},
+    model::{Hashed, KeyCounters, KeyRecord, LogIndex, LogTimeMs, Pool},
     packed::{CHUNK_ROWS, Chunk, History, Sequence, UndoLog},
 };
 
@@ -30,7 +30,7 @@ pub(crate) const RECENT_KEYS: u64 = 4096;
 pub(crate) struct KeyRecords {
     stubs: [Stubs; 2],
     /// For each pool: no record of a later entry than this one was pruned. Maintained from the
-    /// level [`DATED_CLAIMS`](crate::model::DATED_CLAIMS) on.
+    /// level [`DATED_CLAIMS`](crate::disk::level::DATED_CLAIMS) on.
     pruned_up_to: [LogIndex; 2],
     /// The whole records. Those before them fill packed chunks.
     recent: [Sequence<KeyRecord>; 2],

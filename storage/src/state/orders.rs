@@ -7,7 +7,7 @@ use std::{num::Wrapping, ops::RangeInclusive, sync::Arc};
 use super::{AmendmentSet, Effects, Meta, State, table::RowLog};
 use crate::{
     Result,
-    disk::level::STOCK_AND_MONEY,
+    disk::level::COLD_AMENDMENTS,
     model::{
         Amendment, Cancellation, FullOrder, Hashed, Order, OrderId, OrderNumbers, OrderStatus,
         PersonalFields, RefundRow, StateHash, UsedFields,
@@ -155,7 +155,7 @@ impl State {
 
     /// Whether the amendment of an order is in memory, if it has one.
     pub(crate) fn has_in_memory(&self, order: OrderId) -> bool {
-        self.level() < STOCK_AND_MONEY
+        self.level() < COLD_AMENDMENTS
             || self.orders.is_recent(order)
             || self.orders.amendments.get(order).is_some()
     }
@@ -190,7 +190,7 @@ impl Orders {
         for (order, fields) in &self.erased.clone() {
             self.clear(*order, *fields);
         }
-        if meta.level >= STOCK_AND_MONEY {
+        if meta.level >= COLD_AMENDMENTS {
             self.amendments_sum = Wrapping(meta.hash.amendments);
         }
     }

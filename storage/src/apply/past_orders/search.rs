@@ -8,10 +8,9 @@ use std::{collections::BTreeMap, ops::Range};
 use super::booked;
 use crate::{
     Error, Result,
-    disk::Level,
+    disk::{Level, level::OVERLAPPING_IMPORTS},
     model::{
-        BookedRow, Imported, Known, LogTimeMs, OVERLAPPING_IMPORTS, Order, PastOrder, Searched,
-        StoredOrder, same_dates,
+        BookedRow, Imported, Known, LogTimeMs, Order, PastOrder, Searched, StoredOrder, same_dates,
     },
     packed::{CHUNK_ROWS, History},
     state::{OrderLocation, State},

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    disk::{Level, Since},
+    disk::{Level, Since, level::DEFAULT_TOPICS},
     model::{ItemId, LogIndex, Metadata, MetadataPatch, StockReason},
 };
 
@@ -181,10 +181,9 @@ pub struct PutItemsRow {
 }
 
 impl PutItemsRow {
-    /// Whether it has all that a new item needs. From feature level 13 on, a row whose topic is
-    /// absent can have one for a new item.
+    /// Whether it has all that a new item needs.
     pub fn can_create(&self, level: Level) -> bool {
-        let has_default = !self.topic.is_empty() && level >= Level::new(13);
+        let has_default = !self.topic.is_empty() && level >= DEFAULT_TOPICS;
         !AbsentFields { topic: self.absent.topic && !has_default, ..self.absent }.any()
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Derived, each_row, is_of_current_item};
 use crate::{
     Result,
-    disk::level::STOCK_AND_MONEY,
+    disk::level::JOURNAL,
     model::{
         Amendment, EntryKind, FullOrder, Hashed, Money, Order, PastRefund, RefundRow, Sale,
         UsedFields,
@@ -218,7 +218,7 @@ pub(super) fn check_refunds(view: &View, derived: &mut Derived) -> Result<Check>
         Ok(())
     })?;
     let (mut rows, mut balance) = (0u64, [0; 2]);
-    if view.state.level() >= STOCK_AND_MONEY && findings.mismatches.is_empty() {
+    if view.state.level() >= JOURNAL && findings.mismatches.is_empty() {
         let mut journal = view.journal(0..u64::MAX, None)?.with_imported([0; 3]);
         while let Some(entry) = journal.read()? {
             book(&mut balance, entry.kind, entry.money);
