@@ -11,7 +11,7 @@ use crate::{
     disk::level::{RETIRED_ITEM_IDS, TRUE_COUNTS},
     model::{
         ChangeKind, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
-        ItemFlags, ItemId, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch,
+        ItemId, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch, NewAttributes,
         Outcome, PatchItem, PriceSpan, PutItem, PutItems, PutItemsRow, Rejection, StockReason,
         WrongState,
     },
@@ -24,17 +24,7 @@ pub const IMPORT_REFUSALS_MAX: usize = 100;
 pub(super) fn put(state: &mut State, put: &PutItem) -> Result<Outcome, Rejection> {
     let before = state.item(put.id).cloned();
     check(put.precondition, before.as_deref())?;
-    let attributes = NewAttributes {
-        title: Some(&put.title),
-        topic: Some(&put.topic),
-        price_cents: Some(put.price_cents),
-        sku: put.sku.as_deref().map(Some),
-        metadata: put.metadata.clone(),
-        backorder_limit: put.backorder_limit,
-        flags: put.flags,
-        customer_limit: put.customer_limit,
-    };
-    let item = attributes.item(state, put.id, before.as_deref());
+    let item = edited(state, put.attributes(), put.id, before.as_deref());
     let stock = (changed_stock(put.stock, put.on_hand, &item), Shortage::Refused);
     Ok(Outcome::Item(replace(state, item, before.as_deref(), stock)?))
 }
@@ -44,45 +34,11 @@ fn changed_stock(stock: Option<u64>, on_hand: Option<u64>, item: &Item) -> Optio
     on_hand.filter(|_| stock == Some(item.on_hand())).or(stock)
 }
 
-/// The attributes that a command sets. The item keeps the others: programs of earlier versions
-/// replace items without naming all of them.
-struct NewAttributes<'a> {
-    title: Option<&'a str>,
-    topic: Option<&'a str>,
-    price_cents: Option<u64>,
-    sku: Option<Option<&'a str>>,
-    metadata: Option<Metadata>,
-    backorder_limit: Option<u64>,
-    flags: ItemFlags,
-    customer_limit: Option<u64>,
-}
-
-impl NewAttributes<'_> {
-    /// The item with these attributes, or a new one. Not stored yet.
-    fn item(self, state: &State, id: ItemId, before: Option<&Item>) -> Item {
-        let (created_index, created_ms) = (state.index(), state.log_time_ms());
-        let mut item = match before {
-            Some(before) => before.clone(),
-            None => Item { id, created_index, created_ms, ..Item::default() },
-        };
-        for (text, new) in [(&mut item.title, self.title), (&mut item.topic, self.topic)] {
-            if let Some(new) = new.filter(|new| **new != **text) {
-                *text = new.into();
-            }
-        }
-        item.price_cents = self.price_cents.unwrap_or(item.price_cents);
-        if let Some(sku) = self.sku {
-            item.sku = sku.map(Arc::from);
-        }
-        item.metadata = self.metadata.unwrap_or(item.metadata);
-        if let Some(limit) = self.backorder_limit {
-            item.limit_backorders(limit);
-        }
-        item.customer_limit = self.customer_limit.unwrap_or(item.customer_limit);
-        item.is_inactive = self.flags.is_active.map_or(item.is_inactive, |is_on| !is_on);
-        item.is_untracked = self.flags.is_tracked.map_or(item.is_untracked, |is_on| !is_on);
-        item
-    }
+/// The item with these attributes, or a new one. Not stored yet.
+fn edited(state: &State, attributes: NewAttributes<'_>, id: ItemId, before: Option<&Item>) -> Item {
+    let (created_index, created_ms) = (state.index(), state.log_time_ms());
+    let new = || Item { id, created_index, created_ms, ..Item::default() };
+    attributes.apply(before.map_or_else(new, Item::clone))
 }
 
 /// Stores an item with new attributes, and sets its stock if one is given.
@@ -126,17 +82,7 @@ fn replace(
 
 pub(super) fn create(state: &mut State, create: &CreateItem) -> Result<Outcome, Rejection> {
     let id = state.catalog.free_id()?;
-    let attributes = NewAttributes {
-        title: Some(&create.title),
-        topic: Some(&create.topic),
-        price_cents: Some(create.price_cents),
-        sku: create.sku.as_deref().map(Some),
-        metadata: Some(create.metadata.clone()),
-        backorder_limit: Some(create.backorder_limit),
-        flags: create.flags,
-        customer_limit: Some(create.customer_limit),
-    };
-    let item = attributes.item(state, id, None);
+    let item = edited(state, create.attributes(), id, None);
     let item = replace(state, item, None, (Some(create.stock), Shortage::Refused))?;
     state.catalog.skip_ids_below(id + 1);
     Ok(Outcome::Item(item))
@@ -155,17 +101,8 @@ fn skip_used_ids(state: &mut State) {
 pub(super) fn patch(state: &mut State, patch: &PatchItem) -> Result<Outcome, Rejection> {
     let before = existing(state, patch.id)?;
     check(patch.precondition, Some(&before))?;
-    let attributes = NewAttributes {
-        title: patch.title.as_deref(),
-        topic: patch.topic.as_deref(),
-        price_cents: patch.price_cents,
-        sku: patch.sku.as_ref().map(Option::as_deref),
-        metadata: patched_metadata(&before.metadata, patch.metadata.as_ref())?,
-        backorder_limit: patch.backorder_limit,
-        flags: patch.flags,
-        customer_limit: patch.customer_limit,
-    };
-    let item = attributes.item(state, patch.id, Some(&before));
+    let metadata = patched_metadata(&before.metadata, patch.metadata.as_ref())?;
+    let item = edited(state, patch.attributes(metadata), patch.id, Some(&before));
     let stock = changed_stock(patch.stock, patch.on_hand, &item);
     let is_same_stock = stock.is_none_or(|stock| stock == before.on_hand());
     match item == *before && is_same_stock {
@@ -256,17 +193,7 @@ fn put_row(
             Some(_) | None => Rejection::UnknownItem { line: 0, item: id },
         });
     }
-    let attributes = NewAttributes {
-        title: Some(&*row.title).filter(|_| !row.absent.title),
-        topic: Some(&*row.topic).filter(|_| !row.absent.topic || before.is_none()),
-        price_cents: Some(row.price_cents).filter(|_| !row.absent.price),
-        sku: row.sku.as_deref().map(Some),
-        metadata: row.metadata.clone(),
-        backorder_limit: row.backorder_limit,
-        flags: row.flags,
-        customer_limit: row.customer_limit,
-    };
-    let item = attributes.item(state, id, before.as_deref());
+    let item = edited(state, row.attributes(before.is_none()), id, before.as_deref());
     let stock = match (stock, &before) {
         (ImportStock::OnlyNew, Some(_)) => None,
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,

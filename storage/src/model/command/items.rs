@@ -1,10 +1,12 @@
 //! The commands that create, change and delete items, and those that change their stock.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{
     disk::{Level, Since, level::DEFAULT_TOPICS},
-    model::{ItemId, LogIndex, Metadata, MetadataPatch, StockReason},
+    model::{Item, ItemId, LogIndex, Metadata, MetadataPatch, StockReason},
 };
 
 /// See [`Command::PutItem`].
@@ -252,4 +254,100 @@ pub enum Precondition {
     Exists,
     /// The item does not exist (`If-None-Match: *`).
     Absent,
+}
+
+/// The attributes that a command sets. The item keeps the others: programs of earlier versions
+/// replace items without naming all of them.
+pub(crate) struct NewAttributes<'a> {
+    title: Option<&'a str>,
+    topic: Option<&'a str>,
+    price_cents: Option<u64>,
+    sku: Option<Option<&'a str>>,
+    metadata: Option<Metadata>,
+    backorder_limit: Option<u64>,
+    flags: ItemFlags,
+    customer_limit: Option<u64>,
+}
+
+impl NewAttributes<'_> {
+    pub(crate) fn apply(self, mut item: Item) -> Item {
+        for (text, new) in [(&mut item.title, self.title), (&mut item.topic, self.topic)] {
+            if let Some(new) = new.filter(|new| **new != **text) {
+                *text = new.into();
+            }
+        }
+        item.price_cents = self.price_cents.unwrap_or(item.price_cents);
+        if let Some(sku) = self.sku {
+            item.sku = sku.map(Arc::from);
+        }
+        item.metadata = self.metadata.unwrap_or(item.metadata);
+        if let Some(limit) = self.backorder_limit {
+            item.limit_backorders(limit);
+        }
+        item.customer_limit = self.customer_limit.unwrap_or(item.customer_limit);
+        item.is_inactive = self.flags.is_active.map_or(item.is_inactive, |is_on| !is_on);
+        item.is_untracked = self.flags.is_tracked.map_or(item.is_untracked, |is_on| !is_on);
+        item
+    }
+}
+
+impl PutItem {
+    pub(crate) fn attributes(&self) -> NewAttributes<'_> {
+        NewAttributes {
+            title: Some(&self.title),
+            topic: Some(&self.topic),
+            price_cents: Some(self.price_cents),
+            sku: self.sku.as_deref().map(Some),
+            metadata: self.metadata.clone(),
+            backorder_limit: self.backorder_limit,
+            flags: self.flags,
+            customer_limit: self.customer_limit,
+        }
+    }
+}
+
+impl CreateItem {
+    pub(crate) fn attributes(&self) -> NewAttributes<'_> {
+        NewAttributes {
+            title: Some(&self.title),
+            topic: Some(&self.topic),
+            price_cents: Some(self.price_cents),
+            sku: self.sku.as_deref().map(Some),
+            metadata: Some(self.metadata.clone()),
+            backorder_limit: Some(self.backorder_limit),
+            flags: self.flags,
+            customer_limit: Some(self.customer_limit),
+        }
+    }
+}
+
+impl PatchItem {
+    /// `metadata` is the result of the patch.
+    pub(crate) fn attributes(&self, metadata: Option<Metadata>) -> NewAttributes<'_> {
+        NewAttributes {
+            title: self.title.as_deref(),
+            topic: self.topic.as_deref(),
+            price_cents: self.price_cents,
+            sku: self.sku.as_ref().map(Option::as_deref),
+            metadata,
+            backorder_limit: self.backorder_limit,
+            flags: self.flags,
+            customer_limit: self.customer_limit,
+        }
+    }
+}
+
+impl PutItemsRow {
+    pub(crate) fn attributes(&self, is_new: bool) -> NewAttributes<'_> {
+        NewAttributes {
+            title: Some(&*self.title).filter(|_| !self.absent.title),
+            topic: Some(&*self.topic).filter(|_| !self.absent.topic || is_new),
+            price_cents: Some(self.price_cents).filter(|_| !self.absent.price),
+            sku: self.sku.as_deref().map(Some),
+            metadata: self.metadata.clone(),
+            backorder_limit: self.backorder_limit,
+            flags: self.flags,
+            customer_limit: self.customer_limit,
+        }
+    }
 }
