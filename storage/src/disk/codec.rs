@@ -328,32 +328,56 @@ fn checksum(version: u8, body: &[u8]) -> u64 {
 /// Hashes an encoded value. Called several times for each log entry, so it does not allocate memory
 /// for small values, which most are.
 pub fn hash_of<T: Serialize + ?Sized>(tag: u8, value: &T) -> u128 {
-    struct Scratch {
-        bytes: [u8; 1024],
-        /// The form of the last value with each tag. The next one most likely has the same, and is
-        /// then encoded once. The hash does not depend on it.
-        forms: [Level; 16],
-    }
+    hash_like(tag, tag, value)
+}
+
+/// Like [`hash_of`]. The value most likely has the form of the last one of its `group`, and is then
+/// encoded once. The hash does not depend on the group.
+pub(crate) fn hash_like<T: Serialize + ?Sized>(tag: u8, group: u8, value: &T) -> u128 {
     thread_local! {
-        static SCRATCH: RefCell<Scratch> =
-            const { RefCell::new(Scratch { bytes: [0; 1024], forms: [Level::FIRST; 16] }) };
+        static SCRATCH: RefCell<(Scratch, [Level; 16])> =
+            const { RefCell::new((Scratch { bytes: [0; 1024], length: 0 }, [Level::FIRST; 16])) };
     }
-    SCRATCH.with_borrow_mut(|Scratch { bytes, forms }| {
-        let level = &mut forms[usize::from(tag % 16)];
+    SCRATCH.with_borrow_mut(|(scratch, forms)| {
+        let level = &mut forms[usize::from(group % 16)];
         loop {
-            // The last byte is for the number of the level; see `encode`.
-            let write = || bincode::serde::encode_into_slice(value, &mut bytes[..1023], config());
-            match level::write_form(*level, write) {
-                (Ok(length), Written { complete, .. }) if complete == *level => {
-                    bytes[length] = level.number();
-                    return hash128(tag, &bytes[..length + usize::from(*level > Level::FIRST)]);
-                }
-                (Ok(_), Written { complete, .. }) => *level = complete,
-                // The buffer is too small.
-                (Err(_), _) => return hash128(tag, &encode(value)),
+            scratch.length = 0;
+            let write = || bincode::serde::encode_into_writer(value, &mut *scratch, config());
+            let (encoded, Written { complete, .. }) = level::write_form(*level, write);
+            encoded.expect("see `encode_form`");
+            if std::mem::replace(level, complete) == complete {
+                break;
             }
         }
+        let mut long = Vec::new();
+        let bytes = scratch.bytes.get_mut(..=scratch.length).unwrap_or_else(|| {
+            long.resize(scratch.length + 1, 0);
+            encode_form(*level, value, &mut &mut long[..]);
+            &mut long
+        });
+        // The last byte is the number of the level; see `encode`.
+        bytes[scratch.length] = level.number();
+        hash128(tag, &bytes[..scratch.length + usize::from(*level > Level::FIRST)])
     })
+}
+
+/// A buffer that only counts the bytes beyond its end. It never fails, so the compiler removes the
+/// check for an error after each field.
+struct Scratch {
+    bytes: [u8; 1024],
+    length: usize,
+}
+
+impl bincode::enc::write::Writer for Scratch {
+    #[inline(always)]
+    fn write(&mut self, bytes: &[u8]) -> Result<(), bincode::error::EncodeError> {
+        let start = self.length;
+        self.length += bytes.len();
+        if let Some(room) = self.bytes.get_mut(start..self.length) {
+            room.copy_from_slice(bytes);
+        }
+        Ok(())
+    }
 }
 
 /// A 128-bit hash of a tagged value, for the state hash. Equal in all builds and on all machines.

@@ -172,12 +172,6 @@ pub(crate) fn read_form<T>(level: Level, read: impl FnOnce() -> T) -> T {
     write_form(level, read).0
 }
 
-/// The form of the current encoding or decoding.
-#[inline]
-pub(crate) fn form() -> Level {
-    FORM.get().level
-}
-
 fn require(level: Level) {
     let form = FORM.get();
     if level > form.readable {
@@ -315,6 +309,18 @@ mod tests {
             assert_eq!(record.decode::<Today>("it").unwrap(), value);
             assert_ne!(codec::hash_of(1, &value), codec::hash_of(1, &today(None)));
             assert_eq!(codec::hash_of(1, &value), codec::hash128(1, &codec::encode(&value)));
+        }
+    }
+
+    #[test]
+    fn hash_is_that_of_encoding_at_any_length() {
+        for length in 990..1040 {
+            let mut value = today(None);
+            value.rows[1].title = "x".repeat(length);
+            for detail in [None, detail(9), detail(0)] {
+                value.rows[0].detail = detail;
+                assert_eq!(codec::hash_of(1, &value), codec::hash128(1, &codec::encode(&value)));
+            }
         }
     }
 

@@ -6,14 +6,16 @@
 //!
 //! Serde's derives pass no context, so the tables belong to the thread.
 
-use std::{cell::RefCell, hash::Hash, sync::Arc, thread::LocalKey};
+use std::{
+    cell::{Cell, RefCell},
+    hash::Hash,
+    sync::Arc,
+    thread::LocalKey,
+};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
-use super::{
-    Level,
-    level::{self, NUMBERED},
-};
+use super::{Level, level::NUMBERED};
 
 // These are never iterated, so their random order has no effect.
 #[allow(clippy::disallowed_types)]
@@ -32,6 +34,8 @@ struct Shared {
 
 thread_local! {
     static WRITTEN: RefCell<Option<Numbers>> = const { RefCell::new(None) };
+    /// Whether `WRITTEN` may have a table. Each sale asks several times, and this is quicker.
+    static IS_PACKING: Cell<bool> = const { Cell::new(false) };
     static READ: RefCell<Option<Vec<Arc<str>>>> = const { RefCell::new(None) };
     static SHARED: RefCell<Option<Shared>> = const { RefCell::new(None) };
 }
@@ -56,7 +60,10 @@ fn with_table<T: Default, R>(table: Table<T>, is_needed: bool, work: impl FnOnce
 
 /// Encodes one packed record in the form of a level.
 pub(crate) fn packing<R>(form: Level, encode: impl FnOnce() -> R) -> R {
-    with_table(&WRITTEN, form >= NUMBERED, encode)
+    let before = IS_PACKING.replace(form >= NUMBERED);
+    let encoded = with_table(&WRITTEN, form >= NUMBERED, encode);
+    IS_PACKING.set(before);
+    encoded
 }
 
 /// Decodes one packed record in the form of a level.
@@ -117,8 +124,7 @@ pub(crate) mod numbered {
 
     #[inline]
     pub(crate) fn serialize<S: Serializer>(text: &Arc<str>, to: S) -> Result<S::Ok, S::Error> {
-        // Each sale encodes its lines twice, and the form is quicker to check than the table.
-        if level::form() < NUMBERED { to.serialize_str(text) } else { number(text, to) }
+        if IS_PACKING.get() { number(text, to) } else { to.serialize_str(text) }
     }
 
     #[inline(never)]

@@ -5,7 +5,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Amendment, Cancellation, Item, KeyRecord, LedgerRow, Order, RefundRow, Reservation};
+use super::{
+    Amendment, Cancellation, Item, KeyRecord, LedgerRow, Order, Outcome, RefundRow, Reservation,
+};
 use crate::disk::{Since, codec, draft};
 
 /// The sums for each kind of record. Equal on every replica at the same log index.
@@ -129,4 +131,14 @@ impl Hashed for RefundRow {
 
 impl Hashed for KeyRecord {
     const KIND: RecordKind = RecordKind::Key;
+
+    /// The records of a checkout take turns: that of the order has the first form, the others not.
+    fn hash(&self) -> u128 {
+        let tag = Self::KIND as u8;
+        codec::hash_like(
+            tag,
+            if matches!(self.outcome, Outcome::Ordered(_)) { 0 } else { tag },
+            self,
+        )
+    }
 }
