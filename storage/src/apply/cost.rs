@@ -30,17 +30,14 @@ impl ApplyState {
                 CHUNKS_PER_ENTRY
             }
             Command::Erase(_) => CHUNKS_PER_ENTRY,
-            Command::ChangeOrder(change) => of_change(state, change.order),
-            Command::CancelOrder(cancel) => of_change(state, cancel.order),
-            Command::AmendOrder(amend) => of_change(state, amend.order),
-            Command::ReturnUnits(request) => of_change(state, request.order),
             // The refusal for a confirmed reservation has its order.
             _ => {
                 let row = command.reservation().and_then(|id| state.holds.all().get(&id));
                 row.and_then(|row| row.status.order()).map_or(0, |id| of_order(state, id))
             }
         };
-        of_command + key.map_or(0, of_key)
+        let of_changed = command.order().map_or(0, |id| of_change(state, id));
+        of_command + of_changed + key.map_or(0, of_key)
     }
 }
 

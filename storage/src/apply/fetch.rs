@@ -7,11 +7,11 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::past_orders::search::find;
 use crate::{
-    Error, Result,
+    Result,
     disk::level::COLD_AMENDMENTS,
     model::{Cancellation, Command, Erase, KeyRecord, Known, Order, OrderId},
-    packed::{CHUNK_ROWS, History, cold_amendments::cold_page_of},
-    state::{ChunkChange, OrderLocation, State, Subjects},
+    packed::{History, cold_amendments::cold_page_of},
+    state::{ChunkChange, State, Subjects},
 };
 
 /// The records that a command needs besides the amendments, which are in the state afterwards.
@@ -33,27 +33,20 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
     let order = match command {
         Command::Erase(erase) => return fetch_erased(state, erase).map(Some),
         _ if state.level() < COLD_AMENDMENTS => return Ok(None),
-        Command::ChangeOrder(change) => change.order,
-        Command::CancelOrder(cancel) => cancel.order,
-        Command::AmendOrder(amend) => amend.order,
-        Command::ReturnUnits(request) => request.order,
         Command::ImportOrders(orders) => {
             let imported = find(state, state.history().as_deref(), orders, None)?;
             return Ok(Some(Fetched { imported, ..Fetched::default() }));
         }
-        _ => return Ok(None),
+        _ => command.order(),
     };
-    let sale = match state.find_order(order) {
-        OrderLocation::Missing => return Ok(None),
-        OrderLocation::InMemory(sale) => Some(sale),
-        packed @ OrderLocation::InHistory { .. } => packed.load(&*history(state)?)?,
-    };
+    let Some(order) = order else { return Ok(None) };
+    let Some(sale) = state.read_order(order, state.history().as_deref())? else { return Ok(None) };
     fetch_amendments(state, [order])?;
     // A cancellation from before the level has left no amendment, but gives the order's version.
     let has_refund =
         state.orders.amendments().get(order).is_some_and(|row| row.cancel_refund.is_some());
     let cancellations = if has_refund { Vec::new() } else { cancellations(state, [order])? };
-    Ok(Some(Fetched { order: sale, cancellations, ..Fetched::default() }))
+    Ok(Some(Fetched { order: Some(sale), cancellations, ..Fetched::default() }))
 }
 
 fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {
@@ -74,7 +67,10 @@ fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>
             continue;
         }
         if page.0 != cold_page_of(order) {
-            page = (cold_page_of(order), history(state)?.archive_page(cold_page_of(order))?);
+            page = (
+                cold_page_of(order),
+                History::required(state.history())?.cold_page(cold_page_of(order))?,
+            );
         }
         if let Some(row) = page.1.iter().find(|row| row.order == order) {
             state.orders.recall(row);
@@ -83,43 +79,13 @@ fn fetch_amendments(state: &mut State, orders: impl IntoIterator<Item = OrderId>
     Ok(())
 }
 
-/// The cancellations of these orders. Reads each chunk once.
+/// The cancellations of those of these orders that have one.
 fn cancellations(
     state: &State,
     orders: impl IntoIterator<Item = OrderId>,
 ) -> Result<Vec<Arc<Cancellation>>> {
-    let (mut found, mut packed) = (Vec::new(), Vec::new());
-    for order in orders {
-        let Some(&row) = state.orders.cancelled().get(&order) else { continue };
-        match state.orders.cancellations().get(row) {
-            Some(cancellation) => found.push(Arc::clone(cancellation)),
-            None => packed.push(row),
-        }
-    }
-    if !packed.is_empty() {
-        read_cancellations(&*history(state)?, packed, &mut found)?;
-    }
-    Ok(found)
-}
-
-#[cold]
-fn read_cancellations(
-    history: &History,
-    mut rows: Vec<u64>,
-    found: &mut Vec<Arc<Cancellation>>,
-) -> Result<()> {
-    rows.sort_unstable();
-    for rows in rows.chunk_by(|one, next| one / CHUNK_ROWS == next / CHUNK_ROWS) {
-        let chunk = history.cancellation_chunk(rows[0] / CHUNK_ROWS)?;
-        for row in rows {
-            found.push(Arc::clone(chunk.row(*row)?));
-        }
-    }
-    Ok(())
-}
-
-fn history(state: &State) -> Result<Arc<History>> {
-    state.history().ok_or(Error::Gone { what: "the history" })
+    let found = state.orders.read_cancellations(orders, state.history().as_deref())?;
+    Ok(found.into_iter().flatten().collect())
 }
 
 /// Reads the idempotency records that an erasure changes: those that it names, and those of changes

@@ -190,8 +190,8 @@ fn execute(target: &mut ApplyState, (command, fetched): (&Command, Option<&Fetch
         Command::CancelOrder(cancel) => {
             let changed = (cancel.into(), cancel.into());
             change_as_before(state, changed, fetched).map(|_| {
-                let newest =
-                    state.orders.cancellations().get(state.orders.cancellations().next() - 1);
+                let rows = state.orders.cancellations();
+                let newest = rows.get(rows.next() - 1);
                 Outcome::Cancelled(Arc::clone(newest.expect("it was just added")))
             })
         }

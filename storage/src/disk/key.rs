@@ -44,9 +44,9 @@ pub enum Key {
     LogPurged,
     /// The rows of returns in this chunk of the journal.
     Refunds(u64),
-    /// The amendments on this page of the archive.
+    /// The amendments on this cold page.
     Archive(u64),
-    /// The summary of this page of the archive.
+    /// The summary of this cold page.
     ArchiveSummary(u64),
     /// The counts against customers' limits of the orders or reservations on this page.
     CustomerCountPage(u64),

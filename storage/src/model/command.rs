@@ -231,6 +231,17 @@ impl Command {
         }
     }
 
+    /// The order that it changes.
+    pub(crate) fn order(&self) -> Option<OrderId> {
+        match self {
+            Self::ChangeOrder(change) => Some(change.order),
+            Self::CancelOrder(cancel) => Some(cancel.order),
+            Self::AmendOrder(amend) => Some(amend.order),
+            Self::ReturnUnits(request) => Some(request.order),
+            _ => None,
+        }
+    }
+
     /// The reservation that it changes.
     pub(crate) fn reservation(&self) -> Option<ReservationId> {
         match self {

@@ -13,7 +13,7 @@ pub const SHIPMENTS_MAX: usize = 100;
 /// The most returns of one order. Part of the effect of commands, so it never changes.
 pub const RETURNS_MAX: usize = 100;
 /// The most lines in all returns of an order, and in all of its shipments but the last. It keeps a
-/// page of the archive below the limit of a record, and never changes either.
+/// cold page below the limit of a record, and never changes either.
 pub(crate) const LISTED_LINES_MAX: usize = 10_000;
 
 /// The unshipped units of an order line.

@@ -36,8 +36,9 @@ pub(crate) enum ImportedKind {
     Sale = 0,
     /// The refund of a sale that the store does not have.
     CreditNote = 1,
-    /// An order in the [draft](crate::disk::draft) form, which is a credit note if it has refunds and no
-    /// payment. The draft has the length of a list at this place, and no length begins with 255.
+    /// An order in the [draft](crate::disk::draft) form, which is a credit note if it has refunds
+    /// and no payment. The draft has the length of a list at this place, and no length begins with
+    /// 255.
     #[default]
     Draft = 255,
 }

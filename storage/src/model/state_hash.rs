@@ -41,6 +41,24 @@ pub struct StateHash {
 }
 
 impl StateHash {
+    /// The sum that has the records of a kind.
+    pub(crate) fn sum_mut(&mut self, kind: RecordKind) -> &mut u128 {
+        match kind {
+            RecordKind::Item | RecordKind::DeletedItem => &mut self.items,
+            RecordKind::Order => &mut self.orders,
+            RecordKind::Ledger => &mut self.ledger,
+            RecordKind::Key => &mut self.keys,
+            RecordKind::Prices => &mut self.prices,
+            RecordKind::Reservation => &mut self.reservations,
+            RecordKind::Cancellation => &mut self.cancellations,
+            RecordKind::Change | RecordKind::Event => &mut self.changes,
+            RecordKind::Amendment => &mut self.amendments,
+            RecordKind::Refund => &mut self.refunds,
+            RecordKind::CustomerCount => &mut self.customer_counts,
+            RecordKind::Fields => unreachable!("the fields are hashed together with the sums"),
+        }
+    }
+
     /// The sums over the records of both hashes.
     pub(crate) fn plus(self, other: Self) -> Self {
         Self {

@@ -152,20 +152,14 @@ impl Summary {
 
     /// Whether a scan finds all rows of a chunk with this summary. It may have further keys.
     pub(crate) fn covers<T: Indexed>(&self, chunk: &Chunk<Arc<T>>) -> bool {
-        let mut keys = Vec::new();
-        for row in &chunk.rows {
-            row.add_keys(&mut keys);
-            if self.has_references {
-                keys.extend(row.reference().map(reference_key));
-            }
-        }
+        let keys = Self::keys(chunk, self.has_references);
         let Self { first, first_ms, last_ms, imported, .. } = self.rebuilt(chunk);
         (self.first, self.first_ms, self.last_ms) == (first, first_ms, last_ms)
             && self.imported == imported
             && keys.iter().all(|key| self.filter.may_contain(*key))
     }
 
-    fn build<T: Indexed>(chunk: &Chunk<Arc<T>>, has_references: bool) -> Self {
+    fn keys<T: Indexed>(chunk: &Chunk<Arc<T>>, has_references: bool) -> Vec<u64> {
         let mut keys = Vec::new();
         for row in &chunk.rows {
             row.add_keys(&mut keys);
@@ -173,12 +167,16 @@ impl Summary {
                 keys.extend(row.reference().map(reference_key));
             }
         }
+        keys
+    }
+
+    fn build<T: Indexed>(chunk: &Chunk<Arc<T>>, has_references: bool) -> Self {
         let at_ms = |row: Option<&Arc<T>>| row.map_or(0, |row| row.at_ms());
         Self {
             first: chunk.first,
             first_ms: at_ms(chunk.rows.first()),
             last_ms: at_ms(chunk.rows.last()),
-            filter: Filter::of(keys),
+            filter: Filter::of(Self::keys(chunk, has_references)),
             has_references,
             imported: ImportedSpan::of(chunk.rows.iter().filter_map(|row| row.imported())),
         }

@@ -32,7 +32,7 @@ const CACHED_KEY_CHUNKS: usize = 2;
 const SCAN_CHUNKS: usize = 4;
 
 /// Reads packed history. Callers ask only for rows that have left a state's memory. These are in
-/// full chunks, which change only by an erasure, or in the archive of amendments.
+/// full chunks, which change only by an erasure, or in the pages of cold amendments.
 #[derive(Debug)]
 pub struct History {
     engine: Arc<dyn Engine>,
@@ -42,7 +42,7 @@ pub struct History {
     pub(crate) damage: Damage,
     index: ChunkIndex,
     /// Changed together with the pages.
-    archive: Mutex<PageSummaries>,
+    cold: Mutex<PageSummaries>,
     orders: Cache<Order>,
     ledger: Cache<LedgerRow>,
     keys: Cache<KeyRecord>,
@@ -103,7 +103,7 @@ impl History {
             batches: RwLock::default(),
             damage: Damage::default(),
             index: ChunkIndex::default(),
-            archive: Mutex::default(),
+            cold: Mutex::default(),
             orders: Cache::default(),
             ledger: Cache::default(),
             keys: Cache { capacity: CACHED_KEY_CHUNKS, ..Cache::default() },
@@ -123,8 +123,13 @@ impl History {
     ) -> Result<Self> {
         let index = ChunkIndex::load(&*engine, packed, level, throttle)?;
         let has_erased_data = AtomicBool::new(!unfinished(&*engine)?.is_empty());
-        let archive = Mutex::new(cold_amendments::load_summaries(&*engine)?);
-        Ok(Self { index, archive, has_erased_data, ..Self::new(engine) })
+        let cold = Mutex::new(cold_amendments::load_summaries(&*engine)?);
+        Ok(Self { index, cold, has_erased_data, ..Self::new(engine) })
+    }
+
+    /// Refuses a read of a history, or of a part of one, that no longer exists.
+    pub(crate) fn required<T>(found: Option<T>) -> Result<T> {
+        found.ok_or(Error::Gone { what: "the history" })
     }
 
     fn retained(&self) -> MutexGuard<'_, Retained> {
@@ -174,45 +179,45 @@ impl History {
     }
 
     /// Writes the batch of a checkpoint, which may rewrite these chunks of orders and of
-    /// idempotency records, and these pages of the archive. Does not sync.
+    /// idempotency records, and these cold pages. Does not sync.
     pub(crate) fn write(
         &self,
         batch: Batch,
         [orders, keys]: [&BTreeSet<u64>; 2],
-        archived: Vec<(u64, Arc<PageSummary>)>,
+        cooled: Vec<(u64, Arc<PageSummary>)>,
     ) -> Result<()> {
         let _exclusive = self.batches.write().unwrap_or_else(PoisonError::into_inner);
         self.engine.write(batch)?;
         self.orders.remove(orders);
         self.keys.remove(keys);
-        self.archive.lock().unwrap_or_else(PoisonError::into_inner).extend(archived);
+        self.cold.lock().unwrap_or_else(PoisonError::into_inner).extend(cooled);
         Ok(())
     }
 
-    pub(crate) fn archive_summaries(&self) -> PageSummaries {
-        self.archive.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    pub(crate) fn cold_summaries(&self) -> PageSummaries {
+        self.cold.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// A page of the archive as it is stored, with its summary; `None` if it has no amendments.
-    pub(crate) fn archive_record(&self, page: u64) -> Result<Option<(Record, Arc<PageSummary>)>> {
+    /// A cold page as it is stored, with its summary; `None` if it has no amendments.
+    pub(crate) fn cold_record(&self, page: u64) -> Result<Option<(Record, Arc<PageSummary>)>> {
         self.read(|engine| {
-            let summary = self.archive_summaries().get(&page).cloned();
+            let summary = self.cold_summaries().get(&page).cloned();
             summary
                 .map(|summary| Ok((read_record(engine, Key::Archive(page))?, summary)))
                 .transpose()
         })
     }
 
-    /// The amendments that a page of the archive has now.
-    pub(crate) fn archive_page(&self, page: u64) -> Result<cold_amendments::ColdPage> {
-        let Some((record, _)) = self.archive_record(page)? else { return Ok(Vec::new()) };
+    /// The amendments that a cold page has now.
+    pub(crate) fn cold_page(&self, page: u64) -> Result<cold_amendments::ColdPage> {
+        let Some((record, _)) = self.cold_record(page)? else { return Ok(Vec::new()) };
         self.uncached_reads.fetch_add(1, Ordering::Relaxed);
         cold_amendments::decode(page, &record).map_err(|error| self.damage.record(error))
     }
 
-    /// The keys of the pages of the archive.
+    /// The keys of the cold pages.
     pub fn archive_pages(&self) -> impl Iterator<Item = Key> + Send + use<> {
-        self.archive_summaries().into_iter().map(|(page, _)| Key::Archive(page))
+        self.cold_summaries().into_iter().map(|(page, _)| Key::Archive(page))
     }
 
     /// The returns of a chunk of the journal.

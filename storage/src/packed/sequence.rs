@@ -185,7 +185,7 @@ pub struct Packed {
     pub changes: u64,
     /// For the returns of the journal.
     pub refunds: u64,
-    /// The archive has the amendments of the closed orders with numbers below this one.
+    /// The cold pages have the amendments of the closed orders with numbers below this one.
     pub archived_below: OrderId,
     /// The log index at which it has them.
     pub index: LogIndex,

@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use self::rewrite::Rewrite;
 pub use self::{dirty::*, load::*};
-use super::{amendment_page, count_page, item_page, page_of, reservation_page};
+use super::{PAGE_KINDS, encode_page, page_of};
 use crate::{
     Error, Result,
     disk::{Batch, Engine, Key, Record, blob, codec, level::COLD_AMENDMENTS},
@@ -26,6 +26,12 @@ use crate::{
     },
     state::{Meta, RECENT_ORDERS, State},
 };
+
+/// Pages between two calls of `throttle`.
+const PAGES_PER_PAUSE: usize = 32;
+/// The most amendments that one checkpoint makes cold. Only the first checkpoints after an upgrade
+/// reach it.
+const COOLED_MAX: usize = 200_000;
 
 /// Writes the changes since the last checkpoint and syncs. `packed` is the value that the last
 /// checkpoint returned; the new value is returned. The index of the history gets the summaries of
@@ -48,21 +54,16 @@ pub fn write(
     });
     let packer = codec::Packer::for_readers(state.level())?;
     let mut writer = BatchWriter { engine, batch: Batch::default(), packer, pages: 0, throttle };
-    for &page in &dirty.items {
-        writer.page(Key::ItemPage(page), item_page(state, page))?;
-    }
-    for &page in &dirty.reservations {
-        let record = reservation_page(state, page, &mut writer.packer)?;
-        writer.page(Key::ReservationPage(page), record)?;
-    }
-    for &page in &dirty.customer_counts {
-        writer.page(Key::CustomerCountPage(page), count_page(state, page))?;
-    }
-    let archived_below = archived_below(state);
+    let archived_below = cold_below(state);
     let closed: Vec<OrderId> = state.orders.amendments().closed_below(archived_below).collect();
-    let archived = writer.archive(history, state, &closed)?;
-    for &page in dirty.amendments.union(&closed.into_iter().map(page_of).collect()) {
-        writer.page(Key::AmendmentPage(page), amendment_page(state, page, archived_below))?;
+    let cooled = writer.cool(history, state, &closed)?;
+    let amendments = &dirty.amendments | &closed.into_iter().map(page_of).collect();
+    let pages = [&dirty.items, &dirty.reservations, &amendments, &dirty.customer_counts];
+    for (kind, pages) in PAGE_KINDS.into_iter().zip(pages) {
+        for &page in pages {
+            let record = encode_page(state, kind(page), archived_below, &mut writer.packer)?;
+            writer.page(kind(page), record)?;
+        }
     }
     writer.pack(state.orders.refunds(), packed.refunds, Key::Refunds)?;
     writer.pack(state.orders.sales(), packed.orders, Key::Orders)?;
@@ -108,7 +109,7 @@ pub fn write(
     }
     blob::put(engine, &mut batch, Key::Meta, &Record::of(&Meta::of(state)))?;
     engine.allocate(batch.bytes() as u64)?;
-    history.write(batch, [&erased, &dirty.keys], archived)?;
+    history.write(batch, [&erased, &dirty.keys], cooled)?;
     engine.sync()?;
     index.extend(new_summaries);
     history.end_rewrite(is_left);
@@ -128,9 +129,6 @@ pub(crate) fn all_packed(state: &State) -> Packed {
         index: state.index(),
     }
 }
-
-/// Pages between two calls of `throttle`.
-const PAGES_PER_PAUSE: usize = 32;
 
 /// Builds the batch of a checkpoint.
 struct BatchWriter<'a> {
@@ -155,8 +153,8 @@ impl BatchWriter<'_> {
         }
     }
 
-    /// Moves the amendments of these orders to the archive. Returns the new summaries.
-    fn archive(
+    /// Moves the amendments of these orders to their cold pages. Returns the new summaries.
+    fn cool(
         &mut self,
         history: &History,
         state: &State,
@@ -167,7 +165,7 @@ impl BatchWriter<'_> {
             let page = cold_page_of(orders[0]);
             let newer =
                 orders.iter().filter_map(|order| state.orders.amendments().get(*order).cloned());
-            let rows = cold_amendments::merged(history.archive_page(page)?, newer);
+            let rows = cold_amendments::merged(history.cold_page(page)?, newer);
             let (records, summary) = cold_amendments::encode(page, &rows, &mut self.packer)?;
             for (key, record) in records {
                 blob::put(self.engine, &mut self.batch, key, &record)?;
@@ -215,17 +213,13 @@ impl BatchWriter<'_> {
     }
 }
 
-/// The most amendments that one checkpoint archives. Only the first checkpoints after an upgrade
-/// reach it.
-const ARCHIVED_MAX: usize = 200_000;
-
-/// A checkpoint of this state archives the closed orders with numbers below the returned one. They
-/// leave memory with that checkpoint, so an order in memory has its amendment there, too.
-fn archived_below(state: &State) -> OrderId {
+/// A checkpoint of this state makes cold the closed orders with numbers below the returned one.
+/// They leave memory with that checkpoint, so an order in memory has its amendment there, too.
+fn cold_below(state: &State) -> OrderId {
     if state.level() < COLD_AMENDMENTS {
         return 0;
     }
     let chunk = state.order_count().saturating_sub(RECENT_ORDERS) / CHUNK_ROWS;
     let end = *state.orders.ids_of_chunk(chunk).start();
-    state.orders.amendments().closed_below(end).nth(ARCHIVED_MAX).unwrap_or(end)
+    state.orders.amendments().closed_below(end).nth(COOLED_MAX).unwrap_or(end)
 }

@@ -182,7 +182,7 @@ impl Correction {
             return false;
         }
         let change = row.hash().wrapping_sub(before.hash());
-        let sum = T::sum(&mut self.change);
+        let sum = self.change.sum_mut(T::KIND);
         *sum = sum.wrapping_add(change);
         true
     }
@@ -190,9 +190,6 @@ impl Correction {
 
 /// A record with times.
 trait Dated: Clone + PartialEq + Hashed {
-    /// The sum over the records of this kind.
-    fn sum(hash: &mut StateHash) -> &mut u128;
-
     /// The earliest time in the record.
     fn created_ms(&self) -> LogTimeMs;
 
@@ -200,10 +197,6 @@ trait Dated: Clone + PartialEq + Hashed {
 }
 
 impl Dated for Item {
-    fn sum(hash: &mut StateHash) -> &mut u128 {
-        &mut hash.items
-    }
-
     fn created_ms(&self) -> LogTimeMs {
         self.created_ms
     }
@@ -215,10 +208,6 @@ impl Dated for Item {
 }
 
 impl Dated for Order {
-    fn sum(hash: &mut StateHash) -> &mut u128 {
-        &mut hash.orders
-    }
-
     fn created_ms(&self) -> LogTimeMs {
         self.placed_ms
     }
@@ -233,10 +222,6 @@ impl Dated for Order {
 }
 
 impl Dated for LedgerRow {
-    fn sum(hash: &mut StateHash) -> &mut u128 {
-        &mut hash.ledger
-    }
-
     fn created_ms(&self) -> LogTimeMs {
         self.at_ms
     }
@@ -247,10 +232,6 @@ impl Dated for LedgerRow {
 }
 
 impl Dated for Cancellation {
-    fn sum(hash: &mut StateHash) -> &mut u128 {
-        &mut hash.cancellations
-    }
-
     fn created_ms(&self) -> LogTimeMs {
         self.at_ms
     }
@@ -262,10 +243,6 @@ impl Dated for Cancellation {
 }
 
 impl Dated for Amendment {
-    fn sum(hash: &mut StateHash) -> &mut u128 {
-        &mut hash.amendments
-    }
-
     fn created_ms(&self) -> LogTimeMs {
         let shipped = self.shipments.first().map(|first| first.at_ms);
         let returned = self.returns.first().map(|first| first.at_ms);
@@ -283,10 +260,6 @@ impl Dated for Amendment {
 }
 
 impl Dated for RefundRow {
-    fn sum(hash: &mut StateHash) -> &mut u128 {
-        &mut hash.refunds
-    }
-
     fn created_ms(&self) -> LogTimeMs {
         self.at_ms
     }
@@ -297,10 +270,6 @@ impl Dated for RefundRow {
 }
 
 impl Dated for Reservation {
-    fn sum(hash: &mut StateHash) -> &mut u128 {
-        &mut hash.reservations
-    }
-
     fn created_ms(&self) -> LogTimeMs {
         self.created_ms
     }
@@ -318,10 +287,6 @@ impl Dated for Reservation {
 }
 
 impl Dated for KeyRecord {
-    fn sum(hash: &mut StateHash) -> &mut u128 {
-        &mut hash.keys
-    }
-
     fn created_ms(&self) -> LogTimeMs {
         self.at_ms
     }

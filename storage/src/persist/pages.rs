@@ -33,41 +33,61 @@ pub struct ItemPage {
     pub deleted: Vec<ItemId>,
 }
 
-/// The record of an item page of a state; `None` if the page is empty.
-pub(crate) fn item_page(state: &State, page: u64) -> Option<Record> {
-    let items: Vec<_> =
-        state.catalog.items().range(ids_of(page)).map(|(_, item)| item.clone()).collect();
-    let prices =
-        state.catalog.prices().range(ids_of(page)).map(|(id, prices)| (*id, prices.clone()));
-    let deleted: Vec<_> = state.catalog.deleted().range(ids_of(page)).copied().collect();
-    let is_empty = items.is_empty() && deleted.is_empty();
-    (!is_empty).then(|| Record::of(&ItemPage { items, prices: prices.collect(), deleted }))
+/// The kinds of pages, in the order of a snapshot.
+pub(crate) const PAGE_KINDS: [fn(u64) -> Key; 4] =
+    [Key::ItemPage, Key::ReservationPage, Key::AmendmentPage, Key::CustomerCountPage];
+
+/// The first page of the same kind from this one on that is not empty.
+pub(crate) fn first_page(state: &State, key: Key) -> Option<u64> {
+    let from = key.number().checked_mul(PAGE_IDS)?;
+    let id = match key {
+        Key::ItemPage(_) => {
+            let item = state.catalog.items().range(from..).next().map(|(id, _)| id);
+            *item.into_iter().chain(state.catalog.deleted().range(from..).next()).min()?
+        }
+        Key::ReservationPage(_) => *state.holds.all().range(from..).next()?.0,
+        Key::AmendmentPage(_) => state.orders.amendments().range(from..).next()?.order,
+        Key::CustomerCountPage(_) => state.customer_counts.from(from).next()?.owner.0,
+        _ => unreachable!("{key:?} is no page"),
+    };
+    Some(page_of(id))
 }
 
-/// The record of a page of the amendments in memory, without those that are archived below a
-/// number; `None` if the page is empty.
-pub(crate) fn amendment_page(state: &State, page: u64, archived_below: OrderId) -> Option<Record> {
-    let stays = |row: &&Arc<Amendment>| row.order >= archived_below || !row.open.is_empty();
-    let rows: Vec<_> = state.orders.amendments().range(ids_of(page)).filter(stays).collect();
-    (!rows.is_empty()).then(|| Record::of(&rows))
-}
-
-/// The record of a page of the customers' counts; `None` if the page is empty.
-pub(crate) fn count_page(state: &State, page: u64) -> Option<Record> {
-    let owners = ids_of(page);
-    let rows = state.customer_counts.from(*owners.start());
-    let rows: Vec<Count> = rows.take_while(|row| owners.contains(&row.owner.0)).collect();
-    (!rows.is_empty()).then(|| Record::of(&rows))
-}
-
-/// The record of a page of reservations; `None` if the page is empty.
-pub(crate) fn reservation_page(
+/// The record of a page; `None` if it is empty. The amendments of closed orders below a number are
+/// left out, because they become cold.
+pub(crate) fn encode_page(
     state: &State,
-    page: u64,
+    key: Key,
+    cold_below: OrderId,
     packer: &mut Packer,
 ) -> Result<Option<Record>> {
-    let rows: Vec<_> = state.holds.all().range(ids_of(page)).map(|(_, row)| row).collect();
-    (!rows.is_empty()).then(|| encode_reservations(&rows, state.level(), packer)).transpose()
+    let (ids, catalog) = (|| ids_of(key.number()), &state.catalog);
+    Ok(match key {
+        Key::ItemPage(_) => {
+            let page = ItemPage {
+                items: catalog.items().range(ids()).map(|(_, item)| item.clone()).collect(),
+                prices: catalog.prices().range(ids()).map(|(id, row)| (*id, row.clone())).collect(),
+                deleted: catalog.deleted().range(ids()).copied().collect(),
+            };
+            (!page.items.is_empty() || !page.deleted.is_empty()).then(|| Record::of(&page))
+        }
+        Key::ReservationPage(_) => {
+            let rows: Vec<_> = state.holds.all().range(ids()).map(|(_, row)| row).collect();
+            let encode = || encode_reservations(&rows, state.level(), packer);
+            (!rows.is_empty()).then(encode).transpose()?
+        }
+        Key::AmendmentPage(_) => {
+            let stays = |row: &&Arc<Amendment>| row.order >= cold_below || !row.open.is_empty();
+            let rows: Vec<_> = state.orders.amendments().range(ids()).filter(stays).collect();
+            (!rows.is_empty()).then(|| Record::of(&rows))
+        }
+        Key::CustomerCountPage(_) => {
+            let rows = state.customer_counts.from(*ids().start());
+            let rows: Vec<Count> = rows.take_while(|row| ids().contains(&row.owner.0)).collect();
+            (!rows.is_empty()).then(|| Record::of(&rows))
+        }
+        _ => unreachable!("{key:?} is no page"),
+    })
 }
 
 /// Encodes reservations for readers that support a level. From the form [`NUMBERED`] on the record
@@ -127,9 +147,12 @@ mod tests {
         let (owner, customer) = (Owner::reservation(3), CustomerHash::of(""));
         let mut state = State::default();
         state.customer_counts.put(Count { owner, item: 7, customer, units: 2 });
-        let record = count_page(&state, owner.0 / 32).unwrap();
+        let mut packer = Packer::new().unwrap();
+        let mut page =
+            |number| encode_page(&state, Key::CustomerCountPage(number), 0, &mut packer).unwrap();
+        let record = page(owner.0 / 32).unwrap();
         let hex: String = record.bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(hex, "01fd030000000000004007af1349b9f5f9a1a6a0404dea36dcc94902");
-        assert_eq!((record.level, count_page(&state, 0)), (Level::new(11), None));
+        assert_eq!((record.level, page(0)), (Level::new(11), None));
     }
 }

@@ -17,14 +17,14 @@ use std::{
 use serde::Serialize;
 
 use self::frames::{Frame, FrameReader, FrameWriter, damaged};
-use super::{Correction, amendment_page, count_page, item_page, page_of, reservation_page};
+use super::{Correction, PAGE_KINDS, encode_page, first_page};
 use crate::{
     Result,
     disk::{Batch, Engine, Key, Level, Record, blob, codec},
     model::{LogTimeMs, OrderId, Pool, Registry, Tokens},
     packed::{CHUNK_ROWS, Indexed, Sequence, Summaries, Summary, cold_amendments},
     query::View,
-    state::{Meta, PAGE_IDS},
+    state::Meta,
 };
 
 /// Bytes in one batch of an import.
@@ -55,44 +55,15 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     let state = &view.state;
     writer.frame(Key::Meta, &Record::of(&Meta::of(state)))?;
 
-    let mut next = Some(0);
-    let item_from = |next| {
-        let deleted = state.catalog.deleted().range(next..).next();
-        state
-            .catalog
-            .items()
-            .range(next..)
-            .next()
-            .map(|(id, _)| id)
-            .into_iter()
-            .chain(deleted)
-            .min()
-    };
-    while let Some(&id) = next.and_then(item_from) {
-        let page = page_of(id);
-        writer.page(Key::ItemPage(page), item_page(state, page))?;
-        next = first_id_after(page);
+    for kind in PAGE_KINDS {
+        let mut next = 0;
+        while let Some(page) = first_page(state, kind(next)) {
+            let record = encode_page(state, kind(page), 0, &mut writer.packer)?;
+            writer.page(kind(page), record)?;
+            next = page + 1;
+        }
     }
-    next = Some(0);
-    while let Some((&id, _)) = next.and_then(|next| state.holds.all().range(next..).next()) {
-        let page = page_of(id);
-        let record = reservation_page(state, page, &mut writer.packer)?;
-        writer.page(Key::ReservationPage(page), record)?;
-        next = first_id_after(page);
-    }
-    next = Some(0);
-    while let Some(row) = next.and_then(|next| state.orders.amendments().range(next..).next()) {
-        let page = page_of(row.order);
-        writer.page(Key::AmendmentPage(page), amendment_page(state, page, 0))?;
-        next = first_id_after(page);
-    }
-    next = Some(0);
-    while let Some(row) = next.and_then(|next| state.customer_counts.from(next).next()) {
-        let page = page_of(row.owner.0);
-        writer.page(Key::CustomerCountPage(page), count_page(state, page))?;
-        next = first_id_after(page);
-    }
-    export_archive(view, &mut writer)?;
+    export_cold_amendments(view, &mut writer)?;
     export_history(view, &mut writer, state.orders.refunds(), 0, Key::Refunds)?;
     let order_summaries = export_orders(view, &mut writer)?;
     export_history(view, &mut writer, state.catalog.ledger(), 0, Key::Ledger)?;
@@ -104,11 +75,6 @@ pub fn export(view: &View, out: &mut dyn Write) -> Result<u64> {
     export_history(view, &mut writer, state.changes.rows(), first_chunk, Key::Changes)?;
     export_keys(view, &mut writer)?;
     writer.end()
-}
-
-/// The first id after a page.
-fn first_id_after(page: u64) -> Option<u64> {
-    page.checked_add(1)?.checked_mul(PAGE_IDS)
 }
 
 /// Like [`export_history`], but without erased data that the packed chunks still have. Returns the
@@ -147,10 +113,10 @@ fn export_orders(view: &View, writer: &mut FrameWriter<'_>) -> Result<Summaries>
     Ok(summaries)
 }
 
-/// Writes the archive as it was at the log index of the view.
-fn export_archive(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
+/// Writes the cold amendments as they were at the log index of the view.
+fn export_cold_amendments(view: &View, writer: &mut FrameWriter<'_>) -> Result<()> {
     for page in view.history.archive_pages().map(Key::number) {
-        let Some((record, summary)) = view.history.archive_record(page)? else { continue };
+        let Some((record, summary)) = view.history.cold_record(page)? else { continue };
         if view.is_valid_page(page, &summary) {
             writer.frame(Key::Archive(page), &record)?;
             writer.frame(Key::ArchiveSummary(page), &Record::of(&summary))?;

@@ -91,7 +91,7 @@ struct ReportedChanges {
 pub fn verify(view: &View) -> Result<Vec<Check>> {
     let _pin = view.pin()?;
     let mut derived = Derived::default();
-    let mut summary_findings = Findings::new();
+    let mut summary_findings = Findings::default();
     let mut amended = OrderChecks::new(view);
     let mut checks = vec![
         check_changes(view, &mut derived)?,
@@ -116,7 +116,7 @@ pub fn verify(view: &View) -> Result<Vec<Check>> {
 }
 
 fn check_hash(view: &View, hash: &StateHash) -> Check {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     findings.expect(*hash == view.state.sums(), || {
         format!("the records have the hash {hash:?}, the state has {:?}", view.state.sums())
     });
@@ -146,7 +146,7 @@ fn charged_total_of(lines: &[OrderLine], charged: &Charged) -> Option<u128> {
 }
 
 fn check_items(view: &View, derived: &mut Derived) -> Check {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     let complete_after = view.state.changes.complete_after();
     for (id, item) in view.state.catalog.items().range(..) {
         let tally = derived.tallies.remove(id).unwrap_or_default();
@@ -198,7 +198,7 @@ fn check_items(view: &View, derived: &mut Derived) -> Check {
 }
 
 fn check_reservations(view: &View, derived: &mut Derived) -> Check {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     let state = &view.state;
     let complete_after = state.changes.complete_after();
     let mut held: BTreeMap<ItemId, u128> = BTreeMap::new();
@@ -267,7 +267,7 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
 }
 
 fn check_prices(view: &View, derived: &mut Derived) -> Check {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     for (id, prices) in view.state.catalog.prices() {
         let item = view.item(*id);
         let last = prices.spans.last().map(|span| span.price_cents);

@@ -1,4 +1,4 @@
-//! Reads from a [`View`]: a state together with its history.
+//! Layer 6: reads from a [`View`]: a state together with its history.
 
 mod erasure_parts;
 mod erasure_plan;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 pub(crate) use self::orders::*;
 pub use self::{ledger::*, order_listing::*, past_orders::*};
 use crate::{
-    Error, Result,
+    Result,
     disk::Key,
     model::{
         Change, ChangePage, Changes, Item, ItemId, LogIndex, LogTimeMs, Order, OrderId,
@@ -216,7 +216,7 @@ impl View {
     pub fn pin(&self) -> Result<Pin> {
         let keys = Pool::ALL.into_iter().filter_map(|pool| self.state.keys.evicted(pool).next());
         let first = keys.map(Key::Keys).chain([Key::Changes(self.state.changes.first_chunk())]);
-        self.history.pin(self.index(), first).ok_or(Error::Gone { what: "the history" })
+        History::required(self.history.pin(self.index(), first))
     }
 
     /// Orders with numbers above `after` that match a filter, sorted by number, as they were sold.

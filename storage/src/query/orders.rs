@@ -1,13 +1,13 @@
 //! Reads orders with their amendments and cancellations, from memory or from the history.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use super::View;
 use crate::{
     Result,
     model::{Amendment, Cancellation, FullOrder, Order, OrderId},
     packed::{
-        CHUNK_ROWS, Chunk, SharedChunk,
+        Chunk, SharedChunk,
         cold_amendments::{ColdPage, PageSummaries, PageSummary, cold_page_of, orders_of},
     },
 };
@@ -20,11 +20,9 @@ impl View {
 
     /// The cancellation of an order, if there is one. Reads the engine if it left memory.
     pub fn cancellation(&self, order: OrderId) -> Result<Option<Arc<Cancellation>>> {
-        let Some(&row) = self.state.orders.cancelled().get(&order) else { return Ok(None) };
-        if let Some(cancellation) = self.state.orders.cancellations().get(row) {
-            return Ok(Some(cancellation.clone()));
-        }
-        self.cancelled_chunk(row / CHUNK_ROWS)?.row(row).cloned().map(Some)
+        let orders = &self.state.orders;
+        let found = orders.read_cancellations([order], Some(&self.history))?.pop().flatten();
+        Ok(found.map(|row| orders.without_erased_reason(row)))
     }
 
     /// The cancellation of each order, if there is one. Reads each packed chunk once: cancellations
@@ -33,22 +31,9 @@ impl View {
         &self,
         orders: &[Arc<Order>],
     ) -> Result<Vec<Option<Arc<Cancellation>>>> {
-        let mut found = vec![None; orders.len()];
-        let mut packed: BTreeMap<u64, Vec<(u64, usize)>> = BTreeMap::new();
-        for (position, order) in orders.iter().enumerate() {
-            let Some(&row) = self.state.orders.cancelled().get(&order.id) else { continue };
-            match self.state.orders.cancellations().get(row) {
-                Some(cancellation) => found[position] = Some(cancellation.clone()),
-                None => packed.entry(row / CHUNK_ROWS).or_default().push((row, position)),
-            }
-        }
-        for (number, wanted) in packed {
-            let chunk = self.cancelled_chunk(number)?;
-            for (row, position) in wanted {
-                found[position] = Some(chunk.row(row)?.clone());
-            }
-        }
-        Ok(found)
+        let (ids, all) = (orders.iter().map(|order| order.id), &self.state.orders);
+        let found = all.read_cancellations(ids, Some(&self.history))?;
+        Ok(found.into_iter().map(|row| Some(all.without_erased_reason(row?))).collect())
     }
 
     /// An order with its later changes. May wait for the disk.
@@ -85,9 +70,9 @@ impl View {
     /// The amendments of a stored page that are valid in this view, and not in its memory.
     pub(crate) fn valid_rows(&self, stored: ColdPage) -> ColdPage {
         let (state, index) = (&self.state, self.index());
-        let archived =
+        let cooled =
             stored.into_iter().filter(|row| state.orders.amendments().get(row.order).is_none());
-        let valid = archived.filter_map(|row| match row.index <= index {
+        let valid = cooled.filter_map(|row| match row.index <= index {
             true => Some(row),
             false => state
                 .orders
@@ -113,7 +98,7 @@ pub(crate) struct AmendmentReader<'a> {
 
 impl<'a> AmendmentReader<'a> {
     pub(crate) fn new(view: &'a View) -> Self {
-        Self { view, summaries: view.history.archive_summaries(), page: None }
+        Self { view, summaries: view.history.cold_summaries(), page: None }
     }
 
     /// The amendment of an order. May wait for the disk.
@@ -126,7 +111,7 @@ impl<'a> AmendmentReader<'a> {
         let rows = match &mut self.page {
             Some((current, rows)) if *current == number => rows,
             page => {
-                let rows = self.view.valid_rows(self.view.history.archive_page(number)?);
+                let rows = self.view.valid_rows(self.view.history.cold_page(number)?);
                 &page.insert((number, rows)).1
             }
         };

@@ -1,5 +1,5 @@
 //! The amendments in memory, with their indexes: those of open orders, of recent orders, and of
-//! recent changes. The others are in the [archive](crate::packed::cold_amendments).
+//! recent changes. The others are [cold](crate::packed::cold_amendments).
 
 use std::{ops::RangeBounds, sync::Arc};
 

@@ -249,7 +249,7 @@ impl Catalog {
 
     /// Derives the lists of items a second time.
     pub(crate) fn check_lists(&self) -> Check {
-        let mut findings = Findings::new();
+        let mut findings = Findings::default();
         let mut listed = 0;
         for (topic, ids) in &self.topics {
             listed += ids.len();
@@ -275,7 +275,7 @@ impl Catalog {
     }
 
     pub(crate) fn check_skus(&self) -> Check {
-        let mut findings = Findings::new();
+        let mut findings = Findings::default();
         let mut count = 0;
         for (id, item) in self.items.range(..) {
             let Some(sku) = &item.sku else { continue };

@@ -20,10 +20,6 @@ pub(crate) struct Findings {
 }
 
 impl Findings {
-    pub(crate) fn new() -> Self {
-        Self { mismatches: Vec::new() }
-    }
-
     pub(crate) fn expect(&mut self, holds: bool, reported: impl FnOnce() -> String) {
         if !holds && self.mismatches.len() < MISMATCHES_MAX {
             self.mismatches.push(reported());

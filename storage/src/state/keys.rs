@@ -15,7 +15,7 @@ use std::{
 pub(crate) use self::{index::*, stubs::*, subjects::*};
 use super::{Effects, State};
 use crate::{
-    Error, Result,
+    Result,
     disk::{Level, level::DATED_CLAIMS},
     model::{Hashed, KeyCounters, KeyRecord, LogIndex, LogTimeMs, Pool},
     packed::{CHUNK_ROWS, Chunk, History, Sequence, UndoLog},
@@ -184,7 +184,7 @@ impl KeyRecords {
         let changed = || self.changed.get(&number).map(|(_, record)| record);
         match self.recent(Pool::of(number)).get(number).or_else(changed) {
             Some(record) => Ok(record.clone()),
-            None => history.ok_or(Error::Gone { what: "the history" })?.key_record(number),
+            None => History::required(history)?.key_record(number),
         }
     }
 
@@ -211,7 +211,7 @@ impl KeyRecords {
             return Ok(self.recent(pool).chunk(chunk));
         }
         let packed = history.map(|history| history.key_chunk(chunk)).transpose()?.flatten();
-        let mut packed = packed.ok_or(Error::Gone { what: "the history" })?;
+        let mut packed = History::required(packed)?;
         // After the read, because a change is in the undo log before it is in the engine.
         let mut own = self.undo.oldest_in(numbers.clone());
         own.extend(self.changed.range(numbers).map(|(number, (_, row))| (*number, row.clone())));

@@ -2,7 +2,7 @@
 
 mod erased;
 
-use std::{num::Wrapping, ops::RangeInclusive, sync::Arc};
+use std::{collections::BTreeMap, num::Wrapping, ops::RangeInclusive, sync::Arc};
 
 use super::{AmendmentSet, Effects, Meta, State, table::RowLog};
 use crate::{
@@ -116,6 +116,19 @@ impl State {
                     OrderLocation::InHistory { row, erased }
                 }
             },
+        }
+    }
+
+    /// An order as it was sold. Needs the history only if it has left memory.
+    pub(crate) fn read_order(
+        &self,
+        id: OrderId,
+        history: Option<&History>,
+    ) -> Result<Option<Arc<Order>>> {
+        match self.find_order(id) {
+            OrderLocation::Missing => Ok(None),
+            OrderLocation::InMemory(order) => Ok(Some(order)),
+            packed @ OrderLocation::InHistory { .. } => packed.load(History::required(history)?),
         }
     }
 
@@ -258,6 +271,28 @@ impl Orders {
             Some(amendment) => Amendment::clone(amendment),
             None => Amendment { order, ..Amendment::default() },
         }
+    }
+
+    /// The cancellation of each order, as it is stored. Reads each packed chunk once.
+    pub(crate) fn read_cancellations(
+        &self,
+        orders: impl IntoIterator<Item = OrderId>,
+        history: Option<&History>,
+    ) -> Result<Vec<Option<Arc<Cancellation>>>> {
+        let (mut found, mut packed) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+        for row in orders.into_iter().map(|order| self.cancelled.get(&order).copied()) {
+            if let Some(row) = row.filter(|row| *row < self.cancellations().base()) {
+                packed.entry(row / CHUNK_ROWS).or_default().push((row, found.len()));
+            }
+            found.push(row.and_then(|row| self.cancellations().get(row).cloned()));
+        }
+        for (number, wanted) in packed {
+            let chunk = History::required(history)?.cancellation_chunk(number)?;
+            for (row, position) in wanted {
+                found[position] = Some(Arc::clone(chunk.row(row)?));
+            }
+        }
+        Ok(found)
     }
 
     /// Adds an order under the next number. Its texts add these bytes to the next checkpoint.

@@ -7,13 +7,13 @@ use std::{collections::BTreeMap, ops::Range};
 
 use super::booked;
 use crate::{
-    Error, Result,
+    Result,
     disk::{Level, level::OVERLAPPING_IMPORTS},
     model::{
         BookedRow, Imported, Known, LogTimeMs, Order, PastOrder, Searched, StoredOrder, same_dates,
     },
     packed::{CHUNK_ROWS, History},
-    state::{OrderLocation, State},
+    state::State,
 };
 
 /// The result of an earlier search, unless the level has changed the rules since.
@@ -50,7 +50,6 @@ pub(crate) fn find(
     orders: &[PastOrder],
     proposer: Option<Review<'_>>,
 ) -> Result<Vec<Known>> {
-    let history = || history.ok_or(Error::Gone { what: "the history" });
     let first_row = unsearched_from(orders, state.level());
     let known = orders.iter().map(|order| match searched(order, state.level()) {
         Some(found) => found.known.clone(),
@@ -66,11 +65,7 @@ pub(crate) fn find(
         if state.orders.row_of(id).is_none_or(|row| row < first_row) {
             continue;
         }
-        let own = match state.find_order(id) {
-            OrderLocation::Missing => None,
-            OrderLocation::InMemory(order) => Some(order),
-            packed @ OrderLocation::InHistory { .. } => packed.load(history()?)?,
-        };
+        let own = state.read_order(id, history)?;
         // A store that was restored gives numbers and indexes a second time.
         let PastOrder { placed_ms, expected_total_cents, is_draft, .. } = orders[position];
         let own = own.filter(|own| {
@@ -87,7 +82,7 @@ pub(crate) fn find(
     if state.order_fields().imported {
         if state.orders.sales().base() > first_row {
             let chunks = first_row / CHUNK_ROWS..state.orders.sales().base() / CHUNK_ROWS;
-            matches.search_packed(history()?, chunks, proposer)?;
+            matches.search_packed(History::required(history)?, chunks, proposer)?;
         }
         state
             .orders

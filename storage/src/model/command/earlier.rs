@@ -1,7 +1,7 @@
 //! The commands of earlier feature levels that a later one includes.
 //!
-//! A request gets the oldest command that holds it, or at least the fingerprint of that command. So a
-//! retry after an upgrade is recognized by its key.
+//! A request gets the oldest command that holds it, or at least the fingerprint of that command. So
+//! a retry after an upgrade is recognized by its key.
 
 use serde::{Deserialize, Serialize};
 

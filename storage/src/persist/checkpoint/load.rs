@@ -10,7 +10,7 @@ use crate::{
     disk::{Engine, Key, blob, texts},
     model::Pool,
     packed::{CHUNK_ROWS, Chunk, Packed, Sequence, cold_amendments},
-    persist::load_page,
+    persist::{PAGE_KINDS, load_page},
     state::{
         Effects, Meta, RECENT_CANCELLATIONS, RECENT_KEYS, RECENT_LEDGER, RECENT_ORDERS, State,
     },
@@ -47,8 +47,7 @@ fn read_state(
         load_tail(engine, meta.refunds_next, RECENT_CANCELLATIONS, Key::Refunds)?,
         load_tail(engine, meta.ledger_next, RECENT_LEDGER, Key::Ledger)?,
     );
-    let kinds = [Key::ItemPage, Key::ReservationPage, Key::CustomerCountPage, Key::AmendmentPage];
-    let pages = kinds.into_iter().flat_map(|kind| blob::scan(engine, kind(0)));
+    let pages = PAGE_KINDS.into_iter().flat_map(|kind| blob::scan(engine, kind(0)));
     for (count, page) in (1..).zip(pages) {
         let (key, record) = page?;
         load_page(&mut state, key, &record)?;

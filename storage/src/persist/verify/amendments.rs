@@ -28,7 +28,7 @@ pub(super) struct OrderChecks<'a> {
 
 impl<'a> OrderChecks<'a> {
     pub(super) fn new(view: &'a View) -> Self {
-        let (amendments, findings) = (AmendmentReader::new(view), Findings::new());
+        let (amendments, findings) = (AmendmentReader::new(view), Findings::default());
         Self { view, amendments, findings, fields: UsedFields::default(), amended: 0, erased: 0 }
     }
 
@@ -186,7 +186,7 @@ impl<'a> OrderChecks<'a> {
             || "the lists of orders do not match the amendments".to_owned(),
         );
         for page in view.history.archive_pages().map(|key| key.number()) {
-            let Some((record, summary)) = view.history.archive_record(page)? else { continue };
+            let Some((record, summary)) = view.history.cold_record(page)? else { continue };
             let rows = cold_amendments::decode(page, &record)?;
             let is_right = rows.iter().all(|row| row.open.is_empty());
             findings.expect(is_right && PageSummary::of(&rows) == *summary, || {
@@ -207,7 +207,7 @@ fn book(balance: &mut [i128; 2], kind: EntryKind, money: Money) {
 
 /// The journal has each return once, and the same balance as the orders.
 pub(super) fn check_refunds(view: &View, derived: &mut Derived) -> Result<Check> {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     let read = |number| view.history.refund_chunk(number);
     each_row(view.state.orders.refunds(), read, |row| {
         let expected = derived.refund_rows.pop_first().map(|(_, row)| row);

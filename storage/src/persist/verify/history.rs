@@ -15,7 +15,7 @@ use crate::{
 };
 
 pub(super) fn check_changes(view: &View, derived: &mut Derived) -> Result<Check> {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     let log = &view.state.changes;
     let (mut count, mut index) = (0, log.complete_after());
     let mut sums: Vec<u128> = Vec::new();
@@ -69,7 +69,7 @@ impl ReportedChanges {
 }
 
 pub(super) fn check_cancellations(view: &View, derived: &mut Derived) -> Result<Check> {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     let state = &view.state;
     let complete_after = state.changes.complete_after();
     let (mut rows, mut index) = (0, 0);
@@ -115,7 +115,7 @@ pub(super) fn check_orders(
     amended: &mut OrderChecks<'_>,
     summary_findings: &mut Findings,
 ) -> Result<Check> {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     let state = &view.state;
     let complete_after = state.changes.complete_after();
     let mut reported = std::mem::take(&mut derived.changes.placed).into_iter();
@@ -193,7 +193,7 @@ pub(super) fn check_ledger(
     derived: &mut Derived,
     summary_findings: &mut Findings,
 ) -> Result<Check> {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     let mut rows = 0;
     let summaries = view.history.index().ledger();
     let read = |number| {

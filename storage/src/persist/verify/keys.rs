@@ -8,7 +8,7 @@ use crate::{
 };
 
 pub(super) fn check_keys(view: &View, hash: &mut StateHash) -> Result<Check> {
-    let mut findings = Findings::new();
+    let mut findings = Findings::default();
     let (state, keys) = (&view.state, &view.state.keys);
     for pool in Pool::ALL {
         let (mut stubs, mut newest_ms) = (keys[pool].iter(), 0);
