@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use pygmy_storage::search::Index;
+use pygmy_storage::query::search::Index;
 
 use crate::{
     environment::Environment, member::NodeId, network::Transport, node::Node, read_view::ReadViews,

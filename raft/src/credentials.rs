@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, PoisonError, RwLock};
 
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use crate::member::{ClusterId, NodeId};
 

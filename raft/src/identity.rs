@@ -2,9 +2,8 @@
 //! part in a cluster.
 
 use pygmy_storage::{
-    Result, codec,
-    level::{Level, Since},
-    volume::{self, Volume},
+    Result,
+    disk::{self, Level, Since, Volume, codec},
 };
 use serde::{Deserialize, Serialize};
 
@@ -38,7 +37,7 @@ impl Identity {
 
     /// Reads the identity in a volume, if it has one.
     pub fn load(volume: &dyn Volume) -> Result<Option<Self>> {
-        match volume::read_file(volume, FILE)? {
+        match disk::read_file(volume, FILE)? {
             Some(bytes) => codec::unseal(&bytes, "the node's identity").map(Some),
             None => Ok(None),
         }
@@ -46,6 +45,6 @@ impl Identity {
 
     /// Writes the identity and syncs it.
     pub fn store(&self, volume: &dyn Volume) -> Result<()> {
-        volume::write_file(volume, FILE, &codec::seal(self))
+        disk::write_file(volume, FILE, &codec::seal(self))
     }
 }

@@ -12,9 +12,8 @@ use openraft::{
     vote::RaftLeaderId,
 };
 use pygmy_storage::{
-    codec,
-    command::{Command, KeyClaim, KeyHash, PlaceOrder, PlaceOrderLine, Proposal},
-    engine::MemoryEngine,
+    disk::{MemoryEngine, codec},
+    model::{Command, KeyClaim, KeyHash, PlaceOrder, PlaceOrderLine, Proposal},
 };
 
 use crate::{

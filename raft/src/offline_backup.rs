@@ -9,13 +9,13 @@ use std::{io, sync::Arc};
 
 use pygmy_storage::{
     Error,
-    apply::Effects,
-    history::packed_chunks,
-    level::Level,
+    disk::{Level, Volume},
+    persist::{
+        snapshot,
+        store::{self, StateStore},
+    },
     query::View,
-    snapshot,
-    store::{self, StateStore},
-    volume::Volume,
+    state::{Effects, packed_chunks},
 };
 
 use crate::{

@@ -7,7 +7,7 @@ use std::{io::Read, sync::Arc};
 
 use axum::Router;
 use futures_util::future::BoxFuture;
-use pygmy_storage::{ids::LogTimeMs, volume::Volume};
+use pygmy_storage::{disk::Volume, model::LogTimeMs};
 
 use crate::{
     environment::Tokio,

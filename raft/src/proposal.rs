@@ -4,9 +4,8 @@ use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
 use pygmy_storage::{
-    command::{Applied, Command, KeyClaim},
-    level::{Added, Level},
-    orders::Order,
+    disk::{Added, Level},
+    model::{Applied, Command, KeyClaim, Order},
 };
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +20,7 @@ pub struct Proposed {
     pub command: Command,
 }
 
-/// The data of a log entry: an encoded [`pygmy_storage::command::Proposal`]. It stays encoded from
+/// The data of a log entry: an encoded [`pygmy_storage::model::Proposal`]. It stays encoded from
 /// the proposer to the apply, so that log, network and cache copy only a reference to it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryData(pub Bytes);

@@ -14,15 +14,12 @@ use std::sync::{
 use arc_swap::{ArcSwap, ArcSwapOption};
 use pygmy_storage::{
     Error,
-    apply_state::ApplyState,
-    codec::{self, Record},
-    history::History,
-    level::Level,
-    query::View,
-    registry::Registry,
-    search::Index,
-    state::{Packed, State},
-    tokens::{Token, TokenHash, Tokens},
+    apply::ApplyState,
+    disk::{Level, Record, codec},
+    model::{Registry, Token, TokenHash, Tokens},
+    packed::{History, Packed},
+    query::{View, search::Index},
+    state::State,
 };
 
 use crate::{
@@ -376,10 +373,11 @@ mod tests {
 
     use futures_util::FutureExt;
     use pygmy_storage::{
-        apply::{self, Effects},
-        command::{Command, Policy, Proposal},
-        store::StateStore,
-        volume::MemoryVolume,
+        apply,
+        disk::MemoryVolume,
+        model::{Command, Policy, Proposal},
+        persist::store::StateStore,
+        state::Effects,
     };
 
     use super::*;

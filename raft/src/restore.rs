@@ -17,11 +17,13 @@ use std::{
 use openraft::Membership;
 use pygmy_storage::{
     Error,
-    correction::Correction,
-    ids::LogTimeMs,
-    snapshot::{self, Header},
-    store::{self, StateStore},
-    volume::{self, Volume},
+    disk::{self, Volume},
+    model::LogTimeMs,
+    persist::{
+        Correction,
+        snapshot::{self, Header},
+        store::{self, StateStore},
+    },
 };
 
 use crate::{
@@ -139,7 +141,7 @@ pub fn restore_corrected<E: Environment>(
     progress(Phase::Checking);
     let (header, last, correction) = check(&mut *open()?, now_ms)?;
 
-    volume::write_file(&**volume, MARKER, b"")?;
+    disk::write_file(&**volume, MARKER, b"")?;
     remove_all(&**volume)?;
     let name = member.name.clone();
     let nodes = BTreeMap::from([(node_id, member)]);

@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use pygmy_storage::{Error, volume::Volume};
+use pygmy_storage::{Error, disk::Volume};
 
 /// A snapshot in a node's volume. It is streamed, never loaded into memory as a whole.
 #[derive(Clone, Debug)]

@@ -21,12 +21,13 @@ use openraft::{
 };
 use pygmy_storage::{
     Error,
-    apply::Effects,
-    checkpoint::DirtyPages,
-    level::Level,
-    snapshot,
-    store::{self, Origin, StateStore},
-    volume::Volume,
+    disk::{Level, Volume},
+    persist::{
+        checkpoint::DirtyPages,
+        snapshot,
+        store::{self, Origin, StateStore},
+    },
+    state::Effects,
 };
 
 pub use self::{checkpoint::CheckpointPolicy, snapshot_builder::SnapshotBuilder};

@@ -22,9 +22,8 @@ use pygmy_raft::{
     },
 };
 use pygmy_storage::{
-    command::{Command, PlaceOrder, PlaceOrderLine, Proposal, PutItem},
-    engine::Engine,
-    volume::{DirVolume, MemoryVolume, Volume},
+    disk::{DirVolume, Engine, MemoryVolume, Volume},
+    model::{Command, PlaceOrder, PlaceOrderLine, Proposal, PutItem},
 };
 
 const POLICY: CheckpointPolicy =
@@ -238,7 +237,7 @@ async fn damaged_or_missing_record_is_refused() {
         append(&mut log, (round * 10..round * 10 + 10).map(|i| entry(1, i, 10)).collect()).await;
     }
     drop(log);
-    let key = pygmy_storage::key::Key::LogEntries(20).encode(0);
+    let key = pygmy_storage::disk::Key::LogEntries(20).encode(0);
     let good = engine.get(&key).unwrap().unwrap();
 
     let mut flipped = good.clone();
@@ -247,7 +246,7 @@ async fn damaged_or_missing_record_is_refused() {
     let error = LogStore::<Tokio>::open(engine.clone(), 1000).unwrap_err();
     assert!(error.is_damage() && error.to_string().contains("checksum"), "{error}");
 
-    let mut batch = pygmy_storage::engine::Batch::default();
+    let mut batch = pygmy_storage::disk::Batch::default();
     batch.delete(key);
     engine.write(batch).unwrap();
     let error = LogStore::<Tokio>::open(engine.clone(), 1000).unwrap_err();

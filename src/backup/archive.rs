@@ -10,7 +10,7 @@
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pygmy_raft::archive::Position;
-use pygmy_storage::ids::{LogIndex, LogTimeMs};
+use pygmy_storage::model::{LogIndex, LogTimeMs};
 
 use super::{
     encoding::Recipients,

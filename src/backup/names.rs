@@ -3,7 +3,7 @@
 
 use jiff::Timestamp;
 use pygmy_raft::archive::Position;
-use pygmy_storage::ids::LogTimeMs;
+use pygmy_storage::model::LogTimeMs;
 
 pub(crate) const BACKUP: &str = ".backup";
 pub(crate) const SEGMENT: &str = ".segment";

@@ -14,8 +14,9 @@ use indicatif::HumanBytes;
 use pygmy_raft::offline_backup::{self, Extent};
 use pygmy_rest::time;
 use pygmy_storage::{
-    Error, snapshot,
-    volume::{DirVolume, Volume},
+    Error,
+    disk::{DirVolume, Volume},
+    persist::snapshot,
 };
 use serde::Serialize;
 

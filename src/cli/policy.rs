@@ -147,7 +147,7 @@ fn format_policy(
 ) -> CommandOutput {
     let MoneyPolicy { currency, decimals, .. } = currency;
     // With the defaults, the JSON stays a body of `PUT /v1/policy`.
-    let default_limit = pygmy_storage::fulfillment::StockPolicy::default().open_order_limit;
+    let default_limit = pygmy_storage::model::StockPolicy::default().open_order_limit;
     let stock = stock.filter(|stock| {
         !json || stock.commit_until_shipped || stock.open_order_limit != Some(default_limit)
     });

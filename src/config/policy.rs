@@ -1,6 +1,6 @@
 //! `[policy]`: the initial values of the replicated policy.
 
-use pygmy_storage::{command::Policy, currency::Currency};
+use pygmy_storage::model::{Currency, Policy};
 
 use super::reader::Reader;
 use crate::api::policy_range as range;

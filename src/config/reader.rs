@@ -6,7 +6,7 @@ use std::{
 
 use pygmy_http::tls;
 use pygmy_raft::member::ClusterId;
-use pygmy_storage::currency::Currency;
+use pygmy_storage::model::Currency;
 
 use super::{
     TlsFiles,

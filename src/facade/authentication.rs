@@ -21,7 +21,7 @@ use pygmy_http::{
     problem::{ApiError, Code},
     stale_reserve,
 };
-use pygmy_storage::tokens::{TOKENS_MAX, TokenHash};
+use pygmy_storage::model::{TOKENS_MAX, TokenHash};
 use quick_cache::sync::Cache;
 use tokio::time::Instant;
 

@@ -29,7 +29,7 @@ use hyper::{body::Body as _, upgrade::OnUpgrade};
 use hyper_util::rt::TokioIo;
 use pygmy_client::api::header;
 use pygmy_raft::network::link::{self, Limits, Writes};
-use pygmy_storage::codec;
+use pygmy_storage::disk::codec;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, ser::SerializeSeq};
 use tokio::{sync::watch, task::JoinSet};
 

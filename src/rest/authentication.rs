@@ -21,7 +21,7 @@ use pygmy_http::{
     refuse,
 };
 use pygmy_raft::{credentials::SecretProof, node::Freshness, proposal::WriteError};
-use pygmy_storage::tokens::{Token, TokenHash};
+use pygmy_storage::model::{Token, TokenHash};
 
 use crate::{
     errors::{check_divergence, write_error},

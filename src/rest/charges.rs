@@ -5,10 +5,8 @@
 use pygmy_client::api::{
     AMOUNT_MAX, ConfirmBody, ConfirmLine, LINES_MAX, NewOrderBody, NewOrderLineBody,
 };
-use pygmy_storage::{
-    charges::{Charges, LineCharge, OrderCharge},
-    command::{ConfirmCharged, LineName},
-    ids::ReservationId,
+use pygmy_storage::model::{
+    Charges, ConfirmCharged, LineCharge, LineName, OrderCharge, ReservationId,
 };
 
 use crate::{line_names, validation::Validator};

@@ -6,7 +6,7 @@
 use http::HeaderMap;
 use pygmy_client::api::{Metadata, OrderDetails, ReservationDetails};
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::charges::Charges;
+use pygmy_storage::model::Charges;
 
 use crate::{authentication::is_limited_to_checkout, node_api::Api};
 

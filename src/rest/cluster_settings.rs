@@ -7,7 +7,7 @@ use std::sync::{
 
 pub use pygmy_client::api::ClusterSettings;
 use pygmy_http::problem::ApiError;
-use pygmy_storage::registry::Registry;
+use pygmy_storage::model::Registry;
 
 use crate::{
     Node,

@@ -21,7 +21,7 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{command::Precondition, query::View};
+use pygmy_storage::{model::Precondition, query::View};
 
 use serde::Serialize;
 

@@ -10,11 +10,8 @@ use pygmy_raft::{
     node::{Freshness, ReadError},
     proposal::{Reply, WriteError},
 };
-use pygmy_storage::{
-    command::{Outcome, RefusedLine, Rejection, WrongState},
-    fulfillment::Fulfillment,
-    orders::OrderStatus,
-    tokens::TokenRefusal,
+use pygmy_storage::model::{
+    Fulfillment, OrderStatus, Outcome, RefusedLine, Rejection, TokenRefusal, WrongState,
 };
 
 use crate::{Node, render::with_write_headers};

@@ -15,7 +15,7 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{ids::LogTimeMs, ledger::LedgerCursor};
+use pygmy_storage::{model::LogTimeMs, query::LedgerCursor};
 use pygmy_table::locate_error;
 use serde::de::DeserializeOwned;
 

@@ -18,7 +18,7 @@ use pygmy_http::{
     refuse, stale_reserve,
 };
 use pygmy_raft::{member::ClusterId, production::Node};
-use pygmy_storage::idempotency::DATED_CLAIMS;
+use pygmy_storage::disk::level::DATED_CLAIMS;
 use tokio::sync::watch;
 use tower::Service;
 

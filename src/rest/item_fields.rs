@@ -4,11 +4,11 @@
 use pygmy_client::api::{self, SKU_BYTES_MAX, TITLE_BYTES_MAX, TOPIC_BYTES_MAX};
 use pygmy_http::problem::ApiError;
 use pygmy_storage::{
-    catalog::Item,
-    command::{
-        AbsentFields, Command, CreateItem, ItemFlags, PatchItem, Precondition, PutItem, PutItemsRow,
+    disk::{Level, level::STOCK_AND_MONEY},
+    model::{
+        AbsentFields, Command, CreateItem, Item, ItemFlags, PatchItem, Precondition, PutItem,
+        PutItemsRow,
     },
-    level::{Level, STOCK_AND_MONEY},
 };
 use pygmy_table::{HasOptionalFields, ItemValues, OptionalFields, TOPIC_DEFAULT};
 use serde_json::Value;

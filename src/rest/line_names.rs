@@ -1,7 +1,7 @@
 //! How a request names the lines of an existing order or reservation.
 
 use pygmy_client::api::{LINE_UNITS_MAX, LINES_MAX, LineUnits, SKU_BYTES_MAX};
-use pygmy_storage::command::LineName;
+use pygmy_storage::model::LineName;
 
 use crate::validation::Validator;
 

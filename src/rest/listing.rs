@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use pygmy_client::api::{AMOUNT_MAX, LINES_MAX};
-use pygmy_storage::search::{Listing, Position, Sort, SortKey, Words};
+use pygmy_storage::query::search::{Listing, Position, Sort, SortKey, Words};
 
 use crate::extract::{self, Params};
 

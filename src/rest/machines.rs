@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use pygmy_client::api::{MachineRole, NewJoinToken};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_raft::member::NodeId;
-use pygmy_storage::tokens::TokenHash;
+use pygmy_storage::model::TokenHash;
 use serde::{Deserialize, Serialize};
 
 use crate::{Node, registry::Record, time};

@@ -23,10 +23,11 @@ use pygmy_raft::{
     proposal::{LevelTooLow, Reply, WriteError},
 };
 use pygmy_storage::{
-    command::{Command, KeyClaim, Rejection},
-    idempotency::DATED_CLAIMS,
-    ids::LogIndex,
-    level::{Level, STOCK_AND_MONEY},
+    disk::{
+        Level,
+        level::{DATED_CLAIMS, STOCK_AND_MONEY},
+    },
+    model::{Command, KeyClaim, LogIndex, Rejection},
     query::View,
     state::State,
 };

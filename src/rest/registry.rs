@@ -7,11 +7,7 @@ use std::time::{Duration, Instant};
 
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_raft::node::Freshness;
-use pygmy_storage::{
-    command::{Command, Outcome, Rejection},
-    ids::LogIndex,
-    registry::{Registry, RegistryChange},
-};
+use pygmy_storage::model::{Command, LogIndex, Outcome, Registry, RegistryChange, Rejection};
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{

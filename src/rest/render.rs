@@ -20,8 +20,8 @@ use pygmy_http::{
 };
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
-    catalog::Item, changes::Change, currency::Currency, ids::LogTimeMs, ledger::Movement,
-    metadata::Metadata, prices::Prices,
+    model::{Change, Currency, Item, LogTimeMs, Metadata, Prices},
+    query::Movement,
 };
 use serde::Serialize;
 

@@ -10,8 +10,8 @@ use pygmy_http::problem::{ApiError, Code};
 
 // The store checks the result of a patch with limits of its own.
 const _: () = assert!(
-    METADATA_ENTRIES_MAX == pygmy_storage::metadata::METADATA_ENTRIES_MAX
-        && METADATA_BYTES_MAX == pygmy_storage::metadata::METADATA_BYTES_MAX
+    METADATA_ENTRIES_MAX == pygmy_storage::model::METADATA_ENTRIES_MAX
+        && METADATA_BYTES_MAX == pygmy_storage::model::METADATA_BYTES_MAX
 );
 
 /// The invalid values found so far.

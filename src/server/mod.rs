@@ -34,7 +34,7 @@ use pygmy_raft::{
     production::{self, Node, peer_router},
 };
 use pygmy_rest::cluster_settings;
-use pygmy_storage::volume::DirVolume;
+use pygmy_storage::disk::DirVolume;
 use tokio::{
     net::TcpListener,
     runtime::{Builder, Handle},

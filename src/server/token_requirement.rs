@@ -14,7 +14,7 @@ use pygmy_rest::{
     cluster_settings::requires_token,
     registry::{self, Record},
 };
-use pygmy_storage::registry::REGISTRY;
+use pygmy_storage::disk::level::REGISTRY;
 use serde::{Deserialize, Serialize};
 
 /// Shorter than the time for which the status shows a warning.

@@ -8,18 +8,16 @@ use std::{hint::black_box, sync::Arc};
 
 use criterion::Criterion;
 use pygmy_storage::{
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    checkpoint::DirtyPages,
-    chunk_index::{ChunkIndex, Summary},
-    command::{
+    apply::{ApplyState, apply},
+    disk::{DirVolume, Volume},
+    model::{
         BatchOrder, Command, PlaceOrder, PlaceOrderLine, PlaceOrders, Precondition, Proposal,
         PutItem,
     },
+    packed::{ChunkIndex, Packed, Summary},
+    persist::{checkpoint::DirtyPages, store::StateStore},
     query::{OrderFilter, View},
-    state::Packed,
-    store::StateStore,
-    volume::{DirVolume, Volume},
+    state::Effects,
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

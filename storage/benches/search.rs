@@ -9,13 +9,15 @@ use std::{
 
 use criterion::Criterion;
 use pygmy_storage::{
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    command::{Command, Precondition, Proposal, PutItem},
-    engine::MemoryEngine,
-    history::History,
-    query::View,
-    search::{Index, Listing, Position, Sort, Words},
+    apply::{ApplyState, apply},
+    disk::MemoryEngine,
+    model::{Command, Precondition, Proposal, PutItem},
+    packed::History,
+    query::{
+        View,
+        search::{Index, Listing, Position, Sort, Words},
+    },
+    state::Effects,
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

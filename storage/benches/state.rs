@@ -4,16 +4,15 @@ use std::{cell::RefCell, hint::black_box, sync::Arc};
 
 use criterion::{BatchSize, BenchmarkGroup, Criterion, Throughput, measurement::WallTime};
 use pygmy_storage::{
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    command::{
+    apply::{ApplyState, apply},
+    disk::MemoryEngine,
+    model::{
         BatchOrder, Command, KeyClaim, KeyHash, PlaceOrder, PlaceOrderLine, PlaceOrders, Policy,
         Precondition, Proposal, PutItem,
     },
-    engine::MemoryEngine,
-    history::History,
+    packed::{History, Packed},
     query::{OrderFilter, View},
-    state::Packed,
+    state::Effects,
 };
 
 const ITEMS: u64 = 10_000;

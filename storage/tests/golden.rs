@@ -3,25 +3,15 @@
 use std::sync::Arc;
 
 use pygmy_storage::{
-    amendments::{Amendment, Return},
-    catalog::{Item, LedgerRow, StockReason},
-    changes::{Change, ChangeAction, ChangeKind},
-    charges::{Charged, ChargedLine, OrderCharge},
-    checkpoint::ItemPage,
-    chunk_index::Summary,
-    codec,
-    command::{
-        BatchOutcome, BatchRefusal, ImportOutcome, ImportRefusal, KeyHash, Outcome, RefusedLine,
-        Rejection, WrongState,
+    disk::{Level, codec},
+    model::{
+        Amendment, BatchOutcome, BatchRefusal, Cancellation, Change, ChangeAction, ChangeKind,
+        Charged, ChargedLine, Currency, ImportOutcome, ImportRefusal, Item, KeyHash, KeyRecord,
+        LedgerRow, Metadata, Order, OrderCharge, OrderLine, Outcome, PriceHistory, PriceSpan,
+        RefusedLine, Rejection, Reservation, ReservationStatus, Return, StockReason, WrongState,
     },
-    currency::Currency,
-    idempotency::KeyRecord,
-    level::Level,
-    metadata::Metadata,
-    orders::{Cancellation, Order, OrderLine},
-    prices::{PriceHistory, PriceSpan},
-    reservations::{Reservation, ReservationStatus},
-    sequence::Chunk,
+    packed::{Chunk, Summary},
+    persist::ItemPage,
 };
 use serde::{Serialize, de::DeserializeOwned};
 

@@ -5,27 +5,21 @@ use std::sync::Arc;
 
 use pygmy_storage::{
     Error,
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    catalog::StockReason,
-    checkpoint::DirtyPages,
-    chunk_index::reference_key,
-    command::{
-        BatchOrder, ChangeStock, Command, PlaceOrder, PlaceOrderLine, PlaceOrders, Precondition,
-        Proposal, PutItem, StockChange,
+    apply::{ApplyState, apply},
+    disk::{Batch, DirVolume, Engine, Key, Level, MemoryEngine, MemoryVolume, Volume},
+    model::{
+        BatchOrder, ChangeStock, Command, Order, OrderStatus, PlaceOrder, PlaceOrderLine,
+        PlaceOrders, Precondition, Proposal, PutItem, StockChange, StockReason, reference_key,
     },
-    engine::{Batch, Engine, MemoryEngine},
-    history::History,
-    key::Key,
-    ledger::{Movement, MovementReason},
-    level::Level,
-    orders::{Order, OrderStatus},
-    query::{OrderFilter, View},
-    snapshot,
-    state::State,
-    store::{self, StateStore},
-    verify,
-    volume::{DirVolume, MemoryVolume, Volume},
+    packed::History,
+    persist::{
+        checkpoint::DirtyPages,
+        snapshot,
+        store::{self, StateStore},
+        verify,
+    },
+    query::{Movement, MovementReason, OrderFilter, View},
+    state::{Effects, State},
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

@@ -23,10 +23,9 @@ use pygmy_harness::{
     skipped, until,
 };
 use pygmy_storage::{
+    disk::DirVolume,
+    persist::{store::StateStore, verify::verify},
     query::{OrderFilter, View},
-    store::StateStore,
-    verify::verify,
-    volume::DirVolume,
 };
 use rand::seq::IteratorRandom;
 use serde_json::{Value, json};

@@ -14,11 +14,8 @@ use pygmy_harness::{
     until,
 };
 use pygmy_storage::{
-    blob,
-    engine::{Engine, MemoryEngine},
-    key::{KEY_BYTES, Key},
-    snapshot,
-    volume::{DirVolume, Volume},
+    disk::{DirVolume, Engine, KEY_BYTES, Key, MemoryEngine, Volume, blob},
+    persist::snapshot,
 };
 use serde_json::{Value, json};
 use tokio::task::LocalSet;

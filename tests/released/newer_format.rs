@@ -12,11 +12,7 @@ use pygmy_harness::{
     process::pygmy,
     until,
 };
-use pygmy_storage::{
-    engine::{Batch, Engine},
-    key::Key,
-    volume::{DirVolume, Volume},
-};
+use pygmy_storage::disk::{Batch, DirVolume, Engine, Key, Volume};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 

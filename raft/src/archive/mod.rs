@@ -4,7 +4,7 @@
 mod replay;
 mod segment;
 
-use pygmy_storage::ids::{LogIndex, LogTimeMs};
+use pygmy_storage::model::{LogIndex, LogTimeMs};
 use serde::{Deserialize, Serialize};
 
 pub use self::{

@@ -9,16 +9,15 @@ use std::{
 use openraft::EntryPayload;
 use pygmy_storage::{
     Error,
-    apply::Effects,
-    checkpoint::DirtyPages,
-    command::{Command, Outcome, Proposal},
-    ids::{LogIndex, LogTimeMs},
-    level::Level,
+    disk::{Level, Volume},
+    model::{Command, LogIndex, LogTimeMs, Outcome, Proposal},
+    persist::{
+        checkpoint::DirtyPages,
+        snapshot,
+        store::{self, StateStore},
+    },
     query::View,
-    snapshot,
-    state::State,
-    store::{self, StateStore},
-    volume::Volume,
+    state::{Effects, State},
 };
 
 use super::{
@@ -168,7 +167,7 @@ impl Replay {
 
 #[cfg(test)]
 mod tests {
-    use pygmy_storage::volume::MemoryVolume;
+    use pygmy_storage::disk::MemoryVolume;
 
     use super::*;
     use crate::archive::segment::tests::ticks;

@@ -8,9 +8,11 @@ use std::ops::RangeInclusive;
 use openraft::EntryPayload;
 use pygmy_storage::{
     Error, Result,
-    codec::{self, Packer, RECORD_BYTES_MAX, Record},
-    command::Proposal,
-    ids::LogIndex,
+    disk::{
+        Packer, Record,
+        codec::{self, RECORD_BYTES_MAX},
+    },
+    model::{LogIndex, Proposal},
 };
 use serde::{Deserialize, Serialize};
 
@@ -94,7 +96,7 @@ pub(super) fn proposal(entry: &Entry) -> Result<Option<Proposal>> {
 
 #[cfg(test)]
 pub(super) mod tests {
-    use pygmy_storage::{command::Command, level::Level};
+    use pygmy_storage::{disk::Level, model::Command};
 
     use super::*;
     use crate::{

@@ -8,10 +8,8 @@ use std::collections::BTreeMap;
 
 use openraft::EntryPayload;
 use pygmy_storage::{
-    Error, Result, blob,
-    codec::Record,
-    engine::{Batch, Engine, VALUE_BYTES_MAX},
-    key::Key,
+    Error, Result,
+    disk::{Batch, Engine, Key, Record, VALUE_BYTES_MAX, blob},
 };
 
 use super::cache::{Cache, entry_bytes};
@@ -174,7 +172,7 @@ pub(super) fn put_purged(batch: &mut Batch, purged: LogId) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use pygmy_storage::engine::MemoryEngine;
+    use pygmy_storage::disk::MemoryEngine;
 
     use super::*;
     use crate::{proposal::EntryData, types::alias::LeaderId};

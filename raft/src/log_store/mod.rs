@@ -31,7 +31,7 @@ use openraft::{
 };
 use pygmy_storage::{
     Error, Result,
-    engine::{Batch, Engine},
+    disk::{Batch, Engine},
 };
 use tokio::sync::{mpsc, oneshot};
 

@@ -12,9 +12,8 @@ use std::{
 
 use openraft::{entry::RaftEntry, storage::IOFlushed, type_config::TypeConfigExt};
 use pygmy_storage::{
-    Result, blob,
-    engine::{Batch, Engine},
-    key::Key,
+    Result,
+    disk::{Batch, Engine, Key, blob},
 };
 use tokio::sync::{mpsc, oneshot};
 

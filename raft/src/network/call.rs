@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pygmy_storage::codec;
+use pygmy_storage::disk::codec;
 
 use super::{
     CallError, Transport,

@@ -374,7 +374,7 @@ impl<E: Environment, T: Transport> RaftNetworkV2<TypeConfig<E>> for PeerNetwork<
 mod tests {
     use std::{collections::BTreeSet, sync::Mutex};
 
-    use pygmy_storage::level::Level;
+    use pygmy_storage::disk::Level;
 
     use super::*;
     use crate::{

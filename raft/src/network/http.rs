@@ -20,7 +20,7 @@ use axum::http::{
     StatusCode,
     header::{CONNECTION, UPGRADE},
 };
-use pygmy_storage::codec;
+use pygmy_storage::disk::codec;
 use tokio::{net::TcpStream, time::Instant};
 
 use self::backoff::Failure;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::{
     CallError,

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use futures_util::{FutureExt, future::BoxFuture};
 use hyper::upgrade::OnUpgrade;
 use hyper_util::rt::TokioIo;
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::{
     Refusal, Transport,

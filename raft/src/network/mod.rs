@@ -19,10 +19,7 @@ pub mod wire;
 
 use std::{future::Future, time::Duration};
 
-use pygmy_storage::{
-    codec,
-    level::{Added, Level},
-};
+use pygmy_storage::disk::{Added, Level, codec};
 use serde::{Deserialize, Serialize};
 
 use crate::{credentials::CallHeader, member::NodeId, proposal::DiskFull};

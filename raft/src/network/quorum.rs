@@ -12,7 +12,7 @@ use std::{
 };
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use crate::{
     environment::{Environment, millis},

@@ -1,7 +1,7 @@
 //! The messages between members.
 //!
 //! Variants and fields are only appended, never reordered, each with the feature level that added
-//! it (see [`pygmy_storage::level`]). A type of openraft is sent as its record in
+//! it (see [`pygmy_storage::disk::level`]). A type of openraft is sent as its record in
 //! `raft/src/records`.
 
 use bytes::Bytes;
@@ -9,7 +9,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use pygmy_storage::level::{Added, Level, Since};
+use pygmy_storage::disk::{Added, Level, Since};
 use serde::{Deserialize, Serialize};
 
 use crate::{

@@ -19,7 +19,7 @@ use std::{
 
 use futures_util::future::{join_all, join3};
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::{Node, commit_probe::has_quorum};
 use crate::{

@@ -8,8 +8,7 @@ use std::{
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::{
-    command::{Command, Policy},
-    currency::Currency,
+    model::{Command, Currency, Policy},
     state::State,
 };
 

@@ -12,7 +12,7 @@ use std::{
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use openraft::type_config::TypeConfigExt;
-use pygmy_storage::{Error, Result, history::Pin, query::View, store, volume::Volume};
+use pygmy_storage::{Error, Result, disk::Volume, packed::Pin, persist::store, query::View};
 use tokio::sync::watch;
 
 use super::Node;
@@ -24,8 +24,8 @@ use crate::{
 /// The most bytes of one chunk.
 const CHUNK_BYTES: u64 = 256 << 10;
 
-/// A stream of a whole state in the format of [`pygmy_storage::snapshot`]. Dropping it also stops
-/// the export.
+/// A stream of a whole state in the format of [`pygmy_storage::persist::snapshot`]. Dropping it
+/// also stops the export.
 pub struct Backup<E> {
     stage: Stage,
     _environment: std::marker::PhantomData<fn() -> E>,

@@ -13,7 +13,7 @@ use std::{
 
 use futures_util::future::BoxFuture;
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::{Node, Settings, start_error::StartError};
 use crate::{

@@ -12,7 +12,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use bytes::Bytes;
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::command::{Command, Proposal};
+use pygmy_storage::model::{Command, Proposal};
 
 use super::Node;
 use crate::{

@@ -6,8 +6,8 @@
 
 use bytes::Bytes;
 use pygmy_storage::{
-    command::{Command, Outcome, Proposal},
-    registry::{REGISTRY, RegistryChange},
+    disk::level::REGISTRY,
+    model::{Command, Outcome, Proposal, RegistryChange},
 };
 
 use super::Node;

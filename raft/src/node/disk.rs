@@ -30,7 +30,7 @@ use std::{
 };
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::{Error, volume::Space};
+use pygmy_storage::{Error, disk::Space};
 
 use super::Node;
 use crate::{

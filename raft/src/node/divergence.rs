@@ -13,10 +13,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-use pygmy_storage::{
-    codec,
-    volume::{self, Volume},
-};
+use pygmy_storage::disk::{self, Volume, codec};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -54,7 +51,7 @@ impl Comparison {
     /// After damage to the file, the first confirmation of any index counts.
     pub(super) fn load(volume: &dyn Volume) -> pygmy_storage::Result<Self> {
         let decode = |bytes: Vec<u8>| codec::unseal(&bytes, SOURCE_FILE).unwrap_or_default();
-        let unconfirmed = volume::read_file(volume, SOURCE_FILE)?.map(decode);
+        let unconfirmed = disk::read_file(volume, SOURCE_FILE)?.map(decode);
         let has_file = unconfirmed.is_some();
         Ok(Self(Mutex::new(Standing { unconfirmed, has_file, ..Standing::default() })))
     }
@@ -149,8 +146,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         index: u64,
     ) -> pygmy_storage::Result<()> {
         let (source, volume) = (Source { sender, index }, self.volume.clone());
-        E::offload(move || volume::write_file(&*volume, SOURCE_FILE, &codec::seal(&source)))
-            .await?;
+        E::offload(move || disk::write_file(&*volume, SOURCE_FILE, &codec::seal(&source))).await?;
         let mut standing = self.comparison.standing();
         (standing.unconfirmed, standing.confirmed_index) = (Some(source), None);
         standing.has_file = true;

@@ -18,7 +18,7 @@
 use std::{cmp::Ordering, sync::Weak, time::Duration};
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::volume::{self, Volume};
+use pygmy_storage::disk::{self, Volume};
 
 use super::{Node, address_change};
 use crate::{
@@ -110,7 +110,7 @@ impl Exclusion {
     /// The exclusion that an earlier process has stored.
     pub(super) fn load(volume: &dyn Volume) -> pygmy_storage::Result<Option<Self>> {
         for kind in [Kind::UnusableLog, Kind::Diverged] {
-            let text = kind.file().map(|file| volume::read_file(volume, file)).transpose()?;
+            let text = kind.file().map(|file| disk::read_file(volume, file)).transpose()?;
             if let Some(text) = text.flatten() {
                 return Ok(Some(Self {
                     kind,
@@ -231,7 +231,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         }
         if let Some(file) = kind.file().filter(|_| !sabotage::active(sabotage::VOTE_BEFORE_CHECK)) {
             let volume = self.volume.clone();
-            let store = E::offload(move || volume::write_file(&*volume, file, reason.as_bytes()));
+            let store = E::offload(move || disk::write_file(&*volume, file, reason.as_bytes()));
             match TypeConfig::<E>::timeout(STORE_TIMEOUT, store).await {
                 Ok(Ok(())) => {}
                 Ok(Err(error)) => tracing::error!(%error, "the exclusion could not be stored"),

@@ -12,9 +12,8 @@ use std::{
 
 use openraft::type_config::TypeConfigExt;
 use pygmy_storage::{
-    codec::Record,
-    command::{Command, PutItemsRow},
-    level::Level,
+    disk::{Level, Record},
+    model::{Command, PutItemsRow},
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
@@ -250,7 +249,7 @@ async fn call_leader<E: Environment, T: Transport>(
 
 #[cfg(test)]
 mod tests {
-    use pygmy_storage::command::{BatchOrder, PlaceOrder, PlaceOrderLine, PlaceOrders};
+    use pygmy_storage::model::{BatchOrder, PlaceOrder, PlaceOrderLine, PlaceOrders};
 
     use super::*;
 

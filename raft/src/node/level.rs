@@ -3,7 +3,8 @@
 //! The leader gets the version of every member. When all of them support a higher level than the
 //! cluster has, the leader raises the cluster's level after `raise_level_after`. Until then an
 //! operator can return to the earlier version, or raise the level at once. A new cluster starts
-//! with the highest level that all members support. See [`pygmy_storage::level`] for its effects.
+//! with the highest level that all members support. See [`pygmy_storage::disk::level`] for its
+//! effects.
 
 use std::{
     collections::BTreeMap,
@@ -16,8 +17,8 @@ use openraft::{
     type_config::{TypeConfigExt, alias::InstantOf},
 };
 use pygmy_storage::{
-    command::{Command, Outcome},
-    level::Level,
+    disk::Level,
+    model::{Command, Outcome},
 };
 
 use super::Node;

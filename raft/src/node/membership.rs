@@ -9,8 +9,8 @@ use std::{
 
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 use pygmy_storage::{
-    command::{Command, Outcome},
-    volume::{self, Volume},
+    disk::{self, Volume},
+    model::{Command, Outcome},
 };
 
 use super::{Node, commit_probe::has_quorum};
@@ -180,7 +180,7 @@ pub(super) fn awaits_promotion(volume: &dyn Volume) -> pygmy_storage::Result<boo
 
 pub(super) fn set_awaits_promotion(volume: &dyn Volume, awaits: bool) -> pygmy_storage::Result<()> {
     match (awaits_promotion(volume)?, awaits) {
-        (false, true) => volume::write_file(volume, JOINING, b""),
+        (false, true) => disk::write_file(volume, JOINING, b""),
         (true, false) => volume.remove_file(JOINING),
         (false, false) | (true, true) => Ok(()),
     }

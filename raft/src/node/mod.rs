@@ -58,7 +58,11 @@ use openraft::{
     async_runtime::watch::WatchReceiver,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
-use pygmy_storage::{command::Policy, level::Level, query::View, volume::Volume};
+use pygmy_storage::{
+    disk::{Level, Volume},
+    model::Policy,
+    query::View,
+};
 use tokio::sync::mpsc;
 
 use crate::{

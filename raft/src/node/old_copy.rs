@@ -10,7 +10,7 @@
 use std::sync::atomic::Ordering;
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::{Node, exclusion::Cause, survey::HELLO_TIMEOUT};
 use crate::{

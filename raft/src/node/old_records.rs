@@ -10,11 +10,10 @@ use futures_util::future::BoxFuture;
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use pygmy_storage::{
     apply::BATCH_REFUSALS_MAX,
-    command::{
+    model::{
         BatchOutcome, BatchRefusal, Command, KeyClaim, Outcome, PastOrder, PlaceOrders, Rejection,
     },
-    imported::Searches,
-    query::View,
+    query::{Searches, View},
 };
 use tokio::sync::OwnedMutexGuard;
 

@@ -11,9 +11,7 @@ use std::{
 };
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
-use pygmy_storage::{
-    apply::CHUNKS_PER_ENTRY, command::Command, imported::Searches, sequence::CHUNK_ROWS,
-};
+use pygmy_storage::{apply::CHUNKS_PER_ENTRY, model::Command, packed::CHUNK_ROWS, query::Searches};
 use tokio::sync::{Mutex, OnceCell, OwnedSemaphorePermit, Semaphore};
 
 use super::Node;

@@ -12,8 +12,9 @@ use std::{
 
 use openraft::type_config::TypeConfigExt;
 use pygmy_storage::{
-    Error, codec, store,
-    volume::{self, Volume},
+    Error,
+    disk::{self, Volume, codec},
+    persist::store,
 };
 
 use super::{
@@ -51,7 +52,7 @@ struct Progress {
 impl Purge {
     /// Reads the marker. A damaged one counts as missing, so the purge is repeated.
     pub(super) fn load(volume: &dyn Volume) -> pygmy_storage::Result<Self> {
-        let marker = volume::read_file(volume, MARKER)?;
+        let marker = disk::read_file(volume, MARKER)?;
         let finished = marker.and_then(|bytes| codec::unseal(&bytes, "the purge marker").ok());
         Ok(Self(Mutex::new(Progress { finished, step: None })))
     }
@@ -255,5 +256,5 @@ async fn write_marker<E: Environment, T: Transport>(
     index: u64,
 ) -> Result<(), StepError> {
     let volume = upgrade(weak)?.volume.clone();
-    Ok(E::offload(move || volume::write_file(&*volume, MARKER, &codec::seal(&index))).await?)
+    Ok(E::offload(move || disk::write_file(&*volume, MARKER, &codec::seal(&index))).await?)
 }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::{Node, commit_probe::has_quorum};
 use crate::{

@@ -18,7 +18,12 @@ use openraft::{
     async_runtime::watch::WatchReceiver,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
-use pygmy_storage::{Error, history::packed_chunks, key::Key, snapshot, store, volume::Volume};
+use pygmy_storage::{
+    Error,
+    disk::{Key, Volume},
+    persist::{snapshot, store},
+    state::packed_chunks,
+};
 
 use super::Node;
 use crate::{

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use openraft::{OptionalSend, errors::RaftError, raft::AppendEntriesResponse};
-use pygmy_storage::codec;
+use pygmy_storage::disk::codec;
 
 use super::{Node, cluster_events::LeaderExit};
 use crate::{

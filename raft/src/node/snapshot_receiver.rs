@@ -4,7 +4,7 @@ use futures_util::future::{Either, select};
 use openraft::type_config::TypeConfigExt;
 use pygmy_storage::{
     Error,
-    volume::{NewFile, Volume},
+    disk::{NewFile, Volume},
 };
 
 use super::Node;
@@ -113,7 +113,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let file = SnapshotFile::new(self.volume.clone(), INCOMING.to_owned(), bytes);
         let verify = {
             let file = file.clone();
-            move || pygmy_storage::snapshot::verify(&mut file.open()?)
+            move || pygmy_storage::persist::snapshot::verify(&mut file.open()?)
         };
         let header = E::offload(verify).await?;
         if state_machine::snapshot_meta(&header.raft)? != meta {
@@ -131,7 +131,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
         let discard = move || {
             drop(unfinished);
             let opened = volume.open_file(INCOMING);
-            match opened.and_then(|(mut file, _)| pygmy_storage::snapshot::read_header(&mut file)) {
+            match opened
+                .and_then(|(mut file, _)| pygmy_storage::persist::snapshot::read_header(&mut file))
+            {
                 Ok(header) if header.applied >= Some(applied) => Ok(()),
                 Err(error) if !error.is_damage() && !error.is_missing() => Err(error),
                 Ok(_) | Err(_) => remove_incoming(&*volume),

@@ -10,7 +10,7 @@ use std::{
 
 use arc_swap::ArcSwapOption;
 use openraft::{RaftMetrics, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::Node;
 use crate::{

@@ -11,10 +11,11 @@ use std::{
 use futures_util::future::BoxFuture;
 use openraft::{Config, Raft, SnapshotPolicy, type_config::TypeConfigExt};
 use pygmy_storage::{
-    level::Level,
-    snapshot,
-    store::{self, Origin},
-    volume::Volume,
+    disk::{Level, Volume},
+    persist::{
+        snapshot,
+        store::{self, Origin},
+    },
 };
 use tokio::sync::mpsc;
 

@@ -16,7 +16,7 @@ use openraft::{
     async_runtime::watch::WatchReceiver,
     type_config::{TypeConfigExt, alias::InstantOf},
 };
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::{MemberVersion, Node};
 use crate::{

@@ -17,8 +17,8 @@ use openraft::{
 };
 use pygmy_storage::{
     apply::CHUNKS_PER_ENTRY,
-    command::{Command, KeyClaim, Proposal},
-    level::Level,
+    disk::Level,
+    model::{Command, KeyClaim, Proposal},
 };
 use tokio::sync::mpsc;
 

@@ -7,13 +7,17 @@ use std::{
 };
 
 use openraft::type_config::TypeConfigExt;
-use pygmy_storage::{checkpoint::DirtyPages, history::History, query::View, state::Packed};
+use pygmy_storage::{
+    packed::{History, Packed},
+    persist::checkpoint::DirtyPages,
+    query::View,
+};
 use tokio::sync::oneshot;
 
 use super::{CHECKPOINT_THROTTLE, StateMachine, is_retried};
 use crate::{environment::Environment, types::TypeConfig};
 
-/// With this many [bytes of titles](pygmy_storage::apply_state::ApplyState::take_title_bytes) a
+/// With this many [bytes of titles](pygmy_storage::apply::ApplyState::take_title_bytes) a
 /// checkpoint starts at once, because it is written from memory. Until the previous one has ended,
 /// no further entry is applied.
 const CHECKPOINT_TITLE_BYTES: usize = 16 << 20;

@@ -4,11 +4,11 @@ use std::io;
 
 use openraft::EntryPayload;
 use pygmy_storage::{
-    apply::{self, Effects},
-    command::{Applied, Outcome, Proposal, Rejection, WrongState},
-    history::History,
-    level::Level,
-    query::OrderLocation,
+    apply,
+    disk::Level,
+    model::{Applied, Outcome, Proposal, Rejection, WrongState},
+    packed::History,
+    state::{Effects, OrderLocation},
 };
 
 use crate::{

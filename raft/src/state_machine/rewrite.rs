@@ -9,7 +9,7 @@ use std::{
 };
 
 use openraft::type_config::TypeConfigExt;
-use pygmy_storage::{history::History, state::Packed};
+use pygmy_storage::packed::{History, Packed};
 use tokio::sync::oneshot;
 
 use super::{

@@ -10,7 +10,7 @@ use std::{
 };
 
 use openraft::RaftSnapshotBuilder;
-use pygmy_storage::{history::Pin, query::View, store, volume::Volume};
+use pygmy_storage::{disk::Volume, packed::Pin, persist::store, query::View};
 
 use super::{SNAPSHOT_THROTTLE, is_retried, snapshot_meta};
 use crate::{

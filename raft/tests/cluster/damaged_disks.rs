@@ -5,12 +5,10 @@ use std::{io::ErrorKind, sync::Arc};
 
 use pygmy_raft::{member::NodeId, node::StartError, offline_backup};
 use pygmy_storage::{
-    command::{BatchOrder, CancelOrder, Command, KeyClaim, Outcome, PlaceOrders},
-    engine::Engine,
-    history::packed_chunks,
-    key::Key,
-    snapshot, store,
-    volume::{MemoryVolume, Volume, read_file, write_file},
+    disk::{Engine, Key, MemoryVolume, Volume, read_file, write_file},
+    model::{BatchOrder, CancelOrder, Command, KeyClaim, Outcome, PlaceOrders},
+    persist::{snapshot, store},
+    state::packed_chunks,
 };
 
 use super::harness::{Cluster, DEADLINE, Disk, eventually, purchase, refused};

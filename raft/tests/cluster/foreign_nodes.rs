@@ -7,7 +7,7 @@ use pygmy_raft::{
     member::ClusterId,
     network::{CallError, Refusal, Transport, http::HttpTransport},
 };
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::harness::{Cluster, DEADLINE, refused};
 

@@ -4,9 +4,9 @@ use std::{io::ErrorKind, time::Duration};
 
 use pygmy_raft::{disk_state::DiskState, member::NodeId, node::Freshness, proposal::WriteError};
 use pygmy_storage::{
-    command::{Command, Precondition, PutItem},
-    store::build_snapshot,
-    volume::Space,
+    disk::Space,
+    model::{Command, Precondition, PutItem},
+    persist::store::build_snapshot,
 };
 
 use super::harness::{Cluster, DEADLINE, eventually};

@@ -4,8 +4,8 @@ use std::{sync::Arc, time::Duration};
 
 use pygmy_raft::proposal::WriteError;
 use pygmy_storage::{
-    command::{Command, Precondition, PutItem},
-    engine::MemoryEngine,
+    disk::MemoryEngine,
+    model::{Command, Precondition, PutItem},
 };
 
 use super::harness::{Cluster, DEADLINE, ITEM, SHORT, eventually};

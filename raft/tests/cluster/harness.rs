@@ -27,16 +27,13 @@ use pygmy_raft::{
     types::alias::{Entry, Payload},
 };
 use pygmy_storage::{
-    codec,
-    command::{
-        Applied, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine, Policy, Precondition,
-        PutItem,
+    disk::{DirVolume, Level, MemoryVolume, Volume, codec},
+    model::{
+        Applied, Command, ItemId, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine, Policy,
+        Precondition, PutItem,
     },
-    ids::ItemId,
-    level::Level,
+    persist::verify,
     query::{OrderFilter, View},
-    verify,
-    volume::{DirVolume, MemoryVolume, Volume},
 };
 use tokio::{net::TcpListener, runtime::Runtime, sync::oneshot, task::JoinHandle};
 

@@ -11,9 +11,8 @@ use pygmy_raft::{
     proposal::WriteError,
 };
 use pygmy_storage::{
-    codec,
-    command::{Command, Outcome, PatchItem, PutItem},
-    level::Level,
+    disk::{Level, codec},
+    model::{Command, Outcome, PatchItem, PutItem},
 };
 
 use super::harness::{Cluster, DEADLINE, ITEM, Load, eventually, purchase, refused};

@@ -14,7 +14,7 @@ use pygmy_raft::{
     },
     node::{ClusterStatus, Freshness, StartError},
 };
-use pygmy_storage::{codec, level::Level, volume::MemoryVolume};
+use pygmy_storage::disk::{Level, MemoryVolume, codec};
 
 use super::{
     harness::{Cluster, DEADLINE, Disk, SHORT, TestNode, eventually, refused},

@@ -6,15 +6,13 @@ use std::ops::Range;
 use futures_util::future::join_all;
 use pygmy_storage::{
     apply::{BATCH_REFUSALS_MAX, CHUNKS_PER_ENTRY},
-    command::{
+    disk::{Key, Level},
+    model::{
         BatchOrder, BatchResult, ChangeOrder, Command, KeyClaim, OrderChange, Outcome, PastLine,
         PastOrder, PlaceOrders, Policy, RefundAmounts, Rejection,
     },
-    history::packed_chunks,
-    key::Key,
-    level::Level,
-    sequence::CHUNK_ROWS,
-    state::RECENT_ORDERS,
+    packed::CHUNK_ROWS,
+    state::{RECENT_ORDERS, packed_chunks},
 };
 
 use super::{

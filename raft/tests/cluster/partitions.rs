@@ -13,7 +13,7 @@ use pygmy_raft::{
     node::{Freshness, ReadError},
     proposal::WriteError,
 };
-use pygmy_storage::command::Outcome;
+use pygmy_storage::model::Outcome;
 use tokio::net::TcpListener;
 
 use super::harness::{Cluster, DEADLINE, Load, SHORT, eventually, orders_by_reference, refused};

@@ -4,10 +4,9 @@ use std::{io::ErrorKind, sync::Arc, time::Duration};
 
 use pygmy_raft::{member::NodeId, proposal::WriteError};
 use pygmy_storage::{
-    command::{Command, Outcome, PlaceOrder, PlaceOrderLine, PutItem},
-    level::Level,
-    store::newest_snapshot,
-    volume::{MemoryVolume, Space, Volume},
+    disk::{Level, MemoryVolume, Space, Volume},
+    model::{Command, Outcome, PlaceOrder, PlaceOrderLine, PutItem},
+    persist::store::newest_snapshot,
 };
 
 use super::{

@@ -3,9 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use pygmy_raft::{node::Freshness, proposal::WriteError};
-use pygmy_storage::{
-    command::{Command, KeyClaim, Outcome, PlaceOrderLine, Policy, Rejection, Reserve},
-    reservations::ReservationStatus,
+use pygmy_storage::model::{
+    Command, KeyClaim, Outcome, PlaceOrderLine, Policy, Rejection, ReservationStatus, Reserve,
 };
 
 use super::harness::{

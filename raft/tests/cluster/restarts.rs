@@ -2,10 +2,7 @@
 
 use std::sync::Arc;
 
-use pygmy_storage::{
-    changes::{ChangeKind, Changes},
-    command::Outcome,
-};
+use pygmy_storage::model::{ChangeKind, Changes, Outcome};
 
 use super::harness::{Cluster, DEADLINE, Disk, Load, eventually};
 

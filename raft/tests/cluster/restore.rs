@@ -19,17 +19,16 @@ use pygmy_raft::{
 };
 use pygmy_storage::{
     Error, Result,
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    command::{Command, KeyClaim, Outcome, Policy, Proposal, PutItem, Reserve},
-    engine::Engine,
-    history::History,
-    ids::LogTimeMs,
+    apply::{ApplyState, apply},
+    disk::{Engine, MemoryVolume, NewFile, Scratch, Volume},
+    model::{
+        Command, KeyClaim, LogTimeMs, Outcome, Policy, Proposal, PutItem, ReservationStatus,
+        Reserve,
+    },
+    packed::History,
+    persist::{snapshot, store::StateStore},
     query::View,
-    reservations::ReservationStatus,
-    snapshot,
-    store::StateStore,
-    volume::{MemoryVolume, NewFile, Scratch, Volume},
+    state::Effects,
 };
 
 use super::harness::{Cluster, DEADLINE, Disk, ITEM, Load, eventually, purchase, refused};

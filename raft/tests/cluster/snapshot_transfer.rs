@@ -8,7 +8,7 @@ use pygmy_raft::{
         wire::{PeerRequest, SnapshotChunk},
     },
 };
-use pygmy_storage::{codec, level::Level};
+use pygmy_storage::disk::{Level, codec};
 
 use super::harness::{Cluster, Disk, eventually};
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
 use pygmy_raft::node::{Freshness, ReadError};
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use super::{
     harness::{Cluster, DEADLINE, SHORT, eventually},

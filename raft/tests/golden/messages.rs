@@ -24,9 +24,8 @@ use pygmy_raft::{
     types::alias::SnapshotMeta,
 };
 use pygmy_storage::{
-    codec::{self, Record},
-    command::{Applied, Command, KeyClaim, KeyHash, Outcome},
-    level::Level,
+    disk::{Level, Record, codec},
+    model::{Applied, Command, KeyClaim, KeyHash, Outcome},
 };
 use serde::{Serialize, de::DeserializeOwned};
 

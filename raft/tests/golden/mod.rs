@@ -7,7 +7,7 @@ mod stored;
 
 use std::{fs, path::Path};
 
-use pygmy_storage::codec::Record;
+use pygmy_storage::disk::Record;
 
 /// A line of a golden file: a name, the level of the form, and the bytes.
 fn line(name: &str, record: &Record) -> String {

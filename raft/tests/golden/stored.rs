@@ -14,13 +14,7 @@ use pygmy_raft::{
     read_view::{decode_raft, encode_raft},
     types::{TypeConfig, alias::StoredMembership},
 };
-use pygmy_storage::{
-    blob,
-    codec::{self, Record},
-    engine::MemoryEngine,
-    key::Key,
-    level::Level,
-};
+use pygmy_storage::disk::{Key, Level, MemoryEngine, Record, blob, codec};
 
 use super::{
     expect_golden, line,

@@ -10,12 +10,9 @@ use pygmy_raft::{
     node::Freshness,
     proposal::{Reply, WriteError},
 };
-use pygmy_storage::{
-    catalog::StockReason,
-    command::{
-        ChangeStock, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine, Precondition, PutItem,
-        StockChange,
-    },
+use pygmy_storage::model::{
+    ChangeStock, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrderLine, Precondition, PutItem,
+    StockChange, StockReason,
 };
 
 use crate::{

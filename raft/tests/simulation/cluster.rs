@@ -17,9 +17,8 @@ use pygmy_raft::{
     state_machine::CheckpointPolicy,
 };
 use pygmy_storage::{
-    command::Policy,
-    level::Level,
-    volume::{self, MemoryVolume},
+    disk::{self, Level, MemoryVolume},
+    model::Policy,
 };
 use tokio::sync::oneshot;
 
@@ -219,10 +218,10 @@ impl SimCluster {
             volume.power_cut(kept);
         }
         if self.fault == Fault::ForgottenDisk
-            && let Ok(Some(identity)) = volume::read_file(&*volume, "identity")
+            && let Ok(Some(identity)) = disk::read_file(&*volume, "identity")
         {
             *volume = MemoryVolume::new();
-            volume::write_file(&*volume, "identity", &identity).expect("memory cannot fail");
+            disk::write_file(&*volume, "identity", &identity).expect("memory cannot fail");
         }
     }
 

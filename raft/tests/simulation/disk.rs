@@ -12,9 +12,7 @@ use std::{
 
 use pygmy_storage::{
     Error, Result,
-    engine::{Batch, Engine, Scan},
-    key::KEY_BYTES,
-    volume::{MemoryVolume, NewFile, Scratch, Space, Volume},
+    disk::{Batch, Engine, KEY_BYTES, MemoryVolume, NewFile, Scan, Scratch, Space, Volume},
 };
 
 use crate::trace::lock;

@@ -9,7 +9,7 @@ use pygmy_raft::{
     member_change::{Action, Control},
     node::Freshness,
 };
-use pygmy_storage::command::Command;
+use pygmy_storage::model::Command;
 
 use crate::{
     cluster::{End, SimCluster},

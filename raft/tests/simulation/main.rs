@@ -31,7 +31,7 @@ use std::{
 
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::{node::Freshness, proposal::WriteError};
-use pygmy_storage::{command::Command, level::Level, query::View};
+use pygmy_storage::{disk::Level, model::Command, query::View};
 
 use crate::{
     clients::Ledger,

@@ -4,7 +4,10 @@ use std::{sync::Arc, time::Duration};
 
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::member_change::{Action, Control};
-use pygmy_storage::{store, volume, volume::Volume};
+use pygmy_storage::{
+    disk::{self, Volume},
+    persist::store,
+};
 
 use crate::{
     cluster::{End, SimCluster},
@@ -168,7 +171,7 @@ impl Nemesis {
             return None;
         }
         trace.count("snapshots damaged");
-        let mut bytes = volume::read_file(&volume, &name).unwrap().unwrap();
+        let mut bytes = disk::read_file(&volume, &name).unwrap().unwrap();
         let at = chance.index(if chance.percent(30) { 40 } else { bytes.len() });
         bytes[at] ^= 1;
         match chance.percent(20) {

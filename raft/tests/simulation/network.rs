@@ -19,8 +19,8 @@ use pygmy_raft::{
     node::Node,
 };
 use pygmy_storage::{
-    codec,
-    command::{Command, Proposal},
+    disk::codec,
+    model::{Command, Proposal},
 };
 use tokio::sync::oneshot;
 

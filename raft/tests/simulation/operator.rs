@@ -13,11 +13,9 @@ use pygmy_raft::{
     network::wire::{PeerRequest, PeerResponse},
 };
 use pygmy_storage::{
-    codec,
-    command::Command,
-    level::Level,
-    store,
-    volume::{MemoryVolume, Volume},
+    disk::{Level, MemoryVolume, Volume, codec},
+    model::Command,
+    persist::store,
 };
 
 use crate::{

@@ -14,12 +14,11 @@ use pygmy_raft::{
     node::Node,
 };
 use pygmy_storage::{
-    codec,
-    command::{Outcome, Rejection},
-    ids::{ItemId, OrderId},
-    orders::Order,
+    disk::codec,
+    model::{ItemId, Order, OrderId, Outcome, Rejection},
+    persist::verify,
     query::{OrderFilter, View},
-    verify::{self, Check},
+    state::Check,
 };
 
 use crate::{

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use pygmy_raft::node::Timing;
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 
 use crate::{Fault, runtime::Chance};
 

@@ -14,17 +14,12 @@ use std::{
 
 use openraft_rt::AsyncRuntime;
 use pygmy_storage::{
-    catalog::StockReason,
-    command::{
-        ChangeOrder, ChangeStock, Command, KeyClaim, LineName, OrderChange, Outcome, PlaceOrder,
-        PlaceOrderLine, Precondition, PutItem, RefundAmounts, ReservationChange, Reserve,
-        StockChange,
+    Result,
+    model::{
+        ChangeOrder, ChangeStock, Command, EntryKind, ItemId, KeyClaim, LineName, LogIndex, Order,
+        OrderChange, OrderId, Outcome, PlaceOrder, PlaceOrderLine, Precondition, PutItem,
+        RefundAmounts, ReservationChange, Reserve, StockChange, StockPolicy, StockReason,
     },
-    error::Result,
-    fulfillment::StockPolicy,
-    ids::{ItemId, LogIndex, OrderId},
-    journal::EntryKind,
-    orders::Order,
     query::{OrderFilter, View},
 };
 

@@ -3,7 +3,7 @@
 use std::sync::{Arc, atomic::AtomicBool};
 
 use pygmy_raft::member::{Member, Role};
-use pygmy_storage::volume::MemoryVolume;
+use pygmy_storage::disk::MemoryVolume;
 
 use crate::{
     disk::{Condition, Disk},

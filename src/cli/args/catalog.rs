@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, builder::BoolishValueParser, value_parser};
-use pygmy_storage::search::Sort;
+use pygmy_storage::query::search::Sort;
 use pygmy_table::{DecimalMark, OptionalFields};
 
 use super::{

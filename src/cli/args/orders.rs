@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, value_parser};
-use pygmy_storage::{orders::OrderStatus, reservations::ReservationStatus};
+use pygmy_storage::model::{OrderStatus, ReservationStatus};
 
 use super::{
     Page, Reading, Writing,

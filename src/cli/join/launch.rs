@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use pygmy_storage::volume::DirVolume;
+use pygmy_storage::disk::DirVolume;
 use tokio::process::Command;
 
 use super::{

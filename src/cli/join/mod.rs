@@ -23,7 +23,7 @@ use pygmy_raft::{
     member::{Member, Role},
     network::{CallError, Refusal, http::HttpTransport, inquiry::Inquiry, wire::LeaderStatus},
 };
-use pygmy_storage::volume::DirVolume;
+use pygmy_storage::disk::DirVolume;
 use tokio::task::JoinSet;
 
 use self::{

@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, fs};
 
-use pygmy_storage::volume::DirVolume;
+use pygmy_storage::disk::DirVolume;
 use toml::de::{DeTable, DeValue};
 
 use super::{

@@ -8,7 +8,7 @@ mod profile;
 use std::{fs, time::Duration};
 
 use futures_util::future::join_all;
-use pygmy_storage::volume::DirVolume;
+use pygmy_storage::disk::DirVolume;
 use rustix::process::Signal;
 
 use self::{

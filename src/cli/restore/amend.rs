@@ -9,11 +9,9 @@ use pygmy_rest::{
     registry::{self, Record},
 };
 use pygmy_storage::{
-    carry_over::CarryOver,
-    command::{Command, Outcome},
-    order_numbers::SKIPPED_NUMBER_MAX,
-    registry::{REGISTRY, Registry, RegistryChange},
-    tokens::TokenChange,
+    disk::level::REGISTRY,
+    model::{Command, Outcome, Registry, RegistryChange, SKIPPED_NUMBER_MAX, TokenChange},
+    persist::CarryOver,
 };
 use serde::Serialize;
 

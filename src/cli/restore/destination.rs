@@ -11,8 +11,8 @@ use anyhow::Context;
 use pygmy_raft::restore::{Phase, RestoreError, Restored, check_empty};
 use pygmy_storage::{
     Error,
-    ids::LogTimeMs,
-    volume::{DirVolume, Volume},
+    disk::{DirVolume, Volume},
+    model::LogTimeMs,
 };
 
 use crate::{

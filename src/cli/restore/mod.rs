@@ -24,9 +24,9 @@ use pygmy_raft::{
 };
 use pygmy_rest::time;
 use pygmy_storage::{
-    ids::LogTimeMs,
-    snapshot::{self, Contents},
-    volume::DirVolume,
+    disk::DirVolume,
+    model::LogTimeMs,
+    persist::snapshot::{self, Contents},
 };
 
 use self::{

@@ -5,7 +5,7 @@ use pygmy_raft::{
     restore::{AHEAD_MS, Restored},
 };
 use pygmy_rest::{cluster_settings::ClusterSettings, registry, time};
-use pygmy_storage::{ids::LogTimeMs, snapshot::Contents};
+use pygmy_storage::{model::LogTimeMs, persist::snapshot::Contents};
 use serde::Serialize;
 
 use super::{Job, amend::Repeated};

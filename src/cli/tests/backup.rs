@@ -10,16 +10,13 @@ use pygmy_raft::{
 use pygmy_rest::time;
 use pygmy_storage::{
     Error,
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    command::{Command, PlaceOrder, PlaceOrderLine, Policy, Precondition, Proposal, PutItem},
-    history::History,
+    apply::{ApplyState, apply},
+    disk::{DirVolume, MemoryVolume, Volume},
+    model::{Command, PlaceOrder, PlaceOrderLine, Policy, Precondition, Proposal, PutItem},
+    packed::History,
+    persist::{snapshot, store::StateStore, verify},
     query::View,
-    snapshot,
-    state::State,
-    store::StateStore,
-    verify,
-    volume::{DirVolume, MemoryVolume, Volume},
+    state::{Effects, State},
 };
 
 use super::*;
@@ -228,7 +225,7 @@ async fn restore_refusals_name_next_step() {
         assert!(ran.error.contains(word), "{}", ran.error);
     }
     fs::remove_file(data.join("notes.txt")).unwrap();
-    let _running = pygmy_storage::volume::DirVolume::open(&data, 8 << 20).unwrap();
+    let _running = pygmy_storage::disk::DirVolume::open(&data, 8 << 20).unwrap();
     let ran = restore(&data, &file).await;
     assert_eq!(ran.exit, Exit::No);
     assert!(ran.error.contains("in use by another process"), "{}", ran.error);

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::{
-    changes::{Change, ChangeKind, ChangePage, Changes},
-    ids::LogIndex,
+    model::{Change, ChangeKind, ChangePage, Changes, LogIndex},
     query::View,
 };
 

@@ -26,7 +26,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use pygmy_client::api::PAGE_LIMIT_MAX;
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::ids::LogIndex;
+use pygmy_storage::model::LogIndex;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, watch},
     time::{Instant, sleep, sleep_until},

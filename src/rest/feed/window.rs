@@ -3,7 +3,7 @@
 use std::{collections::VecDeque, sync::Arc};
 
 use bytes::Bytes;
-use pygmy_storage::ids::LogIndex;
+use pygmy_storage::model::LogIndex;
 
 use super::gzip::Checksum;
 

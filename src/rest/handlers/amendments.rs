@@ -15,9 +15,8 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    command::{ChangeOrder, Command, OrderChange, Outcome, RefundAmounts},
-    ids::OrderId,
-    level::STOCK_AND_MONEY,
+    disk::level::STOCK_AND_MONEY,
+    model::{ChangeOrder, Command, OrderChange, OrderId, Outcome, RefundAmounts},
     query::View,
 };
 

@@ -16,13 +16,9 @@ use pygmy_http::{
     request_headers::{idempotency_key, is_idempotency_key, write_key},
 };
 use pygmy_raft::proposal::Reply;
-use pygmy_storage::{
-    command::{
-        BatchOrder, BatchOutcome, BatchResult, Command, KeyClaim, Outcome, PlaceOrder, PlaceOrders,
-        Rejection,
-    },
-    full_order::FullOrder,
-    orders::Order,
+use pygmy_storage::model::{
+    BatchOrder, BatchOutcome, BatchResult, Command, FullOrder, KeyClaim, Order, Outcome,
+    PlaceOrder, PlaceOrders, Rejection,
 };
 use tokio::sync::OwnedSemaphorePermit;
 

@@ -16,7 +16,7 @@ use pygmy_http::{
     event_stream::{self, CONTENT_TYPE_EVENTS, LAST_EVENT_ID},
     problem::ApiError,
 };
-use pygmy_storage::{changes::ChangeKind, ids::LogIndex};
+use pygmy_storage::model::{ChangeKind, LogIndex};
 
 use crate::{
     extract::Params,

@@ -9,7 +9,7 @@ use pygmy_http::{
     request_headers::idempotency_key,
 };
 use pygmy_raft::node::{ClusterStatus, RaiseError};
-use pygmy_storage::{level::Level, verify};
+use pygmy_storage::{disk::Level, persist::verify};
 
 use crate::{
     backup_record::BackupRecord,
@@ -179,7 +179,7 @@ pub(super) async fn verify(
 fn verification(
     api: &Api,
     reply: &ReadReply,
-    checks: Vec<verify::Check>,
+    checks: Vec<pygmy_storage::state::Check>,
 ) -> api::VerificationReport {
     let state = &reply.view.state;
     debug_assert!(state.hash_ring().count() <= PAGE_LIMIT_MAX);

@@ -11,10 +11,9 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    command::{Command, Outcome},
-    level::Level,
+    disk::Level,
+    model::{Command, Outcome, RegistryChange},
     query::View,
-    registry::RegistryChange,
 };
 
 use crate::{

@@ -8,9 +8,7 @@ use pygmy_client::api::{self, REFERENCE_BYTES_MAX, WriteOutcome};
 use pygmy_http::{endpoints::paths, problem::ApiError, request_headers::idempotency_key};
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    command::{Command, Erase, Outcome},
-    erasure::PersonalFields,
-    ids::OrderId,
+    model::{Command, Erase, OrderId, Outcome, PersonalFields},
     query::View,
 };
 

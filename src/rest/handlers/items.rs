@@ -14,7 +14,7 @@ use pygmy_http::{
 };
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    command::{Command, DeleteItem, Outcome},
+    model::{Command, DeleteItem, Outcome},
     query::View,
 };
 

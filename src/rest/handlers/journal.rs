@@ -8,9 +8,11 @@ use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::{
-    ids::LogTimeMs,
-    journal::{Entry, EntryKind, ImportedPosition, JournalReader, Position},
-    query::View,
+    model::{EntryKind, LogTimeMs},
+    query::{
+        View,
+        journal::{Entry, ImportedPosition, JournalReader, Position},
+    },
 };
 
 use crate::{blocking::read_blocking, extract::Params, node_api::Api, openapi, render};

@@ -17,9 +17,7 @@ use pygmy_http::{
 };
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    catalog::Item,
-    command::{Command, Outcome, PlaceOrder, PlaceOrderLine, Rejection},
-    currency::Currency,
+    model::{Command, Currency, Item, Outcome, PlaceOrder, PlaceOrderLine, Rejection},
     query::View,
 };
 use pygmy_table::amount;

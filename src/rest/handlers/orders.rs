@@ -14,14 +14,10 @@ use pygmy_http::{
 };
 use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
-    command::{Command, Outcome, PlaceOrder, PlaceOrderLine},
-    fulfillment::Fulfillment,
-    full_order::FullOrder,
-    ids::OrderId,
-    order_listing::OrderListing,
-    orders::OrderStatus,
-    query::OrderFilter,
-    search::fold,
+    model::{
+        Command, Fulfillment, FullOrder, OrderId, OrderStatus, Outcome, PlaceOrder, PlaceOrderLine,
+    },
+    query::{OrderFilter, OrderListing, search::fold},
 };
 
 use crate::{

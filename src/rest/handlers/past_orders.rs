@@ -19,14 +19,11 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    charges::OrderCharge,
-    command::{
-        Command, ImportedSums, OrdersImported, Outcome, PastChange, PastLine, PastOrder, Proposal,
-        RefundAmounts,
+    disk::Level,
+    model::{
+        Command, Currency, ImportedSums, LogTimeMs, OrderCharge, OrdersImported, Outcome,
+        PastChange, PastLine, PastOrder, Proposal, RefundAmounts,
     },
-    currency::Currency,
-    ids::LogTimeMs,
-    level::Level,
 };
 
 use super::orders::check_customer_and_reference;

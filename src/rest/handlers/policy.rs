@@ -5,8 +5,7 @@ use http::{HeaderMap, StatusCode, header::ETAG};
 use pygmy_client::api::{self, Consistency, policy_range as range};
 use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::{
-    command::{self, Command, Outcome, Precondition},
-    currency::Currency,
+    model::{self, Command, Currency, Outcome, Precondition},
     query::View,
 };
 
@@ -274,7 +273,7 @@ pub(super) async fn set_maintenance(
     })
 }
 
-fn from_policy(policy: &command::Policy) -> api::Policy {
+fn from_policy(policy: &model::Policy) -> api::Policy {
     api::Policy {
         key_retention_hours: policy.key_retention_ms / MS_IN_HOUR,
         key_limit: policy.key_limit,
@@ -289,8 +288,8 @@ fn from_policy(policy: &command::Policy) -> api::Policy {
 }
 
 /// Converts settings that [`check`] has accepted.
-fn to_policy(settings: &api::Policy) -> command::Policy {
-    command::Policy {
+fn to_policy(settings: &api::Policy) -> model::Policy {
+    model::Policy {
         key_retention_ms: settings.key_retention_hours * MS_IN_HOUR,
         key_limit: settings.key_limit,
         restock_quantity: settings.restock_quantity,

@@ -5,7 +5,7 @@ use http::{HeaderMap, StatusCode};
 use pygmy_client::api::{self, Consistency};
 use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_raft::node::MemberPurge;
-use pygmy_storage::command::{Command, Outcome};
+use pygmy_storage::model::{Command, Outcome};
 
 use crate::{
     errors,

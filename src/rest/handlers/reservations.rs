@@ -11,13 +11,11 @@ use pygmy_http::{
 };
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
-    command::{
-        Command, ConfirmCharged, Outcome, Rejection, ReplaceLines, ReservationChange, Reserve,
+    model::{
+        Command, ConfirmCharged, FullOrder, Outcome, Rejection, ReplaceLines, ReservationChange,
+        ReservationId, ReservationStatus, Reserve,
     },
-    full_order::FullOrder,
-    ids::ReservationId,
     query::View,
-    reservations::ReservationStatus,
 };
 
 use super::orders;

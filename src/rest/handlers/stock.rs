@@ -10,9 +10,7 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_storage::{
-    catalog::StockReason,
-    command::{ChangeStock, Command, Outcome, Precondition, StockChange},
-    fulfillment::StockPolicy,
+    model::{ChangeStock, Command, Outcome, Precondition, StockChange, StockPolicy, StockReason},
     query::View,
 };
 

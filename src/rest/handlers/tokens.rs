@@ -11,9 +11,8 @@ use pygmy_http::{
     problem::{self, ApiError, Code},
 };
 use pygmy_storage::{
-    command::{Command, Outcome},
-    registry::REGISTRY,
-    tokens::{TokenChange, TokenHash},
+    disk::level::REGISTRY,
+    model::{Command, Outcome, TokenChange, TokenHash},
 };
 
 use crate::{

@@ -4,7 +4,10 @@ use pygmy_client::api::{
     AMOUNT_MAX, Consistency, IDEMPOTENCY_KEY_BYTES_MAX, IMPORT_MAP_BYTES_MAX, PAGE_LIMIT_DEFAULT,
     PAGE_LIMIT_MAX,
 };
-use pygmy_storage::{orders::OrderStatus, reservations::ReservationStatus, search};
+use pygmy_storage::{
+    model::{OrderStatus, ReservationStatus},
+    query::search,
+};
 use pygmy_table::DecimalMark;
 use serde_json::{Value, json};
 use utoipa::{

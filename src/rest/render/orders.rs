@@ -3,14 +3,8 @@
 use std::collections::BTreeMap;
 
 use pygmy_client::api;
-use pygmy_storage::{
-    amendments::Return,
-    charges::Charged,
-    fulfillment::Shipment,
-    full_order::FullOrder,
-    journal::EntryKind,
-    orders::{Order, OrderLine, OrderStatus},
-    reservations::Reservation,
+use pygmy_storage::model::{
+    Charged, EntryKind, FullOrder, Order, OrderLine, OrderStatus, Reservation, Return, Shipment,
 };
 
 use super::{currency_decimals, metadata_bytes, time};

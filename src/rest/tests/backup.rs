@@ -2,7 +2,7 @@
 
 use http_body_util::BodyExt;
 use pygmy_http::problem::Code;
-use pygmy_storage::snapshot;
+use pygmy_storage::persist::snapshot;
 
 use crate::{
     fixtures::store::{Store, TIMEOUT, buy, request},

@@ -257,7 +257,7 @@ async fn batch_size_limit_is_configurable() {
 #[tokio::test]
 async fn batch_without_leader_fails_as_a_whole() {
     let store = Store::without_cluster(
-        std::sync::Arc::new(pygmy_storage::volume::MemoryVolume::new()),
+        std::sync::Arc::new(pygmy_storage::disk::MemoryVolume::new()),
         settings(),
     )
     .await;

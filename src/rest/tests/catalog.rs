@@ -5,7 +5,7 @@ use pygmy_client::api::{
     METADATA_ENTRIES_MAX, METADATA_KEY_BYTES_MAX, METADATA_VALUE_BYTES_MAX, WriteOutcome,
 };
 use pygmy_http::problem::Code;
-use pygmy_storage::command::{Command, PlaceOrderLine, Reserve};
+use pygmy_storage::model::{Command, PlaceOrderLine, Reserve};
 use serde_json::{Value, json};
 
 use crate::fixtures::store::{Store, TIMEOUT, TestRequest, buy, get, post, put, request};

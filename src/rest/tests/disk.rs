@@ -8,9 +8,7 @@ use std::{
 
 use pygmy_storage::{
     Result,
-    engine::{Batch, Engine, Scan},
-    key::KEY_BYTES,
-    volume::{MemoryVolume, NewFile, Scratch, Volume},
+    disk::{Batch, Engine, KEY_BYTES, MemoryVolume, NewFile, Scan, Scratch, Volume},
 };
 
 /// A volume in memory. While it is paused, every sync waits.

@@ -10,7 +10,7 @@ use pygmy_http::{
     problem::Code,
     serve::{Limits, serve},
 };
-use pygmy_storage::command::Command;
+use pygmy_storage::model::Command;
 use serde_json::{Value, json};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},

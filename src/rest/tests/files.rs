@@ -349,7 +349,7 @@ async fn export_has_every_field_of_items() {
         let file = || import("", kind, export.body.clone());
         assert_eq!(counts(&store.send(file()).await), [4, 0, 0, 4, 0], "{query}");
         let empty = Store::start_empty(
-            std::sync::Arc::new(pygmy_storage::volume::MemoryVolume::new()),
+            std::sync::Arc::new(pygmy_storage::disk::MemoryVolume::new()),
             settings(),
         );
         let empty = empty.await;
@@ -406,7 +406,7 @@ async fn import_of_an_export_changes_nothing() {
         assert_eq!(newest(&store).await, before, "{format}: no item has changed");
         // An empty store gets all items.
         let empty = Store::start_empty(
-            std::sync::Arc::new(pygmy_storage::volume::MemoryVolume::new()),
+            std::sync::Arc::new(pygmy_storage::disk::MemoryVolume::new()),
             settings(),
         );
         let empty = empty.await;

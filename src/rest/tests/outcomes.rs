@@ -13,7 +13,7 @@ use pygmy_http::{
     rate_limit::{self, RateLimit},
 };
 use pygmy_raft::production;
-use pygmy_storage::volume::{MemoryVolume, Space};
+use pygmy_storage::disk::{MemoryVolume, Space};
 use serde_json::{Value, json};
 
 use super::disk::PausableVolume;

@@ -2,7 +2,7 @@
 
 use pygmy_client::api::{LINES_MAX, WriteOutcome};
 use pygmy_http::problem::Code;
-use pygmy_storage::level::Level;
+use pygmy_storage::disk::Level;
 use serde_json::{Value, json};
 
 use crate::fixtures::store::{Store, TestRequest, buy, post, put, request};

@@ -264,7 +264,7 @@ async fn draft_of_other_shop_is_not_sold() {
 
 #[tokio::test]
 async fn published_products_need_no_switches() {
-    let store = Store::start_at(pygmy_storage::level::Level::new(7)).await;
+    let store = Store::start_at(pygmy_storage::disk::Level::new(7)).await;
     let file = "Handle,Title,Type,Variant Price,Status\nc,Coat,A,1,active\n";
     assert_eq!(report(&store.send(import("", file)).await)["created"], 1);
     let draft = store.send(import("", file.replace("active", "draft"))).await;
@@ -284,7 +284,7 @@ async fn dry_run_shows_rows_as_stored() {
 #[tokio::test]
 async fn export_for_spreadsheet_has_amounts_and_no_formulas() {
     let store = Store::start_empty(
-        std::sync::Arc::new(pygmy_storage::volume::MemoryVolume::new()),
+        std::sync::Arc::new(pygmy_storage::disk::MemoryVolume::new()),
         crate::fixtures::store::settings(),
     )
     .await;

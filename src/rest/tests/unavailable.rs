@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use pygmy_client::api::{WriteOutcome, header};
 use pygmy_http::problem::Code;
 use pygmy_raft::production;
-use pygmy_storage::volume::MemoryVolume;
+use pygmy_storage::disk::MemoryVolume;
 
 use super::disk::PausableVolume;
 use crate::fixtures::store::{Store, TIMEOUT, TestRequest, buy, get, request, settings};

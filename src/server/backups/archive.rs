@@ -18,7 +18,7 @@ use pygmy_raft::{
     production::Node,
 };
 use pygmy_rest::{cluster_settings::ClusterSettings, registry, time};
-use pygmy_storage::ids::LogIndex;
+use pygmy_storage::model::LogIndex;
 use tokio::{
     sync::watch,
     task::spawn_blocking,

@@ -8,7 +8,7 @@ use std::{
 
 use bytes::{Buf, Bytes};
 use pygmy_raft::production::Node;
-use pygmy_storage::{query::View, snapshot};
+use pygmy_storage::{persist::snapshot, query::View};
 use tokio::{sync::mpsc, task::spawn_blocking};
 
 use crate::backup::{

@@ -8,7 +8,7 @@ use pygmy_rest::{
     backup_record::{BackupRecord, Writer},
     cluster_settings, registry,
 };
-use pygmy_storage::registry::REGISTRY;
+use pygmy_storage::disk::level::REGISTRY;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -25,7 +25,7 @@ use pygmy_rest::{
     machines::{Kind, Machine, Machines, SealedSecrets, hash_of, id_of, now_ms},
     registry,
 };
-use pygmy_storage::tokens::TokenHash;
+use pygmy_storage::model::TokenHash;
 use rustls::pki_types::ServerName;
 
 use super::{WRITE_TIMEOUT, create_token, member::addresses, with_files};

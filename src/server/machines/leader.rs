@@ -16,7 +16,7 @@ use pygmy_rest::{
     machines::{Kind, Machine, Machines, ROTATION_EPOCHS, now_ms},
     registry,
 };
-use pygmy_storage::{registry::REGISTRY, tokens::TokenChange};
+use pygmy_storage::{disk::level::REGISTRY, model::TokenChange};
 use tokio::time::Instant;
 
 use super::{WRITE_TIMEOUT, change_token, failure};

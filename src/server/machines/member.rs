@@ -9,7 +9,7 @@ use pygmy_rest::{
     machines::{Kind, Machine, Machines, SealedSecrets},
     registry,
 };
-use pygmy_storage::tokens::TokenHash;
+use pygmy_storage::model::TokenHash;
 use tokio::time::{Instant, sleep};
 
 use super::{

@@ -15,10 +15,7 @@ use pygmy_raft::{
     production::Node,
 };
 use pygmy_rest::machines::Machine;
-use pygmy_storage::{
-    command::{Command, Outcome, Rejection},
-    tokens::{TokenChange, TokenRefusal},
-};
+use pygmy_storage::model::{Command, Outcome, Rejection, TokenChange, TokenRefusal};
 
 pub(crate) use self::member::Removed;
 pub(super) use self::{

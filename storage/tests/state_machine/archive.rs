@@ -3,22 +3,15 @@
 use std::sync::Arc;
 
 use pygmy_storage::{
-    apply::{Effects, try_apply},
-    blob, codec,
-    command::{
-        AmendOrder, ChangeOrder, Command, KeyClaim, LineName, OrderChange, Outcome, PlaceOrder,
-        RefundAmounts, Rejection, ReturnUnits,
+    apply::try_apply,
+    disk::{Batch, Key, Level, MemoryVolume, Volume, blob, codec},
+    model::{
+        AmendOrder, ChangeOrder, Command, EntryKind, KeyClaim, LineName, OrderChange, Outcome,
+        PersonalFields, PlaceOrder, RefundAmounts, Rejection, ReturnUnits, Sold,
     },
-    engine::Batch,
-    erasure::PersonalFields,
-    journal::EntryKind,
-    key::Key,
-    level::Level,
-    order_listing::OrderListing,
-    query::{OrderFilter, View},
-    refunds::Sold,
-    store,
-    volume::{MemoryVolume, Volume},
+    persist::store,
+    query::{OrderFilter, OrderListing, View},
+    state::Effects,
 };
 
 use super::{Machine, at, cancel, hex, journal, keyed, order, plain_order, put, stock_policy};

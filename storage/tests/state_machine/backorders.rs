@@ -1,12 +1,11 @@
 //! Items that may be sold beyond their stock.
 
 use pygmy_storage::{
-    catalog::StockReason,
-    command::{
+    disk::Level,
+    model::{
         ChangeStock, Command, DeleteItem, Outcome, PatchItem, Precondition, PutItem, Rejection,
-        StockChange, WrongState,
+        StockChange, StockReason, WrongState,
     },
-    level::Level,
 };
 
 use super::{Machine, at, batch, batch_outcome, cancel, order, put, reserve, stock_policy};

@@ -1,9 +1,12 @@
 //! Batches of orders, atomic and not atomic.
 
 use pygmy_storage::{
-    apply::{BATCH_REFUSALS_MAX, Effects, apply},
-    changes::ChangeKind,
-    command::{Applied, BatchRefusal, BatchResult, Command, Outcome, Policy, Proposal, Rejection},
+    apply::{BATCH_REFUSALS_MAX, apply},
+    model::{
+        Applied, BatchRefusal, BatchResult, ChangeKind, Command, Outcome, Policy, Proposal,
+        Rejection,
+    },
+    state::Effects,
 };
 
 use super::{Machine, batch, batch_outcome, keyed, order, put};

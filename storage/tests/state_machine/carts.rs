@@ -1,8 +1,7 @@
 //! Replacing the lines of a reservation.
 
-use pygmy_storage::{
-    command::{PatchItem, RefusedLine, Rejection, ReplaceLines, WrongState},
-    reservations::{Reservation, ReservationStatus},
+use pygmy_storage::model::{
+    PatchItem, RefusedLine, Rejection, ReplaceLines, Reservation, ReservationStatus, WrongState,
 };
 
 use super::*;

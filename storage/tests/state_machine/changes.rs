@@ -2,9 +2,11 @@
 
 use pygmy_storage::{
     Error,
-    changes::{Change, ChangeAction, ChangeKind, ChangePage, Changes},
-    command::{Command, DeleteItem, Policy, Precondition},
-    store,
+    model::{
+        Change, ChangeAction, ChangeKind, ChangePage, Changes, Command, DeleteItem, Policy,
+        Precondition,
+    },
+    persist::store,
 };
 
 use super::{Machine, batch, cancel, order, put, reserve};
@@ -152,13 +154,13 @@ fn pruned_changes_are_reported_with_oldest_index() {
     m.checkpoint();
     assert_eq!(old.changes(1, 10).unwrap(), page_of_old_view);
     let mut bytes = Vec::new();
-    pygmy_storage::snapshot::export(&old, &mut bytes).unwrap();
+    pygmy_storage::persist::snapshot::export(&old, &mut bytes).unwrap();
     drop(pin);
     m.checkpoint();
     let Changes::Gone { oldest } = old.changes(1, 10).unwrap() else { panic!("not pruned") };
     assert!(matches!(old.changes(oldest, 10).unwrap(), Changes::Page(_) | Changes::Gone { .. }));
     assert!(matches!(old.pin(), Err(Error::Gone { .. })));
-    let export = pygmy_storage::snapshot::export(&old, &mut bytes);
+    let export = pygmy_storage::persist::snapshot::export(&old, &mut bytes);
     assert!(matches!(export, Err(Error::Gone { .. })), "{export:?}");
     m.assert_consistent();
 

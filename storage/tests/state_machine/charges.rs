@@ -1,14 +1,9 @@
 //! Orders with amounts that the shop gives, and the currency.
 
-use pygmy_storage::{
-    charges::{Charges, LineCharge, OrderCharge},
-    command::{
-        BatchOrder, Command, ConfirmCharged, DeleteItem, Outcome, PlaceOrder, PlaceOrders, Policy,
-        Precondition, Rejection, WrongState,
-    },
-    currency::Currency,
-    metadata::Metadata,
-    orders::UsedFields,
+use pygmy_storage::model::{
+    BatchOrder, Charges, Command, ConfirmCharged, Currency, DeleteItem, LineCharge, Metadata,
+    OrderCharge, Outcome, PlaceOrder, PlaceOrders, Policy, Precondition, Rejection, UsedFields,
+    WrongState,
 };
 
 use super::{Machine, batch_outcome, order, plain_order, put, reserve};

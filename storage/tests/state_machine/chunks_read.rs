@@ -2,10 +2,9 @@
 
 use pygmy_storage::{
     apply::CHUNKS_PER_ENTRY,
-    codec,
-    command::{ChangeOrder, OrderChange, PastOrder, RefundAmounts},
-    erasure::PersonalFields,
-    imported::Searches,
+    disk::codec,
+    model::{ChangeOrder, OrderChange, PastOrder, PersonalFields, RefundAmounts},
+    query::Searches,
 };
 
 use super::{

@@ -3,15 +3,14 @@
 use std::sync::Arc;
 
 use pygmy_storage::{
-    apply_state::ApplyState,
-    catalog::Item,
-    command::{CancelOrder, Command, Outcome, Policy},
-    level::Level,
-    orders::{Cancellation, Order},
+    apply::ApplyState,
+    disk::{Level, MemoryVolume},
+    model::{
+        CancelOrder, Cancellation, Command, Item, Order, Outcome, Policy, Reservation,
+        ReservationStatus,
+    },
+    persist::{snapshot, store},
     query::{OrderFilter, View},
-    reservations::{Reservation, ReservationStatus},
-    snapshot, store,
-    volume::MemoryVolume,
 };
 
 use super::{Machine, at, cancel, keyed, order, put, reserve};

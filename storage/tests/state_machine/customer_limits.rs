@@ -1,11 +1,8 @@
 //! The limits of items for each customer.
 
-use pygmy_storage::{
-    command::{
-        ChangeOrder, ConfirmCharged, DeleteItem, LineName, OrderChange, PatchItem, RefundAmounts,
-        RefusedLine, Rejection,
-    },
-    erasure::PersonalFields,
+use pygmy_storage::model::{
+    ChangeOrder, ConfirmCharged, DeleteItem, LineName, OrderChange, PatchItem, PersonalFields,
+    RefundAmounts, RefusedLine, Rejection,
 };
 
 use super::{carts::replace, *};

@@ -10,14 +10,15 @@ use std::{
 };
 
 use pygmy_storage::{
-    Result, checkpoint,
-    command::{Command, PlaceOrder},
-    engine::{Batch, Engine, Scan},
-    erasure::PersonalFields,
-    history::{History, packed_chunks},
-    key::{KEY_BYTES, Key},
-    store::{self, Origin},
-    volume::{MemoryVolume, Volume},
+    Result,
+    disk::{Batch, Engine, KEY_BYTES, Key, MemoryVolume, Scan, Volume},
+    model::{Command, PersonalFields, PlaceOrder},
+    packed::History,
+    persist::{
+        checkpoint,
+        store::{self, Origin},
+    },
+    state::packed_chunks,
 };
 use rand::{Rng, SeedableRng, distr::Alphanumeric};
 use rand_chacha::ChaCha8Rng;

@@ -1,11 +1,9 @@
 //! Erasure of personal data: from the state at once, and from packed history by checkpoints.
 
 use pygmy_storage::{
-    command::{Command, Outcome, PlaceOrder, Reserve},
-    erasure::PersonalFields,
+    model::{Command, Outcome, PersonalFields, PlaceOrder, Reserve},
+    persist::{store, verify::verify},
     query::OrderFilter,
-    store,
-    verify::verify,
 };
 
 use super::{Machine, keyed, plain_order, put, reserve};

@@ -1,12 +1,11 @@
 //! Many reservations that are due together: their expiry is paced, and no sale depends on that.
 
 use pygmy_storage::{
-    command::{
+    disk::Level,
+    model::{
         Command, DeleteItem, ImportStock, Outcome, PatchItem, PlaceOrderLine, Policy, Precondition,
-        PutItems, PutItemsRow, Rejection, ReplaceLines, Reserve, WrongState,
+        PutItems, PutItemsRow, Rejection, ReplaceLines, ReservationStatus, Reserve, WrongState,
     },
-    level::Level,
-    reservations::ReservationStatus,
 };
 
 use super::{

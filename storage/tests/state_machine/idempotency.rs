@@ -1,8 +1,8 @@
 //! Idempotency keys: replay, reuse and expiry.
 
 use pygmy_storage::{
-    command::{Applied, Command, KeyClaim, Outcome, Policy, Proposal, Rejection},
-    idempotency::DATED_CLAIMS,
+    disk::level::DATED_CLAIMS,
+    model::{Applied, Command, KeyClaim, Outcome, Policy, Proposal, Rejection},
 };
 
 use super::{Machine, at, batch, keyed, order, put};

@@ -2,14 +2,12 @@
 
 use pygmy_storage::{
     apply::IMPORT_REFUSALS_MAX,
-    catalog::{Item, StockReason},
-    command::{
+    model::{
         AbsentFields, ChangeStock, Command, CreateItem, DeleteItem, ImportOutcome, ImportRefusal,
-        ImportStock, Outcome, PatchItem, Policy, Precondition, PutItem, PutItems, PutItemsRow,
-        Rejection, StockChange, WrongState,
+        ImportStock, Item, LOWEST_WINDOW_MS, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Outcome,
+        PatchItem, Policy, Precondition, PutItem, PutItems, PutItemsRow, Rejection, StockChange,
+        StockReason, WrongState,
     },
-    metadata::{METADATA_BYTES_MAX, METADATA_ENTRIES_MAX},
-    prices::LOWEST_WINDOW_MS,
 };
 
 use super::{Machine, at, cancel, order, put, reserve};

@@ -1,6 +1,6 @@
 //! Maintenance mode.
 
-use pygmy_storage::command::{Applied, Command, Outcome, Policy, Rejection};
+use pygmy_storage::model::{Applied, Command, Outcome, Policy, Rejection};
 
 use super::{Machine, at, batch, batch_outcome, keyed, order, put, reserve};
 

@@ -34,24 +34,21 @@ use std::sync::Arc;
 
 use pygmy_storage::{
     Error,
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    changes::{Change, Changes},
-    checkpoint::DirtyPages,
-    command::{
-        Applied, BatchOrder, BatchOutcome, CancelOrder, Command, KeyClaim, Outcome, PlaceOrder,
-        PlaceOrderLine, PlaceOrders, Precondition, Proposal, PutItem, Reserve,
+    apply::{ApplyState, apply},
+    disk::{Level, MemoryVolume, Volume},
+    model::{
+        Applied, BatchOrder, BatchOutcome, CancelOrder, Change, Changes, Command, KeyClaim,
+        Outcome, PlaceOrder, PlaceOrderLine, PlaceOrders, Precondition, Proposal, PutItem, Reserve,
+        StockPolicy,
     },
-    fulfillment::StockPolicy,
-    history::History,
-    journal::Entry,
-    level::Level,
-    query::View,
-    sequence::CHUNK_ROWS,
-    state::{RECENT_ORDERS, State},
-    store::{self, Origin, StateStore},
-    verify,
-    volume::{MemoryVolume, Volume},
+    packed::{CHUNK_ROWS, History},
+    persist::{
+        checkpoint::DirtyPages,
+        store::{self, Origin, StateStore},
+        verify,
+    },
+    query::{View, journal::Entry},
+    state::{Effects, RECENT_ORDERS, State},
 };
 
 /// A state with its store. Entries are applied as a node applies them.
@@ -250,6 +247,6 @@ fn fingerprint(m: &Machine) -> (u128, Vec<(u64, u128)>) {
 
 /// The level and the body of a sealed record.
 fn hex(sealed: Vec<u8>) -> String {
-    let (level, body) = pygmy_storage::codec::unseal_body(&sealed, "golden").unwrap();
+    let (level, body) = pygmy_storage::disk::codec::unseal_body(&sealed, "golden").unwrap();
     [&[level.number()], body].concat().iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -5,20 +5,16 @@ use std::sync::Arc;
 
 use pygmy_storage::{
     Error,
-    apply::{Effects, try_apply},
-    apply_state::ApplyState,
-    blob, checkpoint,
-    command::{
-        Applied, CancelOrder, Command, KeyClaim, Outcome, Policy, Proposal, Rejection, Reserve,
+    apply::{ApplyState, try_apply},
+    disk::{Batch, Key, MemoryVolume, Volume, blob},
+    model::{
+        Applied, CancelOrder, Command, KeyClaim, Outcome, PersonalFields, Policy, Proposal,
+        Rejection, Reserve,
     },
-    engine::Batch,
-    erasure::PersonalFields,
-    history::{History, packed_chunks},
-    key::Key,
+    packed::{CHUNK_ROWS, History},
+    persist::{checkpoint, snapshot, verify},
     query::View,
-    sequence::CHUNK_ROWS,
-    snapshot, verify,
-    volume::{MemoryVolume, Volume},
+    state::{Effects, packed_chunks},
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

@@ -1,15 +1,13 @@
 //! Orders and cancellations.
 
 use pygmy_storage::{
-    catalog::StockReason,
-    command::{
-        CancelOrder, ChangeStock, Command, Outcome, PlaceOrder, PlaceOrderLine, Precondition,
-        PutItem, RefusedLine, Rejection, StockChange, WrongState,
+    disk::Level,
+    model::{
+        CancelOrder, ChangeStock, Command, OrderStatus, Outcome, PlaceOrder, PlaceOrderLine,
+        Precondition, PutItem, RefusedLine, Rejection, StockChange, StockReason, WrongState,
     },
-    level::Level,
-    orders::OrderStatus,
+    persist::store,
     query::OrderFilter,
-    store,
 };
 
 use super::{Machine, cancel, keyed, order, plain_order, put};

@@ -1,11 +1,12 @@
 //! Imports of orders that share numbers, sales or refunds with earlier ones.
 
 use pygmy_storage::{
-    charges::OrderCharge,
-    codec,
-    command::{ChangeOrder, OrderChange, PastChange, PastOrder, PastRefusal, RefundAmounts},
-    imported::Searches,
-    journal::EntryKind,
+    disk::codec,
+    model::{
+        ChangeOrder, EntryKind, OrderChange, OrderCharge, PastChange, PastOrder, PastRefusal,
+        RefundAmounts,
+    },
+    query::Searches,
 };
 use rand::{Rng, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;

@@ -1,17 +1,13 @@
 //! Orders from the time before the store.
 
 use pygmy_storage::{
-    changes::{ChangeAction, Event},
-    chunk_index::Summary,
-    codec,
-    command::{
-        ChangeOrder, LineName, OrderChange, OrdersImported, PastChange, PastLine, PastOrder,
-        PastRefusal, RefundAmounts, Rejection,
+    disk::codec,
+    model::{
+        ChangeAction, ChangeOrder, EntryKind, Event, LineName, OrderChange, OrdersImported,
+        PastChange, PastLine, PastOrder, PastRefusal, PersonalFields, RefundAmounts, Rejection,
     },
-    erasure::PersonalFields,
-    journal::EntryKind,
+    packed::{Chunk, Summary},
     query::OrderFilter,
-    sequence::Chunk,
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

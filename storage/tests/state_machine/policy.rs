@@ -1,9 +1,6 @@
 //! Cluster-wide settings: the policy with its versions, and node ids.
 
-use pygmy_storage::{
-    changes::{ChangeAction, ChangeKind},
-    command::{Command, Outcome, Policy, Rejection},
-};
+use pygmy_storage::model::{ChangeAction, ChangeKind, Command, Outcome, Policy, Rejection};
 
 use super::{Machine, keyed, put};
 

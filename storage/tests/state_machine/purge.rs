@@ -3,10 +3,9 @@
 use std::{io::ErrorKind, sync::Arc};
 
 use pygmy_storage::{
-    command::{Command, PlaceOrder},
-    erasure::PersonalFields,
-    store::{build_snapshot, remove_snapshots_before},
-    volume::{MemoryVolume, Volume},
+    disk::{MemoryVolume, Volume},
+    model::{Command, PersonalFields, PlaceOrder},
+    persist::store::{build_snapshot, remove_snapshots_before},
 };
 
 use super::{Machine, fingerprint, plain_order, put};

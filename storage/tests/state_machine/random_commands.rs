@@ -5,29 +5,18 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use proptest::prelude::*;
 use pygmy_storage::{
-    catalog::{Item, StockReason},
-    changes::Changes,
-    charges::{Charges, LineCharge, OrderCharge},
-    command::{
-        AbsentFields, AmendOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged, CreateItem,
-        DeleteItem, ImportStock, ItemFlags, KeyClaim, LineName, OrderChange, Outcome, PatchItem,
-        PlaceOrder, PlaceOrders, Policy, Precondition, Proposal, PutItem, PutItems, PutItemsRow,
-        RefundAmounts, Rejection, ReplaceLines, ReservationChange, Reserve, ReturnUnits,
-        StockChange,
+    disk::{DirVolume, Level, MemoryVolume, Volume, level::STOCK_AND_MONEY},
+    model::{
+        AbsentFields, AmendOrder, ChangeOrder, ChangeStock, Changes, Charges, Command,
+        ConfirmCharged, CreateItem, Currency, DeleteItem, ImportStock, Item, ItemFlags, KeyClaim,
+        LineCharge, LineName, Metadata, MetadataPatch, Order, OrderChange, OrderCharge, Outcome,
+        PatchItem, PersonalFields, PlaceOrder, PlaceOrders, Policy, Precondition, Proposal,
+        PutItem, PutItems, PutItemsRow, RefundAmounts, RegistryChange, Rejection, ReplaceLines,
+        ReservationChange, Reserve, ReturnUnits, Sold, StockChange, StockPolicy, StockReason,
+        TokenChange, TokenHash,
     },
-    currency::Currency,
-    erasure::PersonalFields,
-    fulfillment::StockPolicy,
-    level::{Level, STOCK_AND_MONEY},
-    metadata::{Metadata, MetadataPatch},
-    orders::Order,
-    query::{OrderFilter, View},
-    refunds::Sold,
-    registry::RegistryChange,
-    search::Listing,
-    store,
-    tokens::{TokenChange, TokenHash},
-    volume::{DirVolume, MemoryVolume, Volume},
+    persist::store,
+    query::{OrderFilter, View, search::Listing},
 };
 
 use super::{Machine, batch, cancel, fingerprint, order, plain_order, put, reserve};

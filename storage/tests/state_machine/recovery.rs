@@ -4,14 +4,12 @@ use std::{io::ErrorKind, sync::Arc};
 
 use pygmy_storage::{
     apply::apply_blank,
-    catalog::StockReason,
-    command::{
+    disk::{DirVolume, MemoryVolume, Space, Volume, level::DATED_CLAIMS},
+    model::{
         Applied, BatchOrder, ChangeStock, Command, KeyClaim, PlaceOrders, Policy, Precondition,
-        Proposal, PutItem, StockChange,
+        Proposal, PutItem, StockChange, StockReason,
     },
-    idempotency::DATED_CLAIMS,
-    store::{self, Origin},
-    volume::{DirVolume, MemoryVolume, Space, Volume},
+    persist::store::{self, Origin},
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -181,7 +179,7 @@ fn truncated_or_changed_snapshot_is_refused() {
     let mut m = Machine::memory();
     feed(&mut m, &history(3, 300));
     let (file, _) = store::build_snapshot(&*m.volume, &m.view(), &mut || {}).unwrap();
-    let bytes = pygmy_storage::volume::read_file(&*m.volume, &file).unwrap().unwrap();
+    let bytes = pygmy_storage::disk::read_file(&*m.volume, &file).unwrap().unwrap();
     let mut random = ChaCha8Rng::seed_from_u64(5);
     let before = fingerprint(&m);
     for round in 0..400 {
@@ -192,7 +190,7 @@ fn truncated_or_changed_snapshot_is_refused() {
             let bit = random.random_range(0..bytes.len() * 8);
             damaged[bit / 8] ^= 1 << (bit % 8);
         }
-        pygmy_storage::volume::write_file(&*m.volume, "incoming", &damaged).unwrap();
+        pygmy_storage::disk::write_file(&*m.volume, "incoming", &damaged).unwrap();
         let error = m.store.install("incoming", &mut || ()).unwrap_err();
         assert!(error.is_damage(), "{error}");
     }
@@ -208,8 +206,8 @@ fn snapshot_replaces_whole_state() {
     let mut small = Machine::memory();
     small.run(put(7, 1, 1));
     let (file, _) = store::build_snapshot(&*small.volume, &small.view(), &mut || {}).unwrap();
-    let bytes = pygmy_storage::volume::read_file(&*small.volume, &file).unwrap().unwrap();
-    pygmy_storage::volume::write_file(&*full.volume, "incoming", &bytes).unwrap();
+    let bytes = pygmy_storage::disk::read_file(&*small.volume, &file).unwrap().unwrap();
+    pygmy_storage::disk::write_file(&*full.volume, "incoming", &bytes).unwrap();
     let view = full.store.install("incoming", &mut || ()).unwrap();
     assert_eq!(view.state.state_hash(), small.state().state_hash());
     assert_eq!((view.state.item_count(), view.state.order_count()), (1, 0));
@@ -283,7 +281,7 @@ fn damaged_state_is_rebuilt_from_snapshot() {
     m.run(put(1, 1, 1));
     m.checkpoint();
     let engine = volume.engine("state-0000000001").unwrap();
-    let key = pygmy_storage::key::Key::ItemPage(0).encode(0);
+    let key = pygmy_storage::disk::Key::ItemPage(0).encode(0);
     engine.corrupt(&key, vec![1; 40]);
     let (m, origin) = Machine::open(Arc::new(volume.clone()));
     let Origin::Snapshot { damage } = origin else { panic!("{origin:?}") };

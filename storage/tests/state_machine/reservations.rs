@@ -1,9 +1,8 @@
 //! Reservations: held, confirmed, released and expired.
 
-use pygmy_storage::{
-    command::{Command, Outcome, PlaceOrderLine, Policy, Proposal, Rejection, Reserve, WrongState},
-    metadata::Metadata,
-    reservations::{Reservation, ReservationStatus},
+use pygmy_storage::model::{
+    Command, Metadata, Outcome, PlaceOrderLine, Policy, Proposal, Rejection, Reservation,
+    ReservationStatus, Reserve, WrongState,
 };
 
 use super::{Machine, at, keyed, order, put, reserve};

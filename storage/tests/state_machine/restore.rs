@@ -1,14 +1,11 @@
 //! Skipped numbers, and the erasures and revocations that a restore repeats.
 
 use pygmy_storage::{
-    carry_over::CarryOver,
-    command::{Command, Outcome, PlaceOrder, Reserve},
-    erasure::PersonalFields,
-    fulfillment::Fulfillment,
-    order_listing::OrderListing,
-    query::OrderFilter,
-    snapshot,
-    tokens::{TokenChange, TokenHash},
+    model::{
+        Command, Fulfillment, Outcome, PersonalFields, PlaceOrder, Reserve, TokenChange, TokenHash,
+    },
+    persist::{CarryOver, snapshot},
+    query::{OrderFilter, OrderListing},
 };
 
 use super::{Machine, cancel, journal, keyed, order, plain_order, put, reserve, stock_policy};

@@ -1,17 +1,12 @@
 //! Units that customers return, and the shop's labels.
 
 use pygmy_storage::{
-    amendments::RETURNS_MAX,
-    catalog::StockReason,
-    charges::{Charges, LineCharge, OrderCharge},
-    command::{
-        AmendOrder, Command, DeleteItem, Outcome, PlaceOrder, Precondition, Rejection, ReturnUnits,
+    model::{
+        AmendOrder, Charges, Command, DeleteItem, LineCharge, Metadata, MetadataPatch, OrderCharge,
+        Outcome, PlaceOrder, Precondition, RETURNS_MAX, Rejection, ReturnUnits, Sold, StockReason,
         WrongState,
     },
-    ledger::MovementReason,
-    metadata::{Metadata, MetadataPatch},
-    query::OrderFilter,
-    refunds::Sold,
+    query::{MovementReason, OrderFilter},
 };
 
 use super::{Machine, cancel, order, plain_order, put};

@@ -7,17 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pygmy_storage::{
-    catalog::StockReason,
-    charges::{Charges, LineCharge, OrderCharge},
-    command::{
-        Applied, ChangeOrder, ChangeStock, Command, ImportStock, LineName, OrderChange, Outcome,
-        PatchItem, PlaceOrder, Precondition, Proposal, PutItem, PutItems, PutItemsRow,
-        RefundAmounts, ReplaceLines, Reserve, StockChange,
+    model::{
+        Applied, ChangeOrder, ChangeStock, Charges, Command, EntryKind, Fulfillment, FullOrder,
+        ImportStock, LineCharge, LineName, OrderChange, OrderCharge, Outcome, PatchItem,
+        PlaceOrder, Precondition, Proposal, PutItem, PutItems, PutItemsRow, RefundAmounts,
+        ReplaceLines, Reserve, StockChange, StockReason,
     },
-    fulfillment::Fulfillment,
-    full_order::FullOrder,
-    journal::{Entry, EntryKind},
-    order_listing::OrderListing,
+    query::{OrderListing, journal::Entry},
 };
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;

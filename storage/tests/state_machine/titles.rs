@@ -3,14 +3,11 @@
 use std::sync::Arc;
 
 use pygmy_storage::{
-    apply::{Effects, apply},
-    blob,
-    catalog::Item,
-    command::{Command, Outcome, PutItem},
-    key::Key,
-    level::Level,
-    orders::OrderLine,
-    store,
+    apply::apply,
+    disk::{Key, Level, blob},
+    model::{Command, Item, OrderLine, Outcome, PutItem},
+    persist::store,
+    state::Effects,
 };
 use rand::{
     SeedableRng,

@@ -7,13 +7,13 @@ use std::{
 
 use pygmy_raft::{environment::Tokio, member::Member, restore::restore};
 use pygmy_storage::{
-    codec,
-    level::Level,
+    disk::{Level, MemoryVolume, Volume, codec},
+    persist::{
+        snapshot,
+        store::{Origin, StateStore},
+        verify,
+    },
     query::View,
-    snapshot,
-    store::{Origin, StateStore},
-    verify,
-    volume::{MemoryVolume, Volume},
 };
 
 use crate::sample::{Sample, export};

@@ -9,7 +9,7 @@ use pygmy::{
     api::{ItemFileRow, ItemRow},
     http::node::{ParsedItems, parse_items, write_items},
 };
-use pygmy_storage::command::PutItemsRow;
+use pygmy_storage::model::PutItemsRow;
 
 use crate::{block_on, split_case, with_case};
 

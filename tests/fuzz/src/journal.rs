@@ -3,12 +3,7 @@
 use std::{fs, ops::RangeInclusive, path::Path, sync::Arc};
 
 use pygmy_raft::{environment::Tokio, log_store::LogStore};
-use pygmy_storage::{
-    codec,
-    engine::{Batch, Engine, JournalEngine, Pair},
-    key::{KEY_BYTES, Key},
-    level::Level,
-};
+use pygmy_storage::disk::{Batch, Engine, KEY_BYTES, Key, Level, Pair, WalEngine, codec};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::block_on;
@@ -29,7 +24,7 @@ const CACHE_BYTES: usize = 1 << 16;
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    let journal = JournalEngine::open(dir.path()).expect("an empty directory can be opened");
+    let journal = WalEngine::open(dir.path()).expect("an empty directory can be opened");
     let sealed = |body: &[u8]| codec::seal_body(Level::FIRST, &[&[1, 0], body].concat());
     for index in 1..6 {
         let mut batch = Batch::default();
@@ -65,10 +60,10 @@ pub(crate) fn run(input: &[u8]) -> bool {
     for segment in segments(input) {
         write_segment(dir.path(), segment);
     }
-    let Ok(journal) = JournalEngine::open(dir.path()) else { return false };
+    let Ok(journal) = WalEngine::open(dir.path()) else { return false };
     let Ok(pairs) = contents(&journal) else { return false };
     drop(journal);
-    let journal = JournalEngine::open(dir.path()).expect("the journal could be opened before");
+    let journal = WalEngine::open(dir.path()).expect("the journal could be opened before");
     assert_eq!(contents(&journal).expect("the journal could be read before"), pairs);
     // The log store may refuse the entries, but must not panic.
     block_on(async {
@@ -85,7 +80,7 @@ pub(crate) fn run(input: &[u8]) -> bool {
     })
 }
 
-fn contents(journal: &JournalEngine) -> pygmy_storage::Result<Vec<Pair>> {
+fn contents(journal: &WalEngine) -> pygmy_storage::Result<Vec<Pair>> {
     const ALL: RangeInclusive<[u8; KEY_BYTES]> = [0; KEY_BYTES]..=[0xff; KEY_BYTES];
     journal.scan(&ALL).collect()
 }

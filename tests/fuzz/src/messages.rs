@@ -15,7 +15,7 @@ use pygmy_raft::{
     proposal::{NotLeader, Proposed, Reply},
     types::alias::{LeaderId, LogId, SnapshotMeta, Vote},
 };
-use pygmy_storage::{codec, level::Level};
+use pygmy_storage::disk::{Level, codec};
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{sample::Sample, split_case, with_case};

@@ -4,19 +4,13 @@ use std::{fmt::Debug, sync::Arc};
 
 use pygmy_raft::{identity::Identity, member::ClusterId};
 use pygmy_storage::{
-    amendments::Amendment,
-    catalog::{Item, LedgerRow, StockReason},
-    changes::{Change, Changes},
-    checkpoint::ItemPage,
-    chunk_index::Summary,
-    codec::{self, Record},
-    command::{Applied, Proposal},
-    idempotency::KeyRecord,
-    level::Level,
-    orders::{Cancellation, Order},
-    prices::{PriceHistory, PriceSpan},
-    reservations::Reservation,
-    sequence::Chunk,
+    disk::{Level, Record, codec},
+    model::{
+        Amendment, Applied, Cancellation, Change, Changes, Item, KeyRecord, LedgerRow, Order,
+        PriceHistory, PriceSpan, Proposal, Reservation, StockReason,
+    },
+    packed::{Chunk, Summary},
+    persist::ItemPage,
 };
 use serde::{Serialize, de::DeserializeOwned};
 

@@ -7,23 +7,17 @@ use pygmy_raft::{
     types::alias::{LeaderId, LogId, StoredMembership},
 };
 use pygmy_storage::{
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    catalog::StockReason,
-    charges::{Charges, LineCharge, OrderCharge},
-    command::{
-        AmendOrder, Applied, BatchOrder, CancelOrder, ChangeStock, Command, DeleteItem, KeyClaim,
-        PlaceOrder, PlaceOrderLine, PlaceOrders, Policy, Precondition, Proposal, PutItem, Reserve,
-        ReturnUnits, StockChange,
+    apply::{ApplyState, apply},
+    disk::{Level, MemoryVolume},
+    model::{
+        AmendOrder, Applied, BatchOrder, CancelOrder, ChangeStock, Charges, Command, Currency,
+        DeleteItem, KeyClaim, LineCharge, OrderCharge, PersonalFields, PlaceOrder, PlaceOrderLine,
+        PlaceOrders, Policy, Precondition, Proposal, PutItem, Reserve, ReturnUnits, Sold,
+        StockChange, StockReason,
     },
-    currency::Currency,
-    erasure::PersonalFields,
-    level::Level,
+    persist::{snapshot, store::StateStore},
     query::View,
-    refunds::Sold,
-    snapshot,
-    store::StateStore,
-    volume::MemoryVolume,
+    state::Effects,
 };
 
 /// A state, and the log entries that it results from, with their outcomes.

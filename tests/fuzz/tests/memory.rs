@@ -14,10 +14,7 @@ use flate2::{Compression, write::GzEncoder};
 use peak_alloc::PeakAlloc;
 use pygmy::http::node::{ParsedItems, parse_items};
 use pygmy_fuzz::workbook;
-use pygmy_storage::{
-    engine::{Batch, Engine, SledEngine},
-    key::Key,
-};
+use pygmy_storage::disk::{Batch, Engine, Key, SledEngine};
 
 #[global_allocator]
 static ALLOCATOR: PeakAlloc = PeakAlloc;

@@ -14,16 +14,15 @@ use std::{hint::black_box, process::ExitCode, sync::Arc};
 
 use pygmy_raft::inline::{Log, purchase, runtime};
 use pygmy_storage::{
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    command::{
+    apply::{ApplyState, apply},
+    disk::{Level, MemoryEngine},
+    model::{
         BatchOrder, Command, KeyClaim, PatchItem, PlaceOrderLine, PlaceOrders, Policy,
         Precondition, Proposal, PutItem, Reserve,
     },
-    engine::MemoryEngine,
-    history::History,
-    level::Level,
+    packed::History,
     query::View,
+    state::Effects,
 };
 
 #[global_allocator]

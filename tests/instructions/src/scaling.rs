@@ -10,10 +10,9 @@ pub(crate) mod fixture;
 use std::{hint::black_box, os::unix::process::parent_id};
 
 use pygmy_storage::{
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    command::{Command, KeyClaim, Outcome, Proposal},
-    state::State,
+    apply::{ApplyState, apply},
+    model::{Command, KeyClaim, Outcome, Proposal},
+    state::{Effects, State},
 };
 
 use self::fixture::NOW_MS;

@@ -12,7 +12,7 @@ use pygmy_raft::{
     member_change::{Action, ChangeError, Control, MemberChange},
     network::wire::PeerRequest,
 };
-use pygmy_storage::{codec, level::Level};
+use pygmy_storage::disk::{Level, codec};
 
 use super::{SECOND, buy_many, change, check, cut, warns, within};
 use crate::{

@@ -2,7 +2,7 @@
 
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::member_change::Action;
-use pygmy_storage::volume::MemoryVolume;
+use pygmy_storage::disk::MemoryVolume;
 
 use super::{
     Cluster, SECOND, buy, buy_many, change, changes::await_voter, check, cut, order_count, run,

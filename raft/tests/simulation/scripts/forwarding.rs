@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use openraft_rt::AsyncRuntime;
-use pygmy_storage::command::Command;
+use pygmy_storage::model::Command;
 
 use super::{SECOND, buy, check, cut, within};
 use crate::{profile::Profile, runtime::Runtime};

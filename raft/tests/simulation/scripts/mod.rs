@@ -15,7 +15,7 @@ use pygmy_raft::{
     member_change::{Action, ChangeError, MemberChange},
     node::Freshness,
 };
-use pygmy_storage::command::{Applied, Command, KeyClaim, PlaceOrder, PlaceOrderLine, PutItem};
+use pygmy_storage::model::{Applied, Command, KeyClaim, PlaceOrder, PlaceOrderLine, PutItem};
 
 use crate::{
     Fault, RUN_MAX, clients, cluster::SimCluster, liveness, profile::Profile, runtime::Runtime,

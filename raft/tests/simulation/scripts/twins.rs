@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use openraft_rt::AsyncRuntime;
 use pygmy_raft::node::Node;
-use pygmy_storage::volume::MemoryVolume;
+use pygmy_storage::disk::MemoryVolume;
 
 use super::{
     Cluster, SECOND, buy_many,

@@ -4,14 +4,13 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use pygmy_storage::{
-    command::{
-        ChangeOrder, Command, OrderChange, Outcome, PlaceOrder, PlaceOrderLine, Precondition,
-        PutItem, RefundAmounts, ReplaceLines, Reserve,
+    disk::Level,
+    model::{
+        ChangeOrder, Command, ItemId, OrderChange, OrderId, Outcome, PlaceOrder, PlaceOrderLine,
+        Precondition, PutItem, RefundAmounts, ReplaceLines, ReservationId, ReservationStatus,
+        Reserve,
     },
-    ids::{ItemId, OrderId, ReservationId},
-    level::Level,
     query::View,
-    reservations::ReservationStatus,
 };
 
 use super::{Clerk, Request, TTL_MS};

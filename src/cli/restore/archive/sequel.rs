@@ -4,7 +4,7 @@
 use anyhow::bail;
 use pygmy_raft::archive::{Position, Until};
 use pygmy_rest::{cluster_settings::ClusterSettings, registry::Record};
-use pygmy_storage::{carry_over::CarryOver, ids::LogIndex, state::State};
+use pygmy_storage::{model::LogIndex, persist::CarryOver, state::State};
 
 use super::{Reader, prefetched, segment_bar};
 use crate::{

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use pygmy_client::api::{ItemFileRow, ItemRow, PAGE_LIMIT_MAX};
-use pygmy_storage::{catalog::Item, query::View};
+use pygmy_storage::{model::Item, query::View};
 use pygmy_table::{HasOptionalFields, ItemColumns, TableWriter};
 
 use super::{

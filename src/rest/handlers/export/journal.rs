@@ -4,7 +4,10 @@ use std::{collections::VecDeque, ops::Range};
 
 use jiff::tz::TimeZone;
 use pygmy_client::api::{JournalRow, PAGE_LIMIT_MAX};
-use pygmy_storage::{currency::Currency, ids::LogTimeMs, journal::Entry, query::View};
+use pygmy_storage::{
+    model::{Currency, LogTimeMs},
+    query::{View, journal::Entry},
+};
 use serde::Serialize;
 
 use super::{Source, row_writer::RowWriter};

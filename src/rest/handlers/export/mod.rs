@@ -28,8 +28,7 @@ use pygmy_http::{
     problem::{ApiError, Code},
 };
 use pygmy_storage::{
-    currency::Currency,
-    ids::LogTimeMs,
+    model::{Currency, LogTimeMs},
     query::{OrderFilter, View},
 };
 use pygmy_table::{DecimalMark, TableWriter};

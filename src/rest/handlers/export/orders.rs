@@ -4,11 +4,8 @@ use std::collections::VecDeque;
 
 use pygmy_client::api::{OrderDetails, OrderLineDetails};
 use pygmy_storage::{
-    currency::Currency,
-    full_order::FullOrder,
-    order_listing::OrderListing,
-    orders::UsedFields,
-    query::{OrderFilter, View},
+    model::{Currency, FullOrder, UsedFields},
+    query::{OrderFilter, OrderListing, View},
 };
 use serde::Serialize;
 

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use pygmy_client::api::{IMPORT_CHANGES_MAX, ImportChange, PreviewRow};
-use pygmy_storage::{catalog::Item, command::PutItemsRow, query::View};
+use pygmy_storage::{
+    model::{Item, PutItemsRow},
+    query::View,
+};
 use serde_json::Value;
 
 use crate::item_fields::OPTIONAL_COLUMNS;

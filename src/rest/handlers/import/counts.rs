@@ -7,9 +7,10 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use pygmy_storage::{
-    catalog::{Item, StockReason},
-    command::{ChangeStock, Command, Precondition, PutItemsRow, StockChange},
-    ids::{ItemId, LogIndex},
+    model::{
+        ChangeStock, Command, Item, ItemId, LogIndex, Precondition, PutItemsRow, StockChange,
+        StockReason,
+    },
     query::View,
 };
 

@@ -34,9 +34,8 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    command::{ImportStock, PutItemsRow},
-    currency::Currency,
-    level::STOCK_AND_MONEY,
+    disk::level::STOCK_AND_MONEY,
+    model::{Currency, ImportStock, PutItemsRow},
 };
 use pygmy_table::{HeaderReport, ItemColumns};
 use tokio::sync::mpsc;

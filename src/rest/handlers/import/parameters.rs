@@ -9,7 +9,7 @@ use pygmy_http::{
     gzip,
     problem::{ApiError, Code},
 };
-use pygmy_storage::{command::ImportStock, ids::LogIndex};
+use pygmy_storage::model::{ImportStock, LogIndex};
 use pygmy_table::{ColumnMap, DecimalMark};
 
 use crate::{extract::Params, node_api::Api};

@@ -6,7 +6,7 @@ use axum::body::{Body, BodyDataStream, Bytes};
 use futures_util::StreamExt;
 use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, PreviewRow, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
-use pygmy_storage::{command::PutItemsRow, metadata::Metadata};
+use pygmy_storage::model::{Metadata, PutItemsRow};
 use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 

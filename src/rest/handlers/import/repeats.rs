@@ -10,7 +10,7 @@ use std::{
 };
 
 use pygmy_client::api::{IMPORT_REPEATED_MAX, RowProblem};
-use pygmy_storage::command::PutItemsRow;
+use pygmy_storage::model::PutItemsRow;
 
 use crate::item_fields::OPTIONAL_COLUMNS;
 

@@ -17,12 +17,11 @@ use pygmy_raft::{
     proposal::{Reply, WriteError},
 };
 use pygmy_storage::{
-    catalog::Item,
-    command::{
-        Command, ImportOutcome, ImportStock, KeyClaim, Outcome, PutItems, PutItemsRow, Rejection,
+    disk::level::STOCK_AND_MONEY,
+    model::{
+        Command, ImportOutcome, ImportStock, Item, ItemId, KeyClaim, LogIndex, Outcome, PutItems,
+        PutItemsRow, Rejection,
     },
-    ids::{ItemId, LogIndex},
-    level::STOCK_AND_MONEY,
     query::View,
 };
 use tokio::{sync::mpsc, time::Instant};

@@ -1,21 +1,15 @@
 //! The cases of each command. Both states have the records that they name.
 
 use pygmy_storage::{
-    catalog::StockReason,
-    command::{
+    disk::Level,
+    model::{
         AbsentFields, BatchOrder, CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged,
-        CreateItem, DeleteItem, ImportStock, KeyClaim, OrderChange, PastLine, PastOrder, PatchItem,
-        PlaceOrderOfBatch, PlaceOrders, Policy, Precondition, PutItem, PutItems, PutItemsRow,
-        ReplaceLines, ReservationChange, ReturnUnits, StockChange,
+        CreateItem, Currency, DeleteItem, ImportStock, KeyClaim, OrderChange, PastLine, PastOrder,
+        PatchItem, PersonalFields, PlaceOrderOfBatch, PlaceOrders, Policy, Precondition, PutItem,
+        PutItems, PutItemsRow, RegistryChange, ReplaceLines, ReservationChange, ReturnUnits, Sold,
+        StockChange, StockPolicy, StockReason, TokenChange, TokenHash,
     },
-    currency::Currency,
-    erasure::PersonalFields,
-    fulfillment::StockPolicy,
-    level::Level,
     query::View,
-    refunds::Sold,
-    registry::RegistryChange,
-    tokens::{TokenChange, TokenHash},
 };
 
 use super::{

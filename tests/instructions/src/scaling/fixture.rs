@@ -5,17 +5,15 @@
 use std::sync::Arc;
 
 use pygmy_storage::{
-    apply::{Effects, apply},
-    apply_state::ApplyState,
-    command::{
+    apply::{ApplyState, apply},
+    disk::{Level, MemoryEngine},
+    model::{
         AmendOrder, CancelOrder, Command, KeyClaim, Outcome, PatchItem, PlaceOrder, PlaceOrderLine,
-        Policy, Proposal, PutItem, Reserve,
+        Policy, Proposal, PutItem, Reserve, StockPolicy,
     },
-    engine::MemoryEngine,
-    fulfillment::StockPolicy,
-    history::History,
-    level::Level,
+    packed::History,
     query::View,
+    state::Effects,
 };
 
 /// The log time of all entries.
