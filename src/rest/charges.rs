@@ -5,9 +5,7 @@
 use pygmy_client::api::{
     AMOUNT_MAX, ConfirmBody, ConfirmLine, LINES_MAX, NewOrderBody, NewOrderLineBody,
 };
-use pygmy_storage::model::{
-    Charges, ConfirmCharged, LineCharge, LineName, OrderCharge, ReservationId,
-};
+use pygmy_storage::model::{Charges, ConfirmCharged, LineCharge, OrderCharge, ReservationId};
 
 use crate::{line_names, validation::Validator};
 
@@ -147,7 +145,7 @@ pub(super) fn confirmation(
     validator: &mut Validator,
 ) -> ConfirmCharged {
     let given = confirm.lines.iter().map(|line| (line.item, line.sku.as_deref(), line.line));
-    let mut names = line_names::check(given, validator);
+    let names = line_names::check(given, validator);
     for (n, name) in names.iter().enumerate() {
         validator.check(
             !names[..n].contains(name),
@@ -157,15 +155,9 @@ pub(super) fn confirmation(
     }
     let (amounts, lines) = (Amounts::of_confirmation(&confirm), of_confirmed(&confirm.lines));
     amounts.check(&lines, "", validator);
-    // Earlier versions know only these, and a retry after an upgrade is recognized by its key.
-    let item = |name: &LineName| if let LineName::Item(item) = name { Some(*item) } else { None };
-    let items: Option<Vec<u64>> = names.iter().map(item).collect();
-    if items.is_some() {
-        names.clear();
-    }
     ConfirmCharged {
         id,
-        items: items.unwrap_or_default(),
+        items: Vec::new(),
         charges: amounts.with_lines(lines),
         expected_total_cents: confirm.expected_total_cents,
         names,

@@ -12,8 +12,8 @@ use pygmy_http::{
 use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     model::{
-        Command, ConfirmCharged, FullOrder, Outcome, Rejection, ReplaceLines, ReservationChange,
-        ReservationId, ReservationStatus, Reserve,
+        Command, FullOrder, Outcome, Rejection, ReplaceLines, ReservationChange, ReservationId,
+        ReservationStatus, Reserve,
     },
     query::View,
 };
@@ -126,20 +126,7 @@ async fn write(
     change: ReservationChange,
 ) -> Result<Reply, ApiError> {
     let version = required_version(api, headers, id).await?;
-    // Each request has the oldest command that holds it, so that a retry after an upgrade is
-    // recognized by its key.
-    let command = match (version, change) {
-        (None, ReservationChange::Confirm(confirm)) => {
-            match *confirm == (ConfirmCharged { id, ..ConfirmCharged::default() }) {
-                true => Command::ConfirmReservation { id },
-                false => Command::ConfirmCharged(*confirm),
-            }
-        }
-        (None, ReservationChange::Extend { ttl_ms }) => Command::ExtendReservation { id, ttl_ms },
-        (None, ReservationChange::Release) => Command::ReleaseReservation { id },
-        (Some(version), change) => Command::ChangeReservationIf { id, version, change },
-    };
-    api.write(headers, command).await
+    api.write(headers, change.into_command(id, version)).await
 }
 
 /// `POST /v1/reservations/{id}/confirm`

@@ -6,9 +6,34 @@
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    ChangeOrder, Command, ItemId, LineName, LogIndex, Metadata, MetadataPatch, Order, OrderChange,
-    OrderId, RefundAmounts, Sale, Sold, SoldLine,
+    ChangeOrder, Command, ConfirmCharged, ItemId, LineName, LogIndex, Metadata, MetadataPatch,
+    Order, OrderChange, OrderId, RefundAmounts, ReservationChange, ReservationId, Sale, Sold,
+    SoldLine,
 };
+
+impl ReservationChange {
+    /// The oldest command that holds this change of a reservation, which must have a version.
+    pub fn into_command(mut self, id: ReservationId, version: Option<LogIndex>) -> Command {
+        if let Self::Confirm(confirm) = &mut self {
+            confirm.id = id;
+            let item = |name: &_| if let LineName::Item(item) = name { Some(*item) } else { None };
+            if let Some(items) = confirm.names.iter().map(item).collect::<Option<Vec<_>>>() {
+                confirm.items.extend(items);
+                confirm.names.clear();
+            }
+        }
+        let plain = ConfirmCharged { id, ..ConfirmCharged::default() };
+        match (version, self) {
+            (None, Self::Confirm(confirm)) if *confirm == plain => {
+                Command::ConfirmReservation { id }
+            }
+            (None, Self::Confirm(confirm)) => Command::ConfirmCharged(*confirm),
+            (None, Self::Extend { ttl_ms }) => Command::ExtendReservation { id, ttl_ms },
+            (None, Self::Release) => Command::ReleaseReservation { id },
+            (Some(version), change) => Command::ChangeReservationIf { id, version, change },
+        }
+    }
+}
 
 impl ChangeOrder {
     /// The same request for a cluster below the level of this command, with the facts of the sale
