@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
 use pygmy_storage::{
-    disk::{Added, Level},
+    disk::{Added, Level, level::DETAILED_REFUSALS},
     model::{Applied, Command, KeyClaim, Order},
 };
 use serde::{Deserialize, Serialize};
@@ -114,7 +114,7 @@ impl WriteError {
     /// `DiskFull`; they get `Overloaded` and retry later.
     pub(crate) fn for_level(self, level: Level) -> Self {
         match self {
-            Self::DiskFull(_) if level < Level::new(3) => Self::Overloaded,
+            Self::DiskFull(_) if level < DETAILED_REFUSALS => Self::Overloaded,
             other => other,
         }
     }

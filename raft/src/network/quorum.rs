@@ -12,7 +12,6 @@ use std::{
 };
 
 use openraft::type_config::{TypeConfigExt, alias::InstantOf};
-use pygmy_storage::disk::Level;
 
 use crate::{
     environment::{Environment, millis},
@@ -21,10 +20,6 @@ use crate::{
     types::TypeConfig,
 };
 
-/// The feature level that added the age to heartbeats.
-pub(crate) const SENT_SINCE: Level = Level::new(3);
-/// The feature level that added the time of the follower's last reply.
-pub(crate) const REPLY_TIME_SINCE: Level = Level::new(4);
 /// The interval of checks whether a silent leader has a quorum again.
 const SILENCE_STEP: Duration = Duration::from_millis(50);
 
@@ -55,7 +50,7 @@ impl<E: Environment> Default for QuorumContact<E> {
 
 impl<E: Environment> QuorumContact<E> {
     /// Sets the last acknowledgement; `None` while the cluster's feature level is below
-    /// [`SENT_SINCE`].
+    /// [`HEARTBEAT_AGES`].
     pub(crate) fn set(&self, acknowledged: Option<QuorumAck<E>>) {
         *self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner) = acknowledged;
     }

@@ -9,7 +9,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use pygmy_storage::disk::{Added, Level, Since};
+use pygmy_storage::disk::{Added, Level, Since, level::DETAILED_REFUSALS};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -200,7 +200,9 @@ impl MembershipError {
     /// unknown reason as text.
     pub(crate) fn for_level(self, caller: Level) -> Self {
         match self {
-            Self::NameInUse(reason) if caller < Level::new(3) => Self::Failed(reason.to_string()),
+            Self::NameInUse(reason) if caller < DETAILED_REFUSALS => {
+                Self::Failed(reason.to_string())
+            }
             other => other,
         }
     }

@@ -19,7 +19,7 @@ use std::{
 
 use futures_util::future::{join_all, join3};
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::disk::Level;
+use pygmy_storage::disk::level::ANNOUNCEMENTS;
 
 use super::{Node, commit_probe::has_quorum};
 use crate::{
@@ -34,8 +34,6 @@ use crate::{
     types::TypeConfig,
 };
 
-/// The feature level from which every member knows announcements.
-const ANNOUNCED_SINCE: Level = Level::new(4);
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 const RECORD_TIMEOUT: Duration = Duration::from_secs(1);
@@ -128,10 +126,10 @@ impl<E: Environment, T: Transport> Node<E, T> {
 
     /// Errors: as far as this node has applied the log, members may not know announcements.
     fn check_level_for_moves(&self) -> Result<(), String> {
-        match self.level() >= ANNOUNCED_SINCE {
+        match self.level() >= ANNOUNCEMENTS {
             true => Ok(()),
             false => Err(format!(
-                "that needs feature level {ANNOUNCED_SINCE}. Change the configuration back"
+                "that needs feature level {ANNOUNCEMENTS}. Change the configuration back"
             )),
         }
     }

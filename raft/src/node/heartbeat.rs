@@ -7,14 +7,12 @@
 use std::{sync::Weak, time::Duration};
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
+use pygmy_storage::disk::level::HEARTBEAT_AGES;
 
 use super::{Node, commit_probe::has_quorum, staleness::quorum_age};
 use crate::{
     environment::Environment,
-    network::{
-        Transport,
-        quorum::{self, QuorumAck},
-    },
+    network::{Transport, quorum::QuorumAck},
     types::TypeConfig,
 };
 
@@ -40,7 +38,7 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>) {
 
 impl<E: Environment, T: Transport> Node<E, T> {
     fn update_quorum_ack(&self) {
-        let is_understood = self.level() >= quorum::SENT_SINCE;
+        let is_understood = self.level() >= HEARTBEAT_AGES;
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let acknowledged = is_understood.then(|| QuorumAck {

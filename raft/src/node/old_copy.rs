@@ -10,7 +10,7 @@
 use std::sync::atomic::Ordering;
 
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::disk::Level;
+use pygmy_storage::disk::{Level, level::REMINDERS};
 
 use super::{Node, exclusion::Cause, survey::HELLO_TIMEOUT};
 use crate::{
@@ -24,9 +24,6 @@ use crate::{
     sabotage,
     types::{TypeConfig, alias::StoredMembership},
 };
-
-/// The feature level from which a member knows reminders.
-const REMINDED_SINCE: Level = Level::new(12);
 
 impl<E: Environment, T: Transport> Node<E, T> {
     /// The log index of the newest membership that this node knows to be committed.
@@ -54,7 +51,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// Reminds a member whose reply shows that it has never heard of this node.
     pub(super) fn remind_stranger(&self, hello: &HelloReply, address: &str) {
         let is_stranger = hello.node_id != self.id() && hello.durable_index_of_caller.is_none();
-        if is_stranger && Level::new(hello.level) >= REMINDED_SINCE {
+        if is_stranger && Level::new(hello.level) >= REMINDERS {
             self.remind(hello.node_id, address);
         }
     }
@@ -63,7 +60,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// before that member joined again.
     pub(super) fn remind_other_id(&self, error: &CallError, address: &str) {
         if let CallError::Refused { refusal: Refusal::WrongTarget { there, .. }, .. } = error
-            && self.level() >= REMINDED_SINCE
+            && self.level() >= REMINDERS
         {
             self.remind(*there, address);
         }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use openraft::{ChangeMembers, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::disk::Level;
+use pygmy_storage::disk::level::MEMBER_CHANGES;
 
 use super::{Node, commit_probe::has_quorum};
 use crate::{
@@ -20,8 +20,6 @@ use crate::{
     types::TypeConfig,
 };
 
-/// The feature level from which every member can execute changes.
-const CHANGES_SINCE: Level = Level::new(4);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 /// The timeout of one change on the leader. It bounds how long other changes wait.
 const EXECUTE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -53,9 +51,9 @@ impl<E: Environment, T: Transport> Node<E, T> {
     async fn send_change(&self, change: &MemberChange) -> Result<(), ChangeError> {
         // Before its recovery, this node may not know the feature level.
         let (id, leader) = self.leader().filter(|_| self.has_recovered()).ok_or(RETRY)?;
-        if self.level() < CHANGES_SINCE {
+        if self.level() < MEMBER_CHANGES {
             return Err(ChangeError::Refused(format!(
-                "it needs feature level {CHANGES_SINCE}; finish the upgrade with `pygmy cluster \
+                "it needs feature level {MEMBER_CHANGES}; finish the upgrade with `pygmy cluster \
                  raise-level`"
             )));
         }

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use openraft::{OptionalSend, errors::RaftError, raft::AppendEntriesResponse};
-use pygmy_storage::disk::codec;
+use pygmy_storage::disk::{codec, level::HEARTBEAT_AGES};
 
 use super::{Node, cluster_events::LeaderExit};
 use crate::{
@@ -15,7 +15,6 @@ use crate::{
     network::{
         OldVersion, Refusal, Transport,
         listener::{Answer, Callee},
-        quorum,
         wire::{PeerRequest, PeerResponse},
     },
     proposal::WriteError,
@@ -189,7 +188,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
                 let (vote, committed) = (rpc.vote, rpc.leader_commit);
                 let response = self.raft.append_entries(rpc).await.map_err(stopped)?;
                 // Below this level, leaders do not send the age, and each append counts as fresh.
-                let is_sent = self.level() >= quorum::SENT_SINCE;
+                let is_sent = self.level() >= HEARTBEAT_AGES;
                 let quorum_age_ms = quorum_age_ms.or((!is_sent).then_some(0));
                 let sent_ms = self.earliest_sending_time(reply_time, header.level);
                 if let (Some(age_ms), Some(sent_ms)) = (quorum_age_ms, sent_ms)

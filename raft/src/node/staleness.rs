@@ -10,12 +10,12 @@ use std::{
 
 use arc_swap::ArcSwapOption;
 use openraft::{RaftMetrics, async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
-use pygmy_storage::disk::Level;
+use pygmy_storage::disk::{Level, level::REPLY_TIMES};
 
 use super::Node;
 use crate::{
     environment::{Environment, millis},
-    network::{Transport, quorum, wire::ReplyTime},
+    network::{Transport, wire::ReplyTime},
     types::{
         TypeConfig,
         alias::{LogId, Vote},
@@ -59,8 +59,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     /// version.
     pub(super) fn reply_time(&self) -> Option<ReplyTime> {
         let (process, since_start_ms) = (self.process, self.since_start_ms());
-        (self.settings.level >= quorum::REPLY_TIME_SINCE)
-            .then_some(ReplyTime { process, since_start_ms })
+        (self.settings.level >= REPLY_TIMES).then_some(ReplyTime { process, since_start_ms })
     }
 
     /// The earliest time at which a heartbeat with this time of an earlier reply can have been
@@ -75,8 +74,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
         match reply_time {
             Some(time) => (time.process == self.process).then_some(time.since_start_ms),
             // With an earlier version on one side, a delay cannot be detected.
-            None => (leader.min(self.settings.level) < quorum::REPLY_TIME_SINCE)
-                .then(|| self.since_start_ms()),
+            None => (leader.min(self.settings.level) < REPLY_TIMES).then(|| self.since_start_ms()),
         }
     }
 

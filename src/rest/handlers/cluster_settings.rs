@@ -11,7 +11,7 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::Level,
+    disk::{Level, level::POST_QUANTUM_KEYS},
     model::{Command, Outcome, RegistryChange},
     query::View,
 };
@@ -32,7 +32,6 @@ const TARGET_BYTES_MAX: usize = 1024;
 const BACKUP_INTERVAL_S_MAX: u64 = 30 * 86_400;
 const KEEP_DAYS_MAX: u64 = 36_500;
 const RECIPIENTS_MAX: usize = 16;
-const POST_QUANTUM_KEYS: Level = Level::new(12);
 
 /// The version of the settings before their first change.
 const UNCHANGED: u64 = 0;

@@ -19,7 +19,7 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::Level,
+    disk::{Level, level::OVERLAPPING_IMPORTS},
     model::{
         Command, Currency, ImportedSums, LogTimeMs, OrderCharge, OrdersImported, Outcome,
         PastChange, PastLine, PastOrder, Proposal, RefundAmounts,
@@ -123,7 +123,7 @@ impl Checked {
             let mut order = to_order(order, &mut validator);
             order.numbers_repeat = numbers_repeat;
             validator.check(
-                level < Level::new(13) || refunds.add(&order),
+                level < OVERLAPPING_IMPORTS || refunds.add(&order),
                 "/refunds",
                 "has the time of a refund of another sale with this number; send the two orders \
                  in separate requests, as the newest `pygmy import-orders` does",

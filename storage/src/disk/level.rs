@@ -66,6 +66,23 @@ pub const OVERLAPPING_IMPORTS: Level = Level(13);
 /// A row of an import whose topic is absent can have one for a new item.
 pub(crate) const DEFAULT_TOPICS: Level = Level(13);
 
+// The rules of the crates above this one.
+
+/// A heartbeat has its age.
+pub const HEARTBEAT_AGES: Level = Level(3);
+/// A member knows the refusals for a full disk and for a name in use.
+pub const DETAILED_REFUSALS: Level = Level(3);
+/// A heartbeat has the time of the follower's last reply.
+pub const REPLY_TIMES: Level = Level(4);
+/// A member announces its new address.
+pub const ANNOUNCEMENTS: Level = Level(4);
+/// Every member can execute a change of the membership.
+pub const MEMBER_CHANGES: Level = Level(4);
+/// A member knows the reminders that expose an old copy of its data.
+pub const REMINDERS: Level = Level(12);
+/// Backups can be encrypted to post-quantum keys.
+pub const POST_QUANTUM_KEYS: Level = Level(12);
+
 impl Level {
     /// The level of the first release, and of records without a level.
     pub const FIRST: Self = Self(1);
