@@ -1,11 +1,15 @@
 //! Rules that no compiler checks: which file may name which library, which way the dependencies of
-//! the crates point, and how text is written.
+//! crates and modules point, and how text is written.
+
+mod imports;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
     path::Path,
 };
+
+use self::imports::Modules;
 
 /// The crates of the workspace, by directory.
 const CRATES: [&str; 15] = [
@@ -25,6 +29,9 @@ const CRATES: [&str; 15] = [
     "tests/baselines",
     "tests/released-client",
 ];
+/// The folders of `storage/src`, from the bottom up.
+const STORAGE_LAYERS: [&str; 7] = ["disk", "model", "packed", "state", "apply", "query", "persist"];
+const STORAGE_ROOT: &str = "storage/src/lib.rs";
 /// Directories below the root whose files are generated.
 const GENERATED: [&str; 2] = ["run", "target"];
 /// The longest line, in characters.
@@ -223,9 +230,64 @@ fn dependencies_point_one_way() {
 }
 
 #[test]
-fn layers_within_crates_point_one_way() {
-    let found = forbidden_uses(&["server::"], |file| !file.starts_with("src/config/"));
-    expect_none(&found, "the configuration is below the server");
+fn modules_form_no_circle() {
+    expect_none(&Modules::read(&sources()).circles(), "move what these modules share below them");
+}
+
+#[test]
+fn storage_layers_point_one_way() {
+    let sources = sources();
+    let files = sources.keys().filter_map(|file| file.strip_prefix("storage/src/"));
+    let top: BTreeSet<_> = files.filter_map(|file| file.split('/').next()).collect();
+    assert_eq!(top, STORAGE_LAYERS.into_iter().chain(["lib.rs", "released.rs"]).collect());
+    let found = Modules::read(&sources).upward_uses(STORAGE_ROOT, &STORAGE_LAYERS);
+    expect_none(&found, &format!("each of {STORAGE_LAYERS:?} uses only those before it"));
+}
+
+/// The compiler then keeps all other code from writing them.
+#[test]
+fn parts_of_state_have_private_fields() {
+    let mut sources = sources();
+    sources.retain(|file, _| file.starts_with("storage/src/state/"));
+    let visible_fields = |name: &str| -> Vec<&str> {
+        let start = format!(" struct {name} {{\n");
+        let found = sources.values().find_map(|text| text.split_once(&start));
+        let (_, fields) = found.unwrap_or_else(|| panic!("{name} is no part of the state"));
+        let fields = fields.lines().take_while(|line| *line != "}");
+        fields.filter(|line| line.trim_start().starts_with("pub")).collect()
+    };
+    let parts = visible_fields("State");
+    assert!(parts.len() >= 6, "{parts:?}");
+    for part in parts {
+        let (_, name) = part.trim_end_matches(',').split_once(": ").expect("a field has a type");
+        assert_eq!(visible_fields(name), [""; 0], "only the methods of {name} write its fields");
+    }
+}
+
+#[test]
+fn rules_of_feature_levels_have_names() {
+    let mut found = Vec::new();
+    for (file, text) in sources().iter().filter(|(file, _)| !file.contains("tests")) {
+        for (number, line) in code(text).take_while(|(_, line)| *line != "mod tests {") {
+            if line.split("Level::new(").skip(1).any(|rest| rest.starts_with(char::is_numeric)) {
+                found.push(format!("{file}:{number}"));
+            }
+        }
+    }
+    expect_none(&found, "give the rule a name in storage/src/disk/level.rs");
+}
+
+#[test]
+fn released_storage_paths_are_unused() {
+    let mut sources = sources();
+    sources.retain(|file, _| !file.starts_with("tests/released-client/"));
+    let allowed = [&STORAGE_LAYERS[..], &["Error", "Result"]].concat();
+    let found = Modules::read(&sources).other_entries("pygmy_storage", STORAGE_ROOT, &allowed);
+    expect_none(&found, "storage/src/released.rs is for other programs; name the layer");
+}
+
+#[test]
+fn handlers_are_above_their_crate() {
     let above =
         ["src/rest/handlers/", "src/rest/interface.rs", "src/rest/lib.rs", "src/rest/tests"];
     let found = forbidden_uses(&["handlers::"], |file| {
@@ -395,6 +457,57 @@ fn rules_about_names_detect_violations() {
     assert!(!names("fn untrammelled_sledge()", "sled") && !names("handsled", "sled"));
     let lines: Vec<_> = code("//! sled\nlet a = 1; // sled\nsled::open()").collect();
     assert_eq!(lines, [(1, ""), (2, "let a = 1; "), (3, "sled::open()")]);
+}
+
+/// A crate in which `c` uses `b`, `b` uses `a`, and `a::inner` has this code.
+fn crate_with(code: &str) -> BTreeMap<String, String> {
+    let files = [
+        ("x/lib.rs", "mod a; mod b; mod c; pub use c::{C as Renamed, deep::*}; struct Root;"),
+        ("x/a/mod.rs", "mod inner; use super::*; pub struct A(inner::Inner);"),
+        ("x/a/inner.rs", code),
+        ("x/b.rs", "use crate::a::A;"),
+        ("x/c.rs", "pub struct C(super::b::B); pub mod deep { pub fn globbed() {} }"),
+    ];
+    files.map(|(file, text)| (file.to_owned(), text.to_owned())).into()
+}
+
+#[test]
+fn rules_about_imports_detect_violations() {
+    let counts = |code| {
+        let sources = crate_with(code);
+        let modules = Modules::read(&sources);
+        (modules.circles().len(), modules.upward_uses("x/lib.rs", &["a", "b", "c"]).len())
+    };
+    for code in [
+        "use crate::{Root, c::{self as other},};",
+        "pub use super::super::c::*;",
+        "use crate::Renamed;",
+        "use super::*; fn f() { globbed() }",
+        "fn f<'a>() { g('\"', r#\"\\\"#, \"//\", S { ..crate::c::new() }) }",
+        "macro_rules! m { () => { $crate::c::C } }",
+        "struct S { #[serde(default, with = \"crate::c\")] field: u8 }",
+        "#[cfg(test)] mod tests {} mod other { use crate::c; }",
+    ] {
+        assert_eq!(counts(code), (1, 1), "{code}");
+    }
+    for code in [
+        "use {super::A, crate::Root};",
+        "/// [`crate::c`]\nconst TEXT: &str = \"crate::c\"; /* crate::c */",
+        "#[cfg(doc)] use crate::c::C;",
+        "use super::*; struct Renamed; fn f(c: Renamed) { c.globbed() }",
+        "#[cfg(test)] mod tests { use crate::c::C; }",
+    ] {
+        assert_eq!(counts(code), (0, 0), "{code}");
+    }
+    let in_tests = "#[cfg(test)] mod tests { mod p { use super::q; } mod q { use super::p; } }";
+    assert_eq!(counts(in_tests), (1, 0));
+
+    let circle = "a uses b (x/a/inner.rs: crate::b)\n    b uses a (x/b.rs: crate::a::A)";
+    assert_eq!(Modules::read(&crate_with("use crate::b;")).circles(), [circle]);
+    let sources = crate_with("use {x::{a::A, old}, crate::Renamed, super::super::Root};");
+    let entries = Modules::read(&sources).other_entries("x", "x/lib.rs", &["a", "b", "*"]);
+    let expected = ["crate::Renamed", "super::super::Root", "x::old"];
+    assert_eq!(entries, expected.map(|path| format!("x/a/inner.rs: {path}")));
 }
 
 #[test]
