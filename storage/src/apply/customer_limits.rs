@@ -1,5 +1,5 @@
 //! The limits of items for each customer: checks new
-//! [counts](crate::persist::verify::customer_counts), and keeps the stored ones equal to their
+//! [counts](crate::state::CustomerCounts), and keeps the stored ones equal to their
 //! orders and reservations.
 //!
 //! One rule covers all commands: a customer's sum may not rise above the limit.

@@ -3,17 +3,17 @@
 use super::ItemId;
 use crate::disk::codec;
 
-/// The key of an item in the filter of a [`Summary`].
+/// The key of an item in the filter of a chunk's summary.
 pub fn item_key(item: ItemId) -> u64 {
     codec::hash64(1, &item.to_le_bytes())
 }
 
-/// The key of a customer in the filter of a [`Summary`].
+/// The key of a customer in the filter of a chunk's summary.
 pub fn customer_key(customer: &str) -> u64 {
     codec::hash64(2, customer.as_bytes())
 }
 
-/// The key of a client's reference in the filter of a [`Summary`].
+/// The key of a client's reference in the filter of a chunk's summary.
 pub fn reference_key(reference: &str) -> u64 {
     codec::hash64(3, reference.as_bytes())
 }

@@ -31,7 +31,7 @@ pub struct KeyRecord {
 /// The origin of a key. A key has records in one pool only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Pool {
-    /// Clients, and all keys below the level [`DATED_CLAIMS`].
+    /// Clients, and all keys below the level `DATED_CLAIMS`.
     Client,
     /// Facades and nodes.
     Generated,
@@ -54,7 +54,7 @@ impl Pool {
     }
 }
 
-/// The counters of [`KeyRecords`] that the level [`DATED_CLAIMS`] added.
+/// The counters of `KeyRecords` that the level `DATED_CLAIMS` added.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct KeyCounters {
     /// The number of generated keys that were pruned.

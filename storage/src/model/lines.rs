@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::ItemId;
 use crate::disk::Since;
 
-/// One line of an [`Order`].
+/// One line of an [`Order`](super::Order).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderLine {
     /// The item's number.

@@ -27,8 +27,8 @@ pub struct Policy {
     pub reservation_history: u64,
     /// The longest duration of a reservation, in milliseconds of log time.
     pub reservation_ttl_max_ms: u64,
-    /// The currency of all amounts. `None` in a [`Command::SetPolicy`] keeps the current one,
-    /// because clients that replace the policy may not know it.
+    /// The currency of all amounts. `None` in a [`Command::SetPolicy`](super::Command::SetPolicy)
+    /// keeps the current one, because clients that replace the policy may not know it.
     #[serde(with = "Since::<4>")]
     pub currency: Option<Currency>,
 }

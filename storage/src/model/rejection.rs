@@ -528,7 +528,7 @@ pub enum WrongState {
     },
 }
 
-/// Why a [`TokenChange`] was refused.
+/// Why a [`TokenChange`](super::TokenChange) was refused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum TokenRefusal {
     /// The name is in use.

@@ -21,7 +21,7 @@ pub struct UsedFields {
     /// [`Currency::decimals`] other than two.
     #[serde(with = "Since::<8>")]
     pub currency_decimals: bool,
-    /// [`OrderLine::sku`].
+    /// [`OrderLine::sku`](super::OrderLine::sku).
     #[serde(with = "Since::<8>")]
     pub sku: bool,
     /// [`ChargedLine::tax_cents`](crate::model::ChargedLine::tax_cents).

@@ -1,5 +1,5 @@
 //! The amendments of old, closed orders: packed pages in the engine, and a summary of each page in
-//! memory. An amendment in [memory](crate::state::amendment_set) has precedence over the cold one.
+//! memory. An amendment in [memory](crate::state::AmendmentSet) has precedence over the cold one.
 //!
 //! Unlike the chunks of a history, a page changes: an old order can get a return. A view that finds
 //! an amendment from after its own log index takes the earlier one from the

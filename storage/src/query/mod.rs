@@ -211,8 +211,8 @@ impl View {
 
     /// Prevents changes of this view's history until the pin is dropped.
     ///
-    /// Errors: [`Error::Gone`] if some of it was deleted. The newest view always has all retained
-    /// history.
+    /// Errors: [`Error::Gone`](crate::Error::Gone) if some of it was deleted. The newest view
+    /// always has all retained history.
     pub fn pin(&self) -> Result<Pin> {
         let keys = Pool::ALL.into_iter().filter_map(|pool| self.state.keys.evicted(pool).next());
         let first = keys.map(Key::Keys).chain([Key::Changes(self.state.changes.first_chunk())]);

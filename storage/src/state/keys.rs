@@ -30,7 +30,7 @@ pub(crate) const RECENT_KEYS: u64 = 4096;
 pub(crate) struct KeyRecords {
     stubs: [Stubs; 2],
     /// For each pool: no record of a later entry than this one was pruned. Maintained from the
-    /// level [`DATED_CLAIMS`](crate::disk::level::DATED_CLAIMS) on.
+    /// level [`DATED_CLAIMS`] on.
     pruned_up_to: [LogIndex; 2],
     /// The whole records. Those before them fill packed chunks.
     recent: [Sequence<KeyRecord>; 2],
@@ -200,7 +200,8 @@ impl KeyRecords {
     /// The records of a chunk, to pack them again. An evicted chunk keeps its pruned ones, because
     /// older views read them.
     ///
-    /// Errors: [`Error::Gone`] if it was deleted, which can happen to views that are not pinned.
+    /// Errors: [`Error::Gone`](crate::Error::Gone) if it was deleted, which can happen to views
+    /// that are not pinned.
     pub(crate) fn whole_chunk(
         &self,
         chunk: u64,

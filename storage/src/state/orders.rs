@@ -143,8 +143,8 @@ impl State {
     }
 
     /// The changes of an order since its sale, if they are in memory: the order is open, among
-    /// the [`RECENT_ORDERS`](crate::state::RECENT_ORDERS), or was just changed.
-    /// [`View::full_order`] finds those of any order.
+    /// the [`RECENT_ORDERS`], or was just changed.
+    /// [`View::full_order`](crate::query::View::full_order) finds those of any order.
     pub fn amendment(&self, order: OrderId) -> Option<&Arc<Amendment>> {
         self.orders.amendments.get(order)
     }

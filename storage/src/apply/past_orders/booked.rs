@@ -131,7 +131,8 @@ pub(crate) fn named_units<'a>(
     [given.collect(), stored.collect()]
 }
 
-/// The dates of the credit notes that [`stored_order`] needs besides those that `apply` would find.
+/// The dates of the credit notes that the proposer's review needs besides those that `apply` would
+/// find.
 pub(super) fn further_dates(wanted: &PastOrder) -> Option<Range<LogTimeMs>> {
     (!wanted.numbers_repeat && !wanted.refunds.is_empty())
         .then(|| wanted.placed_ms..wanted.placed_ms.saturating_add(UNDATED_MS_MAX + 1))

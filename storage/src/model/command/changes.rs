@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+#[cfg(doc)]
+use super::Command;
 use crate::model::{
     ConfirmCharged, ItemId, LogIndex, MetadataPatch, OrderId, PlaceOrderLine, RefundAmounts,
     ReservationId,

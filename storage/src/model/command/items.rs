@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+#[cfg(doc)]
+use super::Command;
 use crate::{
     disk::{Level, Since, level::DEFAULT_TOPICS},
     model::{Item, ItemId, LogIndex, Metadata, MetadataPatch, StockReason},

@@ -28,7 +28,7 @@ impl StoredOrder {
 /// What the store has of an order of a command.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Known {
-    /// The order that it is. From [`OVERLAPPING_IMPORTS`] on, only if this store has exported it.
+    /// The order that it is. From `OVERLAPPING_IMPORTS` on, only if this store has exported it.
     pub(crate) order: Option<StoredOrder>,
     /// `None` below that level.
     #[serde(with = "Since::<13>")]

@@ -1,9 +1,10 @@
 //! The proposer's closer look at a stored order that has the number of an imported one.
 //!
-//! The rules of [`booked`] and [`overlap`](super::overlap) run in `apply`, so they are fixed by
-//! their feature level. The result of these rules travels in the log entry, so any version may
-//! improve them. They change and add rows, and must never remove one: a replica that has packed the
-//! order would offer it again and restore the row, and a replica with it in memory would not.
+//! The rules of [`booked`] and [`overlap`](crate::apply::past_orders::overlap) run in `apply`, so
+//! they are fixed by their feature level. The result of these rules travels in the log entry, so
+//! any version may improve them. They change and add rows, and must never remove one: a replica
+//! that has packed the order would offer it again and restore the row, and a replica with it in
+//! memory would not.
 
 use std::collections::BTreeSet;
 
