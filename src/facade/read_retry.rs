@@ -197,32 +197,6 @@ fn note_refusal(core: &Core, replica: &Replica, reply: &UpstreamReply) -> bool {
             false
         }
         // An immediate retry would add to the load, or bring the same refusal.
-        Some(
-            Code::Overloaded
-            | Code::TooStale
-            | Code::Maintenance
-            | Code::DiskFull
-            | Code::RateLimited
-            | Code::Malformed
-            | Code::IndexAhead
-            | Code::Unauthenticated
-            | Code::Forbidden
-            | Code::CrossOrigin
-            | Code::NotFound
-            | Code::MethodNotAllowed
-            | Code::NotAcceptable
-            | Code::TooLarge
-            | Code::UnsupportedMediaType
-            | Code::HeadersTooLarge
-            | Code::OutOfStock
-            | Code::WrongState
-            | Code::PriceChanged
-            | Code::SkuTaken
-            | Code::Replaced
-            | Code::HistoryGone
-            | Code::VersionMismatch
-            | Code::IdempotencyKeyReused
-            | Code::Invalid,
-        ) => false,
+        Some(_) => false,
     }
 }

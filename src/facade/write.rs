@@ -352,32 +352,7 @@ fn judge(core: &Core, replica: &Replica, reply: UpstreamReply) -> Next {
             core.members.note_failure(replica, Failure::Unavailable);
             Next::Avoid
         }
-        Some(
-            Code::Internal
-            | Code::TooStale
-            | Code::Malformed
-            | Code::IndexAhead
-            | Code::Unauthenticated
-            | Code::Forbidden
-            | Code::CrossOrigin
-            | Code::NotFound
-            | Code::MethodNotAllowed
-            | Code::NotAcceptable
-            | Code::TooLarge
-            | Code::UnsupportedMediaType
-            | Code::HeadersTooLarge
-            | Code::OutOfStock
-            | Code::WrongState
-            | Code::PriceChanged
-            | Code::SkuTaken
-            | Code::Replaced
-            | Code::HistoryGone
-            | Code::VersionMismatch
-            | Code::IdempotencyKeyReused
-            | Code::Invalid
-            | Code::RateLimited,
-        )
-        | None => {
+        Some(_) | None => {
             core.members.note_failure(replica, Failure::Ambiguous);
             Next::InternalError(reply)
         }
