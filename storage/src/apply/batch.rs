@@ -64,7 +64,7 @@ pub(super) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
                 loop {
                     match plan_order(&target.state, &one.order, Some(&counts), sellable) {
                         Ok(plan) => break Decision::New(plan),
-                        Err(reason) if expiry::after(target, (&reason, attempt)) => {
+                        Err(reason) if expiry::after(target, &reason, attempt) => {
                             attempt += 1;
                         }
                         Err(reason) => break Decision::Refused(reason),
@@ -142,26 +142,7 @@ fn decide_by_key(
         Outcome::Rejected(reason) => {
             Decision::RefusedByKey { reason: reason.clone(), replayed: true }
         }
-        // The fingerprint is that of an order, which never has these outcomes.
-        Outcome::Item(_)
-        | Outcome::Restocked(_)
-        | Outcome::PolicySet
-        | Outcome::NodeId(_)
-        | Outcome::Batch(_)
-        | Outcome::Deleted { .. }
-        | Outcome::Imported(_)
-        | Outcome::Cancelled(_)
-        | Outcome::Reservation(_)
-        | Outcome::MaintenanceSet(_)
-        | Outcome::TokenChanged(())
-        | Outcome::RegistryChanged(())
-        | Outcome::NumbersSkipped(())
-        | Outcome::Ticked
-        | Outcome::PurgeStarted(())
-        | Outcome::OrdersImported(_)
-        | Outcome::Level(_)
-        | Outcome::Amended(_)
-        | Outcome::OrderChanged(_)
-        | Outcome::Erased { .. } => reused,
+        // The fingerprint is that of an order, which has no other outcomes.
+        _ => reused,
     })
 }

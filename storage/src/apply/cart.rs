@@ -30,10 +30,10 @@ pub(super) fn replace_lines(
     // Nothing is refused from here on.
     let after = reserved_units(&plan.lines);
     for (&item, &had) in before.iter().filter(|(item, had)| **had > units(&after, **item)) {
-        free_units(state, (item, had - units(&after, item)), Event::Released);
+        free_units(state, item, had - units(&after, item), Event::Released);
     }
     for (&item, &has) in after.iter().filter(|(item, has)| **has > units(&before, **item)) {
-        hold_units(state, (item, has - units(&before, item)));
+        hold_units(state, item, has - units(&before, item));
     }
     customer_limits::remove(state, owner);
     plan.counts.store(state, owner);

@@ -163,7 +163,8 @@ pub(super) fn plan_confirmation(
 /// The counts of an order after its customer is corrected.
 pub(super) fn plan_correction(
     state: &State,
-    (order, sale): (OrderId, &Sale),
+    order: OrderId,
+    sale: &Sale,
     customer: &str,
 ) -> Result<NewCounts, Rejection> {
     let owner = Owner::order(order);

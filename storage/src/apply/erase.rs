@@ -7,7 +7,7 @@ use crate::{
     state::{Owner, State},
 };
 
-pub(super) fn erase(state: &mut State, (erase, fetched): (&Erase, Option<&Fetched>)) -> Outcome {
+pub(super) fn erase(state: &mut State, erase: &Erase, fetched: Option<&Fetched>) -> Outcome {
     let (mut orders, mut reservations) = (0, 0);
     let cancellations = fetched.map_or(&[][..], |fetched| &fetched.cancellations);
     for one in &erase.orders {

@@ -61,7 +61,8 @@ pub(super) fn before(ApplyState { state, overdue, .. }: &mut ApplyState, command
 #[inline]
 pub(super) fn after(
     ApplyState { state, overdue, .. }: &mut ApplyState,
-    (reason, attempt): (&Rejection, u32),
+    reason: &Rejection,
+    attempt: u32,
 ) -> bool {
     if oldest_overdue(state).is_none() {
         return false;

@@ -32,7 +32,8 @@ pub(super) fn check(precondition: Precondition, item: Option<&Item>) -> Result<(
 /// sale makes it, so the item is changed in place unless a reader still holds it.
 pub(super) fn update_counts(
     state: &mut State,
-    (id, event): (ItemId, Event),
+    id: ItemId,
+    event: Event,
     change: impl FnOnce(&mut Item),
 ) {
     state.push_change(ChangeKind::Item, id, event);
@@ -46,7 +47,7 @@ pub(super) fn update_counts(
 }
 
 /// Stores a new version of an item. Orders that wait for it get the units that it has gained.
-pub(super) fn update_item(state: &mut State, (mut item, event): (Item, Event)) -> Arc<Item> {
+pub(super) fn update_item(state: &mut State, mut item: Item, event: Event) -> Arc<Item> {
     serve_waiting(state, &mut item);
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = state.index();

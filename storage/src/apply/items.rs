@@ -73,7 +73,7 @@ fn replace(
     if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
         customer_limits::remove_of_item(state, item.id);
     }
-    let item = update_item(state, (item, event));
+    let item = update_item(state, item, event);
     if before.is_none() {
         skip_used_ids(state);
     }

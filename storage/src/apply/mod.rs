@@ -42,8 +42,8 @@ pub use crate::state::Effects;
 use crate::{
     disk::level::{DATED_CLAIMS, JOURNAL},
     model::{
-        Applied, ChangeKind, ChangeOrder, Command, Event, LogIndex, Outcome, Policy, Proposal,
-        Rejection, SKIPPED_NUMBER_MAX, Sale,
+        Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, LogIndex, Outcome,
+        Policy, Proposal, Rejection, SKIPPED_NUMBER_MAX, Sale,
     },
     packed::CHUNK_ROWS,
     state::State,
@@ -115,9 +115,9 @@ pub fn try_apply(
         None => {
             let mut attempt = 0;
             let outcome = loop {
-                let outcome = execute(target, (&proposal.command, fetched.as_ref()));
+                let outcome = execute(target, &proposal.command, fetched.as_ref());
                 match &outcome {
-                    Outcome::Rejected(reason) if expiry::after(target, (reason, attempt)) => {
+                    Outcome::Rejected(reason) if expiry::after(target, reason, attempt) => {
                         attempt += 1;
                     }
                     _ => break outcome,
@@ -167,7 +167,7 @@ fn prune(target: &mut ApplyState, before: &RecordCounts) {
     }
 }
 
-fn execute(target: &mut ApplyState, (command, fetched): (&Command, Option<&Fetched>)) -> Outcome {
+fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>) -> Outcome {
     let state = &mut target.state;
     let result = match command {
         Command::PlaceOrder(order) => orders::place_order(state, order),
@@ -178,14 +178,14 @@ fn execute(target: &mut ApplyState, (command, fetched): (&Command, Option<&Fetch
         Command::PatchItem(patch) => items::patch(state, patch),
         Command::DeleteItem(delete) => items::delete(state, delete),
         Command::PutItems(import) => Ok(items::put_many(state, import)),
-        Command::ChangeStock(change) => stock::change(state, (change.item, change)),
+        Command::ChangeStock(change) => stock::change(state, change.item, change),
         Command::ChangeStockOfSku { sku, change } => match state.catalog.skus().get(sku.as_str()) {
-            Some(&id) => stock::change(state, (id, change)),
+            Some(&id) => stock::change(state, id, change),
             None => Err(Rejection::UnknownSku { line: 0, sku: sku.as_str().into() }),
         },
         Command::Restock => Ok(stock::restock(state)),
         Command::ChangeOrder(change) => {
-            order_change::change_order(state, (change, fetched), Sale::default)
+            order_change::change_order(state, change, fetched, Sale::default)
         }
         Command::CancelOrder(cancel) => {
             let changed = (cancel.into(), cancel.into());
@@ -204,20 +204,20 @@ fn execute(target: &mut ApplyState, (command, fetched): (&Command, Option<&Fetch
             change_as_before(state, (request.into(), sale), fetched)
         }
         Command::ChangeReservationIf { id, version, change } => {
-            reservations::change_if(state, (*id, *version, change))
+            reservations::change_if(state, *id, *version, change)
         }
         Command::Reserve(request) => reservations::reserve(state, request),
         Command::ReplaceLines(request) => cart::replace_lines(state, request),
-        Command::ConfirmReservation { id } => reservations::confirm(state, *id),
-        Command::ConfirmCharged(confirm) => {
-            reservations::confirm_charged(state, (confirm.id, confirm))
+        Command::ConfirmReservation { id } => {
+            reservations::confirm(state, *id, &ConfirmCharged::default())
         }
+        Command::ConfirmCharged(confirm) => reservations::confirm(state, confirm.id, confirm),
         Command::ReleaseReservation { id } => reservations::release(state, *id),
-        Command::ExtendReservation { id, ttl_ms } => reservations::extend(state, (*id, *ttl_ms)),
-        Command::Erase(erase) => Ok(erase::erase(state, (erase, fetched))),
+        Command::ExtendReservation { id, ttl_ms } => reservations::extend(state, *id, *ttl_ms),
+        Command::Erase(erase) => Ok(erase::erase(state, erase, fetched)),
         Command::ImportOrders(orders) => {
             let known = fetched.map_or(&[][..], |fetched| &fetched.imported);
-            Ok(past_orders::import(state, (orders, known)))
+            Ok(past_orders::import(state, orders, known))
         }
         Command::SetStockPolicy(policy) => {
             state.cluster.set_stock_policy(*policy);
@@ -274,7 +274,7 @@ fn change_as_before(
     (change, sale): (ChangeOrder, Sale),
     fetched: Option<&Fetched>,
 ) -> Result<Outcome, Rejection> {
-    match order_change::change_order(state, (&change, fetched), || sale) {
+    match order_change::change_order(state, &change, fetched, || sale) {
         Ok(_) => Ok(Outcome::Amended(change.order)),
         Err(Rejection::LineNotReturnable { order, item, requested, left, .. }) => {
             Err(Rejection::NotReturnable { order, item, requested, left })

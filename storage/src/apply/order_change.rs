@@ -18,7 +18,8 @@ use crate::{
 /// Applies a change. `carried` has the facts of the sale if they were not fetched.
 pub(super) fn change_order(
     state: &mut State,
-    (request, fetched): (&ChangeOrder, Option<&Fetched>),
+    request: &ChangeOrder,
+    fetched: Option<&Fetched>,
     carried: impl FnOnce() -> Sale,
 ) -> Result<Outcome, Rejection> {
     let order = request.order;
@@ -36,7 +37,7 @@ pub(super) fn change_order(
     let event = match &request.change {
         OrderChange::Patch { label, metadata, customer, reference } => {
             let moved = customer.as_ref().and_then(Option::as_deref).map(|customer| {
-                customer_limits::plan_correction(changing.state, (order, &changing.sale), customer)
+                customer_limits::plan_correction(changing.state, order, &changing.sale, customer)
             });
             let moved = moved.transpose()?;
             let event = changing.patch([label, customer, reference], metadata.as_ref())?;

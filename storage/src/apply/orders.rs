@@ -58,7 +58,7 @@ impl Shortfall {
         (id, units): (ItemId, u64),
         release: impl FnOnce(&mut Item),
     ) {
-        update_counts(state, (id, Event::Sold), |item| {
+        update_counts(state, id, Event::Sold, |item| {
             release(item);
             let owed = item.sell(units, terms);
             if owed > 0 && terms.is_queued {

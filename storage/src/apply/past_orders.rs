@@ -38,7 +38,7 @@ pub(crate) struct Stamp {
     pub(crate) at_ms: LogTimeMs,
 }
 
-pub(super) fn import(state: &mut State, (orders, known): (&[PastOrder], &[Known])) -> Outcome {
+pub(super) fn import(state: &mut State, orders: &[PastOrder], known: &[Known]) -> Outcome {
     let stamp = Stamp { index: state.index(), at_ms: state.log_time_ms() };
     let (planned, outcome) = plan_import(state, stamp, orders, known);
     for Planned { order, amendment, cancellation } in planned {

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     model::{
         ChangeKind, Charged, ChargedLine, ConfirmCharged, Event, Item, ItemId, LineCharge,
-        LineName, LogIndex, LogTimeMs, Order, OrderId, OrderLine, Outcome, Rejection, Reservation,
+        LineName, LogIndex, LogTimeMs, Order, OrderLine, Outcome, Rejection, Reservation,
         ReservationChange, ReservationId, ReservationStatus, Reserve, SaleTerms, WrongState,
         check_total,
     },
@@ -30,7 +30,7 @@ pub(super) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, R
     let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, Item::sellable)?;
     // Nothing is refused from here on.
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
-        hold_units(state, (line.item, line.quantity));
+        hold_units(state, line.item, line.quantity);
     }
     let id = state.holds.take_id();
     plan.counts.store(state, Owner::reservation(id));
@@ -54,8 +54,8 @@ pub(super) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, R
 }
 
 /// Reserves units that a plan has found.
-pub(super) fn hold_units(state: &mut State, (id, units): (ItemId, u64)) {
-    update_counts(state, (id, Event::Reserved), |item| {
+pub(super) fn hold_units(state: &mut State, id: ItemId, units: u64) {
+    update_counts(state, id, Event::Reserved, |item| {
         item.reserve(units).expect("availability was checked in the plan");
     });
 }
@@ -78,12 +78,14 @@ fn expiry(state: &State, ttl_ms: u64) -> Result<LogTimeMs, Rejection> {
 /// Changes a reservation if it has a version.
 pub(super) fn change_if(
     state: &mut State,
-    (id, version, change): (ReservationId, LogIndex, &ReservationChange),
+    id: ReservationId,
+    version: LogIndex,
+    change: &ReservationChange,
 ) -> Result<Outcome, Rejection> {
     check_version(state, id, version)?;
     match change {
-        ReservationChange::Confirm(request) => confirm_charged(state, (id, request)),
-        ReservationChange::Extend { ttl_ms } => extend(state, (id, *ttl_ms)),
+        ReservationChange::Confirm(request) => confirm(state, id, request),
+        ReservationChange::Extend { ttl_ms } => extend(state, id, *ttl_ms),
         ReservationChange::Release => release(state, id),
     }
 }
@@ -104,7 +106,8 @@ pub(super) fn check_version(
 /// Prolongs a reservation. It never expires earlier than before.
 pub(super) fn extend(
     state: &mut State,
-    (id, ttl_ms): (ReservationId, u64),
+    id: ReservationId,
+    ttl_ms: u64,
 ) -> Result<Outcome, Rejection> {
     check_ttl(state, ttl_ms)?;
     let held = find_held(state, id)?;
@@ -116,34 +119,6 @@ pub(super) fn extend(
     let extended = Reservation { expires_ms, changed, ..Reservation::clone(&held) };
     let extended = put(state, extended, Event::Extended);
     Ok(Outcome::Reservation(extended))
-}
-
-/// Sells the reserved units at the prices of the reservation.
-pub(super) fn confirm(state: &mut State, id: ReservationId) -> Result<Outcome, Rejection> {
-    let held = find_held(state, id)?;
-    sell(state, &held, Confirmation::default()).map(Outcome::Ordered)
-}
-
-/// Sells the reserved units for amounts that the shop gives.
-pub(super) fn confirm_charged(
-    state: &mut State,
-    (id, request): (ReservationId, &ConfirmCharged),
-) -> Result<Outcome, Rejection> {
-    let held = find_held(state, id)?;
-    let confirmation = Confirmation {
-        charged: charge(state, &held, request)?,
-        customer: request.customer.as_deref().map(Arc::from),
-        reference: request.reference.as_deref().map(Arc::from),
-    };
-    sell(state, &held, confirmation).map(Outcome::Ordered)
-}
-
-/// The parts of an order that are not those of its reservation.
-#[derive(Default)]
-struct Confirmation {
-    charged: Option<Box<Charged>>,
-    customer: Option<Arc<str>>,
-    reference: Option<Arc<str>>,
 }
 
 /// The amounts that the shop charges for a reservation. `None`: the customer pays its prices.
@@ -176,12 +151,16 @@ fn charge(
     Ok(Some(charged))
 }
 
-/// Turns a reservation into an order, and returns the order's number.
-fn sell(
+/// Sells the reserved units, at the prices of the reservation unless the shop gives amounts.
+pub(super) fn confirm(
     state: &mut State,
-    held: &Reservation,
-    Confirmation { charged, customer, reference }: Confirmation,
-) -> Result<OrderId, Rejection> {
+    id: ReservationId,
+    request: &ConfirmCharged,
+) -> Result<Outcome, Rejection> {
+    let held = &find_held(state, id)?;
+    let charged = charge(state, held, request)?;
+    let [customer, reference] =
+        [&request.customer, &request.reference].map(|text| text.as_deref().map(Arc::from));
     let customer = customer.or_else(|| held.customer.clone());
     let counts = customer_limits::plan_confirmation(state, held, customer.as_deref())?;
     // Nothing is refused from here on.
@@ -214,7 +193,7 @@ fn sell(
         },
     );
     finish(state, held, ReservationStatus::Confirmed(order));
-    Ok(order)
+    Ok(Outcome::Ordered(order))
 }
 
 /// Releases the reserved units.
@@ -259,20 +238,20 @@ pub(super) fn find_held(state: &State, id: ReservationId) -> Result<Arc<Reservat
 
 fn free_lines(state: &mut State, lines: &[OrderLine], event: Event) {
     for line in lines.iter().filter(|line| !line.is_untracked) {
-        free_units(state, (line.item, line.quantity), event);
+        free_units(state, line.item, line.quantity, event);
     }
 }
 
 /// Frees reserved units: for waiting orders first.
-pub(super) fn free_units(state: &mut State, (id, units): (ItemId, u64), event: Event) {
+pub(super) fn free_units(state: &mut State, id: ItemId, units: u64, event: Event) {
     // The item exists, because an item with reserved units cannot be deleted.
     let Some(owing) = state.item(id).filter(|item| item.owed > 0) else {
-        return update_counts(state, (id, event), |item| release_units(item, units));
+        return update_counts(state, id, event, |item| release_units(item, units));
     };
     let mut item = Item::clone(owing);
     release_units(&mut item, units);
     item.deliver_available();
-    update_item(state, (item, event));
+    update_item(state, item, event);
 }
 
 fn release_units(item: &mut Item, units: u64) {

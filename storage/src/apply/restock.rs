@@ -50,17 +50,10 @@ impl Restocked {
             let rows = [(units, reason), (-units, StockReason::Damaged)];
             for (delta, reason) in rows.into_iter().take(if is_sellable { 1 } else { 2 }) {
                 let (item, reference) = (item.id, None);
-                state.catalog.push_ledger(LedgerRow {
-                    item,
-                    delta,
-                    reason,
-                    reference,
-                    index,
-                    at_ms,
-                    order,
-                });
+                let row = LedgerRow { item, delta, reason, reference, index, at_ms, order };
+                state.catalog.push_ledger(row);
             }
-            update_item(state, (item, event));
+            update_item(state, item, event);
         }
     }
 }

@@ -61,7 +61,7 @@ pub(super) fn ship(
     changing.amendment.shipments.push(Shipment { lines, reference, index, at_ms });
     changing.store();
     for (id, units) in items {
-        update_counts(changing.state, (id, Event::Shipped), |item| {
+        update_counts(changing.state, id, Event::Shipped, |item| {
             item.allocated -= units;
         });
     }

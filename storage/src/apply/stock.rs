@@ -79,15 +79,8 @@ impl StockMove {
         }
         if delta != 0 {
             let (item, index, at_ms, order) = (item.id, state.index(), state.log_time_ms(), None);
-            state.catalog.push_ledger(LedgerRow {
-                item,
-                delta,
-                reason,
-                reference,
-                index,
-                at_ms,
-                order,
-            });
+            let row = LedgerRow { item, delta, reason, reference, index, at_ms, order };
+            state.catalog.push_ledger(row);
         }
         Ok(())
     }
@@ -95,7 +88,8 @@ impl StockMove {
 
 pub(super) fn change(
     state: &mut State,
-    (id, request): (ItemId, &ChangeStock),
+    id: ItemId,
+    request: &ChangeStock,
 ) -> Result<Outcome, Rejection> {
     let mut item = Arc::unwrap_or_clone(existing(state, id)?);
     check(request.precondition, Some(&item))?;
@@ -111,7 +105,7 @@ pub(super) fn change(
         }
     };
     change.apply(state, &mut item)?;
-    Ok(Outcome::Item(update_item(state, (item, Event::StockChanged))))
+    Ok(Outcome::Item(update_item(state, item, Event::StockChanged)))
 }
 
 pub(super) fn restock(state: &mut State) -> Outcome {
@@ -123,7 +117,7 @@ pub(super) fn restock(state: &mut State) -> Outcome {
             StockMove::count(state, &item, quantity, Shortage::Refused, StockReason::Restock);
         // Skips only an item whose counters would overflow.
         if change.and_then(|change| change.apply(state, &mut item)).is_ok() {
-            update_item(state, (item, Event::StockChanged));
+            update_item(state, item, Event::StockChanged);
             restocked += 1;
         }
     }
