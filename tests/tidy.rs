@@ -281,6 +281,7 @@ fn rules_of_feature_levels_have_names() {
 fn released_storage_paths_are_unused() {
     let mut sources = sources();
     sources.retain(|file, _| !file.starts_with("tests/released-client/"));
+    sources.get_mut("storage/src/released.rs").expect("it defines the paths").clear();
     let allowed = [&STORAGE_LAYERS[..], &["Error", "Result"]].concat();
     let found = Modules::read(&sources).other_entries("pygmy_storage", STORAGE_ROOT, &allowed);
     expect_none(&found, "storage/src/released.rs is for other programs; name the layer");
