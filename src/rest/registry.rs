@@ -45,8 +45,9 @@ pub async fn update<R: Record, T>(
     mut change: impl FnMut(&mut R) -> Result<T, ApiError>,
 ) -> Result<T, ApiError> {
     let (deadline, freshness) = (Instant::now() + timeout, Freshness::Linearizable);
+    let remaining = || deadline.saturating_duration_since(Instant::now());
     loop {
-        let view = node.read(freshness, deadline.saturating_duration_since(Instant::now())).await;
+        let view = node.read(freshness, remaining()).await;
         let view = view.map_err(|error| not_applied(read_error(&error, freshness)))?;
         let (old, version) = get::<R>(view.state.registry()).map_err(not_applied)?;
         drop(view);
@@ -55,9 +56,7 @@ pub async fn update<R: Record, T>(
         if new == old {
             return Ok(result);
         }
-        let written = node
-            .write(None, replace(version, &new), deadline.saturating_duration_since(Instant::now()))
-            .await;
+        let written = node.write(None, replace(version, &new), remaining()).await;
         match written.map_err(|error| write_error(&error))?.applied.outcome {
             Outcome::Rejected(Rejection::VersionMismatch { .. }) => {}
             Outcome::Rejected(refused) => return Err(not_applied(rejection(&refused))),

@@ -75,7 +75,6 @@ macro_rules! handlers {
 }
 
 handlers! {
-    amendments: patch, cancel, ship, return_units;
     backup: backup;
     batch: create;
     changes: changes;
@@ -95,6 +94,8 @@ handlers! {
     metrics: metrics;
     metrics_history: requests, orders;
     orders: list, create, get;
+    // After the read of an order, because `Allow` has the methods in this order.
+    amendments: patch, cancel, ship, return_units;
     past_orders: import;
     policy: get, put, get_currency, put_currency, get_money, put_money, set_maintenance;
     purge: get, start;
