@@ -19,7 +19,7 @@ modules! {
     catalog {model::{Item, LedgerRow, StockReason}}
     changes {model::{Change, ChangeAction, ChangeKind, ChangePage, Changes, Event}}
     charges {model::{Charged, ChargedLine, Charges, LineCharge, OrderCharge}}
-    checkpoint {persist::{ItemPage, checkpoint::{DirtyPages, load, write}, page_of}}
+    checkpoint {persist::{checkpoint::{DirtyPages, load, write}, page_of}, state::ItemPage}
     chunk_index {model::{customer_key, item_key, reference_key}, packed::{ChunkIndex, Indexed,
         Summaries, Summary}}
     command {model::{AbsentFields, AmendOrder, Applied, BatchOrder, BatchOutcome, BatchRefusal,

@@ -11,7 +11,7 @@ use pygmy_storage::{
         RefusedLine, Rejection, Reservation, ReservationStatus, Return, StockReason, WrongState,
     },
     packed::{Chunk, Summary},
-    persist::ItemPage,
+    state::ItemPage,
 };
 use serde::{Serialize, de::DeserializeOwned};
 

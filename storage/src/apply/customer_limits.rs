@@ -1,6 +1,5 @@
-//! The limits of items for each customer: checks new
-//! [counts](crate::state::CustomerCounts), and keeps the stored ones equal to their
-//! orders and reservations.
+//! The limits of items for each customer: checks new counts, and keeps the stored ones equal to
+//! their orders and reservations.
 //!
 //! One rule covers all commands: a customer's sum may not rise above the limit.
 

@@ -59,6 +59,7 @@ impl ApplyState {
     ) -> Result<Vec<Option<Applied>>> {
         self.fetch_keys(claims.iter(), now_ms)?;
         let index = self.state.index();
+        // This copy decides as the next entry would.
         self.state.begin_entry(index + 1, now_ms);
         let too_late = |claim: &KeyClaim| {
             self.key(&claim.key)?;

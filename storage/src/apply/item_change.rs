@@ -54,6 +54,6 @@ pub(super) fn update_item(state: &mut State, mut item: Item, event: Event) -> Ar
     item.updated_ms = state.log_time_ms();
     state.push_change(ChangeKind::Item, item.id, event);
     let item = Arc::new(item);
-    state.catalog.put(item.clone());
+    state.catalog.update(&item, state.policy().price_history);
     item
 }

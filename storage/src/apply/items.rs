@@ -12,8 +12,7 @@ use crate::{
     model::{
         ChangeKind, CreateItem, DeleteItem, Event, ImportOutcome, ImportRefusal, ImportStock, Item,
         ItemId, METADATA_BYTES_MAX, METADATA_ENTRIES_MAX, Metadata, MetadataPatch, NewAttributes,
-        Outcome, PatchItem, PriceSpan, PutItem, PutItems, PutItemsRow, Rejection, StockReason,
-        WrongState,
+        Outcome, PatchItem, PutItem, PutItems, PutItemsRow, Rejection, StockReason, WrongState,
     },
     state::State,
 };
@@ -65,11 +64,6 @@ fn replace(
         StockMove::count(state, &item, stock, shortage, reason)?.apply(state, &mut item)?;
     }
     // Nothing is refused from here on.
-    if let Some(before) = before.filter(|before| before.price_cents != item.price_cents) {
-        let (price_cents, from_ms) = (item.price_cents, state.log_time_ms());
-        let span = PriceSpan { price_cents, from_ms, index: state.index() };
-        state.catalog.push_price(before, span, state.policy().price_history);
-    }
     if item.customer_limit == 0 && before.is_some_and(|before| before.customer_limit > 0) {
         customer_limits::remove_of_item(state, item.id);
     }
@@ -147,11 +141,8 @@ pub(super) fn delete(state: &mut State, delete: &DeleteItem) -> Result<Outcome, 
     StockMove::count(state, &last, 0, Shortage::Refused, StockReason::Deleted)?
         .apply(state, &mut last)?;
     skip_used_ids(state);
-    if state.level() >= RETIRED_ITEM_IDS && before.id >= state.catalog.next_id() {
-        state.catalog.put_deleted(before.id);
-    }
     customer_limits::remove_of_item(state, before.id);
-    state.catalog.remove(before.id);
+    state.catalog.remove(before.id, state.level());
     state.push_change(ChangeKind::Item, before.id, Event::Deleted);
     Ok(Outcome::Deleted { item: before.id, version: before.version })
 }

@@ -26,10 +26,10 @@ mod overdue;
 pub(crate) mod past_orders;
 mod refused_lines;
 mod reservations;
-mod restock;
 mod returns;
 mod ship;
 mod stock;
+mod taken_back;
 
 use std::sync::Arc;
 
@@ -161,7 +161,7 @@ fn prune(target: &mut ApplyState, before: &RecordCounts) {
     idempotency::prune_keys(state, at_most(now.keys - before.keys));
     reservations::prune(state, at_most(now.ended - before.ended));
     for _ in 0..=(now.changes - before.changes) * PRUNED_PER_ADDED / CHUNK_ROWS {
-        if state.changes.pop_chunk(state.policy().change_history).is_none() {
+        if !state.changes.pop_chunk(state.policy().change_history) {
             return;
         }
     }

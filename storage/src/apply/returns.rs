@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::{changing::Changing, restock::Restocked};
+use super::{changing::Changing, taken_back::Restocked};
 use crate::{
     disk::level::JOURNAL,
     model::{

@@ -1,4 +1,4 @@
-//! Layer 1: bytes. Files, engines, and the encoding of records. Knows nothing of shops.
+//! Layer 1: bytes. Files, engines, and the encoding of records. Knows no record of a shop.
 
 pub mod blob;
 pub mod codec;

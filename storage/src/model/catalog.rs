@@ -306,7 +306,7 @@ pub struct LedgerRow {
     pub order: Option<OrderId>,
 }
 
-/// The optional fields that at least one item has. Exports have columns for these only.
+/// The optional fields that at least one item has.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct UsedItemFields {
     /// [`Item::sku`].

@@ -150,13 +150,11 @@ impl Hashed for RefundRow {
 impl Hashed for KeyRecord {
     const KIND: RecordKind = RecordKind::Key;
 
-    /// The records of a checkout take turns: that of the order has the first form, the others not.
+    /// A checkout stores a reservation in a late form, and then the number of an order in the first
+    /// form. In one group, each would be encoded twice.
     fn hash(&self) -> u128 {
-        let tag = Self::KIND as u8;
-        codec::hash_like(
-            tag,
-            if matches!(self.outcome, Outcome::Ordered(_)) { 0 } else { tag },
-            self,
-        )
+        const ORDER_NUMBERS: u8 = 0;
+        let (tag, is_order) = (Self::KIND as u8, matches!(self.outcome, Outcome::Ordered(_)));
+        codec::hash_like(tag, if is_order { ORDER_NUMBERS } else { tag }, self)
     }
 }

@@ -58,7 +58,8 @@ pub fn write(
     let closed: Vec<OrderId> = state.orders.amendments().closed_below(archived_below).collect();
     let cooled = writer.cool(history, state, &closed)?;
     let amendments = &dirty.amendments | &closed.into_iter().map(page_of).collect();
-    let pages = [&dirty.items, &dirty.reservations, &amendments, &dirty.customer_counts];
+    let pages: [_; PAGE_KINDS.len()] =
+        [&dirty.items, &dirty.reservations, &amendments, &dirty.customer_counts];
     for (kind, pages) in PAGE_KINDS.into_iter().zip(pages) {
         for &page in pages {
             let record = encode_page(state, kind(page), archived_below, &mut writer.packer)?;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use serde::de::DeserializeOwned;
 
-use super::{ItemPage, decode_reservations, encode_reservations};
+use super::{decode_reservations, encode_reservations};
 use crate::{
     Result,
     disk::{Key, Packer, Record},
@@ -19,7 +19,7 @@ use crate::{
         RefundRow, Reservation, StateHash,
     },
     packed::{Chunk, Summary},
-    state::Meta,
+    state::{ItemPage, Meta},
 };
 
 /// The correction for one snapshot.

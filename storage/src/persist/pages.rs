@@ -2,13 +2,13 @@
 
 use std::{ops::RangeInclusive, sync::Arc};
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::{
     Error, Result,
-    disk::{Key, Level, Packer, Record, Since, level::NUMBERED},
-    model::{Amendment, Item, ItemId, OrderId, PriceHistory, Reservation},
-    state::{Count, PAGE_IDS, State},
+    disk::{Key, Level, Packer, Record, level::NUMBERED},
+    model::{Amendment, OrderId, Reservation},
+    state::{Count, ItemPage, PAGE_IDS, State},
 };
 
 /// The page of an item or a reservation.
@@ -19,18 +19,6 @@ pub fn page_of(id: u64) -> u64 {
 pub(crate) fn ids_of(page: u64) -> RangeInclusive<u64> {
     let first = page * PAGE_IDS;
     first..=first + (PAGE_IDS - 1)
-}
-
-/// The items of a page, with the price histories of those that have one.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ItemPage {
-    /// The items.
-    pub items: Vec<Arc<Item>>,
-    /// The price histories.
-    pub prices: Vec<(ItemId, Arc<PriceHistory>)>,
-    /// The numbers of deleted items that must not be assigned again.
-    #[serde(with = "Since::<8>")]
-    pub deleted: Vec<ItemId>,
 }
 
 /// The kinds of pages, in the order of a snapshot.
@@ -114,12 +102,7 @@ pub(crate) fn decode_reservations(key: Key, record: &Record) -> Result<Vec<Reser
 pub(crate) fn load_page(state: &mut State, key: Key, record: &Record) -> Result<()> {
     let what = format!("{key:?}");
     match key {
-        Key::ItemPage(_) => {
-            let ItemPage { items, prices, deleted } = record.decode(&what)?;
-            items.into_iter().for_each(|item| state.catalog.put(item));
-            deleted.into_iter().for_each(|id| state.catalog.put_deleted(id));
-            prices.into_iter().for_each(|(id, prices)| state.catalog.put_prices(id, prices));
-        }
+        Key::ItemPage(_) => state.catalog.load(record.decode(&what)?),
         Key::ReservationPage(_) => {
             let rows = decode_reservations(key, record)?;
             rows.into_iter().for_each(|row| state.holds.put(&Arc::new(row)));

@@ -148,7 +148,7 @@ fn charged_total_of(lines: &[OrderLine], charged: &Charged) -> Option<u128> {
 fn check_items(view: &View, derived: &mut Derived) -> Check {
     let mut findings = Findings::default();
     let complete_after = view.state.changes.complete_after();
-    for (id, item) in view.state.catalog.items().range(..) {
+    for (id, item) in view.state.catalog.items().iter() {
         let tally = derived.tallies.remove(id).unwrap_or_default();
         findings.expect(item.id == *id, || {
             format!("the record of item {id} has the number {}", item.id)
@@ -203,7 +203,7 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
     let complete_after = state.changes.complete_after();
     let mut held: BTreeMap<ItemId, u128> = BTreeMap::new();
 
-    for (id, row) in state.holds.all().range(..) {
+    for (id, row) in state.holds.all().iter() {
         findings.expect(row.id == *id && (1..=state.reservation_count()).contains(id), || {
             format!(
                 "the record of reservation {id} has the number {} of {}",
@@ -237,7 +237,7 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
         });
         derived.hash.reservations = derived.hash.reservations.wrapping_add(row.hash());
     }
-    for (id, item) in state.catalog.items().range(..) {
+    for (id, item) in state.catalog.items().iter() {
         let held = held.remove(id).unwrap_or(0);
         findings.expect(held == u128::from(item.reserved), || {
             format!("item {id} has {} reserved units, its reservations hold {held}", item.reserved)

@@ -61,8 +61,8 @@ impl std::fmt::Debug for JournalReader<'_> {
 
 impl View {
     /// The rows of the journal in a period, from a position on or from the start of the period. The
-    /// journal is complete from the level [`STOCK_AND_MONEY`](crate::disk::level::STOCK_AND_MONEY)
-    /// on, [with the imported orders](JournalReader::with_imported).
+    /// journal is complete from the level `JOURNAL` on,
+    /// [with the imported orders](JournalReader::with_imported).
     pub fn journal(
         &self,
         period_ms: std::ops::Range<LogTimeMs>,

@@ -17,8 +17,8 @@ use crate::{
     Result,
     disk::Key,
     model::{
-        Change, ChangePage, Changes, Item, ItemId, LogIndex, LogTimeMs, Order, OrderId,
-        OrderStatus, Pool, Prices, Reservation, ReservationId,
+        Change, ChangePage, Changes, Item, ItemId, LogIndex, Pool, Prices, Reservation,
+        ReservationId,
     },
     packed::{CHUNK_ROWS, History, Pin},
     state::State,
@@ -57,7 +57,8 @@ impl View {
         self.state.item(id)
     }
 
-    /// The optional fields of the items. Reads all items, unless the first ones have all fields.
+    /// The optional fields of the items, for released programs. Reads all items, unless the first
+    /// ones have all fields.
     pub fn item_fields(&self) -> UsedItemFields {
         let mut used = UsedItemFields { sku: self.state.has_skus(), ..UsedItemFields::default() };
         for item in self.state.catalog.items().values() {
@@ -218,47 +219,6 @@ impl View {
         let first = keys.map(Key::Keys).chain([Key::Changes(self.state.changes.first_chunk())]);
         History::required(self.history.pin(self.index(), first))
     }
-
-    /// Orders with numbers above `after` that match a filter, sorted by number, as they were sold.
-    /// See [`View::list_orders`].
-    pub fn orders(
-        &self,
-        filter: &OrderFilter,
-        after: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Page<Order>> {
-        self.scan_orders(&filter.clone().into(), after, limit).map(Page::from)
-    }
-
-    /// Like [`View::orders`], but newest first: orders with numbers below `before`.
-    pub fn newest_orders(
-        &self,
-        filter: &OrderFilter,
-        before: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Page<Order>> {
-        let listing = OrderListing { newest_first: true, ..filter.clone().into() };
-        self.scan_orders(&listing, before, limit).map(Page::from)
-    }
-}
-
-/// A filter for orders. All conditions must match.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct OrderFilter {
-    /// Orders with this item.
-    pub item: Option<ItemId>,
-    /// Orders of this customer.
-    pub customer: Option<String>,
-    /// Orders with this reference of the client.
-    pub reference: Option<String>,
-    /// Orders with this status.
-    pub status: Option<OrderStatus>,
-    /// Orders with this label of the shop.
-    pub label: Option<String>,
-    /// Orders placed at this log time or later.
-    pub from_ms: Option<LogTimeMs>,
-    /// Orders placed before this log time.
-    pub to_ms: Option<LogTimeMs>,
 }
 
 /// Builds a page of changes.

@@ -2,15 +2,34 @@
 
 use std::{ops::Range, sync::Arc};
 
-use super::{AmendmentReader, OrderFilter, Page, View, search::fold};
+use super::{AmendmentReader, Page, View, search::fold};
 use crate::{
     Result,
     model::{
-        Amendment, Fulfillment, FullOrder, LogTimeMs, Order, OrderId, customer_key, item_key,
-        label_key, reference_key,
+        Amendment, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
+        customer_key, item_key, label_key, reference_key,
     },
     packed::{CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary},
 };
+
+/// A filter for orders. All conditions must match.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OrderFilter {
+    /// Orders with this item.
+    pub item: Option<ItemId>,
+    /// Orders of this customer.
+    pub customer: Option<String>,
+    /// Orders with this reference of the client.
+    pub reference: Option<String>,
+    /// Orders with this status.
+    pub status: Option<OrderStatus>,
+    /// Orders with this label of the shop.
+    pub label: Option<String>,
+    /// Orders placed at this log time or later.
+    pub from_ms: Option<LogTimeMs>,
+    /// Orders placed before this log time.
+    pub to_ms: Option<LogTimeMs>,
+}
 
 /// The selection and the direction of a listing of orders.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -65,6 +84,28 @@ impl OrderListing {
 }
 
 impl View {
+    /// Orders with numbers above `after` that match a filter, sorted by number, as they were sold.
+    /// See [`View::list_orders`].
+    pub fn orders(
+        &self,
+        filter: &OrderFilter,
+        after: Option<OrderId>,
+        limit: usize,
+    ) -> Result<Page<Order>> {
+        self.scan_orders(&filter.clone().into(), after, limit).map(Page::from)
+    }
+
+    /// Like [`View::orders`], but newest first: orders with numbers below `before`.
+    pub fn newest_orders(
+        &self,
+        filter: &OrderFilter,
+        before: Option<OrderId>,
+        limit: usize,
+    ) -> Result<Page<Order>> {
+        let listing = OrderListing { newest_first: true, ..filter.clone().into() };
+        self.scan_orders(&listing, before, limit).map(Page::from)
+    }
+
     /// The orders of a listing that follow the one with the number `after`.
     ///
     /// Reads a limited number of packed chunks: see

@@ -2,8 +2,11 @@
 
 use std::{num::Wrapping, sync::Arc};
 
+use serde::{Deserialize, Serialize};
+
 use super::{ChangedItems, Check, Effects, Findings, IdRuns, Meta, State, Table, table::RowLog};
 use crate::{
+    disk::{Level, Since, level::RETIRED_ITEM_IDS},
     model::{
         Item, ItemId, LedgerRow, LogIndex, PriceHistory, PriceSpan, RecordKind, Rejection,
         StateHash, record_hash,
@@ -38,6 +41,18 @@ pub(crate) struct Catalog {
     /// Derived: the items that changed recently in more than their stock. The search index catches
     /// up from it.
     changed_items: ChangedItems,
+}
+
+/// The items of a page, with the price histories of those that have one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ItemPage {
+    /// The items.
+    pub items: Vec<Arc<Item>>,
+    /// The price histories.
+    pub prices: Vec<(ItemId, Arc<PriceHistory>)>,
+    /// The numbers of deleted items that must not be assigned again.
+    #[serde(with = "Since::<8>")]
+    pub deleted: Vec<ItemId>,
 }
 
 impl State {
@@ -105,11 +120,11 @@ impl Catalog {
         &self.ledger.rows
     }
 
-    pub(crate) fn next_id(&self) -> ItemId {
+    pub(super) fn next_id(&self) -> ItemId {
         self.next_id
     }
 
-    /// The next number that the store assigns to an item. It is below the highest number.
+    /// The next number that the store assigns to an item. Never `ItemId::MAX`.
     pub(crate) fn free_id(&self) -> Result<ItemId, Rejection> {
         let mut from = self.next_id.max(1);
         loop {
@@ -126,8 +141,25 @@ impl Catalog {
         self.next_id = self.next_id.max(id);
     }
 
-    /// Stores an item, replacing the one with its number, and updates the derived fields.
-    pub(crate) fn put(&mut self, item: Arc<Item>) {
+    /// Stores a new version of an item. A new price enters its history, which keeps this many.
+    pub(crate) fn update(&mut self, item: &Arc<Item>, keep: u64) {
+        let Item { price_cents, updated_ms: from_ms, version: index, .. } = **item;
+        if let Some(before) = self.put(Arc::clone(item))
+            && before.price_cents != price_cents
+        {
+            self.push_price(&before, PriceSpan { price_cents, from_ms, index }, keep);
+        }
+    }
+
+    /// Adds a page of a checkpoint.
+    pub(crate) fn load(&mut self, page: ItemPage) {
+        page.items.into_iter().for_each(|item| drop(self.put(item)));
+        page.deleted.into_iter().for_each(|id| self.put_deleted(id));
+        page.prices.into_iter().for_each(|(id, prices)| self.put_prices(id, prices));
+    }
+
+    /// Stores an item, updates the derived fields, and returns the item that it replaces.
+    fn put(&mut self, item: Arc<Item>) -> Option<Arc<Item>> {
         let id = item.id;
         let before = self.items.insert(id, item.clone());
         if before.is_none() {
@@ -155,12 +187,13 @@ impl Catalog {
             }
         }
         let sold_out = item.is_sold_out();
-        if before.is_none_or(|b| b.is_sold_out() != sold_out) {
+        if before.as_ref().is_none_or(|b| b.is_sold_out() != sold_out) {
             match sold_out {
                 true => self.sold_out.insert(id),
                 false => self.sold_out.remove(&id),
             };
         }
+        before
     }
 
     /// Changes only the unit counters, version and times of an existing item.
@@ -176,9 +209,12 @@ impl Catalog {
         });
     }
 
-    /// Deletes an item and the data derived from it.
-    pub(crate) fn remove(&mut self, id: ItemId) {
+    /// Deletes an item and the data derived from it, in a cluster of this level.
+    pub(crate) fn remove(&mut self, id: ItemId, level: Level) {
         let Some(before) = self.items.remove(id) else { return };
+        if level >= RETIRED_ITEM_IDS && id >= self.next_id {
+            self.put_deleted(id);
+        }
         self.id_runs.update(&self.items, id);
         self.remove_from_topic(&before.topic, id);
         if let Some(sku) = &before.sku {
@@ -201,20 +237,20 @@ impl Catalog {
     }
 
     /// Records the number of a deleted item, so that it is not assigned again.
-    pub(crate) fn put_deleted(&mut self, id: ItemId) {
+    fn put_deleted(&mut self, id: ItemId) {
         if self.deleted.insert(id).is_none() {
             self.deleted_sum += record_hash(RecordKind::DeletedItem, &id);
         }
     }
 
     /// Stores the price history of an item.
-    pub(crate) fn put_prices(&mut self, id: ItemId, prices: Arc<PriceHistory>) {
+    fn put_prices(&mut self, id: ItemId, prices: Arc<PriceHistory>) {
         self.prices_sum += prices.hash(id);
         self.prices_sum -= self.prices.insert(id, prices).map_or(0, |before| before.hash(id));
     }
 
-    /// Adds a new current price to the history of an item that still has the old one.
-    pub(crate) fn push_price(&mut self, before: &Item, span: PriceSpan, keep: u64) {
+    /// Adds a new current price to the history of an item, which had the old one `before`.
+    fn push_price(&mut self, before: &Item, span: PriceSpan, keep: u64) {
         let Some(prices) = self.prices.get_mut(&before.id) else {
             let (with_price, _) = PriceHistory::of(before).with_price(span, keep);
             return self.put_prices(before.id, Arc::new(with_price));
@@ -263,8 +299,7 @@ impl Catalog {
         findings.expect(listed == self.items.len(), || {
             format!("{listed} items are listed under topics, {} exist", self.items.len())
         });
-        let sold_out =
-            self.items.range(..).filter(|(_, item)| item.is_sold_out()).map(|(id, _)| id);
+        let sold_out = self.items.iter().filter(|(_, item)| item.is_sold_out()).map(|(id, _)| id);
         findings.expect(sold_out.eq(self.sold_out.iter()), || {
             "the list of sold-out items does not match the items".to_owned()
         });
@@ -277,7 +312,7 @@ impl Catalog {
     pub(crate) fn check_skus(&self) -> Check {
         let mut findings = Findings::default();
         let mut count = 0;
-        for (id, item) in self.items.range(..) {
+        for (id, item) in self.items.iter() {
             let Some(sku) = &item.sku else { continue };
             count += 1;
             let listed = self.skus.get(sku);

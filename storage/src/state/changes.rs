@@ -78,17 +78,17 @@ impl ChangeLog {
         }
     }
 
-    /// Prunes the oldest chunk if at least `keep` changes remain. `None` if it stays.
-    pub(crate) fn pop_chunk(&mut self, keep: u64) -> Option<()> {
+    /// Prunes the oldest chunk if at least `keep` changes remain. Returns whether it has.
+    pub(crate) fn pop_chunk(&mut self, keep: u64) -> bool {
         if self.count().saturating_sub(CHUNK_ROWS) < keep {
-            return None;
+            return false;
         }
-        let oldest = self.full.pop_front()?;
+        let Some(oldest) = self.full.pop_front() else { return false };
         self.first_chunk += 1;
         self.complete_after = oldest.last_index;
         self.rows.drop_below(self.first_chunk * CHUNK_ROWS);
         self.sum -= oldest.sum;
-        Some(())
+        true
     }
 
     /// The chunk with the first change after an index, or the one that the next change will be in.

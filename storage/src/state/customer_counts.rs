@@ -159,6 +159,7 @@ impl CustomerCounts {
     }
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
+        self.dirty.dedup();
         effects.customer_counts.append(&mut self.dirty);
     }
 }

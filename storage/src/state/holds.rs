@@ -95,7 +95,7 @@ impl Holds {
     /// Derives both lists a second time.
     pub(crate) fn check_lists(&self, findings: &mut Findings) {
         let (mut expiries, mut ended) = (BTreeSet::new(), BTreeSet::new());
-        for (id, row) in self.all.range(..) {
+        for (id, row) in self.all.iter() {
             match row.ended {
                 None => expiries.insert((row.expires_ms, *id)),
                 Some((index, _)) => ended.insert((index, *id)),

@@ -28,6 +28,7 @@ impl<T> Default for Table<T> {
     }
 }
 
+/// For the numbers and their count.
 impl<T> Deref for Table<T> {
     type Target = imbl::OrdMap<u64, Entry<T>>;
 
@@ -46,6 +47,10 @@ impl<T: Hashed + Clone> Table<T> {
         ids: impl RangeBounds<u64>,
     ) -> impl DoubleEndedIterator<Item = (&u64, &Arc<T>)> {
         self.rows.range(ids).map(|(id, (row, _))| (id, row))
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&u64, &Arc<T>)> {
+        self.range(..)
     }
 
     pub(crate) fn values(&self) -> impl Iterator<Item = &Arc<T>> {

@@ -10,7 +10,7 @@ use pygmy_storage::{
         PriceHistory, PriceSpan, Proposal, Reservation, StockReason,
     },
     packed::{Chunk, Summary},
-    persist::ItemPage,
+    state::ItemPage,
 };
 use serde::{Serialize, de::DeserializeOwned};
 

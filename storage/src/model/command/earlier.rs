@@ -12,7 +12,8 @@ use crate::model::{
 };
 
 impl ReservationChange {
-    /// The oldest command that holds this change of a reservation, which must have a version.
+    /// The oldest command that holds this change of a reservation, and the version that it may
+    /// require.
     pub fn into_command(mut self, id: ReservationId, version: Option<LogIndex>) -> Command {
         if let Self::Confirm(confirm) = &mut self {
             confirm.id = id;

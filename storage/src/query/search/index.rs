@@ -58,7 +58,7 @@ impl Index {
         let Some((before, changed_items)) = behind else {
             let mut index = Self { covers, layers: Vec::new(), left_out: imbl::OrdSet::new() };
             let mut items =
-                state.catalog.items().range(..).map(|(id, item)| (*id, Some(&**item))).peekable();
+                state.catalog.items().iter().map(|(id, item)| (*id, Some(&**item))).peekable();
             while items.peek().is_some() {
                 index.add(items.by_ref().take(SEGMENT_ITEMS));
             }

@@ -155,7 +155,7 @@ fn sale_keeps_index_fresh() {
     assert!(Index::advance(store.index.as_ref(), &store.state).is_none());
     let mut dearer = Item::clone(store.state.item(7).unwrap());
     dearer.price_cents += 1;
-    store.state.catalog.put(Arc::new(dearer));
+    store.state.catalog.update(&Arc::new(dearer), 1);
     assert!(Index::advance(store.index.as_ref(), &store.state).is_some());
 }
 
@@ -200,7 +200,7 @@ fn long_codes_are_found_outside_index() {
         store.put(id);
         let item = store.state.item(id).unwrap();
         let title = format!("{} {code}", item.title).into();
-        store.state.catalog.put(Arc::new(Item { title, ..Item::clone(item) }));
+        store.state.catalog.update(&Arc::new(Item { title, ..Item::clone(item) }), 1);
         store.change(round);
         if store.random.random_bool(0.7) {
             store.advance();

@@ -6,7 +6,7 @@ use rand::{Rng, SeedableRng, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 
 use crate::{
-    disk::MemoryEngine,
+    disk::{Level, MemoryEngine},
     model::{Item, ItemId, Metadata, OrderLine, Reservation, ReservationStatus},
     packed::History,
     query::{
@@ -157,7 +157,7 @@ impl Store {
                 changed: None,
             }));
         }
-        self.state.catalog.put(Arc::new(item));
+        self.state.catalog.update(&Arc::new(item), 1);
     }
 
     /// Changes only the unit counters and the time, which do not matter to an index.
@@ -173,7 +173,7 @@ impl Store {
 
     pub(super) fn remove(&mut self, id: ItemId) {
         self.state.holds.remove(id);
-        self.state.catalog.remove(id);
+        self.state.catalog.remove(id, Level::FIRST);
     }
 
     pub(super) fn change(&mut self, id: ItemId) {
