@@ -2,7 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use pygmy_bench::{Fault, Items, Plan, prepare};
 
 use crate::{
@@ -67,7 +67,7 @@ impl System {
                 Ok(Self::Postgres(Box::new(postgres)))
             }
             #[cfg(not(feature = "baselines"))]
-            SystemName::Etcd | SystemName::Postgres => bail!(
+            SystemName::Etcd | SystemName::Postgres => anyhow::bail!(
                 "this program was built without its client; run `cargo build --release --package \
                  pygmy-baselines --features baselines`"
             ),
