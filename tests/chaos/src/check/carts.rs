@@ -20,7 +20,9 @@ struct Model {
 impl Model {
     /// Gives a cart other units, if its customer stays within the limit.
     fn hold(&mut self, cart: u64, customer: u64, units: u64) -> Option<()> {
-        let before = self.held.get(&cart).map_or(0, |(_, units)| *units);
+        // A faulty store can give one number to the carts of two customers.
+        let own = self.held.get(&cart).filter(|(owner, _)| *owner == customer);
+        let before = own.map_or(0, |(_, units)| *units);
         let sum = self.sums.entry(customer).or_default();
         *sum = Some(*sum - before + units).filter(|sum| *sum <= CART_LIMIT)?;
         self.held.insert(cart, (customer, units));
@@ -77,7 +79,7 @@ pub(crate) fn check(history: &History) -> Check {
     let stored: BTreeMap<u64, u64> =
         orders.map(|order| (order.id, order.lines.as_slice()[0].quantity.into())).collect();
     check.expect(stored == model.sold, || format!("stored {stored:?}, sold {:?}", model.sold));
-    let left = CART_STOCK - model.sold.values().sum::<u64>();
+    let left = CART_STOCK.saturating_sub(model.sold.values().sum());
     let item = replica.items.iter().find(|item| item.id == CART_ITEM);
     check.expect(item.is_some_and(|item| (item.stock, item.reserved) == (left, 0)), || {
         format!("{left} units are left, but the item is {item:?}")
@@ -106,5 +108,15 @@ mod tests {
         assert_eq!(violations([accepted(1), refused, accepted(2)]), 0);
         assert_eq!(violations([accepted(1), accepted(2), accepted(3)]), 1);
         assert_eq!(violations([accepted(1), refused, refused]), 1);
+    }
+
+    #[test]
+    fn wrong_refusals_of_two_customers_are_counted() {
+        let write = |customer| {
+            let request = CartRequest::Reserve { customer, units: 1 };
+            CartWrite { request, index: customer, reply: CartReply::Refused }
+        };
+        let history = History { carts: vec![write(1), write(2)], ..History::default() };
+        assert_eq!(check(&history).violations, 2);
     }
 }
