@@ -223,7 +223,9 @@ def test_restored_store_is_recognized(store, restored, proxy, client, body):
     place(store, body, 20)
     position, address = feed_end(store), proxy()
     shop, reader = client(address.url), client(address.url, consistency="session")
-    lost = shop.ok("order", body=body)["id"]
+    shop.ok("order", body=body)
+    # A session is only sure to see its own writes.
+    lost = reader.ok("order", body=body)["id"]
     reader.ok("get_order", id=lost)
     consumer = client(address.url)
     consumer.ok("changes", position=position, until=lost)
