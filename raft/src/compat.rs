@@ -6,7 +6,7 @@ use futures_util::future::BoxFuture;
 use pygmy_storage::query::search::Index;
 
 use crate::{
-    environment::Environment, member::NodeId, network::Transport, node::Node, read_view::ReadViews,
+    environment::Environment, member::NodeId, node::Node, peer::Transport, read_view::ReadViews,
 };
 
 impl<E: Environment, T: Transport> Node<E, T> {

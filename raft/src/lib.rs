@@ -2,8 +2,8 @@
 //!
 //! Generic over the [`environment::Environment`], so that the same log store, state machine and
 //! node run on tokio and in a deterministic simulation. From the bottom up: [`log_store`] and
-//! [`state_machine`] adapt `pygmy-storage` to openraft, [`network`] carries calls between members,
-//! [`node`] is one member.
+//! [`state_machine`] adapt `pygmy-storage` to openraft, `peer` carries calls between members,
+//! [`node`] is one member, and [`network`] passes the calls of the others to it.
 
 pub mod archive;
 mod backoff;
@@ -23,6 +23,7 @@ pub mod member_change;
 pub mod network;
 pub mod node;
 pub mod offline_backup;
+mod peer;
 #[doc(hidden)]
 pub mod production;
 pub mod proposal;

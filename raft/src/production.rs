@@ -12,8 +12,9 @@ use pygmy_storage::{disk::Volume, model::LogTimeMs};
 use crate::{
     environment::Tokio,
     member::{Member, NodeId},
-    network::{http::HttpTransport, listener},
+    network::listener,
     node::{self, Settings, StartError},
+    peer::http::HttpTransport,
     restore::{Phase, RestoreError, Restored, restore_corrected},
 };
 

@@ -103,7 +103,7 @@ pub struct LogStats {
 ///
 /// Premise 5 of [`node::read`](crate::node): the log records each of them before any other node can
 /// learn it. The core saves a vote before it sends it, and saves the commit index before it applies
-/// the entries. It can send the commit index to followers earlier; `network::commit_index` records
+/// the entries. It can send the commit index to followers earlier; `peer::commit_index` records
 /// that one before it is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Promised {

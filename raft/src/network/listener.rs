@@ -12,21 +12,22 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
-use bytes::Bytes;
-use futures_util::{FutureExt, future::BoxFuture};
+use futures_util::FutureExt;
 use hyper::upgrade::OnUpgrade;
 use hyper_util::rt::TokioIo;
 use pygmy_storage::disk::Level;
 
-use super::{
-    Refusal, Transport,
-    http::{CLUSTER, FROM, LEVEL, PATH, PROOF, PROTOCOL, TARGET},
-    link::{self, Limits, Writes},
-    wire::BODY_BYTES_MAX,
-};
 use crate::{
     credentials::{CallHeader, SecretProof},
-    member::{ClusterId, NodeId},
+    environment::Tokio,
+    member::ClusterId,
+    node::Node,
+    peer::{
+        Refusal, Transport,
+        http::{CLUSTER, FROM, LEVEL, PATH, PROOF, PROTOCOL, TARGET},
+        link::{self, Limits, Writes},
+        wire::BODY_BYTES_MAX,
+    },
 };
 
 /// The limits of a peer's connection.
@@ -37,26 +38,18 @@ const LIMITS: Limits = Limits {
     writes: Writes::Immediate,
 };
 
-/// The member behind a listener. The node implements it, because the network is below the node.
-pub(crate) trait Callee<T>: Send + Sync + 'static {
-    /// Whether a caller may open a connection.
-    fn admit(&self, header: &CallHeader) -> Result<(), Refusal>;
-    fn answer(self: Arc<Self>, header: CallHeader, body: Bytes) -> Answer;
-    fn disconnected(self: Arc<Self>, caller: NodeId) -> BoxFuture<'static, ()>;
-}
-
-pub(crate) type Answer = BoxFuture<'static, Result<Vec<u8>, Refusal>>;
-
-/// The peer listener's routes, for a [`Node<Tokio, T>`](crate::node::Node).
-#[expect(private_bounds, reason = "other crates pass a node, and nothing else")]
-pub fn router<T: Transport>(node: Arc<impl Callee<T>>) -> Router {
+/// The peer listener's routes.
+pub fn router<T: Transport>(node: Arc<Node<Tokio, T>>) -> Router {
     Router::new().route(PATH, get(open::<T>)).with_state(node)
 }
 
 /// Upgrades a connection, and answers its calls until it ends.
-async fn open<T>(State(node): State<Arc<impl Callee<T>>>, mut request: Request) -> Response {
+async fn open<T: Transport>(
+    State(node): State<Arc<Node<Tokio, T>>>,
+    mut request: Request,
+) -> Response {
     let header = read_header(request.headers()).ok_or(Refusal::WrongSecret);
-    let header = match header.and_then(|header| node.admit(&header).map(|()| header)) {
+    let header = match header.and_then(|header| node.check_secret(&header).map(|()| header)) {
         Ok(header) => header,
         Err(refusal) => {
             return (StatusCode::UNAUTHORIZED, refusal.seal(Level::FIRST)).into_response();
@@ -73,7 +66,7 @@ async fn open<T>(State(node): State<Arc<impl Callee<T>>>, mut request: Request) 
         match upgrade.await {
             Ok(stream) => {
                 let answer = |body| {
-                    let answer = node.upgrade()?.answer(header.clone(), body);
+                    let answer = node.upgrade()?.handle_peer(header.clone(), body);
                     let level = header.level;
                     let sealed = async move { answer.await.map_err(|refusal| refusal.seal(level)) };
                     Some(sealed.boxed())
@@ -83,7 +76,7 @@ async fn open<T>(State(node): State<Arc<impl Callee<T>>>, mut request: Request) 
                 let ending = std::future::pending();
                 link::serve(TokioIo::new(stream), LIMITS, ending, answer).await;
                 if let Some(node) = node.upgrade() {
-                    node.disconnected(caller).await;
+                    node.peer_disconnected(caller).await;
                 }
             }
             Err(error) => tracing::debug!(%error, "a peer's connection could not be upgraded"),

@@ -26,7 +26,7 @@ use crate::{
     backoff::Backoff,
     environment::{Environment, millis},
     member::{Member, NodeId},
-    network::{
+    peer::{
         Transport,
         call::call,
         wire::{Announcement, LeaderStatus, PeerRequest, PeerResponse},

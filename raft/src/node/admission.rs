@@ -32,7 +32,7 @@ use tokio::sync::Notify;
 use super::Node;
 use crate::{
     environment::{Environment, millis},
-    network::{Refusal, Transport},
+    peer::{Refusal, Transport},
     types::TypeConfig,
 };
 

@@ -14,7 +14,7 @@ use super::Node;
 use crate::{
     archive::{Position, Progress, Segment},
     environment::Environment,
-    network::Transport,
+    peer::Transport,
 };
 
 /// A segment ends after about this many bytes of entries.

@@ -15,7 +15,7 @@ use pygmy_storage::{
 use super::Node;
 use crate::{
     environment::Environment,
-    network::Transport,
+    peer::Transport,
     proposal::{Proposed, WriteError},
     state_machine::StateMachine,
     types::TypeConfig,

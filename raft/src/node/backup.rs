@@ -17,8 +17,7 @@ use tokio::sync::watch;
 
 use super::Node;
 use crate::{
-    environment::Environment, network::Transport, state_machine::SNAPSHOT_THROTTLE,
-    types::TypeConfig,
+    environment::Environment, peer::Transport, state_machine::SNAPSHOT_THROTTLE, types::TypeConfig,
 };
 
 /// The most bytes of one chunk.

@@ -21,7 +21,7 @@ use crate::{
     environment::Environment,
     identity::Identity,
     member::{ClusterId, Member, NodeId},
-    network::{
+    peer::{
         CallError, Refusal, Transport,
         call::{call, unexpected},
         wire::{HelloReply, MembershipError, PeerRequest, PeerResponse},

@@ -5,7 +5,7 @@ use std::time::Duration;
 use openraft::type_config::TypeConfigExt;
 
 use super::Node;
-use crate::{environment::Environment, network::Transport, restore::AHEAD_MS, types::TypeConfig};
+use crate::{environment::Environment, peer::Transport, restore::AHEAD_MS, types::TypeConfig};
 
 /// A clock is wrong if it differs from the agreed time by more than this many milliseconds.
 const CLOCK_OFF_MS: u64 = 10_000;

@@ -16,8 +16,8 @@ use super::Node;
 use crate::{
     environment::{Environment, millis},
     member::NodeId,
-    network::Transport,
     node::staleness::quorum_age,
+    peer::Transport,
     types::TypeConfig,
 };
 

@@ -16,7 +16,7 @@ use pygmy_storage::model::{Command, Proposal};
 
 use super::Node;
 use crate::{
-    disk_state::DiskState, environment::Environment, member::NodeId, network::Transport,
+    disk_state::DiskState, environment::Environment, member::NodeId, peer::Transport,
     proposal::EntryData, types::TypeConfig,
 };
 

@@ -16,7 +16,7 @@ use super::Node;
 use crate::{
     environment::Environment,
     member_change::{ChangeError, Control, Observed},
-    network::{
+    peer::{
         Transport,
         call::call,
         wire::{PeerRequest, PeerResponse},

@@ -14,7 +14,7 @@ use super::Node;
 use crate::{
     environment::Environment,
     member::NodeId,
-    network::Transport,
+    peer::Transport,
     proposal::{EntryData, WriteError},
 };
 

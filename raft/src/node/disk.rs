@@ -37,7 +37,7 @@ use crate::{
     disk_state::{DiskState, FULL_BYTES},
     environment::Environment,
     member::NodeId,
-    network::Transport,
+    peer::Transport,
     proposal::WriteError,
     sabotage,
     types::TypeConfig,

@@ -20,7 +20,7 @@ use super::{
     Node,
     exclusion::{Cause, Kind},
 };
-use crate::{environment::Environment, member::NodeId, network::Transport, sabotage};
+use crate::{environment::Environment, member::NodeId, peer::Transport, sabotage};
 
 /// The file with the [`Source`] of the newest received snapshot, until that is confirmed.
 const SOURCE_FILE: &str = "copied";

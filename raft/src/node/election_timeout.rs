@@ -12,7 +12,7 @@ use super::{Node, Settings, Timing};
 use crate::{
     environment::{Environment, millis},
     member::Member,
-    network::Transport,
+    peer::Transport,
     types::TypeConfig,
 };
 
@@ -108,7 +108,7 @@ pub(super) async fn run<E: Environment, T: Transport>(node: Weak<Node<E, T>>, ti
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{credentials::CallHeader, network::CallError};
+    use crate::{credentials::CallHeader, peer::CallError};
 
     /// An address is its round trip in milliseconds.
     #[derive(Clone)]

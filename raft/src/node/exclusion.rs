@@ -11,7 +11,7 @@
 //! the proof may be unreachable. A removed member gets no more appends, and its own log may not
 //! contain the removal. So a node without contact to a leader requests the leader's status.
 //!
-//! [durable indexes]: crate::network::match_index
+//! [durable indexes]: crate::peer::match_index
 //! [memberships]: super::old_copy
 //! [state hashes]: super::divergence
 
@@ -24,7 +24,7 @@ use super::{Node, address_change};
 use crate::{
     environment::{Environment, millis},
     member::{Member, NodeId},
-    network::{CallError, Refusal, Transport, wire::LeaderStatus},
+    peer::{CallError, Refusal, Transport, wire::LeaderStatus},
     sabotage,
     types::{
         TypeConfig,

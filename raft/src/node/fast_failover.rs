@@ -18,7 +18,7 @@ use super::{Node, cluster_events::LeaderExit};
 use crate::{
     environment::Environment,
     member::NodeId,
-    network::Transport,
+    peer::Transport,
     types::{TypeConfig, alias::Vote},
 };
 

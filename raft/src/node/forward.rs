@@ -21,7 +21,7 @@ use super::{Node, write::Results};
 use crate::{
     environment::Environment,
     member::{Member, NodeId},
-    network::{
+    peer::{
         Transport,
         call::call,
         wire::{BODY_BYTES_MAX, PeerRequest, PeerResponse},

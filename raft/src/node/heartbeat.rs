@@ -12,7 +12,7 @@ use pygmy_storage::disk::level::HEARTBEAT_AGES;
 use super::{Node, commit_probe::has_quorum, staleness::quorum_age};
 use crate::{
     environment::Environment,
-    network::{Transport, quorum::QuorumAck},
+    peer::{Transport, quorum::QuorumAck},
     types::TypeConfig,
 };
 

@@ -8,7 +8,7 @@ use super::Node;
 use crate::{
     environment::Environment,
     member::{Member, NodeId},
-    network::{
+    peer::{
         Transport,
         call::call,
         wire::{LeaderStatus, PeerRequest, PeerResponse},

@@ -19,7 +19,7 @@ use crate::{
     disk_state::DiskState,
     environment::{Environment, millis},
     member::NodeId,
-    network::{Transport, wire::HelloReply},
+    peer::{Transport, wire::HelloReply},
     sabotage,
     types::TypeConfig,
 };

@@ -26,7 +26,7 @@ use crate::{
     environment::{Environment, millis},
     identity::Identity,
     member::{Member, NodeId},
-    network::Transport,
+    peer::Transport,
     proposal::WriteError,
     types::TypeConfig,
 };

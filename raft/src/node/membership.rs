@@ -19,7 +19,7 @@ use crate::{
     environment::{Environment, millis},
     member::{ClusterId, Member, NodeId},
     member_change::PROMOTE_LAG_MAX,
-    network::{
+    peer::{
         Transport,
         call::call,
         wire::{LeaderStatus, MemberStatus, MembershipError, NameInUse, PeerRequest, PeerResponse},

@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use super::Node;
 use crate::{
     environment::{Environment, millis},
-    network::Transport,
+    peer::Transport,
 };
 
 /// The measurements that [`Node::status`] and [`Node::log_stats`] do not have.

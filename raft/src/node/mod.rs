@@ -72,7 +72,7 @@ use crate::{
     log_store::{LogStats, LogStore},
     log_throttle::LogThrottle,
     member::{ClusterId, Member, NodeId},
-    network::{
+    peer::{
         Transport, address_book::AddressBook, commit_index::SentCommitIndex,
         match_index::MatchIndexes, quorum::QuorumContact,
     },

@@ -1,6 +1,6 @@
 //! Finds an old copy of a directory whose membership is out of date, too.
 //!
-//! A node learns its [durable index](crate::network::match_index) from the members in its log. An
+//! A node learns its [durable index](crate::peer::match_index) from the members in its log. An
 //! old copy may know none of today's members, so these also tell it without being asked.
 //!
 //! A copy from a time when its member was the only voter needs no other member to confirm orders,
@@ -16,7 +16,7 @@ use super::{Node, exclusion::Cause, survey::HELLO_TIMEOUT};
 use crate::{
     environment::Environment,
     member::NodeId,
-    network::{
+    peer::{
         CallError, Refusal, Transport,
         call::call,
         wire::{HelloReply, PeerRequest, Reminder},

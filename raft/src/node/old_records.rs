@@ -20,7 +20,7 @@ use tokio::sync::OwnedMutexGuard;
 use super::{Freshness, Node, ReadError};
 use crate::{
     environment::Environment,
-    network::Transport,
+    peer::Transport,
     proposal::{Proposed, Reply, WriteError},
     types::TypeConfig,
 };

@@ -17,7 +17,7 @@ use tokio::sync::{Mutex, OnceCell, OwnedSemaphorePermit, Semaphore};
 use super::Node;
 use crate::{
     environment::Environment,
-    network::Transport,
+    peer::Transport,
     proposal::{Proposed, WriteError},
     types::TypeConfig,
 };

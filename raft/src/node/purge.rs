@@ -26,7 +26,7 @@ use super::{
 use crate::{
     disk_state::{DiskState, LOW_BYTES},
     environment::Environment,
-    network::Transport,
+    peer::Transport,
     state_machine::{SNAPSHOT_THROTTLE, StateMachine},
     types::TypeConfig,
 };

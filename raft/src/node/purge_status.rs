@@ -1,7 +1,7 @@
 //! The progress of all members in a [purge](super::purge), from the replies to the survey.
 
 use super::Node;
-use crate::{environment::Environment, member::NodeId, network::Transport};
+use crate::{environment::Environment, member::NodeId, peer::Transport};
 
 /// The progress of one member.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -27,7 +27,7 @@
 //!    than before, because that is not synced: `Promised::vote_is_new`, and `enable_leader_restore`
 //!    in `raft_config`.
 //! 5. Votes and commit indexes are recorded before any message or state shows them:
-//!    `LogStore::promised`, and `network::commit_index` for those that the leader sends.
+//!    `LogStore::promised`, and `peer::commit_index` for those that the leader sends.
 //! 6. A restarted replica serves no reads before it has recovered: `recovery::await_recovery`.
 //!
 //! **The leader that committed `e` was**
@@ -66,7 +66,7 @@ use crate::{
     environment::{Environment, millis},
     log_store::Promised,
     member::{Member, NodeId},
-    network::{
+    peer::{
         Transport,
         call::call,
         quorum::is_quorum,

@@ -10,7 +10,7 @@ use crate::{
     environment::Environment,
     member::NodeId,
     member_change::{Action, ChangeError, Control, MemberChange, Observed},
-    network::{
+    peer::{
         Transport,
         call::call,
         wire::{LeaderStatus, MemberStatus, PeerRequest, PeerResponse},

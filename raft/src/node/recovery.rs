@@ -11,7 +11,7 @@ use std::{
 use openraft::{metrics::WaitError, type_config::TypeConfigExt};
 
 use super::Node;
-use crate::{environment::Environment, network::Transport, types::TypeConfig};
+use crate::{environment::Environment, peer::Transport, types::TypeConfig};
 
 /// The interval of log messages while the node recovers.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);

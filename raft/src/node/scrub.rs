@@ -29,7 +29,7 @@ use super::Node;
 use crate::{
     backoff::Backoff,
     environment::Environment,
-    network::{Transport, client::snapshot::SnapshotTransfers},
+    peer::{Transport, client::snapshot::SnapshotTransfers},
     state_machine::{SNAPSHOT_THROTTLE, StateMachine},
     types::TypeConfig,
 };

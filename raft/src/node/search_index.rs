@@ -9,7 +9,7 @@ use std::{
 use openraft::{async_runtime::watch::WatchReceiver, type_config::TypeConfigExt};
 
 use super::Node;
-use crate::{environment::Environment, network::Transport, types::TypeConfig};
+use crate::{environment::Environment, peer::Transport, types::TypeConfig};
 
 /// The interval of checks for changed items. Results do not depend on it: a search checks the items
 /// that changed since the last update one by one.

@@ -10,11 +10,9 @@ use pygmy_storage::disk::{codec, level::HEARTBEAT_AGES};
 use super::{Node, cluster_events::LeaderExit};
 use crate::{
     credentials::{CallHeader, SecretProof},
-    environment::{Environment, Tokio},
-    member::NodeId,
-    network::{
+    environment::Environment,
+    peer::{
         OldVersion, Refusal, Transport,
-        listener::{Answer, Callee},
         wire::{PeerRequest, PeerResponse},
     },
     proposal::WriteError,
@@ -91,7 +89,7 @@ impl<E: Environment, T: Transport> Node<E, T> {
     }
 
     /// Checks that a caller knows the cluster's secret.
-    fn check_secret(&self, header: &CallHeader) -> Result<(), Refusal> {
+    pub(crate) fn check_secret(&self, header: &CallHeader) -> Result<(), Refusal> {
         if self.accepts_proof(header.proof) {
             return Ok(());
         }
@@ -266,18 +264,4 @@ where
     TypeConfig<E>: OptionalSend,
 {
     Refusal::Stopped(error.to_string())
-}
-
-impl<T: Transport> Callee<T> for Node<Tokio, T> {
-    fn admit(&self, header: &CallHeader) -> Result<(), Refusal> {
-        self.check_secret(header)
-    }
-
-    fn answer(self: Arc<Self>, header: CallHeader, body: Bytes) -> Answer {
-        self.handle_peer(header, body)
-    }
-
-    fn disconnected(self: Arc<Self>, caller: NodeId) -> BoxFuture<'static, ()> {
-        self.peer_disconnected(caller)
-    }
 }

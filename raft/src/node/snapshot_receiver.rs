@@ -11,7 +11,7 @@ use super::Node;
 use crate::{
     disk_state::DiskState,
     environment::Environment,
-    network::{
+    peer::{
         Refusal, Transport,
         client::snapshot::SNAPSHOT_CHUNK_TIMEOUT,
         wire::{PeerResponse, SnapshotChunk},

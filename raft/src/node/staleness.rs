@@ -15,7 +15,7 @@ use pygmy_storage::disk::{Level, level::REPLY_TIMES};
 use super::Node;
 use crate::{
     environment::{Environment, millis},
-    network::{Transport, wire::ReplyTime},
+    peer::{Transport, wire::ReplyTime},
     types::{
         TypeConfig,
         alias::{LogId, Vote},

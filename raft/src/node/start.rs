@@ -31,7 +31,7 @@ use crate::{
     log_store::{LOG_ENGINE, LogStore},
     log_throttle::LogThrottle,
     member::{ClusterId, NodeId},
-    network::{
+    peer::{
         PeerNetworkFactory, Transport, address_book::AddressBook, commit_index::SentCommitIndex,
         match_index::MatchIndexes, quorum::QuorumContact,
     },

@@ -1,6 +1,6 @@
 //! Why a node cannot start, and what its operator can do.
 
-use crate::network::wire::NameInUse;
+use crate::peer::wire::NameInUse;
 
 /// Why a node cannot start, or must not take part in the cluster.
 #[derive(Debug, thiserror::Error)]

@@ -9,12 +9,12 @@ use super::Node;
 use crate::{
     environment::{Environment, millis},
     member::{ClusterId, Member, NodeId},
-    network::{
+    node::staleness::quorum_age,
+    peer::{
         Transport,
         call::call,
         wire::{HelloReply, LeaderStatus, MemberStatus, PeerRequest, PeerResponse},
     },
-    node::staleness::quorum_age,
     proposal::NotLeader,
     types::TypeConfig,
 };

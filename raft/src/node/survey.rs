@@ -23,7 +23,7 @@ use crate::{
     disk_state::DiskState,
     environment::{Environment, millis},
     member::{Member, NodeId},
-    network::{
+    peer::{
         Transport,
         call::call,
         wire::{HelloReply, PeerRequest, PeerResponse},

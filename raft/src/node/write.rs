@@ -31,7 +31,7 @@ use crate::{
     coalesce::coalesce,
     environment::Environment,
     member::NodeId,
-    network::Transport,
+    peer::Transport,
     proposal::{EntryData, LevelTooLow, NotLeader, Proposed, Reply, WriteError},
     sabotage,
     state_machine::StateMachine,

@@ -37,3 +37,9 @@ async fn read(node: &Node) -> bool {
     let view = published.at_index(applied.unwrap_or(0)).await;
     Arc::ptr_eq(&view, &published.view()) && published.index().is_some()
 }
+
+/// The parameter names the node's type, so that a caller need not.
+fn listen(start: impl Fn() -> Box<dyn std::any::Any>) -> Option<axum::Router> {
+    use pygmy_raft::network::{http::HttpTransport, listener::router};
+    Some(router::<HttpTransport>(*start().downcast().ok()?))
+}

@@ -32,15 +32,15 @@ use super::{
 };
 use crate::{credentials::CallHeader, member::NodeId};
 
-pub(super) const PATH: &str = "/peer";
-pub(super) const CLUSTER: &str = "pygmy-cluster";
-pub(super) const FROM: &str = "pygmy-from";
-pub(super) const TARGET: &str = "pygmy-target";
-pub(super) const PROOF: &str = "pygmy-proof";
+pub(crate) const PATH: &str = "/peer";
+pub(crate) const CLUSTER: &str = "pygmy-cluster";
+pub(crate) const FROM: &str = "pygmy-from";
+pub(crate) const TARGET: &str = "pygmy-target";
+pub(crate) const PROOF: &str = "pygmy-proof";
 /// The highest feature level that the caller supports. The first release does not send this header.
-pub(super) const LEVEL: &str = "pygmy-level";
+pub(crate) const LEVEL: &str = "pygmy-level";
 /// The protocol that the connection is upgraded to.
-pub(super) const PROTOCOL: &str = "pygmy-peer/1";
+pub(crate) const PROTOCOL: &str = "pygmy-peer/1";
 /// The timeouts for opening a connection and for the reply to the upgrade. They do not include the
 /// DNS lookup.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::{credentials::CallHeader, network::CallError};
+use crate::{credentials::CallHeader, peer::CallError};
 
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 /// The longest pause for an unreachable peer. It is far below the election timeout, so that a

@@ -16,7 +16,7 @@ use openraft::type_config::{TypeConfigExt, alias::InstantOf};
 use crate::{
     environment::{Environment, millis},
     member::NodeId,
-    network::wire::ReplyTime,
+    peer::wire::ReplyTime,
     types::TypeConfig,
 };
 

@@ -221,8 +221,8 @@ pub(super) mod tests {
     use super::*;
 
     /// A resolver whose lookups wait for the test to send their results.
-    pub(in crate::network::http) fn scripted()
-    -> (Resolver, mpsc::Sender<io::Result<Vec<SocketAddr>>>) {
+    pub(in crate::peer::http) fn scripted() -> (Resolver, mpsc::Sender<io::Result<Vec<SocketAddr>>>)
+    {
         let (answer, answers) = mpsc::channel();
         let answers = Mutex::new(answers);
         let lookup = move |_: &str| answers.lock().unwrap().recv().map_err(io::Error::other)?;

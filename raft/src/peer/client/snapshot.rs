@@ -22,7 +22,7 @@ use super::PeerNetwork;
 use crate::{
     environment::{Environment, random_id},
     member::NodeId,
-    network::{
+    peer::{
         CallError, Refusal, Transport,
         wire::{PeerRequest, PeerResponse, SNAPSHOT_CHUNK_BYTES, SnapshotChunk},
     },

@@ -118,7 +118,7 @@ pub(super) mod tests {
     const LEADER: LeaderId = LeaderId { term: 3, node_id: 1 };
 
     /// An append of the entries `(prev, last]` with a commit index.
-    pub(in crate::network) fn append(prev: u64, last: u64, committed: u64) -> Append<Tokio> {
+    pub(in crate::peer) fn append(prev: u64, last: u64, committed: u64) -> Append<Tokio> {
         let id = |index| LogId::new(LEADER, index);
         let entry = |index| Entry { log_id: id(index), payload: EntryPayload::Blank };
         AppendEntriesRequest {

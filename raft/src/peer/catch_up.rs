@@ -84,7 +84,7 @@ impl Step {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{environment::Tokio, network::commit_index::tests::append};
+    use crate::{environment::Tokio, peer::commit_index::tests::append};
 
     const WORK: Duration = Duration::from_millis(10);
 

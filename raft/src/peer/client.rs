@@ -380,7 +380,7 @@ mod tests {
     use crate::{
         credentials::{CallHeader, SecretProof},
         environment::Tokio,
-        network::commit_index::tests::append,
+        peer::commit_index::tests::append,
         types::alias::LogId,
     };
 
