@@ -24,10 +24,10 @@ put() { install -D -m 644 /dev/stdin "$1"; }
 install -D -s "$BIN" "$root/usr/bin/pygmy"
 install -D -t "$root/DEBIAN" config/debian/postinst config/debian/prerm
 install -D -m 644 -t "$units" config/debian/*.service
-for unit in pygmy-node pygmy-facade; do
+for unit in pygmy-node pygmy-facade pygmy-relay; do
     install -D -m 644 -t "$units/$unit.service.d" config/debian/common.conf
 done
-install -D -m 644 -t "$share/pygmy" config/catalog.csv config/monitoring/*
+install -D -m 644 -t "$share/pygmy" config/catalog.csv config/monitoring/* config/relay/relay.toml
 cat LICENSE-MIT LICENSE-APACHE | put "$share/doc/pygmy/copyright"
 scripts/notices.py | put "$share/doc/pygmy/third-party-notices"
 cp -r README.md ARCHITECTURE.md CHANGELOG.md docs "$share/doc/pygmy"

@@ -16,5 +16,6 @@ mod exports;
 pub mod logging;
 mod machine;
 mod partial_file;
+mod relay;
 mod secret;
 pub mod server;

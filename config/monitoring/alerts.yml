@@ -7,7 +7,7 @@ groups:
         expr: up{job="pygmy"} == 0 unless on (instance) last_over_time(pygmy_drained[30m]) == 1
         for: 1m
         labels: {severity: warning}
-        annotations: {summary: "A node or facade does not answer"}
+        annotations: {summary: "A node, facade or relay does not answer"}
       - alert: PygmyNoQuorum
         expr: pygmy_has_quorum == 0
         for: 30s
@@ -132,6 +132,15 @@ groups:
         for: 20m
         labels: {severity: warning}
         annotations: {summary: "The archive has no base backup"}
+      - alert: PygmyRelayBehind
+        expr: pygmy_relay_lag_seconds > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A receiver of webhooks may lack the changes of over 5 minutes"}
+      - alert: PygmyRelayPositionLost
+        expr: pygmy_relay_position_lost == 1
+        labels: {severity: critical}
+        annotations: {summary: "A receiver gets no webhooks until an operator sets its position"}
       - alert: PygmyWarning
         expr: pygmy_warnings > 0
         for: 5m

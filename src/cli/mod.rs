@@ -32,6 +32,7 @@ mod policy;
 mod printable;
 mod purge;
 mod read;
+mod relay;
 mod restore;
 mod restore_prices;
 mod rolling_restart;
@@ -214,6 +215,7 @@ pub fn interrupted(cli: &Cli) -> impl Future<Output = i32> + use<> {
         cli.command,
         Command::Serve(_)
             | Command::Facade(_)
+            | Command::Relay(_)
             | Command::Cluster(args::Cluster { command: ClusterCommand::Join(_) })
     );
     async move {
@@ -279,6 +281,7 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Start(args) => local::start(args).await,
         Command::Serve(args) => serve::node(args).await,
         Command::Facade(args) => serve::facade(args).await,
+        Command::Relay(args) => Box::pin(relay::run(args)).await,
         Command::Shop(args) => shop(args.client()?).await,
         Command::Search(args) => read::search(args).await,
         Command::Lookup(args) => read::lookup(args).await,

@@ -1,4 +1,4 @@
-//! Configuration of nodes (`pygmy serve`) and facades (`pygmy facade`).
+//! Configuration of nodes (`pygmy serve`), facades (`pygmy facade`) and relays (`pygmy relay`).
 //!
 //! The value of a setting comes from the highest layer that has it. From low to high, the layers
 //! are the built-in defaults, the TOML file, the environment (`PYGMY_<SECTION>_<KEY>`) and the
@@ -29,6 +29,7 @@ mod policy;
 mod raft;
 mod rate_limit;
 mod reader;
+pub(crate) mod relay;
 mod storage;
 mod tls;
 mod values;

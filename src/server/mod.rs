@@ -5,6 +5,7 @@ mod facade_token;
 mod last_membership;
 pub(crate) mod machines;
 mod open_files;
+pub(crate) mod relay;
 mod reload;
 pub(crate) mod restart;
 pub(crate) mod supervise;

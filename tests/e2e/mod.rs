@@ -32,6 +32,7 @@ mod order_history;
 mod paused_members;
 mod policies;
 mod purge;
+mod relay;
 mod reload;
 mod reservations;
 mod rolling_restart;

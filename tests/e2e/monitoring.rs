@@ -1,4 +1,4 @@
-//! `/metrics` of nodes and facades, and the files in `config/monitoring`.
+//! `/metrics` of nodes, facades and relays, and the files in `config/monitoring`.
 
 use std::{collections::BTreeSet, fs, process::Command};
 
@@ -97,7 +97,11 @@ async fn metrics_count_requests_and_match_their_files() {
     let of_secured = secured_facade_metrics().await;
     promtool(&["check", "metrics"], &of_secured);
 
-    let served = &(&names(&of_node) | &names(&of_facade)) | &names(&of_secured);
+    let of_relay = super::relay::metrics(cluster.facade("")).await;
+    promtool(&["check", "metrics"], &of_relay);
+
+    let all = [of_node, of_facade, of_secured, of_relay].concat();
+    let served = names(&all);
     let read = |file| fs::read_to_string(format!("{ROOT}/{file}")).unwrap();
     assert_eq!(names(&read("docs/monitoring.md")), served);
     for file in ["config/monitoring/alerts.yml", "config/monitoring/dashboard.json"] {

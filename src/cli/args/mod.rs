@@ -10,6 +10,7 @@ mod order_history;
 mod orders;
 mod overview;
 mod prices;
+mod relay;
 mod target;
 mod tls;
 mod tokens;
@@ -40,6 +41,7 @@ pub(super) use self::{
         Return, Ship,
     },
     prices::RestorePrices,
+    relay::Relay,
     target::{Given, Remote, Target},
     tls::{CaFile, CertsCommand, InitCerts, IssueCert, MemberScheme},
     tokens::{Admin, Token, TokenCommand, TokenSource},
@@ -115,6 +117,11 @@ The first start writes the configuration files. A later one starts the missing p
     #[command(after_help = "Example:
   pygmy facade --config config/cluster/facade.toml")]
     Facade(Facade),
+    /// Post the changes of a store to other systems, as webhooks
+    #[command(after_help = "Examples:
+  pygmy relay --config relay.toml
+  pygmy relay --config relay.toml --set-position shop=4711")]
+    Relay(Relay),
     /// Search, look up and buy items in a menu
     #[command(after_help = "Examples:
   pygmy shop

@@ -16,7 +16,7 @@ const GROUPS: [(&str, &str); 11] = [
     ("Reservations", "reserve replace-lines confirm extend release reservations reservation"),
     ("Personal data", "erase-customer erase-order purge"),
     ("Files and changes", "import import-orders load restore-prices export changes"),
-    ("Run a cluster", "serve facade cluster policy maintenance certs token"),
+    ("Run a cluster", "serve facade relay cluster policy maintenance certs token"),
     ("Check and back up", "wait verify backup restore bench"),
     ("Documentation", "completions manual help"),
 ];

@@ -19,6 +19,22 @@ tests:
         exp_samples: [{labels: '{alertname="PygmyNoQuorum",instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'pygmy_relay_position_lost{instance="bad"}', values: 0+0x29 1}
+      - {series: 'pygmy_relay_position_lost{instance="good"}', values: 0+0x30}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="PygmyRelayPositionLost",instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'pygmy_relay_lag_seconds{instance="bad"}', values: 0+60x30}
+      - {series: 'pygmy_relay_lag_seconds{instance="good"}', values: 2+0x26 60+60x3}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="PygmyRelayBehind",instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'pygmy_replica_diverged{instance="bad"}', values: 0+0x29 1}
       - {series: 'pygmy_replica_diverged{instance="good"}', values: 0+0x30}
     promql_expr_test:
