@@ -157,7 +157,7 @@ pub struct ExportFile {
     pub(crate) what: &'static str,
     /// The format of the file. One for spreadsheets is always CSV.
     pub format: FileFormat,
-    /// Orders or rows of the journal from this time or date on, like `2026-12-18`.
+    /// Orders, or rows of journal or ledger, from this time or date on, like `2026-12-18`.
     pub from: Option<String>,
     /// Those before this time or date.
     pub to: Option<String>,
@@ -171,6 +171,11 @@ impl ExportFile {
     /// The whole journal as exact CSV.
     pub fn journal() -> Self {
         Self { what: "journal", ..Exported::Orders.into() }
+    }
+
+    /// The whole stock ledger as exact CSV.
+    pub fn ledger() -> Self {
+        Self { what: "ledger", ..Exported::Orders.into() }
     }
 }
 

@@ -134,6 +134,10 @@ pub struct ReservationFilter {
     pub query: ReservationQuery,
     /// Only reservations of this customer.
     pub customer: Option<String>,
+    /// Only reservations with this reference.
+    pub reference: Option<String>,
+    /// Only reservations that have lost units, or only the others.
+    pub short: Option<bool>,
 }
 
 impl From<ReservationQuery> for ReservationFilter {

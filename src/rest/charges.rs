@@ -43,9 +43,15 @@ impl Amounts {
                 (line.unit_price_cents, "unit_price_cents"),
                 (Some(line.discount_cents), "discount_cents"),
                 (line.tax_cents, "tax_cents"),
+                (line.total_cents, "total_cents"),
             ] {
                 check_amount(cents, format_args!("{place}/lines/{n}/{name}"), validator);
             }
+            validator.check(
+                line.total_cents.is_none() || line.discount_cents == 0,
+                format_args!("{place}/lines/{n}/total_cents"),
+                "cannot be combined with `discount_cents`",
+            );
         }
         let of_lines = tax_of(lines).unwrap_or(0);
         validator.check(
@@ -104,21 +110,31 @@ pub(super) fn of_order(order: &NewOrderBody) -> Option<Charges> {
 
 /// The amounts of each line. Empty if no line has any.
 fn of_lines(lines: &[NewOrderLineBody]) -> Vec<LineCharge> {
-    let amounts =
-        |line: &NewOrderLineBody| [line.unit_price_cents, line.discount_cents, line.tax_cents];
-    match lines.iter().any(|line| amounts(line) != [None; 3]) {
+    let amounts = |line: &NewOrderLineBody| {
+        [line.unit_price_cents, line.discount_cents, line.tax_cents, line.total_cents]
+    };
+    match lines.iter().any(|line| amounts(line) != [None; 4]) {
         true => lines.iter().take(LINES_MAX).map(amounts).map(charge).collect(),
         false => Vec::new(),
     }
 }
 
 fn of_confirmed(lines: &[ConfirmLine]) -> Vec<LineCharge> {
-    let amounts = |line: &ConfirmLine| [line.unit_price_cents, line.discount_cents, line.tax_cents];
+    let amounts = |line: &ConfirmLine| {
+        [line.unit_price_cents, line.discount_cents, line.tax_cents, line.total_cents]
+    };
     lines.iter().take(LINES_MAX).map(amounts).map(charge).collect()
 }
 
-fn charge([unit_price_cents, discount_cents, tax_cents]: [Option<u64>; 3]) -> LineCharge {
-    LineCharge { unit_price_cents, discount_cents: discount_cents.unwrap_or(0), tax_cents }
+fn charge(
+    [unit_price_cents, discount_cents, tax_cents, total_cents]: [Option<u64>; 4],
+) -> LineCharge {
+    LineCharge {
+        unit_price_cents,
+        discount_cents: discount_cents.unwrap_or(0),
+        tax_cents,
+        total_cents,
+    }
 }
 
 /// Refuses amounts in the lines of a reservation.
@@ -128,6 +144,7 @@ pub(super) fn refuse_for_reservation(lines: &[NewOrderLineBody], validator: &mut
             (line.unit_price_cents, "unit_price_cents"),
             (line.discount_cents, "discount_cents"),
             (line.tax_cents, "tax_cents"),
+            (line.total_cents, "total_cents"),
         ] {
             validator.check(
                 cents.is_none(),
@@ -163,5 +180,8 @@ pub(super) fn confirmation(
         names,
         customer: confirm.customer,
         reference: confirm.reference,
+        metadata: confirm.metadata.into_iter().flatten().collect(),
+        after_expiry: confirm.after_expiry,
+        unique: confirm.unique_reference.then(Default::default),
     }
 }

@@ -18,14 +18,32 @@ pub(super) fn check_prices(
 ) -> Result<(), ApiError> {
     let sets_prices = charges.is_some_and(|Charges { lines, order }| {
         order.discount_cents > 0
-            || lines.iter().any(|line| line.unit_price_cents.is_some() || line.discount_cents > 0)
+            || lines.iter().any(|line| {
+                line.unit_price_cents.or(line.total_cents).is_some() || line.discount_cents > 0
+            })
     });
     if !sets_prices || !is_limited_to_checkout(api, headers) {
         return Ok(());
     }
     let detail = "This token may sell only at the prices of the catalog. Leave out \
-                  unit_price_cents and discount_cents, or use a token with the scope order.";
+                  unit_price_cents, discount_cents and total_cents, or use a token with the scope \
+                  order.";
     Err(ApiError::new(Code::Forbidden, detail))
+}
+
+/// Refuses the switches that pass over the stock or the catalog, or reveal the orders of others.
+pub(super) fn check_switches(
+    api: &Api,
+    headers: &HeaderMap,
+    switches: [(&str, bool); 2],
+) -> Result<(), ApiError> {
+    match switches.into_iter().find(|(_, is_on)| *is_on) {
+        Some((name, _)) if is_limited_to_checkout(api, headers) => {
+            let detail = format!("This token may not send {name}. Use one with the scope order.");
+            Err(ApiError::new(Code::Forbidden, detail))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Whether a reply shows customer, reference and metadata.

@@ -152,11 +152,11 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::WrongState(WrongState::ItemCommitted { .. }) => {
             " Ship or cancel their orders first. To stop selling it, set `active` to false."
         }
-        Rejection::WrongState(WrongState::OrderShipped { .. }) => {
-            " Units that come back need a return."
-        }
+        Rejection::WrongState(
+            WrongState::OrderShipped { .. } | WrongState::ShipmentGone { .. },
+        ) => " Units that come back need a return.",
         Rejection::WrongState(WrongState::TooManyShipments { .. }) => {
-            " Ship all that is left at once, or cancel it."
+            " Ship all that is left at once, or cancel it. Units that come back need a return."
         }
         Rejection::NotShippable { line: None, .. } => {
             " To ship the ready units, name them in `lines`."
@@ -166,6 +166,13 @@ fn detail(rejection: &Rejection) -> String {
         Rejection::TooManyOpenOrders { .. } => {
             " Ship or cancel orders, or raise `open_order_limit` in /v1/policy/stock."
         }
+        Rejection::ReferenceTaken { .. } => " The sale is booked already.",
+        Rejection::RefundRequired { .. } => " Refund the payment.",
+        Rejection::LineNotCancellable { .. } => " Shipped units need a return.",
+        Rejection::WrongState(WrongState::NothingToRefund { .. }) => {
+            " To pay a further amount, give `refund_cents`."
+        }
+
         Rejection::CustomerMissing { .. } => " Send it with `customer`.",
         Rejection::TooManyCustomerCounts { .. } => {
             " Remove `customer_limit` from items that no longer need it."
@@ -211,13 +218,14 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             detail,
         )
         .shortage(0, *item, *requested, stock.saturating_sub(*reserved)),
-        Rejection::Overflow => ApiError::new(Code::Invalid, detail),
+        Rejection::Overflow | Rejection::NotAtomic(()) => ApiError::new(Code::Invalid, detail),
         Rejection::KeyReused => ApiError::new(Code::IdempotencyKeyReused, detail),
         Rejection::KeyForgotten { .. } => problem::added(AddedCode::KEY_FORGOTTEN, detail),
         Rejection::WrongState(
             WrongState::ItemReserved { item, .. }
             | WrongState::ItemOwed { item, .. }
-            | WrongState::ItemCommitted { item, .. },
+            | WrongState::ItemCommitted { item, .. }
+            | WrongState::ShipmentGone { item },
         ) => ApiError::new(Code::WrongState, detail).item(*item),
         Rejection::WrongState(WrongState::OrderCancelled { .. }) => {
             ApiError::new(Code::WrongState, detail).state(OrderStatus::Cancelled.as_str())
@@ -229,7 +237,10 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             ApiError::new(Code::WrongState, detail).state(Fulfillment::Shipped.as_str())
         }
         Rejection::WrongState(
-            WrongState::TooManyShipments { .. } | WrongState::DecimalsInUse { .. },
+            WrongState::TooManyShipments { .. }
+            | WrongState::DecimalsInUse { .. }
+            | WrongState::NothingToRefund { .. }
+            | WrongState::UnknownShipment { .. },
         )
         | Rejection::TooManyOpenOrders { .. }
         | Rejection::TooManyCustomerCounts { .. }
@@ -249,7 +260,18 @@ pub(super) fn rejection(rejection: &Rejection) -> ApiError {
             let error = ApiError::new(Code::Invalid, detail).line(*line as usize);
             error.error(format!("/lines/{line}"), rejection.to_string())
         }
+        Rejection::ReferenceTaken { .. } => problem::added(AddedCode::REFERENCE_TAKEN, detail),
+        Rejection::RefundRequired { lines, .. } => {
+            let error = problem::added(AddedCode::REFUND_REQUIRED, detail);
+            let lines: Vec<_> = lines.iter().map(line_problem).collect();
+            match lines.first() {
+                Some(first) => error.item(first.item).line(first.line).lines(lines),
+                None => error,
+            }
+        }
         Rejection::LineNotReturnable { line, item, .. }
+        | Rejection::LineNotCancellable { line, item, .. }
+        | Rejection::LineNotRefundable { line, item, .. }
         | Rejection::NotShippable { line: Some(line), item, .. } => {
             ApiError::new(Code::WrongState, detail).item(*item).line(*line as usize)
         }

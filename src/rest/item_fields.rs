@@ -34,6 +34,11 @@ pub(super) const OPTIONAL_COLUMNS: &[Column] = &[
     ("active", |item| (!item.is_inactive).into(), |row| Some(row.flags.is_active?.into())),
     ("track_stock", |item| (!item.is_untracked).into(), |row| Some(row.flags.is_tracked?.into())),
     ("customer_limit", |item| item.customer_limit.into(), |row| Some(row.customer_limit?.into())),
+    (
+        "requires_shipping",
+        |item| item.requires_shipping.into(),
+        |row| Some(row.flags.requires_shipping?.into()),
+    ),
 ];
 
 /// The fields of an item in an export. If any item uses a switch, each row has it.
@@ -44,6 +49,7 @@ pub(super) fn exported(item: &Item, unused: &[&str]) -> OptionalFields {
         active: (!unused.contains(&"active")).then_some(!item.is_inactive),
         track_stock: (!unused.contains(&"track_stock")).then_some(!item.is_untracked),
         customer_limit: Some(item.customer_limit).filter(|limit| *limit > 0),
+        requires_shipping: item.requires_shipping,
     }
 }
 
@@ -72,6 +78,7 @@ pub(super) fn details(item: &Item, level: Level) -> api::ItemDetails {
     details.active = item.is_inactive.then_some(false);
     details.track_stock = item.is_untracked.then_some(false);
     details.customer_limit = item.customer_limit;
+    details.requires_shipping = item.requires_shipping;
     details
 }
 
@@ -88,10 +95,10 @@ pub(super) fn create(mut body: api::NewItemBody) -> Result<Command, ApiError> {
         price_cents,
         stock,
         sku,
+        flags: flags(&optional),
         metadata: optional.metadata.into_iter().flatten().collect(),
         backorder_limit: optional.backorder_limit.unwrap_or(0),
         customer_limit: optional.customer_limit.unwrap_or(0),
-        flags: ItemFlags::new(optional.active, optional.track_stock),
     }))
 }
 
@@ -117,19 +124,20 @@ pub(super) fn put(
         stock,
         precondition: or_version(precondition?, body.version),
         sku,
+        flags: flags(&optional),
         metadata: optional.metadata.map(|metadata| metadata.into_iter().collect()),
         backorder_limit: optional.backorder_limit,
         customer_limit: optional.customer_limit,
-        flags: ItemFlags::new(optional.active, optional.track_stock),
         on_hand,
     }))
 }
 
+/// Without a number it is for the item with a SKU.
 pub(super) fn patch(
-    id: u64,
+    id: Option<u64>,
     body: api::PatchItemBody,
     precondition: Result<Precondition, ApiError>,
-) -> Result<Command, ApiError> {
+) -> Result<PatchItem, ApiError> {
     let api::PatchItemBody { title, topic, price_cents, stock, sku, metadata, .. } = body;
     let (stock, on_hand) = stock_and_on_hand(stock, body.on_hand);
     let new_sku = sku.as_ref().and_then(Option::as_deref);
@@ -143,10 +151,13 @@ pub(super) fn patch(
         backorder_limit: body.backorder_limit.map(Option::unwrap_or_default),
         active: body.active,
         track_stock: body.track_stock,
+        requires_shipping: None,
         customer_limit: body.customer_limit.map(Option::unwrap_or_default),
     };
     check_optional(&optional, &mut validator);
-    check_id(body.id, id, &mut validator);
+    if let Some(id) = id {
+        check_id(body.id, id, &mut validator);
+    }
     check_amount(on_hand, format_args!("/on_hand"), &mut validator);
     let precondition = precondition.map(|condition| or_version(condition, body.version));
     // It would undo the sales since the item was read.
@@ -155,8 +166,11 @@ pub(super) fn patch(
                       a delta to /v1/items/{id}/stock";
     validator.check(stock.is_none() || !is_blind, "/stock", detail);
     validator.finish()?;
-    Ok(Command::PatchItem(PatchItem {
-        id,
+    let mut flags = flags(&optional);
+    flags.requires_shipping = body.requires_shipping;
+    Ok(PatchItem {
+        id: id.unwrap_or_default(),
+        flags,
         title,
         topic,
         price_cents,
@@ -166,9 +180,8 @@ pub(super) fn patch(
         backorder_limit: optional.backorder_limit,
         customer_limit: optional.customer_limit,
         stock,
-        flags: ItemFlags::new(optional.active, optional.track_stock),
         on_hand,
-    }))
+    })
 }
 
 /// The row of a log entry.
@@ -189,17 +202,29 @@ pub(super) fn entry_row(values: ItemValues) -> PutItemsRow {
         stock,
         sku,
         by_sku: id.is_none(),
+        flags: flags(&optional),
         metadata: optional.metadata.map(|metadata| metadata.into_iter().collect()),
         backorder_limit: optional.backorder_limit,
         absent,
-        flags: ItemFlags::new(optional.active, optional.track_stock),
         customer_limit: optional.customer_limit,
     }
 }
 
+fn flags(fields: &OptionalFields) -> ItemFlags {
+    let mut flags = ItemFlags::new(fields.active, fields.track_stock);
+    flags.requires_shipping = fields.requires_shipping.map(Some);
+    flags
+}
+
 pub(super) fn check_optional(fields: &OptionalFields, validator: &mut Validator) {
-    let OptionalFields { metadata, backorder_limit, customer_limit, active: _, track_stock: _ } =
-        fields;
+    let OptionalFields {
+        metadata,
+        backorder_limit,
+        customer_limit,
+        active: _,
+        track_stock: _,
+        requires_shipping: _,
+    } = fields;
     if let Some(metadata) = metadata {
         validator.check_metadata(metadata, "/metadata");
     }

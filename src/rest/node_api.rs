@@ -36,6 +36,7 @@ use tokio::sync::{Semaphore, watch};
 
 use crate::{
     Node, Settings,
+    blocking::read_blocking,
     cluster_settings::TokenRequirement,
     errors::{check_divergence, level_error, not_applied, read_error, rejection, write_error},
     feed::Feeds,
@@ -338,10 +339,14 @@ impl Api {
         &self,
         headers: &HeaderMap,
         claim: Option<KeyClaim>,
-        command: Command,
-        timeout: Duration,
+        mut command: Command,
+        mut timeout: Duration,
     ) -> Result<Reply, ApiError> {
         self.refuse_in_maintenance(headers, claim.as_ref(), &command)?;
+        if command.unique_reference().is_some() {
+            // Boxed, so that it does not enlarge the future of each sale.
+            timeout = Box::pin(self.search_references(vec![&mut command], timeout)).await?;
+        }
         let span = CommitSpan::begin(headers);
         let written = self.node.write(claim, command, timeout).await;
         self.end_span(span, written.as_ref().ok());
@@ -353,16 +358,50 @@ impl Api {
     pub(super) async fn write_many(
         &self,
         headers: &HeaderMap,
-        commands: Vec<(Option<KeyClaim>, Command)>,
-        timeout: Duration,
+        mut commands: Vec<(Option<KeyClaim>, Command)>,
+        mut timeout: Duration,
     ) -> Result<Vec<Reply>, ApiError> {
         for (claim, command) in &commands {
             self.refuse_in_maintenance(headers, claim.as_ref(), command)?;
+        }
+        let unique = commands.iter_mut().map(|(_, command)| command);
+        let unique: Vec<_> =
+            unique.filter(|command| command.unique_reference().is_some()).collect();
+        if !unique.is_empty() {
+            timeout = self.search_references(unique, timeout).await?;
         }
         let span = CommitSpan::begin(headers);
         let written = self.node.write_many(commands, timeout).await;
         self.end_span(span, written.iter().flatten().last());
         written.map_err(|error| self.write_error(&error))
+    }
+
+    /// Searches the history for the unique references of these commands, so that `apply` need not.
+    /// Returns the time that is left for their write, which gets at least about half of it.
+    async fn search_references(
+        &self,
+        commands: Vec<&mut Command>,
+        timeout: Duration,
+    ) -> Result<Duration, ApiError> {
+        let (deadline, count) = (Instant::now() + timeout, commands.len());
+        let view =
+            self.read_until(Freshness::Linearizable, deadline).await.map_err(not_applied)?.view;
+        let end = Instant::now() + remaining(deadline) / 2;
+        let copies: Vec<Command> = commands.iter().map(|command| Command::clone(command)).collect();
+        let searched = read_blocking(move || {
+            let timely = copies.into_iter().take_while(|_| Instant::now() < end);
+            timely
+                .map(|mut command| view.search_reference(&mut command).map(|()| command))
+                .collect()
+        });
+        let searched: Vec<Command> = searched.await.map_err(not_applied)?;
+        if searched.len() < count {
+            let detail = "The search for the references took too long. Nothing was changed. \
+                          Retry, and send fewer orders in one batch.";
+            return Err(not_applied(ApiError::new(Code::Overloaded, detail)));
+        }
+        commands.into_iter().zip(searched).for_each(|(command, searched)| *command = searched);
+        Ok(remaining(deadline))
     }
 
     /// The error of a write that got no outcome. A diverged node refuses writes like one that shuts

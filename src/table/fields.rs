@@ -32,6 +32,7 @@ pub struct OptionalFields {
     pub active: Option<bool>,
     pub track_stock: Option<bool>,
     pub customer_limit: Option<u64>,
+    pub requires_shipping: Option<bool>,
 }
 
 /// A type of the API with all [`OptionalFields`]. It has them one by one, as it was released.
@@ -54,6 +55,7 @@ macro_rules! has_optional_fields {
                     active: replace(&mut self.active, new.active),
                     track_stock: replace(&mut self.track_stock, new.track_stock),
                     customer_limit: replace(&mut self.customer_limit, new.customer_limit),
+                    requires_shipping: replace(&mut self.requires_shipping, new.requires_shipping),
                 }
             }
         }
@@ -79,6 +81,7 @@ pub(crate) enum Field {
     Active,
     TrackStock,
     CustomerLimit,
+    RequiresShipping,
 }
 
 /// What the cells of a column contain.
@@ -204,6 +207,7 @@ pub(crate) static COLUMNS: &[Column] = &[
     optional!(Active, active, Switch, switch, word),
     optional!(TrackStock, track_stock, Switch, switch, word),
     optional!(CustomerLimit, customer_limit, Count, count, digits),
+    optional!(RequiresShipping, requires_shipping, Switch, switch, word),
 ];
 
 impl Field {
@@ -362,7 +366,7 @@ mod tests {
     fn each_written_cell_reads_back() {
         let json = r#"{"id":1,"title":"a","topic":"b","price_cents":2,"stock":3,"sku":"c",
             "metadata":{"d":"e"},"backorder_limit":4,"active":false,"track_stock":true,
-            "customer_limit":5}"#;
+            "customer_limit":5,"requires_shipping":true}"#;
         let item: ItemFileRow = serde_json::from_str(json).unwrap();
         let (columns, mut values) = (ItemColumns::without(&[]), ItemValues::default());
         for (name, text) in columns.names().zip(columns.cells(&item)) {

@@ -23,8 +23,8 @@ const TIME: &str = "_at";
 /// The columns of the journal with a time and a date.
 const AT: &str = "at";
 const DATE: &str = "date";
-/// The columns whose `true` and `false` are truth values.
-const SWITCHES: [&str; 3] = ["active", "track_stock", "tax_included"];
+/// The columns with truth values or signed numbers, which must not become texts.
+const VALUES: [&str; 5] = ["delta", "requires_shipping", "active", "track_stock", "tax_included"];
 /// The one amount that a cancelled order has.
 const CANCEL_REFUND: &str = "cancel_refund_cents";
 /// The column with the number of an order line, from 1.
@@ -139,7 +139,7 @@ fn shown(name: &str, cell: &str, counted: Counted, decimals: u8, mark: DecimalMa
         return cell.split('.').next().unwrap_or(cell).replace('T', " ");
     }
     if !name.ends_with(CENTS) {
-        let is_text = !SWITCHES.contains(&name);
+        let is_text = !VALUES.contains(&name);
         return if is_text && needs_mark(cell) { format!("'{cell}") } else { cell.to_owned() };
     }
     let is_counted = match counted {

@@ -92,6 +92,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
             unit_price_cents: 4,
             is_untracked: false,
             sku: None,
+            requires_shipping: None,
         }],
         total_cents: 12,
         customer: None,
@@ -104,6 +105,7 @@ fn items_ledger_rows_and_orders_have_golden_bytes() {
         metadata: Metadata::default(),
         backordered: None,
         commits: false,
+        is_recorded: false,
     };
     check(&order, "010102015403040c0001017205060107");
     let chunk = Chunk { first: 1024, rows: vec![Arc::new(order)] };
@@ -132,6 +134,7 @@ fn order_with_amounts_needs_level_4() {
         unit_price_cents: 4,
         is_untracked: false,
         sku: None,
+        requires_shipping: None,
     };
     let amounts =
         OrderCharge { discount_cents: 1, shipping_cents: 490, tax_cents: 2, tax_included: false };
@@ -155,6 +158,7 @@ fn order_with_amounts_needs_level_4() {
         metadata: [("gift", "yes")].into_iter().collect(),
         backordered: None,
         commits: false,
+        is_recorded: false,
     };
     let metadata = Metadata::default();
     let plain = Order { charged: None, currency: None, metadata, ..order.clone() };
@@ -208,6 +212,7 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
             unit_price_cents: 4,
             is_untracked: false,
             sku: None,
+            requires_shipping: None,
         }],
         total_cents: 12,
         status,
@@ -220,6 +225,7 @@ fn reservation(status: ReservationStatus, ended: Option<(u64, u64)>) -> Reservat
         currency: None,
         metadata: Metadata::default(),
         changed: None,
+        missing: Vec::new(),
     }
 }
 
@@ -368,6 +374,7 @@ fn chunk_summaries_have_golden_bytes() {
         unit_price_cents: 4,
         is_untracked: false,
         sku: None,
+        requires_shipping: None,
     };
     let order = Order {
         imported: None,
@@ -384,6 +391,7 @@ fn chunk_summaries_have_golden_bytes() {
         metadata: Metadata::default(),
         backordered: None,
         commits: false,
+        is_recorded: false,
     };
     let orders = Chunk { first: 0, rows: vec![Arc::new(order)] };
     let golden = "00fb2c01fb2c01209000000000001010060000001000002000200000000080010000040182000000";

@@ -45,13 +45,13 @@ const ROUTES: [(&str, &str); 5] = [
          POST /v1/orders/{id}/cancel, POST /v1/orders/{id}/return, POST /v1/reservations, \
          DELETE /v1/reservations/{id}, POST /v1/reservations/{id}/confirm, \
          POST /v1/reservations/{id}/extend, PUT /v1/reservations/{id}/lines, \
-         POST /v1/orders/{id}/ship",
+         POST /v1/orders/{id}/ship, POST /v1/orders/{id}/unship, POST /v1/orders/{id}/refund",
     ),
     (
         "stock",
         "POST /restock/, DELETE /invalidate/{n}/, POST /v1/items, PUT /v1/items/{id}, \
          PATCH /v1/items/{id}, DELETE /v1/items/{id}, POST /v1/items/{id}/stock, \
-         POST /v1/skus/{sku}/stock, POST /v1/import",
+         POST /v1/skus/{sku}/stock, PATCH /v1/skus/{sku}, POST /v1/import",
     ),
     (
         "admin",

@@ -99,7 +99,7 @@ impl PatchOrder {
     }
 }
 
-/// Units of an order line, in a shipment or a return.
+/// Units of an order line, in a shipment, a return, a cancellation or a refund.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ReturnedLine))]
 #[serde(deny_unknown_fields)]
@@ -158,12 +158,15 @@ pub struct ShipOrder {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub reference: Option<String>,
+    /// `true`: the parcel has left, so units that wait for stock are accepted, too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub already_shipped: bool,
 }
 
 impl ShipOrder {
     /// A shipment of these units. The default has all that are not shipped yet.
     pub fn new(lines: impl IntoIterator<Item = LineUnits>) -> Self {
-        Self { lines: lines.into_iter().collect(), reference: None }
+        Self { lines: lines.into_iter().collect(), ..Self::default() }
     }
 
     /// Sets the caller's own reference.
@@ -195,9 +198,26 @@ pub struct CancelBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub tax_cents: Option<u64>,
+    /// Only these unshipped units; the order stays placed. Without it, the whole order.
+    #[serde(default, deserialize_with = "given_lines", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false, min_items = 1, max_items = 1000))]
+    pub lines: Option<Vec<LineUnits>>,
+}
+
+/// Refuses null, because a program that has found no lines must not cancel the whole order.
+fn given_lines<'de, D: serde::Deserializer<'de>>(
+    from: D,
+) -> Result<Option<Vec<LineUnits>>, D::Error> {
+    object::list(from).map(Some)
 }
 
 impl CancelBody {
+    /// Cancels only these units.
+    #[must_use]
+    pub fn lines(self, lines: impl IntoIterator<Item = LineUnits>) -> Self {
+        Self { lines: Some(lines.into_iter().collect()), ..self }
+    }
+
     /// Sets the refunded amount.
     #[must_use]
     pub fn refund_cents(self, cents: u64) -> Self {
@@ -279,96 +299,56 @@ impl ReturnBody {
     }
 }
 
-/// Units of an order that left the shelf together.
+/// `POST /v1/orders/{id}/refund`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub struct OrderShipment {
-    /// The shipped units.
-    pub lines: Vec<OrderShipmentLine>,
-    /// The reference, if the request had one.
+pub struct RefundOrder {
+    /// The units that are paid back. They stay where they are.
+    #[serde(default, deserialize_with = "object::list", skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(max_items = 1000))]
+    pub lines: Vec<LineUnits>,
+    /// `true`: the shipping is paid back.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shipping: bool,
+    /// The refunded amount, in cents. Without it, all that is unrefunded of `lines` and `shipping`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reference: Option<String>,
-    /// Log time of the shipment, RFC 3339 UTC.
-    pub shipped_at: String,
-    /// Log index of the shipment: the `Pygmy-Index` of its reply.
-    pub index: u64,
-}
-
-/// Shipped units of a line in an [`OrderShipment`].
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
-pub struct OrderShipmentLine {
-    /// The position of the line in the order, from 0.
-    pub line: u32,
-    /// The item number.
-    pub item: u64,
-    /// Units.
-    pub quantity: u64,
-}
-
-/// A return of units of an order, or a refund without any.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
-pub struct OrderReturn {
-    /// The returned items.
-    pub lines: Vec<OrderReturnLine>,
-    /// Whether the units went back to the stock.
-    pub restock: bool,
-    /// The refunded amount, in cents.
-    pub refund_cents: u64,
-    /// The reason, if the request had one.
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1_000_000_000_000u64))]
+    pub refund_cents: Option<u64>,
+    /// The tax in the refund, in cents. Without it, that of `lines` and `shipping`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reason: Option<String>,
-    /// Log time of the return, RFC 3339 UTC.
-    pub returned_at: String,
-    /// Its `id` in the journal.
-    #[serde(default)]
-    pub id: String,
-    /// Log index of the return: the `Pygmy-Index` of its reply.
-    #[serde(default)]
-    pub index: u64,
-    /// The tax in the refund, in cents. Missing if the order has no tax.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub tax_cents: Option<u64>,
+    /// The reason; stored with the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reason: Option<String>,
+    /// The caller's own reference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
+    )]
+    pub reference: Option<String>,
 }
 
-impl OrderReturn {
-    /// A return without a reason.
-    #[doc(hidden)]
-    pub fn new(
-        lines: Vec<OrderReturnLine>,
-        restock: bool,
-        refund_cents: u64,
-        returned_at: String,
-    ) -> Self {
-        Self { lines, restock, refund_cents, returned_at, ..Self::default() }
+impl RefundOrder {
+    /// A refund of these units, and perhaps of the shipping.
+    pub fn new(lines: impl IntoIterator<Item = LineUnits>, shipping: bool) -> Self {
+        Self { lines: lines.into_iter().collect(), shipping, ..Self::default() }
     }
 }
 
-/// Returned units of an item in an [`OrderReturn`].
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// `POST /v1/orders/{id}/unship`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub struct OrderReturnLine {
-    /// The item number.
-    pub item: u64,
-    /// Units.
-    pub quantity: u64,
-    /// The position of the line in the order, from 0. Missing if the item has one line.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub line: Option<u32>,
-    /// `false` if the units were to go back to the stock, but the item was deleted or has none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub restocked: Option<bool>,
-}
-
-impl OrderReturnLine {
-    /// Returned units of an item.
-    #[doc(hidden)]
-    pub fn new(item: u64, quantity: u64) -> Self {
-        Self { item, quantity, ..Self::default() }
-    }
+pub struct UnshipOrder {
+    /// The `index` of one of the order's `shipments`.
+    pub shipment: u64,
 }

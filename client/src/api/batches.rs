@@ -80,10 +80,18 @@ pub struct NewBatchOrderBody {
     /// The shop's own strings by key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<Metadata>,
-    /// `true`: lines of the same item stay apart, each with its own amounts. Otherwise they are
-    /// merged.
+    /// As in a single order.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub separate_lines: bool,
+    /// As in a single order; not in an atomic batch.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub already_sold: bool,
+    /// As in a single order.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub handed_over: bool,
+    /// As in a single order; not in an atomic batch.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
 }
 
 impl NewBatchOrderBody {
@@ -101,6 +109,9 @@ impl NewBatchOrderBody {
             expected_total_cents: order.expected_total_cents,
             metadata: order.metadata,
             separate_lines: order.separate_lines,
+            already_sold: order.already_sold,
+            handed_over: order.handed_over,
+            unique_reference: order.unique_reference,
         }
     }
 
@@ -117,6 +128,9 @@ impl NewBatchOrderBody {
             expected_total_cents: self.expected_total_cents,
             metadata: self.metadata,
             separate_lines: self.separate_lines,
+            already_sold: self.already_sold,
+            handed_over: self.handed_over,
+            unique_reference: self.unique_reference,
         };
         (order, self.idempotency_key)
     }

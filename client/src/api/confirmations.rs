@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::object;
+use super::{Metadata, object};
 
 /// `POST /v1/reservations/{id}/confirm`: the amounts that the shop charges. Without them, the
 /// customer pays the prices of the reservation.
@@ -55,6 +55,16 @@ pub struct ConfirmBody {
         schema(min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]+$")
     )]
     pub reference: Option<String>,
+    /// Entries that the order has besides those of the reservation, or in their place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metadata: Option<Metadata>,
+    /// `true`: sell it even if it has expired, if a new order could get its units. Otherwise the
+    /// refusal is `refund_required`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub after_expiry: bool,
+    /// `true`: refuse it with `reference_taken` if any order has this `reference`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
 }
 
 impl ConfirmBody {
@@ -98,6 +108,24 @@ impl ConfirmBody {
     pub fn reference(self, reference: impl Into<String>) -> Self {
         Self { reference: Some(reference.into()), ..self }
     }
+
+    /// Sets a reference that no order may have yet.
+    #[must_use]
+    pub fn unique_reference(self, reference: impl Into<String>) -> Self {
+        Self { unique_reference: true, ..self.reference(reference) }
+    }
+
+    /// Sets further metadata.
+    #[must_use]
+    pub fn metadata(self, metadata: Metadata) -> Self {
+        Self { metadata: Some(metadata), ..self }
+    }
+
+    /// Sells the reservation even if it has expired.
+    #[must_use]
+    pub fn after_expiry(self) -> Self {
+        Self { after_expiry: true, ..self }
+    }
 }
 
 /// The amounts for a line of a [`ConfirmBody`].
@@ -132,6 +160,10 @@ pub struct ConfirmLine {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub tax_cents: Option<u64>,
+    /// In place of `discount_cents`: the total of the line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub total_cents: Option<u64>,
 }
 
 impl ConfirmLine {

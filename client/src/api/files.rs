@@ -41,6 +41,9 @@ pub struct ItemFileRow {
     /// The most units for one customer; 0 for no limit. Without it, an existing item keeps its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub customer_limit: Option<u64>,
+    /// Whether sold units need a shipment. Without it, an existing item keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requires_shipping: Option<bool>,
 }
 
 /// The result of `POST /v1/import`.
@@ -181,6 +184,9 @@ pub struct PreviewRow {
     /// The most units for one customer; 0 for no limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub customer_limit: Option<u64>,
+    /// Whether sold units need a shipment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requires_shipping: Option<bool>,
 }
 
 /// The problem of a refused row of an import.

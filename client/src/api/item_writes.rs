@@ -89,6 +89,9 @@ pub struct PutItemBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub customer_limit: Option<u64>,
+    /// Whether sold units need a shipment. Without it, an item that is replaced keeps its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requires_shipping: Option<bool>,
 }
 
 impl PutItemBody {
@@ -111,6 +114,7 @@ impl PutItemBody {
             updated_at: Computed,
             active: None,
             track_stock: None,
+            requires_shipping: None,
             on_hand: None,
             committed: Computed,
             customer_limit: None,
@@ -208,6 +212,9 @@ pub struct NewItemBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub customer_limit: Option<u64>,
+    /// Whether sold units need a shipment. Without it, that follows `track_stock`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requires_shipping: Option<bool>,
 }
 
 impl NewItemBody {
@@ -225,6 +232,7 @@ impl NewItemBody {
             backorder_limit,
             active: None,
             track_stock: None,
+            requires_shipping: None,
             customer_limit: None,
         }
     }
@@ -358,6 +366,10 @@ pub struct PatchItemBody {
         schema(value_type = Option<u64>, maximum = 1_000_000_000_000u64)
     )]
     pub customer_limit: Option<Option<u64>>,
+    /// Whether sold units need a shipment; null: as `track_stock`.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<bool>))]
+    pub requires_shipping: Option<Option<bool>>,
 }
 
 impl PatchItemBody {

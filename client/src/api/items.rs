@@ -58,6 +58,9 @@ pub struct ItemDetails {
     /// limit.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub customer_limit: u64,
+    /// Whether sold units need a shipment. Missing if that follows `track_stock`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requires_shipping: Option<bool>,
 }
 
 /// `GET /v1/topics`.

@@ -31,8 +31,7 @@ mod tokens;
 use serde::{Deserialize, Serialize};
 
 pub use amendments::{
-    CancelBody, LineUnits, OrderReturn, OrderReturnLine, OrderShipment, OrderShipmentLine,
-    PatchOrder, ReturnBody, ShipOrder,
+    CancelBody, LineUnits, PatchOrder, RefundOrder, ReturnBody, ShipOrder, UnshipOrder,
 };
 pub use batches::{
     NewBatchOrderBody, NewOrderBatchBody, OrderBatchDetails, OrderResultDetails, OrderResultStatus,
@@ -57,7 +56,10 @@ pub use metadata::{
 pub use new_orders::{NewOrderBody, NewOrderLineBody};
 #[doc(hidden)]
 pub use object::Object;
-pub use orders::{OrderDetails, OrderDetailsPage, OrderLineDetails};
+pub use orders::{
+    OrderDetails, OrderDetailsPage, OrderLineDetails, OrderReturn, OrderReturnLine, OrderShipment,
+    OrderShipmentLine,
+};
 pub use past_orders::{
     PastNamesake, PastOrder, PastOrderLine, PastOrderProblem, PastOrderSums, PastOrders,
     PastOrdersReport, PastRefund, PastReturnLine,

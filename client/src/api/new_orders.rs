@@ -64,6 +64,17 @@ pub struct NewOrderBody {
     /// merged.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub separate_lines: bool,
+    /// `true`: the sale has happened, as at a marketplace. It is never refused for stock, and takes
+    /// units from reservations if it must.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub already_sold: bool,
+    /// With `already_sold`: the customer has the goods, as at a till. It also takes units from
+    /// unshipped orders, and needs no shipment.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub handed_over: bool,
+    /// `true`: refuse it with `reference_taken` if any order has this `reference`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_reference: bool,
 }
 
 impl NewOrderBody {
@@ -119,6 +130,18 @@ impl NewOrderBody {
     pub fn metadata(self, metadata: Metadata) -> Self {
         Self { metadata: Some(metadata), ..self }
     }
+
+    /// Sets a reference that no order may have yet.
+    #[must_use]
+    pub fn unique_reference(self, reference: impl Into<String>) -> Self {
+        Self { unique_reference: true, ..self.reference(reference) }
+    }
+
+    /// Says that the sale has happened, and whether the customer has the goods.
+    #[must_use]
+    pub fn already_sold(self, handed_over: bool) -> Self {
+        Self { already_sold: true, handed_over, ..self }
+    }
 }
 
 /// One line of a [`NewOrderBody`]. Either `item` or `sku` names the item.
@@ -157,6 +180,10 @@ pub struct NewOrderLineBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
     pub tax_cents: Option<u64>,
+    /// In place of `discount_cents`: the total of the line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000_000_000u64))]
+    pub total_cents: Option<u64>,
 }
 
 impl NewOrderLineBody {

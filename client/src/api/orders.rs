@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Metadata, OrderReturn, OrderShipment};
+use super::Metadata;
 
 /// An order.
 ///
@@ -94,11 +94,18 @@ pub struct OrderDetails {
     /// `true`: it is from the time before the store, and has moved no stock. Missing otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub imported: bool,
+    /// `true`: it had happened elsewhere when it was reported. Missing otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub already_sold: bool,
+    /// The shipments that were taken back, oldest first. Missing without any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shipments_taken_back: Vec<OrderShipment>,
 }
 
 /// One line of an order or a reservation.
 ///
 /// If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`.
+/// A number of units is missing if it is 0.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = OrderLine))]
 #[non_exhaustive]
@@ -121,7 +128,7 @@ pub struct OrderLineDetails {
     /// The total of the line, in cents.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total_cents: Option<u64>,
-    /// Units that the customer has returned. Missing if there are none.
+    /// Units that the customer has returned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub returned: Option<u64>,
     /// The SKU at the time of the sale. Missing if the item had none.
@@ -130,12 +137,25 @@ pub struct OrderLineDetails {
     /// The tax on the line, in cents. Missing if the shop gave none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tax_cents: Option<u64>,
-    /// Units that wait for stock. Missing if there are none.
+    /// Units that wait for stock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backordered: Option<u64>,
-    /// Units in shipments. Missing if there are none.
+    /// Units in shipments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shipped: Option<u64>,
+    /// Units that still need a shipment, including `backordered` ones.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to_ship: Option<u64>,
+    /// Units that were cancelled by themselves, not with the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancelled: Option<u64>,
+    /// In a reservation: the `backordered` units that it had on the shelf, and has lost to a count
+    /// or to a sale elsewhere.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub short: Option<u64>,
+    /// That of the item at the time of the sale. Missing if it was the same as `track_stock`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requires_shipping: Option<bool>,
 }
 
 /// `GET /v1/orders` with all fields of the orders.
@@ -154,5 +174,114 @@ impl OrderDetailsPage {
     #[doc(hidden)]
     pub fn new(orders: Vec<OrderDetails>, next_cursor: Option<String>) -> Self {
         Self { orders, next_cursor }
+    }
+}
+
+/// Units of an order that left the shelf together.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct OrderShipment {
+    /// The shipped units.
+    pub lines: Vec<OrderShipmentLine>,
+    /// The reference, if the request had one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// Log time of the shipment, RFC 3339 UTC.
+    pub shipped_at: String,
+    /// Log index of the shipment: the `Pygmy-Index` of its reply.
+    pub index: u64,
+    /// In `shipments_taken_back`: the log time of that, RFC 3339 UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub taken_back_at: Option<String>,
+}
+
+/// Units of a line in a shipment or a refund.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct OrderShipmentLine {
+    /// The position of the line in the order, from 0.
+    pub line: u32,
+    /// The item number.
+    pub item: u64,
+    /// Units.
+    pub quantity: u64,
+}
+
+/// A return of units of an order, or a refund without any.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct OrderReturn {
+    /// The returned items.
+    pub lines: Vec<OrderReturnLine>,
+    /// Whether the units went back to the stock.
+    pub restock: bool,
+    /// The refunded amount, in cents.
+    pub refund_cents: u64,
+    /// The reason, if the request had one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// Log time of the return, RFC 3339 UTC.
+    pub returned_at: String,
+    /// Its `id` in the journal.
+    #[serde(default)]
+    pub id: String,
+    /// Log index of the return: the `Pygmy-Index` of its reply.
+    #[serde(default)]
+    pub index: u64,
+    /// The tax in the refund, in cents. Missing if the order has no tax.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_cents: Option<u64>,
+    /// The unshipped units that were cancelled with this refund. Missing without any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cancelled_lines: Vec<OrderShipmentLine>,
+    /// The units that it pays back without moving them. Missing without any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refunded_lines: Vec<OrderShipmentLine>,
+    /// `true`: it pays back the shipping. Missing otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shipping: bool,
+    /// The reference, if the request had one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+}
+
+impl OrderReturn {
+    /// A return without a reason.
+    #[doc(hidden)]
+    pub fn new(
+        lines: Vec<OrderReturnLine>,
+        restock: bool,
+        refund_cents: u64,
+        returned_at: String,
+    ) -> Self {
+        Self { lines, restock, refund_cents, returned_at, ..Self::default() }
+    }
+}
+
+/// Returned units of an item in an [`OrderReturn`].
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct OrderReturnLine {
+    /// The item number.
+    pub item: u64,
+    /// Units.
+    pub quantity: u64,
+    /// The position of the line in the order, from 0. Missing if the item has one line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub line: Option<u32>,
+    /// `false` if the units were to go back to the stock, but the item was deleted or has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restocked: Option<bool>,
+}
+
+impl OrderReturnLine {
+    /// Returned units of an item.
+    #[doc(hidden)]
+    pub fn new(item: u64, quantity: u64) -> Self {
+        Self { item, quantity, ..Self::default() }
     }
 }

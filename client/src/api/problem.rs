@@ -68,7 +68,8 @@ pub struct ProblemDetails {
     /// `wrong_state`: the status of the order or of the reservation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
-    /// `wrong_state` for a reservation that was confirmed before: its order.
+    /// `wrong_state` for a reservation that was confirmed before: its order. `reference_taken`: the
+    /// order that has the reference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<OrderDetails>,
     /// `history_gone`: the smallest accepted value of `after`.

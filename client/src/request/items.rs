@@ -53,6 +53,11 @@ requests! {
         Parts::new(Method::PATCH, &["items", &id.to_string()]).body(patch)
     }
 
+    /// Changes attributes of the item that has a SKU when the change is applied.
+    UpdateItemOfSku<'a>(sku: &'a str, patch: &'a PatchItemBody) -> ItemDetails {
+        Parts::new(Method::PATCH, &["skus", sku]).body(patch)
+    }
+
     /// Deletes an item. Refused while reservations hold units of it.
     DeleteItem(id: u64) -> () {
         Parts::new(Method::DELETE, &["items", &id.to_string()]).without_reply()

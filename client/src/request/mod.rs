@@ -32,11 +32,11 @@ pub use self::{
     },
     items::{
         CreateItem, DeleteItem, GetItem, GetItems, GetPrices, ListItems, ListTopics, SetItem,
-        UpdateItem,
+        UpdateItem, UpdateItemOfSku,
     },
     journal::{JournalFilter, ListJournal, ListJournalDays},
     machines::{CreateJoinToken, GetMachines, RevokeJoinToken, RotateSecret},
-    order_changes::{Cancel, EraseOrder, Return, Ship},
+    order_changes::{Cancel, EraseOrder, Refund, Return, Ship, Unship},
     orders::{CancelOrder, GetOrder, ListOrders, PatchOrder, PlaceOrder, PlaceOrders, ReturnOrder},
     past_orders::ImportOrders,
     policy::{GetCurrency, GetPolicy, GetStockPolicy, PutStockPolicy, SetCurrency, SetPolicy},

@@ -17,7 +17,19 @@ requests! {
         Parts::new(Method::POST, &["orders", &id.to_string(), "return"]).body(returned)
     }
 
-    /// Cancels an order: its unshipped units go back to the stock, and are refunded.
+    /// Takes back the shipment with an `index`: its units are on the shelf again.
+    Unship(id: u64, shipment: u64) -> OrderDetails {
+        let body = api::UnshipOrder { shipment };
+        Parts::new(Method::POST, &["orders", &id.to_string(), "unship"]).body(&body)
+    }
+
+    /// Pays back units or the shipping with their tax, and moves no goods. The last of its
+    /// `returns` is this one, also in a replay.
+    Refund<'a>(id: u64, refund: &'a api::RefundOrder) -> OrderDetails {
+        Parts::new(Method::POST, &["orders", &id.to_string(), "refund"]).body(refund)
+    }
+
+    /// Cancels an order, or some of its units: they go back to the stock, and are refunded.
     Cancel<'a>(id: u64, cancel: &'a CancelBody) -> OrderDetails {
         Parts::new(Method::POST, &["orders", &id.to_string(), "cancel"]).body(cancel)
     }

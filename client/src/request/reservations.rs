@@ -40,12 +40,14 @@ requests! {
 
     /// Reads a page of reservations, in the order of their numbers.
     ListReservations<'a>(filter: &'a ReservationFilter) -> ReservationDetailsPage {
-        let ReservationFilter { query, customer } = filter;
+        let ReservationFilter { query, customer, reference, short } = filter;
         Parts::new(Method::GET, &["reservations"])
             .query("status", query.status.as_ref())
             .query("limit", query.limit)
             .query("cursor", query.cursor.as_ref())
             .query("customer", customer.as_ref())
+            .query("reference", reference.as_ref())
+            .query("short", *short)
     }
 }
 

@@ -6,7 +6,7 @@ use openraft::EntryPayload;
 use pygmy_storage::{
     apply,
     disk::Level,
-    model::{Applied, Outcome, Proposal, Rejection, WrongState},
+    model::{Applied, Outcome, Proposal},
     packed::History,
     state::{Effects, OrderLocation},
 };
@@ -83,16 +83,12 @@ impl Head {
         match outcome {
             Outcome::Ordered(id) => vec![find(*id)],
             Outcome::Batch(batch) => batch.orders().map(find).collect(),
-            // A client that lost the reply to a confirmation confirms again.
-            Outcome::Rejected(Rejection::WrongState(WrongState::ReservationEnded {
-                status,
-                ..
-            })) => status.order().map(find).into_iter().collect(),
+            // A client that has lost a reply may report the same sale again.
+            Outcome::Rejected(why) => why.earlier_order().map(find).into_iter().collect(),
             Outcome::Item(_)
             | Outcome::Restocked(_)
             | Outcome::PolicySet
             | Outcome::NodeId(_)
-            | Outcome::Rejected(_)
             | Outcome::Deleted { .. }
             | Outcome::Imported(_)
             | Outcome::Cancelled(_)

@@ -150,7 +150,14 @@ impl From<OptionalFlags> for OptionalFields {
         let OptionalFlags { metadata, backorder_limit, customer_limit, switches } = flags;
         let Switches { active, track_stock } = switches;
         let metadata = (!metadata.is_empty()).then(|| metadata.into_iter().collect());
-        Self { metadata, backorder_limit, active, track_stock, customer_limit }
+        Self {
+            metadata,
+            backorder_limit,
+            active,
+            track_stock,
+            customer_limit,
+            requires_shipping: None,
+        }
     }
 }
 

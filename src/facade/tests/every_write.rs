@@ -41,7 +41,7 @@ fn with(request: &UpstreamRequest, name: HeaderName, value: HeaderValue) -> Upst
 /// The path of the object that a write changes.
 fn object_of(write: &UpstreamRequest) -> String {
     match write.target.as_str() {
-        "/v1/skus/shop/stock" => "/v1/items/2".to_owned(),
+        "/v1/skus/shop" | "/v1/skus/shop/stock" => "/v1/items/2".to_owned(),
         target => target.split('/').take(4).collect::<Vec<_>>().join("/"),
     }
 }

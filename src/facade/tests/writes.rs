@@ -16,7 +16,7 @@ pub(super) fn is_repeatable(request: &UpstreamRequest) -> bool {
     parts.iter().any(|part| request.target.contains(part))
 }
 
-pub(super) const ALL: [Write; 39] = [
+pub(super) const ALL: [Write; 43] = [
     |_, _| request("POST", "/v1/orders", &order(1)),
     // The store records its refusal.
     |_, _| request("POST", "/v1/orders", &order(3)),
@@ -53,6 +53,18 @@ pub(super) const ALL: [Write; 39] = [
         let id = &send(net, "POST", "/v1/orders", &body)["id"];
         request("POST", &format!("/v1/orders/{id}/erase"), &Value::Null)
     },
+    |net, _| {
+        send(net, "PUT", "/v1/policy/stock", &json!({ "commit_until_shipped": true }));
+        let order = placed(net);
+        let shipped = send(net, "POST", &format!("{order}/ship"), &Value::Null);
+        request("POST", &format!("{order}/unship"), &json!({ "shipment": shipped["version"] }))
+    },
+    |net, _| {
+        request("POST", &format!("{}/refund", placed(net)), &json!({ "lines": order(1)["lines"] }))
+    },
+    |net, _| {
+        request("POST", &format!("{}/cancel", placed(net)), &json!({ "lines": order(1)["lines"] }))
+    },
     |net, n| {
         let body = json!({ "lines": order(1)["lines"], "customer": format!("c{n}") });
         send(net, "POST", "/v1/orders", &body);
@@ -73,6 +85,10 @@ pub(super) const ALL: [Write; 39] = [
     |net, _| {
         send(net, "PATCH", "/v1/items/2", &json!({ "sku": "shop" }));
         request("POST", "/v1/skus/shop/stock", &json!({ "delta": 1, "reason": "received" }))
+    },
+    |net, n| {
+        send(net, "PATCH", "/v1/items/2", &json!({ "sku": "shop" }));
+        request("PATCH", "/v1/skus/shop", &json!({ "title": format!("By SKU {n}") }))
     },
     |net, _| {
         send(net, "POST", "/v1/items/3/stock", &json!({ "set": 0, "reason": "count" }));

@@ -66,6 +66,7 @@ table! {
         read(&[Read, Catalog], CATALOG, NO, &[]);
     ITEM_STOCK = "/v1/items/{id}/stock":
         write("POST", &[Stock], InPath, WithKey, &[Versioned]);
+    SKU = "/v1/skus/{sku}": write("PATCH", &[Stock], Shown, WithKey, &[Versioned]);
     SKU_STOCK = "/v1/skus/{sku}/stock":
         write("POST", &[Stock], Shown, WithKey, &[Versioned]);
     TOPICS = "/v1/topics":
@@ -87,6 +88,9 @@ table! {
         write("POST", &[Order], Ordered, WithKey, &[Versioned]);
     ORDER_SHIP = "/v1/orders/{id}/ship":
         write("POST", &[Order], Ordered, WithKey, &[Versioned]);
+    ORDER_UNSHIP = "/v1/orders/{id}/unship":
+        write("POST", &[Order], Ordered, WithKey, &[Versioned]);
+    ORDER_REFUND = "/v1/orders/{id}/refund": write("POST", &[Order], NO, WithKey, &[Versioned]);
     ORDER_ERASE = "/v1/orders/{id}/erase":
         write("POST", &[Admin], NO, WithKey, &[]);
     CUSTOMERS_ERASE = "/v1/customers/erase":

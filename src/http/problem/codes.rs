@@ -246,8 +246,21 @@ impl AddedCode {
         like: Code::PriceChanged,
     };
 
-    pub const ALL: [Self; 3] =
-        [Self::KEY_FORGOTTEN, Self::NOT_FOR_SALE, Self::CUSTOMER_LIMIT_EXCEEDED];
+    /// An order has the reference that was to be unique.
+    pub const REFERENCE_TAKEN: Self =
+        Self { name: "reference_taken", title: "Reference taken", like: Code::WrongState };
+
+    /// An expired reservation cannot be sold any more, so its payment must be refunded.
+    pub const REFUND_REQUIRED: Self =
+        Self { name: "refund_required", title: "Refund required", like: Code::WrongState };
+
+    pub const ALL: [Self; 5] = [
+        Self::KEY_FORGOTTEN,
+        Self::NOT_FOR_SALE,
+        Self::CUSTOMER_LIMIT_EXCEEDED,
+        Self::REFERENCE_TAKEN,
+        Self::REFUND_REQUIRED,
+    ];
 }
 
 #[cfg(test)]

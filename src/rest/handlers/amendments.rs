@@ -91,7 +91,7 @@ pub(super) async fn patch(
     tag = "orders",
     summary = "Ships units of an order: they leave the shelf",
     description = "For orders that were placed with `commit_until_shipped` in the stock policy. \
-        Units that wait for stock cannot be shipped. The body is optional. The last of \
+        Units that wait for stock need `already_shipped`. The body is optional. The last of \
         `shipments` is this one.",
     params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
     request_body = Option<api::ShipOrder>,
@@ -121,7 +121,45 @@ pub(crate) async fn ship(
             validator.check_text(reference, 1, REFERENCE_BYTES_MAX, "/reference");
         }
         validator.finish()?;
-        Ok(OrderChange::Ship { lines, reference: body.reference })
+        Ok(match body.already_shipped {
+            true => OrderChange::RecordShipment { lines, reference: body.reference },
+            false => OrderChange::Ship { lines, reference: body.reference },
+        })
+    })?;
+    write(&api, &headers, id, change).await
+}
+
+/// `POST /v1/orders/{id}/unship`
+#[utoipa::path(
+    post,
+    path = paths::ORDER_UNSHIP,
+    operation_id = "unship_order",
+    tag = "orders",
+    summary = "Takes a shipment back: its units are on the shelf again, and still to ship",
+    description = "Returned units stay shipped. Refused if the order is cancelled.",
+    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    request_body = api::UnshipOrder,
+    responses(
+        (status = 200, description = "The order after the change", body = api::OrderDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn unship(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::UnshipOrder>, ApiError>,
+) -> Result<Response, ApiError> {
+    let change = parse_write(|| {
+        params.finish()?;
+        let Json(body) = body?;
+        Ok(OrderChange::Unship { shipment: body.shipment })
     })?;
     write(&api, &headers, id, change).await
 }
@@ -135,11 +173,11 @@ pub(crate) async fn ship(
     summary = "Cancels an order: its unshipped units go back to the stock, and are refunded",
     description = "An order without `commit_until_shipped` gives back all units that were not \
         returned before. Those of an item that has been deleted are not restocked. The body is \
-        optional.",
+        optional. With `lines`, their refund is the last of `returns`.",
     params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
     request_body = Option<api::CancelBody>,
     responses(
-        (status = 200, description = "The order, cancelled", body = api::OrderDetails,
+        (status = 200, description = "The order after the change", body = api::OrderDetails,
             headers(("ETag" = String, description = "Its version, in quotes"))),
         openapi::NotFoundErrors,
         openapi::WrongStateErrors,
@@ -161,8 +199,14 @@ pub(super) async fn cancel(
         let mut validator = Validator::default();
         let refund = RefundAmounts::new(body.refund_cents, body.tax_cents);
         check_refund(refund, body.reason.as_deref(), &mut validator);
+        let lines = body.lines.map(|lines| line_names::with_units(&lines, &mut validator));
+        let detail = "must have a line; leave it out to cancel the whole order";
+        validator.check(!lines.as_ref().is_some_and(Vec::is_empty), "/lines", detail);
         validator.finish()?;
-        Ok(OrderChange::Cancel { refund, reason: body.reason })
+        Ok(match lines {
+            Some(lines) => OrderChange::CancelUnits { lines, refund, reason: body.reason },
+            None => OrderChange::Cancel { refund, reason: body.reason },
+        })
     })?;
     write(&api, &headers, id, change).await
 }
@@ -216,6 +260,51 @@ pub(super) async fn return_units(
         validator.finish()?;
         let restock = body.restock == Some(true) && !lines.is_empty();
         Ok(OrderChange::Return { lines, restock, refund, reason: body.reason })
+    })?;
+    write(&api, &headers, id, change).await
+}
+
+/// `POST /v1/orders/{id}/refund`
+#[utoipa::path(
+    post,
+    path = paths::ORDER_REFUND,
+    operation_id = "refund_order",
+    tag = "orders",
+    summary = "Pays back units or the shipping with their tax, and moves no goods",
+    description = "A later return or cancellation of these units does not refund them again.",
+    params(("id" = u64, Path, description = "The order number"), openapi::IfMatch, openapi::Write),
+    request_body = api::RefundOrder,
+    responses(
+        (status = 200, description = "The order after the refund", body = api::OrderDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::WrongStateErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn refund(
+    State(api): State<Api>,
+    Id(id): Id,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<Json<api::RefundOrder>, ApiError>,
+) -> Result<Response, ApiError> {
+    let change = parse_write(|| {
+        params.finish()?;
+        let Json(body) = body?;
+        let api::RefundOrder { shipping: has_shipping, reference, reason, .. } = body;
+        let mut validator = Validator::default();
+        let lines = line_names::with_units(&body.lines, &mut validator);
+        let refund = RefundAmounts::new(body.refund_cents, body.tax_cents);
+        let is_enough = refund.cents.map_or(has_shipping || !lines.is_empty(), |cents| cents > 0);
+        let detail = "must be at least 1; it may be left out with `lines` or `shipping`";
+        validator.check(is_enough, "/refund_cents", detail);
+        check_refund(refund, reason.as_deref(), &mut validator);
+        check_customer_and_reference(None, reference.as_deref(), "", &mut validator);
+        validator.finish()?;
+        Ok(OrderChange::Refund { lines, has_shipping, reference, refund, reason })
     })?;
     write(&api, &headers, id, change).await
 }

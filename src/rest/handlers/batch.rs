@@ -152,7 +152,7 @@ fn atomic_results(outcome: &BatchOutcome, reply: &Reply) -> Vec<api::OrderResult
         BatchResult::Ordered(_) => placed(orders.next(), batch_replayed),
         BatchResult::Replayed(_) => placed(orders.next(), true),
         BatchResult::Refused(refusal) => {
-            refused(&refusal.reason, batch_replayed || refusal.replayed)
+            refused(&refusal.reason, None, batch_replayed || refusal.replayed)
         }
         BatchResult::NotApplied => {
             api::OrderResultDetails::new(OrderResultStatus::NotApplied, batch_replayed)
@@ -255,7 +255,7 @@ fn independent_results(replies: &[Reply]) -> Response {
     for reply in replies {
         results.push(match &reply.applied.outcome {
             Outcome::Ordered(_) => placed(reply.orders.first(), reply.applied.replayed),
-            Outcome::Rejected(why) => refused(why, reply.applied.replayed),
+            Outcome::Rejected(why) => refused(why, reply.orders.first(), reply.applied.replayed),
             _ => return errors::refused(reply),
         });
     }
@@ -268,9 +268,14 @@ fn placed(order: Option<&Arc<Order>>, replayed: bool) -> api::OrderResultDetails
     result
 }
 
-fn refused(why: &Rejection, replayed: bool) -> api::OrderResultDetails {
+/// `earlier` is the order that has booked the same sale.
+fn refused(
+    why: &Rejection,
+    earlier: Option<&Arc<Order>>,
+    replayed: bool,
+) -> api::OrderResultDetails {
     let mut result = api::OrderResultDetails::new(OrderResultStatus::Refused, replayed);
-    result.problem = Some(rejection(why).to_details());
+    result.problem.insert(rejection(why).to_details()).order = placed(earlier, replayed).order;
     result
 }
 
@@ -311,6 +316,11 @@ fn parse(api: &Api, body: api::NewOrderBatchBody, headers: &HeaderMap) -> Result
         }
         let (order, idempotency_key) = order.into_parts();
         orders::check_order(&order, &format!("/orders/{position}"), &mut validator);
+        validator.check(
+            !(body.atomic && (order.already_sold || order.unique_reference)),
+            format_args!("/orders/{position}"),
+            "has `already_sold` or `unique_reference`, which need a batch that is not atomic",
+        );
         let order = orders::to_command(order);
         let key = idempotency_key.map(|key| terms.applied_to(&key, claim(&key, &order)));
         orders.push(BatchOrder { key, order });

@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
-use pygmy_client::api::{self, Consistency};
+use pygmy_client::api::{self, Consistency, SKU_BYTES_MAX};
 use pygmy_http::{
     endpoints::paths,
     problem::{ApiError, Code},
@@ -21,7 +21,7 @@ use pygmy_storage::{
 use crate::{
     blocking::compute,
     errors,
-    extract::{Id, Json, MergePatch, Params, parse_write},
+    extract::{Id, Json, MergePatch, Params, PathText, parse_write},
     item_fields,
     listing::{self, Cart},
     node_api::Api,
@@ -315,9 +315,7 @@ pub(super) fn changed_reply(api: &Api, reply: &Reply) -> Response {
     tag = "items",
     summary = "Changes some attributes of an item",
     description = "A JSON merge patch (RFC 7396). If no attribute gets a new value, the version \
-        stays the same. The body may have the fields of an item as it was read: those that the \
-        store computes are ignored, and with `version` the item is changed only if it still has \
-        this version.",
+        stays the same. The body may be an item as it was read, as for `PUT`.",
     params(
         ("id" = u64, Path, description = "The item number"),
         openapi::IfMatch,
@@ -349,10 +347,66 @@ pub(super) async fn patch(
     let command = parse_write(|| {
         params.finish()?;
         let MergePatch(body) = body?;
-        item_fields::patch(id, body, precondition)
+        item_fields::patch(Some(id), body, precondition).map(Command::PatchItem)
     })?;
     let reply = api.write(&headers, command).await?;
     Ok(changed_reply(&api, &reply))
+}
+
+/// `PATCH /v1/skus/{sku}`
+#[utoipa::path(
+    patch,
+    path = paths::SKU,
+    operation_id = "patch_item_of_sku",
+    tag = "items",
+    summary = "Changes some attributes of the item with a SKU",
+    description = "Like `PATCH /v1/items/{id}`. An `id` in the body is ignored.",
+    params(
+        ("sku" = String, Path, description = "The SKU"),
+        openapi::IfMatch,
+        openapi::Write,
+    ),
+    request_body(content(
+        (api::PatchItemBody = "application/merge-patch+json"),
+        (api::PatchItemBody = "application/json"),
+    )),
+    responses(
+        (status = 200, description = "The item after the change", body = api::ItemDetails,
+            headers(("ETag" = String, description = "Its version, in quotes"))),
+        openapi::NotFoundErrors,
+        openapi::ItemConflictErrors,
+        openapi::PreconditionErrors,
+        openapi::BodyErrors,
+        openapi::WriteErrors,
+    ),
+)]
+pub(super) async fn patch_of_sku(
+    State(api): State<Api>,
+    PathText(sku): PathText,
+    headers: HeaderMap,
+    params: Params,
+    body: Result<MergePatch<api::PatchItemBody>, ApiError>,
+) -> Result<Response, ApiError> {
+    let version = |view: &View| view.item_with_sku(&sku).map(|item| item.version);
+    let precondition = api.precondition(&headers, false, version).await;
+    let command = parse_write(|| {
+        params.finish()?;
+        let MergePatch(body) = body?;
+        check_sku_in_path(&sku)?;
+        let patch = Box::new(item_fields::patch(None, body, precondition)?);
+        Ok(Command::PatchItemOfSku { sku, patch })
+    })?;
+    let reply = api.write(&headers, command).await?;
+    Ok(changed_reply(&api, &reply))
+}
+
+/// Keeps a text that no item can have out of the log.
+pub(super) fn check_sku_in_path(sku: &str) -> Result<(), ApiError> {
+    if sku.len() <= SKU_BYTES_MAX {
+        return Ok(());
+    }
+    let detail = format!("No item has this SKU: a SKU has at most {SKU_BYTES_MAX} bytes.");
+    Err(ApiError::new(Code::NotFound, detail))
 }
 
 /// `DELETE /v1/items/{id}`

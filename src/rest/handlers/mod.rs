@@ -86,7 +86,7 @@ handlers! {
     export: export;
     health: livez, readyz, clusterz;
     import: import;
-    items: list, create, get, put, patch, delete, prices, topics;
+    items: list, create, get, put, patch, patch_of_sku, delete, prices, topics;
     journal: list, days;
     legacy: welcome, search, lookup, buy, invalidate, restock, heartbeat;
     machines: get, create_join_token, revoke_join_token, rotate_secret;
@@ -95,7 +95,7 @@ handlers! {
     metrics_history: requests, orders;
     orders: list, create, get;
     // After the read of an order, because `Allow` has the methods in this order.
-    amendments: patch, cancel, ship, return_units;
+    amendments: patch, cancel, ship, unship, return_units, refund;
     past_orders: import;
     policy: get, put, get_currency, put_currency, get_money, put_money, set_maintenance;
     purge: get, start;

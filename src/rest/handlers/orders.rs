@@ -1,6 +1,6 @@
 //! `/v1/orders`.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Instant};
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
@@ -12,10 +12,11 @@ use pygmy_http::{
     endpoints::paths,
     problem::{ApiError, Code},
 };
-use pygmy_raft::proposal::Reply;
+use pygmy_raft::{node::Freshness, proposal::Reply};
 use pygmy_storage::{
     model::{
-        Command, Fulfillment, FullOrder, OrderId, OrderStatus, Outcome, PlaceOrder, PlaceOrderLine,
+        Command, Fulfillment, FullOrder, Order, OrderId, OrderStatus, Outcome, PlaceOrder,
+        PlaceOrderLine, RecordedSale,
     },
     query::{OrderFilter, OrderListing, search::fold},
 };
@@ -40,10 +41,7 @@ use crate::{
     tag = "orders",
     summary = "Places an order: all lines or none",
     description = "The reply shows the order as it was placed, also when it is replayed for the \
-        same idempotency key. A shop can give the amounts that it charges. They must add up: the \
-        total of a line is `quantity` × `unit_price_cents` − `discount_cents`, and the total of \
-        the order is the sum of its lines − `discount_cents` + `shipping_cents` + `tax_cents`, \
-        unless `tax_included` is true.",
+        same idempotency key.",
     params(openapi::Write),
     request_body = api::NewOrderBody,
     responses(
@@ -53,7 +51,7 @@ use crate::{
                 ("Location" = String, description = "The path of the order"),
             )),
         openapi::NotFoundErrors,
-        openapi::OrderConflictErrors,
+        openapi::SaleConflictErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
     ),
@@ -71,25 +69,64 @@ pub(crate) async fn create(
         check_order(&body, "", &mut validator);
         validator.finish()?;
         check_line_count(&api, body.lines.len())?;
+        let switches =
+            [("already_sold", body.already_sold), ("unique_reference", body.unique_reference)];
+        checkout::check_switches(&api, &headers, switches)?;
         let order = to_command(body);
         checkout::check_prices(&api, &headers, order.charges.as_ref())?;
         Ok(Command::PlaceOrder(order))
     })?;
+    let deadline = Instant::now() + api.timeout(&headers).map_err(errors::not_applied)?;
     let reply = api.write(&headers, command).await?;
-    Ok(order_reply(&reply, Customer::Shown))
+    Ok(sale_reply(&api, &reply, Customer::Shown, deadline).await)
 }
 
 /// The reply to a write that places one order. It shows the order as it was placed, also when it is
 /// replayed: later changes are in `GET /v1/orders/{id}` only.
-pub(super) fn order_reply(reply: &Reply, customer: Customer) -> Response {
+///
+/// A sale that was booked before stays an error, with that order in it: of two programs that report
+/// the same sale, only one must ship the goods.
+pub(super) async fn sale_reply(
+    api: &Api,
+    reply: &Reply,
+    customer: Customer,
+    deadline: Instant,
+) -> Response {
     match (&reply.applied.outcome, reply.orders.first()) {
         (Outcome::Ordered(id), Some(order)) => {
             let shown = customer.in_order(render::order(&FullOrder::as_placed(Arc::clone(order))));
             let response = versioned_reply(reply, StatusCode::CREATED, (&shown, order.index));
             with_location(response, &format!("/v1/orders/{id}"))
         }
+        (Outcome::Rejected(why), Some(order)) => {
+            let row = match customer {
+                Customer::Hidden => FullOrder::as_placed(Arc::clone(order)),
+                Customer::Shown => Box::pin(as_of_refusal(api, reply, order, deadline)).await,
+            };
+            let (mut response, mut problem) =
+                (errors::refused(reply), errors::rejection(why).to_details());
+            problem.order = Some(customer.in_order(render::order(&row)));
+            let body = serde_json::to_vec(&problem);
+            *response.body_mut() = body.expect("it has string keys and plain values only").into();
+            response
+        }
         _ => errors::refused(reply),
     }
+}
+
+/// The order that a refusal names with its later changes, such as a cancellation, if they can be
+/// read in time.
+async fn as_of_refusal(
+    api: &Api,
+    reply: &Reply,
+    order: &Arc<Order>,
+    deadline: Instant,
+) -> FullOrder {
+    let read = async {
+        find(&api.read_until(Freshness::AtIndex(reply.applied.index), deadline).await?, order.id)
+            .await
+    };
+    read.await.ok().flatten().unwrap_or_else(|| FullOrder::as_placed(Arc::clone(order)))
 }
 
 /// Refuses more lines than members of earlier versions can store.
@@ -111,6 +148,11 @@ pub(super) fn to_command(order: api::NewOrderBody) -> PlaceOrder {
         customer: order.customer,
         reference: order.reference,
         separate_lines: order.separate_lines,
+        recorded: order.already_sold.then_some(match order.handed_over {
+            true => RecordedSale::HandedOver,
+            false => RecordedSale::Promised,
+        }),
+        unique: order.unique_reference.then(Default::default),
     }
 }
 
@@ -130,10 +172,30 @@ pub(super) fn check_order(order: &api::NewOrderBody, place: &str, validator: &mu
     check_lines(&order.lines, place, validator);
     let (customer, reference) = (order.customer.as_deref(), order.reference.as_deref());
     check_customer_and_reference(customer, reference, place, validator);
+    check_unique(order.unique_reference, reference, place, validator);
+    validator.check(
+        order.already_sold || !order.handed_over,
+        format_args!("{place}/handed_over"),
+        "needs `already_sold`",
+    );
     charges::check_order(order, place, validator);
     if let Some(metadata) = &order.metadata {
         validator.check_metadata(metadata, format_args!("{place}/metadata"));
     }
+}
+
+/// Checks that the sale at `place` has the reference that is to be unique.
+pub(super) fn check_unique(
+    is_unique: bool,
+    reference: Option<&str>,
+    place: &str,
+    validator: &mut Validator,
+) {
+    validator.check(
+        !is_unique || reference.is_some(),
+        format_args!("{place}/unique_reference"),
+        "needs a `reference` in this request",
+    );
 }
 
 /// Checks the lines of the order or reservation at `place`.

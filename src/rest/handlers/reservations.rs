@@ -1,6 +1,6 @@
 //! `/v1/reservations`.
 
-use std::{sync::Arc, time::Instant};
+use std::time::Instant;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
@@ -9,13 +9,13 @@ use pygmy_http::{
     endpoints::paths,
     problem::{ApiError, Code},
 };
-use pygmy_raft::{node::Freshness, proposal::Reply};
+use pygmy_raft::proposal::Reply;
 use pygmy_storage::{
     model::{
-        Command, FullOrder, Outcome, Rejection, ReplaceLines, ReservationChange, ReservationId,
-        ReservationStatus, Reserve,
+        Command, Outcome, ReplaceLines, ReservationChange, ReservationId, ReservationStatus,
+        Reserve,
     },
-    query::View,
+    query::{ReservationFilter, View},
 };
 
 use super::orders;
@@ -153,7 +153,7 @@ async fn write(
                 ("Location" = String, description = "The path of the order"),
             )),
         openapi::NotFoundErrors,
-        openapi::CustomerConflictErrors,
+        openapi::ConfirmConflictErrors,
         openapi::PreconditionErrors,
         openapi::BodyErrors,
         openapi::WriteErrors,
@@ -172,6 +172,13 @@ pub(crate) async fn confirm(
         let mut validator = Validator::default();
         let (customer, reference) = (body.customer.as_deref(), body.reference.as_deref());
         orders::check_customer_and_reference(customer, reference, "", &mut validator);
+        orders::check_unique(body.unique_reference, reference, "", &mut validator);
+        if let Some(metadata) = &body.metadata {
+            validator.check_metadata(metadata, "/metadata");
+        }
+        let switches =
+            [("after_expiry", body.after_expiry), ("unique_reference", body.unique_reference)];
+        checkout::check_switches(&api, &headers, switches)?;
         let confirm = charges::confirmation(id, body, &mut validator);
         validator.finish()?;
         checkout::check_prices(&api, &headers, confirm.charges.as_ref())?;
@@ -179,38 +186,7 @@ pub(crate) async fn confirm(
     })?;
     let deadline = Instant::now() + api.timeout(&headers).map_err(not_applied)?;
     let reply = write(&api, &headers, id, ReservationChange::Confirm(confirm)).await?;
-    let customer = Customer::for_client(&api, &headers);
-    let response = orders::order_reply(&reply, customer);
-    Ok(match (&reply.applied.outcome, reply.orders.first()) {
-        (Outcome::Rejected(why), Some(order)) if customer == Customer::Hidden => {
-            let placed = render::order(&FullOrder::as_placed(Arc::clone(order)));
-            confirmed_before(response, why, customer.in_order(placed))
-        }
-        (Outcome::Rejected(why), Some(order)) => {
-            // It may have been cancelled since.
-            let now = async {
-                let at_refusal = Freshness::AtIndex(reply.applied.index);
-                orders::find(&api.read_until(at_refusal, deadline).await.ok()?, order.id)
-                    .await
-                    .ok()?
-            };
-            let row = now.await.unwrap_or_else(|| FullOrder::as_placed(Arc::clone(order)));
-            confirmed_before(response, why, render::order(&row))
-        }
-        _ => response,
-    })
-}
-
-/// The refusal of a second confirmation, with the order of the first one.
-///
-/// It stays an error, because released programs may take a success for a new order: of two that
-/// confirm the same reservation, only one must ship the goods.
-fn confirmed_before(mut response: Response, why: &Rejection, order: api::OrderDetails) -> Response {
-    let mut problem = errors::rejection(why).to_details();
-    problem.order = Some(order);
-    let body = serde_json::to_vec(&problem);
-    *response.body_mut() = body.expect("it has string keys and plain values only").into();
-    response
+    Ok(orders::sale_reply(&api, &reply, Customer::for_client(&api, &headers), deadline).await)
 }
 
 /// `POST /v1/reservations/{id}/extend`
@@ -401,8 +377,10 @@ pub(super) async fn list(
 ) -> Result<Response, ApiError> {
     let freshness = params.freshness(&headers, Consistency::Linearizable);
     let (limit, after) = (params.limit(), params.cursor('r'));
-    let (status, customer) = (params.form_field("status"), params.text("customer"));
-    if let Some(name) = &status
+    let mut filter = ReservationFilter::default();
+    (filter.status, filter.customer) = (params.form_field("status"), params.text("customer"));
+    (filter.reference, filter.is_short) = (params.text("reference"), params.form_flag("short"));
+    if let Some(name) = &filter.status
         && !ReservationStatus::NAMES.contains(&name.as_str())
     {
         let names = ReservationStatus::NAMES.join(", ");
@@ -412,7 +390,7 @@ pub(super) async fn list(
     let reply = api.read(freshness).await?;
     let view = reply.view.clone();
     let read = move || {
-        let mut page = view.reservations(status.as_deref(), customer.as_deref(), after, limit);
+        let mut page = view.list_reservations(&filter, after, limit);
         let sizes = page
             .rows
             .iter()

@@ -2,19 +2,14 @@
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
-use pygmy_client::api::{
-    self, AMOUNT_MAX, Consistency, REFERENCE_BYTES_MAX, SKU_BYTES_MAX, policy_range,
-};
-use pygmy_http::{
-    endpoints::paths,
-    problem::{ApiError, Code},
-};
+use pygmy_client::api::{self, AMOUNT_MAX, Consistency, REFERENCE_BYTES_MAX, policy_range};
+use pygmy_http::{endpoints::paths, problem::ApiError};
 use pygmy_storage::{
     model::{ChangeStock, Command, Outcome, Precondition, StockChange, StockPolicy, StockReason},
     query::View,
 };
 
-use super::items::{changed_reply, no_such_item};
+use super::items::{changed_reply, check_sku_in_path, no_such_item};
 use crate::{
     blocking::read_blocking,
     errors,
@@ -97,12 +92,9 @@ pub(super) async fn change_of_sku(
 ) -> Result<Response, ApiError> {
     let version = |view: &View| view.item_with_sku(&sku).map(|item| item.version);
     let precondition = api.precondition(&headers, false, version).await;
-    let change = parse_write(|| match sku.len() <= SKU_BYTES_MAX {
-        true => to_command(0, params, body, precondition),
-        false => {
-            let detail = format!("No item has this SKU: a SKU has at most {SKU_BYTES_MAX} bytes.");
-            Err(ApiError::new(Code::NotFound, detail))
-        }
+    let change = parse_write(|| {
+        check_sku_in_path(&sku)?;
+        to_command(0, params, body, precondition)
     })?;
     let reply = api.write(&headers, Command::ChangeStockOfSku { sku, change }).await?;
     Ok(changed_reply(&api, &reply))

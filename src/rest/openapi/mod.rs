@@ -10,9 +10,10 @@ pub(super) use self::{
         Orders, Page, Period, Probe, Read, ReadStale, Reservations, WAIT_MS_MAX, Write,
     },
     problems::{
-        BodyErrors, BuyErrors, ConflictErrors, CrossOriginErrors, CustomerConflictErrors,
-        GoneErrors, ItemConflictErrors, NotFoundErrors, OrderConflictErrors, PreconditionErrors,
-        ReadErrors, StatelessErrors, WriteErrors, WrongStateErrors,
+        BodyErrors, BuyErrors, ConfirmConflictErrors, ConflictErrors, CrossOriginErrors,
+        CustomerConflictErrors, GoneErrors, ItemConflictErrors, NotFoundErrors,
+        OrderConflictErrors, PreconditionErrors, ReadErrors, SaleConflictErrors, StatelessErrors,
+        WriteErrors, WrongStateErrors,
     },
     shapes::{Bought, Flags, Found, Health, Invalidated, Lookup, Restocked},
 };

@@ -122,6 +122,8 @@ parameters! {
     /// The filters of a list of reservations.
     Reservations:
         query("customer", "Only reservations of exactly this customer.", text()),
+        query("reference", "Only reservations with exactly this reference.", text()),
+        query("short", "Only reservations that have lost units, or only the others.", flag()),
         query(
             "status",
             "Only reservations with this status.",
@@ -189,10 +191,12 @@ parameters! {
         query(
             "what",
             "The exported collection.",
-            text().enum_values(Some(["items", "orders", "journal"])).default(Some(json!("items"))),
+            text()
+                .enum_values(Some(["items", "orders", "journal", "ledger"]))
+                .default(Some(json!("items"))),
         ),
-        query("from", "Only orders, or rows of the journal, from this time on.", time()),
-        query("to", "Only orders, or rows of the journal, before this time.", time()),
+        query("from", "Only orders, or rows of journal or ledger, from this time on.", time()),
+        query("to", "Only orders, or rows of journal or ledger, before this time.", time()),
         query("time_zone", TIME_ZONE, text()),
         query(
             "for",

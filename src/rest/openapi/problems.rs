@@ -72,18 +72,33 @@ fn responses(codes: &[Code]) -> BTreeMap<String, RefOr<Response>> {
         .collect()
 }
 
-/// The conflicts of writes that can give an order its customer.
-pub(crate) enum CustomerConflictErrors {}
+/// Sets of conflicts with further codes, which only these writes have.
+macro_rules! further_conflicts {
+    ($($(#[$doc:meta])* $name:ident: $others:ident, $($added:ident),+;)*) => {$(
+        $(#[$doc])*
+        pub(crate) enum $name {}
 
-impl IntoResponses for CustomerConflictErrors {
-    fn responses() -> BTreeMap<String, RefOr<Response>> {
-        let mut responses = WrongStateErrors::responses();
-        if let Some(RefOr::T(conflict)) = responses.get_mut("409") {
-            let AddedCode { name, title, .. } = AddedCode::CUSTOMER_LIMIT_EXCEEDED;
-            conflict.description = format!("{}. `{name}`: {title}", conflict.description);
+        impl IntoResponses for $name {
+            fn responses() -> BTreeMap<String, RefOr<Response>> {
+                let mut responses = $others::responses();
+                if let Some(RefOr::T(conflict)) = responses.get_mut("409") {
+                    for AddedCode { name, title, .. } in [$(AddedCode::$added),+] {
+                        conflict.description += &format!(". `{name}`: {title}");
+                    }
+                }
+                responses
+            }
         }
-        responses
-    }
+    )*};
+}
+
+further_conflicts! {
+    /// Writes that can give an order its customer.
+    CustomerConflictErrors: WrongStateErrors, CUSTOMER_LIMIT_EXCEEDED;
+    /// The confirmation of a reservation.
+    ConfirmConflictErrors: CustomerConflictErrors, REFERENCE_TAKEN, REFUND_REQUIRED;
+    /// A new order.
+    SaleConflictErrors: OrderConflictErrors, REFERENCE_TAKEN;
 }
 
 /// The errors of the legacy endpoint `GET /buy/{n}/`: those of a write, but with status 503 the
@@ -116,7 +131,9 @@ impl IntoResponses for BuyErrors {
 }
 
 fn response(status: u16, codes: &[Code]) -> Response {
-    let added = AddedCode::ALL.into_iter().filter(|added| codes.contains(&added.like));
+    // Most writes can be in a wrong state, so those codes are named as further conflicts.
+    let is_implied = |like| like != Code::WrongState && codes.contains(&like);
+    let added = AddedCode::ALL.into_iter().filter(|added| is_implied(added.like));
     let names = codes.iter().map(|code| (code.as_str(), code.title()));
     let names = names.chain(added.map(|added| (added.name, added.title)));
     let descriptions: Vec<_> = names.map(|(name, title)| format!("`{name}`: {title}")).collect();

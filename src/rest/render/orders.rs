@@ -33,7 +33,7 @@ pub(crate) fn order_bytes(row: &FullOrder) -> usize {
         Some(_) => CHARGED_BYTES + order.lines.len() * CHARGED_LINE_BYTES,
         None => 0,
     };
-    let returns = row.returns().iter().map(|one| one.lines.len());
+    let returns = row.returns().iter().map(Return::line_count);
     let lists = returns.chain(shipments(row).iter().map(|one| one.lines.len()));
     let amended: usize = lists.map(|lines| RETURN_BYTES + lines * RETURNED_LINE_BYTES).sum();
     lines_bytes(&order.lines) + charged + metadata_bytes(row.metadata()) + amended
@@ -59,7 +59,7 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
     details.label = row.label().map(str::to_owned);
     (details.placed_at, details.imported) = (time(order.date_ms()), order.imported.is_some());
     (details.index, details.version) = (order.index, row.version());
-    details.reservation = order.reservation;
+    (details.reservation, details.already_sold) = (order.reservation, order.is_recorded);
     details.lines = order.lines.iter().map(line).collect();
     details.currency = order.currency.map(|currency| currency.as_str().to_owned());
     details.currency_decimals = currency_decimals(order.currency);
@@ -69,24 +69,38 @@ pub(crate) fn order(row: &FullOrder) -> api::OrderDetails {
     }
     let progress = row.progress();
     details.fulfillment = row.fulfillment(&progress).map(|state| state.as_str().to_owned());
-    for (line, progress) in details.lines.iter_mut().zip(progress) {
-        [line.backordered, line.shipped, line.returned] =
-            [progress.waiting, progress.shipped, progress.returned].map(|n| (n > 0).then_some(n));
+    for (line, units) in details.lines.iter_mut().zip(row.units_to_ship(&progress)) {
+        line.to_ship = if_any(units);
     }
-    details.shipments = shipments(row).iter().map(|one| shipment(order, one)).collect();
+    for (line, progress) in details.lines.iter_mut().zip(progress) {
+        [line.backordered, line.shipped, line.returned, line.cancelled] =
+            [progress.waiting, progress.shipped, progress.returned, progress.cancelled].map(if_any);
+    }
+    let shipments = shipments(row).iter().map(|one| shipment(order, one));
+    (details.shipments, details.shipments_taken_back) =
+        shipments.partition(|one| one.taken_back_at.is_none());
     add_refunds(&mut details, row);
     details
 }
 
-fn shipment(order: &Order, one: &Shipment) -> api::OrderShipment {
-    let lines = one.lines.iter().map(|&(position, quantity)| {
+fn if_any(units: u64) -> Option<u64> {
+    (units > 0).then_some(units)
+}
+
+fn line_units(order: &Order, lines: &[(u32, u64)]) -> Vec<api::OrderShipmentLine> {
+    let lines = lines.iter().map(|&(position, quantity)| {
         let mut line = api::OrderShipmentLine::default();
         (line.line, line.quantity) = (position, quantity);
         line.item = order.lines.get(position as usize).map_or(0, |sold| sold.item);
         line
     });
+    lines.collect()
+}
+
+fn shipment(order: &Order, one: &Shipment) -> api::OrderShipment {
     let mut shown = api::OrderShipment::default();
-    shown.lines = lines.collect();
+    shown.lines = line_units(order, &one.lines);
+    shown.taken_back_at = one.taken_back.map(|(_, at_ms)| time(at_ms));
     shown.reference = one.reference.as_deref().map(str::to_owned);
     (shown.shipped_at, shown.index) = (time(one.at_ms), one.index);
     shown
@@ -115,6 +129,10 @@ fn add_refunds(details: &mut api::OrderDetails, row: &FullOrder) {
         shown.reason = one.reason.as_deref().map(str::to_owned);
         shown.id = EntryKind::of_return(number, !one.lines.is_empty()).id(row.order.id);
         shown.index = one.index;
+        shown.cancelled_lines = line_units(&row.order, &one.subject.cancelled);
+        shown.refunded_lines = line_units(&row.order, &one.subject.refunded);
+        shown.shipping = one.subject.has_shipping;
+        shown.reference = one.subject.reference.as_deref().map(str::to_owned);
         shown.tax_cents = has_tax.then(|| row.refund_of(one).tax_cents);
         shown
     });
@@ -154,6 +172,7 @@ fn line(line: &OrderLine) -> api::OrderLineDetails {
     details.sku = line.sku().map(str::to_owned);
     details.title = line.title.to_string();
     details.quantity = line.quantity;
+    details.requires_shipping = line.requires_shipping;
     details.unit_price_cents = line.unit_price_cents;
     details
 }
@@ -163,6 +182,9 @@ pub(crate) fn reservation(reservation: &Reservation) -> api::ReservationDetails 
     let mut details = api::ReservationDetails::default();
     details.id = reservation.id;
     details.lines = reservation.lines.iter().map(line).collect();
+    for (line, missing) in details.lines.iter_mut().zip(reservation.missing_by_line()) {
+        [line.backordered, line.short] = [missing.waiting, missing.lost].map(if_any);
+    }
     details.total_cents = reservation.total_cents;
     details.currency_decimals = currency_decimals(reservation.currency);
     details.status = reservation.status.as_str().to_owned();

@@ -210,13 +210,19 @@ async fn example_of_each_body_is_accepted() {
                 let store = Store::start().await;
                 store.set_up_machines().await;
                 let sku = request("PATCH", "/v1/items/1").json(r#"{"sku":"RR-1"}"#);
-                let policy = json!({ "commit_until_shipped": path.ends_with("/ship") });
+                let policy = json!({ "commit_until_shipped": path.ends_with("ship") });
                 for first in [sku, put("/v1/policy/stock", &policy)] {
                     assert_eq!(store.send(first).await.status, 200);
                 }
                 let lines = json!({ "lines": [{ "item": 1, "quantity": 1 }] });
                 for path in ["/v1/orders", "/v1/reservations"] {
                     assert_eq!(store.send(post(path, &lines)).await.status, 201, "{path}");
+                }
+                let mut body = body;
+                if path.ends_with("/unship") {
+                    // No example can know the log index of a shipment.
+                    let index = store.send(request("POST", "/v1/orders/1/ship")).await.index();
+                    body = body.replace("40", &index.to_string());
                 }
                 let sent = request(&method.to_uppercase(), &path).header(CONTENT_TYPE, kind);
                 let reply = store.send(sent.body(body)).await;

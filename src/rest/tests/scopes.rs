@@ -34,7 +34,9 @@ async fn checkout_sets_no_prices() {
         priced["lines"][0]["unit_price_cents"] = json!(0);
         reduced["lines"][0]["discount_cents"] = json!(1);
         less["discount_cents"] = json!(1);
-        for body in [&priced, &reduced, &less] {
+        let mut whole = plain.clone();
+        whole["lines"][0]["total_cents"] = json!(0);
+        for body in [&whole, &priced, &reduced, &less] {
             let refused = store.send(post(path, body).header("authorization", &checkout)).await;
             refused.problem(Code::Forbidden, NOT_APPLIED);
         }
@@ -96,5 +98,22 @@ async fn narrow_and_expiring_tokens_need_their_level() {
         json!({ "name": "a", "scopes": ["read"], "ttl_seconds": 60 }),
     ] {
         store.send(post("/v1/tokens", &body)).await.problem(Code::WrongState, NOT_APPLIED);
+    }
+}
+
+#[tokio::test]
+async fn checkout_neither_passes_stock_nor_finds_references() {
+    let store = Store::start().await;
+    let checkout = bearer(&store, "web", &["checkout"]).await;
+    let confirm = ("/v1/reservations/1/confirm", json!({ "reference": "a" }), "after_expiry");
+    for (path, plain, own) in [("/v1/orders", order(), "already_sold"), confirm] {
+        for switch in [own, "unique_reference"] {
+            let mut body = plain.clone();
+            body[switch] = json!(true);
+            store
+                .send(post(path, &body).header("authorization", &checkout))
+                .await
+                .problem(Code::Forbidden, NOT_APPLIED);
+        }
     }
 }

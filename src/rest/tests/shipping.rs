@@ -9,7 +9,7 @@ use crate::fixtures::store::{Store, TestRequest, buy, post, put, request};
 
 const NOT_APPLIED: Option<WriteOutcome> = Some(WriteOutcome::NotApplied);
 
-async fn committing() -> Store {
+pub(super) async fn committing() -> Store {
     let store = Store::start().await;
     ok(&store, put("/v1/policy/stock", &json!({ "commit_until_shipped": true }))).await;
     store
@@ -25,20 +25,20 @@ pub(super) fn patch(path: &str, body: &Value) -> TestRequest {
     request("PATCH", path).json(&body.to_string())
 }
 
-fn count(item: u64, units: u64) -> TestRequest {
+pub(super) fn count(item: u64, units: u64) -> TestRequest {
     post(&format!("/v1/items/{item}/stock"), &json!({ "on_hand": units, "reason": "count" }))
 }
 
 /// On hand, committed, reserved and available.
-async fn units(store: &Store, id: u64) -> [u64; 4] {
+pub(super) async fn units(store: &Store, id: u64) -> [u64; 4] {
     let item = store.item(id).await;
     assert_eq!(item["stock"], item["on_hand"]);
     ["on_hand", "committed", "reserved", "available"].map(|name| item[name].as_u64().unwrap())
 }
 
-async fn ids(store: &Store, path: &str) -> Vec<u64> {
+pub(super) async fn ids(store: &Store, path: &str) -> Vec<u64> {
     let page = store.get(path).await.json();
-    let rows = page["orders"].as_array().or(page["items"].as_array());
+    let rows = ["orders", "items", "reservations"].iter().find_map(|name| page[name].as_array());
     rows.unwrap_or_else(|| panic!("{page}")).iter().map(|row| row["id"].as_u64().unwrap()).collect()
 }
 
@@ -195,4 +195,75 @@ async fn long_order_is_limited_in_bytes_and_needs_level() {
     earlier.send(merged).await.problem(Code::WrongState, NOT_APPLIED);
     earlier.get("/v1/journal").await.problem(Code::WrongState, None);
     assert_eq!(earlier.item(1).await.get("on_hand"), None);
+}
+
+#[tokio::test]
+async fn shipment_is_taken_back_once() {
+    let store = committing().await;
+    ok(&store, buy(1, 3)).await;
+    let ship = || request("POST", "/v1/orders/1/ship");
+    let shipped = ok(&store, ship().key("k")).await;
+    let unship = |order: &Value| {
+        post("/v1/orders/1/unship", &json!({ "shipment": order["shipments"][0]["index"] }))
+    };
+    let order = ok(&store, unship(&shipped)).await;
+    assert_eq!(
+        json!([order["fulfillment"], order["shipments"], order["lines"][0]["to_ship"]]),
+        json!(["ready", null, 3])
+    );
+    assert!(order["shipments_taken_back"][0]["taken_back_at"].is_string());
+    assert_eq!(ok(&store, ship().key("k")).await, shipped);
+    store.send(unship(&shipped)).await.problem(Code::WrongState, NOT_APPLIED);
+    ok(&store, count(1, 10)).await;
+    assert_eq!(units(&store, 1).await, [10, 3, 0, 7]);
+
+    let shipped = ok(&store, ship()).await;
+    ok(
+        &store,
+        post(
+            "/v1/orders/1/return",
+            &json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true }),
+        ),
+    )
+    .await;
+    let line = &ok(&store, unship(&shipped)).await["lines"][0];
+    assert_eq!([&line["shipped"], &line["returned"], &line["to_ship"]], [1, 1, 2]);
+    assert_eq!(units(&store, 1).await, [10, 2, 0, 8]);
+}
+
+#[tokio::test]
+async fn counting_and_packing_are_independent() {
+    let store = committing().await;
+    ok(&store, patch("/v1/items/1", &json!({ "requires_shipping": false }))).await;
+    let read = ok(
+        &store,
+        patch("/v1/items/3", &json!({ "track_stock": false, "requires_shipping": true })),
+    )
+    .await;
+    ok(&store, put("/v1/items/3", &read)).await;
+    assert_eq!(ok(&store, buy(1, 2)).await["fulfillment"], "shipped");
+    assert_eq!(ok(&store, buy(3, 2)).await["lines"][0]["to_ship"], 2);
+    assert_eq!(ids(&store, "/v1/orders?fulfillment=ready").await, [2]);
+    assert_eq!(ok(&store, request("POST", "/v1/orders/2/ship")).await["fulfillment"], "shipped");
+    assert_eq!([units(&store, 1).await, units(&store, 3).await], [[8, 0, 0, 8], [0; 4]]);
+    let unset = ok(&store, patch("/v1/items/1", &json!({ "requires_shipping": null }))).await;
+    assert_eq!(unset.get("requires_shipping"), None);
+}
+
+#[tokio::test]
+async fn parcel_that_has_left_is_recorded_after_count() {
+    let store = committing().await;
+    ok(&store, buy(1, 3)).await;
+    ok(&store, count(1, 1)).await;
+    let order = ok(&store, post("/v1/orders/1/ship", &json!({ "already_shipped": true }))).await;
+    assert_eq!(order["fulfillment"], "shipped");
+    assert_eq!(units(&store, 1).await, [0, 2, 0, 0]);
+    // A count settles the units that the books did not have, and its dry run says so.
+    for query in ["&dry_run=true", ""] {
+        let file = request("POST", &format!("/v1/import?stock=set{query}"))
+            .header("content-type", "text/csv")
+            .body("id,stock\n1,0\n");
+        assert_eq!(ok(&store, file).await["replaced"], 1);
+    }
+    assert_eq!(units(&store, 1).await, [0; 4]);
 }

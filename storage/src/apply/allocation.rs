@@ -2,7 +2,7 @@
 //! and the newest one loses missing units first.
 
 use crate::{
-    model::{ChangeKind, Event, Fulfillment, Item, OpenLine},
+    model::{ChangeKind, Event, Fulfillment, Item, OpenLine, SaleTerms},
     state::State,
 };
 
@@ -17,7 +17,7 @@ pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
             let units = line.waiting.min(item.waiting - item.owed);
             line.waiting -= units;
             item.waiting -= units;
-            if amendment.commits {
+            if amendment.commits && !line.skips_shipment {
                 line.allocated += units;
                 item.allocated += units;
             }
@@ -30,9 +30,12 @@ pub(super) fn serve_waiting(state: &mut State, item: &mut Item) {
     }
 }
 
-/// Lets orders wait again for allocated units that a count has not found.
+/// Takes allocated units back into the stock, for a count or a sale that removes them. Their orders
+/// wait again.
 pub(super) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
-    item.lose_allocated(missing);
+    if missing > 0 {
+        item.unallocate(missing);
+    }
     while missing > 0 {
         let order = state.orders.amendments().newest_allocated(item.id);
         let mut amendment =
@@ -46,4 +49,12 @@ pub(super) fn withdraw(state: &mut State, item: &mut Item, mut missing: u64) {
         state.push_change(ChangeKind::Order, amendment.order, Event::Waiting);
         state.amend(amendment);
     }
+}
+
+/// Sells units that have left the shelf already: unsold ones, then those of the newest orders, and
+/// then unbooked ones.
+pub(super) fn hand_over(state: &mut State, item: &mut Item, units: u64) {
+    withdraw(state, item, units.saturating_sub(item.stock).min(item.allocated));
+    let terms = SaleTerms { commits: false, is_queued: false, spares_reserved: false, withheld: 0 };
+    item.unbooked += item.sell(units, terms);
 }

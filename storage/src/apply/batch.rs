@@ -48,7 +48,8 @@ pub(super) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
     let mut count = 0;
     let (mut replayed, mut refused) = (Vec::new(), Vec::new());
     let mut plans = Vec::with_capacity(batch.orders.len());
-    let mut taken: BTreeMap<ItemId, u64> = BTreeMap::new();
+    // The units of each item, and whether they need a shipment.
+    let mut taken: BTreeMap<ItemId, (u64, Option<bool>)> = BTreeMap::new();
     let mut counts = BatchCounts::default();
     let mut seen: BTreeSet<KeyHash> = BTreeSet::new();
     for (position, one) in (0u32..).zip(&batch.orders) {
@@ -56,8 +57,11 @@ pub(super) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
         let decision = match decide_by_key(target, one, &mut seen) {
             Some(decision) => decision,
             None if refused.len() == BATCH_REFUSALS_MAX => continue,
+            None if one.order.recorded.is_some() || one.order.unique.is_some() => {
+                Decision::Refused(Rejection::NotAtomic(()))
+            }
             None => {
-                let taken = |item| taken.get(&item).copied().unwrap_or(0);
+                let taken = |item| taken.get(&item).map_or(0, |(units, _)| *units);
                 let sellable = |item: &Item| item.sellable().saturating_sub(taken(item.id));
                 let mut attempt = 0;
                 // An expiry only frees units, so the earlier plans still hold.
@@ -76,7 +80,8 @@ pub(super) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
             Decision::New(plan) => {
                 for line in plan.lines.iter().filter(|line| !line.is_untracked) {
                     // Never more than is available, so it cannot overflow.
-                    *taken.entry(line.item).or_default() += line.quantity;
+                    taken.entry(line.item).or_insert((0, line.requires_shipping)).0 +=
+                        line.quantity;
                 }
                 counts.add(&plan.counts);
                 plans.push((one, plan));
@@ -97,8 +102,8 @@ pub(super) fn place_orders(target: &mut ApplyState, batch: &PlaceOrders) -> Outc
     if refused.is_empty() {
         // Nothing is refused from here on.
         let (mut shortfall, sale) = (Shortfall::default(), sale_terms(&target.state));
-        for units in taken {
-            shortfall.sell(&mut target.state, sale, units, |_| ());
+        for (item, (units, shipping)) in taken {
+            shortfall.sell(&mut target.state, sale.with_shipping(shipping), (item, units), |_| ());
         }
         // The last orders wait.
         let waiting = plans.iter().rev().map(|(_, plan)| shortfall.take(&plan.lines));

@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 
 use super::{
     customer_limits::{self, Buyer},
+    hold_allocation::plan_missing,
     orders::plan,
-    reservations::{check_version, find_held, free_units, hold_units, put},
+    reservations::{check_version, find_held, free_units, hold_units},
 };
 use crate::{
-    model::{Event, Item, ItemId, OrderLine, Outcome, Rejection, ReplaceLines, Reservation},
+    disk::level::KEPT_INACTIVE,
+    model::{Event, Item, ItemId, Outcome, Rejection, ReplaceLines, Reservation, tracked_units},
     state::{Owner, State},
 };
 
@@ -21,14 +23,17 @@ pub(super) fn replace_lines(
         check_version(state, request.id, version)?;
     }
     let held = find_held(state, request.id)?;
-    let (owner, before) = (Owner::reservation(held.id), reserved_units(&held.lines));
+    let (owner, before) = (Owner::reservation(held.id), tracked_units(&held.lines));
     let units = |of: &BTreeMap<ItemId, u64>, item| of.get(&item).copied().unwrap_or(0);
     let sellable = |item: &Item| item.sellable().saturating_add(units(&before, item.id));
     let customer = held.customer.as_deref();
-    let buyer = Buyer { customer, is_holding: true, replaces: Some(owner), batch: None };
+    let kept = if state.level() >= KEPT_INACTIVE { &held.lines[..] } else { &[] };
+    let buyer =
+        Buyer { customer, is_holding: true, replaces: Some(owner), held: kept, ..Buyer::default() };
     let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, sellable)?;
     // Nothing is refused from here on.
-    let after = reserved_units(&plan.lines);
+    let missing = plan_missing(state, &plan.lines, Some(&held));
+    let after = tracked_units(&plan.lines);
     for (&item, &had) in before.iter().filter(|(item, had)| **had > units(&after, **item)) {
         free_units(state, item, had - units(&after, item), Event::Released);
     }
@@ -43,16 +48,6 @@ pub(super) fn replace_lines(
     }
     let changed = Some(state.index());
     let replaced =
-        Reservation { lines, total_cents, currency, changed, ..Reservation::clone(&held) };
-    Ok(Outcome::Reservation(put(state, replaced, Event::Edited)))
-}
-
-/// The units of each item that these lines reserve.
-fn reserved_units(lines: &[OrderLine]) -> BTreeMap<ItemId, u64> {
-    let mut units = BTreeMap::new();
-    for line in lines.iter().filter(|line| !line.is_untracked) {
-        // Never more than the item can reserve, so it cannot overflow.
-        *units.entry(line.item).or_default() += line.quantity;
-    }
-    units
+        Reservation { lines, total_cents, currency, changed, missing, ..Reservation::clone(&held) };
+    Ok(Outcome::Reservation(state.put_reservation(replaced, Event::Edited)))
 }

@@ -1,7 +1,9 @@
 //! What all changes of an order share: its sale, a copy of its amendment, and the names of lines.
 
+use std::collections::BTreeMap;
+
 use crate::{
-    model::{Amendment, ItemId, LineName, OrderLine, Rejection, Sale},
+    model::{Amendment, ItemId, LineName, OrderLine, Rejection, Sale, WrongState},
     state::State,
 };
 
@@ -25,6 +27,28 @@ impl Changing<'_> {
         let lines = self.sale.order.as_ref().map_or(&[][..], |order| &order.lines);
         let items = self.sale.sold.lines.iter().map(|line| line.item);
         find_line(self.state, items, lines, (place, name))
+    }
+
+    /// The units that a request names by the position of their line, each with its first place in
+    /// the request.
+    pub(super) fn find_lines(
+        &self,
+        named: &[(LineName, u64)],
+    ) -> Result<BTreeMap<usize, (u32, u64)>, Rejection> {
+        let mut found = BTreeMap::new();
+        for (place, (name, units)) in (0u32..).zip(named) {
+            let (_, sum) = found.entry(self.find_line(place, name)?).or_insert((place, 0u64));
+            *sum = sum.checked_add(*units).ok_or(Rejection::Overflow)?;
+        }
+        Ok(found)
+    }
+
+    /// Refuses a change of a cancelled order.
+    pub(super) fn check_placed(&self) -> Result<(), Rejection> {
+        match self.is_cancelled {
+            true => Err(WrongState::OrderCancelled { order: self.amendment.order }.into()),
+            false => Ok(()),
+        }
     }
 }
 

@@ -30,10 +30,13 @@ impl ApplyState {
                 CHUNKS_PER_ENTRY
             }
             Command::Erase(_) => CHUNKS_PER_ENTRY,
-            // The refusal for a confirmed reservation has its order.
+            // The refusal of a sale that was booked before has its order.
             _ => {
                 let row = command.reservation().and_then(|id| state.holds.all().get(&id));
-                row.and_then(|row| row.status.order()).map_or(0, |id| of_order(state, id))
+                let namesake = || command.unique_reference()?.1.found;
+                row.and_then(|row| row.status.order())
+                    .or_else(namesake)
+                    .map_or(0, |id| of_order(state, id))
             }
         };
         let of_changed = command.order().map_or(0, |id| of_change(state, id));

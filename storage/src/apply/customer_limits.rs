@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use super::refused_lines::RefusedLines;
 use crate::{
     disk::level::COUNTS_WITHOUT_CUSTOMER,
-    model::{ItemId, OrderId, OrderLine, RefusedLine, Rejection, Reservation, Sale},
+    model::{ItemId, OrderId, OrderLine, RecordedSale, RefusedLine, Rejection, Reservation, Sale},
     state::{COUNTS_MAX, Count, CustomerHash, Owner, State},
 };
 
@@ -21,6 +21,10 @@ pub(super) struct Buyer<'a> {
     /// The order or reservation whose counts the new ones replace.
     pub(super) replaces: Option<Owner>,
     pub(super) batch: Option<&'a BatchCounts>,
+    /// How the sale has happened, if it has. It is counted, but no limit refuses it.
+    pub(super) recorded: Option<RecordedSale>,
+    /// The lines that the reservation holds already.
+    pub(super) held: &'a [OrderLine],
 }
 
 /// The counts of the earlier orders of an atomic batch, which are not stored yet.
@@ -94,6 +98,7 @@ impl NewCounts {
         let customer = buyer.customer.map(CustomerHash::of);
         for &Limited { line, item, units: requested, limit } in &self.items {
             let available = match customer {
+                _ if buyer.recorded.is_some() => u64::MAX,
                 Some(customer) => buyer.available(state, (item, customer), limit),
                 None if buyer.is_holding => limit,
                 None => return Err(Rejection::CustomerMissing { line, item }),
@@ -108,7 +113,8 @@ impl NewCounts {
         let replaced = buyer.replaces.map_or(0, |owner| stored.of(owner).count() as u64);
         let others = stored.len() - replaced + buyer.batch.map_or(0, |batch| batch.len);
         if customer.is_some() && others + self.items.len() as u64 > COUNTS_MAX {
-            return Err(Rejection::TooManyCustomerCounts { limit: COUNTS_MAX });
+            let uncounted = buyer.recorded.map(|_| Self::default());
+            return uncounted.ok_or(Rejection::TooManyCustomerCounts { limit: COUNTS_MAX });
         }
         Ok(Self { customer, ..self })
     }

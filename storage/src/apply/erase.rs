@@ -1,6 +1,6 @@
 //! Erasure of personal data from orders, reservations and idempotency records.
 
-use super::{customer_limits, fetch::Fetched, reservations};
+use super::{customer_limits, fetch::Fetched};
 use crate::{
     disk::level::REPEATED_ERASURE,
     model::{ChangeKind, Erase, ErasedOrder, Event, Outcome, PersonalFields, Reservation},
@@ -26,7 +26,7 @@ pub(super) fn erase(state: &mut State, erase: &Erase, fetched: Option<&Fetched>)
                 customer_limits::remove(state, Owner::reservation(*id));
             }
             let erased = Reservation { changed: Some(state.index()), ..erased };
-            reservations::put(state, erased, Event::Erased);
+            state.put_reservation(erased, Event::Erased);
             reservations += 1;
         }
     }

@@ -80,7 +80,9 @@ pub(super) fn after(
         | Rejection::NotShippable { item, .. }
         | Rejection::StockTooLow { item, .. }
         | Rejection::WrongState(WrongState::ItemReserved { item, .. }) => vec![*item],
-        Rejection::Lines { lines } => lines.iter().filter_map(short).collect(),
+        Rejection::Lines { lines } | Rejection::RefundRequired { lines, .. } => {
+            lines.iter().filter_map(short).collect()
+        }
         Rejection::TooManyReservations { .. } | Rejection::TooManyCustomerCounts { .. } => {
             expire_oldest(state, count);
             return true;

@@ -9,8 +9,10 @@ use super::past_orders::search::find;
 use crate::{
     Result,
     disk::level::COLD_AMENDMENTS,
-    model::{Cancellation, Command, Erase, KeyRecord, Known, Order, OrderId},
-    packed::{History, cold_amendments::cold_page_of},
+    model::{
+        Cancellation, Command, Erase, KeyRecord, Known, Order, OrderId, ReferenceSearch, Rejection,
+    },
+    packed::{CHUNK_ROWS, History, cold_amendments::cold_page_of},
     state::{ChunkChange, State, Subjects},
 };
 
@@ -25,6 +27,8 @@ pub(super) struct Fetched {
     pub(super) imported: Vec<Known>,
     /// The idempotency records that it erases data from.
     pub(super) keys: Vec<ChunkChange>,
+    /// The order that has the reference which it requires to be unique.
+    namesake: Option<OrderId>,
 }
 
 /// Below the level [`COLD_AMENDMENTS`], commands carry the facts of the sale, and all amendments
@@ -39,7 +43,11 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
         }
         _ => command.order(),
     };
-    let Some(order) = order else { return Ok(None) };
+    let Some(order) = order else {
+        let Some((reference, search)) = command.unique_reference() else { return Ok(None) };
+        let namesake = continue_search(state, reference, search)?;
+        return Ok(Some(Fetched { namesake, ..Fetched::default() }));
+    };
     let Some(sale) = state.read_order(order, state.history().as_deref())? else { return Ok(None) };
     fetch_amendments(state, [order])?;
     // A cancellation from before the level has left no amendment, but gives the order's version.
@@ -47,6 +55,36 @@ pub(super) fn fetch(state: &mut State, command: &Command) -> Result<Option<Fetch
         state.orders.amendments().get(order).is_some_and(|row| row.cancel_refund.is_some());
     let cancellations = if has_refund { Vec::new() } else { cancellations(state, [order])? };
     Ok(Some(Fetched { order: Some(sale), cancellations, ..Fetched::default() }))
+}
+
+/// The order that the proposer has found, or else the first later one that was sold with a
+/// reference.
+fn continue_search(
+    state: &State,
+    reference: &str,
+    search: ReferenceSearch,
+) -> Result<Option<OrderId>> {
+    if search.found.is_some() {
+        return Ok(search.found);
+    }
+    let (sales, first) = (state.orders.sales(), state.orders.numbers().of_row(search.rows));
+    let has_it =
+        |order: &&Arc<Order>| order.id >= first && order.reference.as_deref() == Some(reference);
+    for number in search.rows / CHUNK_ROWS..sales.base() / CHUNK_ROWS {
+        let chunk = History::required(state.history())?.order_chunk(number)?;
+        if let Some(order) = state.orders.without_erased(chunk).rows.iter().find(has_it) {
+            return Ok(Some(order.id));
+        }
+    }
+    Ok(sales.from(search.rows).find(has_it).map(|order| order.id))
+}
+
+/// Refuses a sale whose reference is not unique, if it must be.
+#[inline]
+pub(super) fn check_reference(fetched: Option<&Fetched>) -> std::result::Result<(), Rejection> {
+    fetched
+        .and_then(|fetched| fetched.namesake)
+        .map_or(Ok(()), |order| Err(Rejection::ReferenceTaken { order }))
 }
 
 fn fetch_erased(state: &mut State, erase: &Erase) -> Result<Fetched> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::allocation::serve_waiting;
+use super::{allocation::serve_waiting, hold_allocation};
 use crate::{
     model::{ChangeKind, Event, Item, ItemId, Precondition, Rejection},
     state::State,
@@ -12,6 +12,16 @@ use crate::{
 pub(super) fn existing(state: &State, id: ItemId) -> Result<Arc<Item>, Rejection> {
     let item = state.item(id).cloned();
     item.ok_or(Rejection::UnknownItem { line: 0, item: id })
+}
+
+/// The number of the item with a SKU, or a rejection.
+pub(super) fn with_sku(state: &State, sku: &str) -> Result<ItemId, Rejection> {
+    state
+        .catalog
+        .skus()
+        .get(sku)
+        .copied()
+        .ok_or_else(|| Rejection::UnknownSku { line: 0, sku: sku.into() })
 }
 
 pub(super) fn check(precondition: Precondition, item: Option<&Item>) -> Result<(), Rejection> {
@@ -49,6 +59,8 @@ pub(super) fn update_counts(
 /// Stores a new version of an item. Orders that wait for it get the units that it has gained.
 pub(super) fn update_item(state: &mut State, mut item: Item, event: Event) -> Arc<Item> {
     serve_waiting(state, &mut item);
+    item.unbooked = item.unbooked.min(item.owed - item.waiting);
+    hold_allocation::mark(state, &item);
     debug_assert!(item.is_consistent(), "{item:?}");
     item.version = state.index();
     item.updated_ms = state.log_time_ms();

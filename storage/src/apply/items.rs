@@ -92,11 +92,15 @@ fn skip_used_ids(state: &mut State) {
     }
 }
 
-pub(super) fn patch(state: &mut State, patch: &PatchItem) -> Result<Outcome, Rejection> {
-    let before = existing(state, patch.id)?;
+pub(super) fn patch(
+    state: &mut State,
+    id: ItemId,
+    patch: &PatchItem,
+) -> Result<Outcome, Rejection> {
+    let before = existing(state, id)?;
     check(patch.precondition, Some(&before))?;
     let metadata = patched_metadata(&before.metadata, patch.metadata.as_ref())?;
-    let item = edited(state, patch.attributes(metadata), patch.id, Some(&before));
+    let item = edited(state, patch.attributes(metadata), id, Some(&before));
     let stock = changed_stock(patch.stock, patch.on_hand, &item);
     let is_same_stock = stock.is_none_or(|stock| stock == before.on_hand());
     match item == *before && is_same_stock {
@@ -115,9 +119,14 @@ pub(super) fn patched_metadata(
         Some(None) => Metadata::default(),
         Some(Some(patch)) => before.patched(patch),
     };
+    checked_metadata(metadata).map(Some)
+}
+
+/// Refuses metadata that has grown beyond its limits.
+pub(super) fn checked_metadata(metadata: Metadata) -> Result<Metadata, Rejection> {
     let (entries, bytes) = (metadata.len(), metadata.bytes());
     match entries <= METADATA_ENTRIES_MAX && bytes <= METADATA_BYTES_MAX {
-        true => Ok(Some(metadata)),
+        true => Ok(metadata),
         false => Err(Rejection::MetadataTooLarge { entries: entries as u64, bytes: bytes as u64 }),
     }
 }
@@ -189,8 +198,9 @@ fn put_row(
         (ImportStock::OnlyNew, Some(_)) => None,
         (ImportStock::OnlyNew, None) | (ImportStock::Set, _) => row.stock,
     };
+    let is_same_stock = stock.is_none_or(|units| units == item.on_hand() && item.unbooked == 0);
     let action = match &before {
-        Some(before) if item == **before && stock.is_none_or(|units| units == item.on_hand()) => {
+        Some(before) if item == **before && is_same_stock => {
             return Ok(None);
         }
         Some(_) => Event::Edited,

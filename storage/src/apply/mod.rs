@@ -11,12 +11,14 @@ mod batch;
 mod cancel;
 mod cart;
 mod changing;
+mod confirm;
 mod cost;
 mod currency;
 mod customer_limits;
 mod erase;
 mod expiry;
 mod fetch;
+mod hold_allocation;
 mod idempotency;
 mod item_change;
 mod items;
@@ -24,6 +26,7 @@ mod order_change;
 mod orders;
 mod overdue;
 pub(crate) mod past_orders;
+mod refund;
 mod refused_lines;
 mod reservations;
 mod returns;
@@ -33,17 +36,21 @@ mod taken_back;
 
 use std::sync::Arc;
 
-use self::fetch::Fetched;
 pub use self::{
     apply_state::ApplyState, batch::BATCH_REFUSALS_MAX, cost::CHUNKS_PER_ENTRY,
     items::IMPORT_REFUSALS_MAX,
 };
+use self::{fetch::Fetched, item_change::with_sku};
 pub use crate::state::Effects;
 use crate::{
-    disk::level::{DATED_CLAIMS, JOURNAL},
+    disk::{
+        Level,
+        level::{DATED_CLAIMS, JOURNAL, WAITING_HOLDS},
+    },
     model::{
         Applied, ChangeKind, ChangeOrder, Command, ConfirmCharged, Event, LogIndex, Outcome,
-        Policy, Proposal, Rejection, SKIPPED_NUMBER_MAX, Sale,
+        PlaceOrderOfBatch, Policy, Proposal, Rejection, ReservationChange, ReservationId,
+        SKIPPED_NUMBER_MAX, Sale,
     },
     packed::CHUNK_ROWS,
     state::State,
@@ -129,6 +136,7 @@ pub fn try_apply(
             Applied { index, replayed: false, outcome }
         }
     };
+    hold_allocation::share_marked(&mut target.state);
     prune(target, &before);
     target.state.take_dirty(effects);
     target.state.finish_entry();
@@ -170,19 +178,23 @@ fn prune(target: &mut ApplyState, before: &RecordCounts) {
 fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>) -> Outcome {
     let state = &mut target.state;
     let result = match command {
-        Command::PlaceOrder(order) => orders::place_order(state, order),
-        Command::PlaceOrderOfBatch(one) => orders::place_order(state, &one.order),
+        Command::PlaceOrder(order)
+        | Command::PlaceOrderOfBatch(PlaceOrderOfBatch { order, .. }) => {
+            fetch::check_reference(fetched).and_then(|()| orders::place_order(state, order))
+        }
         Command::PlaceOrders(batch) => Ok(batch::place_orders(target, batch)),
         Command::PutItem(put) => items::put(state, put),
         Command::CreateItem(create) => items::create(state, create),
-        Command::PatchItem(patch) => items::patch(state, patch),
+        Command::PatchItem(patch) => items::patch(state, patch.id, patch),
+        Command::PatchItemOfSku { sku, patch } => {
+            with_sku(state, sku).and_then(|id| items::patch(state, id, patch))
+        }
         Command::DeleteItem(delete) => items::delete(state, delete),
         Command::PutItems(import) => Ok(items::put_many(state, import)),
         Command::ChangeStock(change) => stock::change(state, change.item, change),
-        Command::ChangeStockOfSku { sku, change } => match state.catalog.skus().get(sku.as_str()) {
-            Some(&id) => stock::change(state, id, change),
-            None => Err(Rejection::UnknownSku { line: 0, sku: sku.as_str().into() }),
-        },
+        Command::ChangeStockOfSku { sku, change } => {
+            with_sku(state, sku).and_then(|id| stock::change(state, id, change))
+        }
         Command::Restock => Ok(stock::restock(state)),
         Command::ChangeOrder(change) => {
             order_change::change_order(state, change, fetched, Sale::default)
@@ -204,14 +216,14 @@ fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>
             change_as_before(state, (request.into(), sale), fetched)
         }
         Command::ChangeReservationIf { id, version, change } => {
-            reservations::change_if(state, *id, *version, change)
+            change_reservation(state, (*id, *version), change, fetched)
         }
         Command::Reserve(request) => reservations::reserve(state, request),
         Command::ReplaceLines(request) => cart::replace_lines(state, request),
         Command::ConfirmReservation { id } => {
-            reservations::confirm(state, *id, &ConfirmCharged::default())
+            confirm::confirm(state, *id, &ConfirmCharged::default(), None)
         }
-        Command::ConfirmCharged(confirm) => reservations::confirm(state, confirm.id, confirm),
+        Command::ConfirmCharged(confirm) => confirm::confirm(state, confirm.id, confirm, fetched),
         Command::ReleaseReservation { id } => reservations::release(state, *id),
         Command::ExtendReservation { id, ttl_ms } => reservations::extend(state, *id, *ttl_ms),
         Command::Erase(erase) => Ok(erase::erase(state, erase, fetched)),
@@ -250,16 +262,7 @@ fn execute(target: &mut ApplyState, command: &Command, fetched: Option<&Fetched>
             Ok(Outcome::PurgeStarted(()))
         }
         Command::Tick => Ok(Outcome::Ticked),
-        Command::RaiseLevel(level) => {
-            if state.level() < DATED_CLAIMS && *level >= DATED_CLAIMS {
-                state.keys.begin_dating(state.index());
-            }
-            if state.level() < JOURNAL && *level >= JOURNAL {
-                returns::open_journal(state);
-            }
-            state.cluster.raise_level(*level);
-            Ok(Outcome::Level(state.level()))
-        }
+        Command::RaiseLevel(level) => Ok(raise_level(state, *level)),
         Command::ReserveNodeId { at_least } => {
             Ok(Outcome::NodeId(state.cluster.take_node_id(*at_least)))
         }
@@ -281,6 +284,37 @@ fn change_as_before(
         }
         Err(refusal) => Err(refusal),
     }
+}
+
+/// Changes a reservation if it has a version.
+fn change_reservation(
+    state: &mut State,
+    (id, version): (ReservationId, LogIndex),
+    change: &ReservationChange,
+    fetched: Option<&Fetched>,
+) -> Result<Outcome, Rejection> {
+    reservations::check_version(state, id, version)?;
+    match change {
+        ReservationChange::Confirm(request) => confirm::confirm(state, id, request, fetched),
+        ReservationChange::Extend { ttl_ms } => reservations::extend(state, id, *ttl_ms),
+        ReservationChange::Release => reservations::release(state, id),
+    }
+}
+
+fn raise_level(state: &mut State, level: Level) -> Outcome {
+    let before = state.level();
+    let begins = |rule: Level| before < rule && rule <= level;
+    if begins(DATED_CLAIMS) {
+        state.keys.begin_dating(state.index());
+    }
+    if begins(JOURNAL) {
+        returns::open_journal(state);
+    }
+    state.cluster.raise_level(level);
+    if begins(WAITING_HOLDS) {
+        hold_allocation::share_all(state);
+    }
+    Outcome::Level(state.level())
 }
 
 fn set_policy(state: &mut State, policy: &Policy) -> Result<Outcome, Rejection> {

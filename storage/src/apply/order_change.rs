@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use super::{
-    cancel, changing::Changing, customer_limits, fetch::Fetched, items::patched_metadata, returns,
-    ship,
+    cancel, changing::Changing, customer_limits, fetch::Fetched, items::patched_metadata, refund,
+    returns, ship,
 };
 use crate::{
     model::{
@@ -55,11 +55,22 @@ pub(super) fn change_order(
         OrderChange::Return { lines, restock, refund, reason } => {
             Some(returns::take_back(&mut changing, lines, *restock, *refund, reason.as_deref())?)
         }
-        OrderChange::Ship { lines, reference } => {
-            Some(ship::ship(&mut changing, lines, reference.as_deref())?)
+        OrderChange::Ship { lines, reference }
+        | OrderChange::RecordShipment { lines, reference } => {
+            let has_left = matches!(request.change, OrderChange::RecordShipment { .. });
+            Some(ship::ship(&mut changing, lines, reference.as_deref(), has_left)?)
         }
+        OrderChange::CancelUnits { lines, refund, reason } => {
+            Some(cancel::cancel_units(&mut changing, lines, *refund, reason.as_deref())?)
+        }
+        OrderChange::Refund { lines, has_shipping, reference, refund, reason } => {
+            let (named, texts) =
+                ((&lines[..], *has_shipping), [reference, reason].map(Option::as_deref));
+            Some(refund::refund(&mut changing, named, *refund, texts)?)
+        }
+        OrderChange::Unship { shipment } => Some(ship::unship(&mut changing, *shipment)?),
     };
-    if matches!(event, Some(Event::Cancelled | Event::Returned)) {
+    if matches!(event, Some(Event::Cancelled | Event::Returned | Event::UnitsCancelled)) {
         customer_limits::give_back(changing.state, order, &changing.sale);
     }
     if let Some(event) = event {

@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use super::{
+    allocation::hand_over,
     customer_limits::{BatchCounts, Buyer, NewCounts},
-    item_change::update_counts,
+    item_change::{update_counts, update_item},
     refused_lines::RefusedLines,
 };
 use crate::{
     disk::level::{CHECKED_TAX, LINE_SKUS, STOCK_AND_MONEY},
     model::{
         Amendment, ChangeKind, Charged, ChargedLine, Charges, Event, Item, ItemId, LineSku, Order,
-        OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine, RefusedLine,
-        Rejection, SaleTerms, check_total, text_bytes, title_bytes,
+        OrderCharge, OrderId, OrderLine, Outcome, PlaceOrder, PlaceOrderLine, RecordedSale,
+        RefusedLine, Rejection, SaleTerms, check_total, text_bytes, title_bytes, units_of,
     },
     state::{Owner, State},
 };
@@ -33,6 +34,8 @@ struct MergedLine {
     available: u64,
     /// See [`Item::customer_limit`].
     customer_limit: u64,
+    /// Whether the item has back-orders, or allows them.
+    may_wait: bool,
 }
 
 /// The lines and the total of an order that can be placed.
@@ -43,6 +46,8 @@ pub(super) struct Plan {
     /// The amounts that the shop gives, if it does.
     charged: Option<Box<Charged>>,
     pub(super) counts: NewCounts,
+    /// Whether all units are certain to be on the shelf.
+    pub(super) is_in_stock: bool,
 }
 
 /// The units of each item that sales have not found in stock.
@@ -65,6 +70,21 @@ impl Shortfall {
                 self.0.push((id, owed));
             }
         });
+    }
+
+    /// Sells units that are sold already, even if others have counted on them.
+    fn record(&mut self, state: &mut State, terms: SaleTerms, line: &OrderLine, how: RecordedSale) {
+        let mut item = Item::clone(state.item(line.item).expect("the plan has found it"));
+        let terms = SaleTerms { spares_reserved: false, ..terms };
+        match how {
+            RecordedSale::Promised => {
+                let owed = item.sell(line.quantity, terms);
+                self.0.extend(terms.is_queued.then_some((item.id, owed)));
+            }
+            RecordedSale::HandedOver => hand_over(state, &mut item, line.quantity),
+        }
+        item.admit_backorders();
+        update_item(state, item, Event::Sold);
     }
 
     /// Takes the waiting units of each line, beginning with the last one; see
@@ -92,19 +112,38 @@ impl Shortfall {
 pub(super) fn sale_terms(state: &State) -> SaleTerms {
     let (commits, has_level) = (state.stock_policy().commits, state.level() >= STOCK_AND_MONEY);
     let is_queued = commits || has_level && !is_full(state);
-    SaleTerms { commits, is_queued, spares_reserved: has_level }
+    SaleTerms { commits, is_queued, spares_reserved: has_level, withheld: 0 }
 }
 
 fn is_full(state: &State) -> bool {
     state.open_order_count() >= state.stock_policy().open_order_limit
 }
 
+/// Refuses a further open order at their limit.
+pub(super) fn check_open_orders(state: &State) -> Result<(), Rejection> {
+    match is_full(state) {
+        true => Err(Rejection::TooManyOpenOrders { limit: state.stock_policy().open_order_limit }),
+        false => Ok(()),
+    }
+}
+
+/// Whether the units of a new order stay on hand until they are shipped.
+fn commits(state: &State, recorded: Option<RecordedSale>) -> bool {
+    state.stock_policy().commits && recorded != Some(RecordedSale::HandedOver)
+}
+
 pub(super) fn place_order(state: &mut State, order: &PlaceOrder) -> Result<Outcome, Rejection> {
-    let plan = plan_order(state, order, None, Item::sellable)?;
+    let sellable =
+        |item: &Item| if order.recorded.is_some() { item.countable() } else { item.sellable() };
+    let plan = plan_order(state, order, None, sellable)?;
     // Nothing is refused from here on.
     let (mut shortfall, sale) = (Shortfall::default(), sale_terms(state));
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
-        shortfall.sell(state, sale, (line.item, line.quantity), |_| ());
+        let terms = sale.with_shipping(line.requires_shipping);
+        match order.recorded {
+            None => shortfall.sell(state, terms, (line.item, line.quantity), |_| ()),
+            Some(how) => shortfall.record(state, terms, line, how),
+        }
     }
     let backordered = shortfall.take(&plan.lines);
     Ok(Outcome::Ordered(add_order(state, order, (plan, backordered))))
@@ -118,7 +157,8 @@ pub(super) fn plan_order(
     batch: Option<&BatchCounts>,
     sellable: impl Fn(&Item) -> u64,
 ) -> Result<Plan, Rejection> {
-    let buyer = Buyer { customer: order.customer.as_deref(), batch, ..Buyer::default() };
+    let (customer, recorded) = (order.customer.as_deref(), order.recorded);
+    let buyer = Buyer { customer, batch, recorded, ..Buyer::default() };
     let lines = (&order.lines[..], order.separate_lines);
     let plan = plan(state, lines, order.charges.as_ref(), buyer, sellable)?;
     let total_cents = plan.charged.as_ref().map_or(plan.total_cents, |charged| charged.total_cents);
@@ -135,11 +175,11 @@ pub(super) fn plan(
     buyer: Buyer<'_>,
     sellable: impl Fn(&Item) -> u64,
 ) -> Result<Plan, Rejection> {
-    if state.stock_policy().commits && is_full(state) {
-        return Err(Rejection::TooManyOpenOrders { limit: state.stock_policy().open_order_limit });
+    if commits(state, buyer.recorded) {
+        check_open_orders(state)?;
     }
     let mut refused = RefusedLines::default();
-    let merged = merge_lines(state, lines, charges, sellable, &mut refused)?;
+    let merged = merge_lines(state, lines, charges, &buyer, sellable, &mut refused)?;
     let (mut total_cents, mut counts) = (0u64, NewCounts::default());
     for &MergedLine { ref sum, line, available, customer_limit, .. } in &merged {
         counts.add(line, sum, customer_limit);
@@ -155,6 +195,7 @@ pub(super) fn plan(
             .ok_or(Rejection::Overflow)?;
     }
     let counts = counts.check(state, buyer, refused)?;
+    let is_in_stock = !merged.iter().any(|merged| merged.may_wait);
     let charged = charges.map(|_| merged.iter().map(|merged| merged.charged).collect());
     let lines: Vec<OrderLine> = merged.into_iter().map(|merged| merged.sum).collect();
     let charged = match (charges, charged) {
@@ -164,7 +205,7 @@ pub(super) fn plan(
     if state.level() >= LINE_SKUS {
         check_text_bytes(&lines)?;
     }
-    Ok(Plan { lines, total_cents, charged, counts })
+    Ok(Plan { lines, total_cents, charged, counts, is_in_stock })
 }
 
 /// Refuses many lines with long texts.
@@ -213,9 +254,10 @@ pub(super) fn add_order(
             charged: plan.charged,
             currency: state.policy().currency,
             metadata: order.metadata.clone(),
-            commits: state.stock_policy().commits,
+            commits: commits(state, order.recorded),
             backordered,
             imported: None,
+            is_recorded: order.recorded.is_some(),
         },
     );
     id
@@ -235,6 +277,7 @@ fn merge_lines(
     state: &State,
     (lines, stay_apart): (&[PlaceOrderLine], bool),
     charges: Option<&Charges>,
+    buyer: &Buyer<'_>,
     sellable: impl Fn(&Item) -> u64,
     refused: &mut RefusedLines,
 ) -> Result<Vec<MergedLine>, Rejection> {
@@ -247,7 +290,7 @@ fn merge_lines(
             refused.add(state, RefusedLine::UnknownItem { line, item: requested.item })?;
             continue;
         };
-        if item.is_inactive {
+        if item.is_inactive && !has_units(buyer, &merged, item.id, requested.quantity) {
             refused.add(state, RefusedLine::NotForSale { line, item: item.id })?;
             continue;
         }
@@ -258,7 +301,7 @@ fn merge_lines(
             let changed = RefusedLine::PriceChanged { line, item, expected_cents, current_cents };
             refused.add(state, changed)?;
         }
-        let charged = ChargedLine::new(charge, item.price_cents);
+        let charged = ChargedLine::new(charge, item.price_cents, requested.quantity);
         // Orders have few lines (the API limits them), so a linear search is faster than a map.
         match merged.iter_mut().rfind(|merged| merged.sum.item == item.id) {
             Some(MergedLine { sum, charged: before, .. }) if !stay_apart => {
@@ -281,13 +324,22 @@ fn merge_lines(
                     unit_price_cents: item.price_cents,
                     sku: sku.cloned().map(LineSku::from),
                     is_untracked: item.is_untracked,
+                    requires_shipping: item.unusual_shipping(),
                 };
-                let customer_limit = item.customer_limit;
-                merged.push(MergedLine { sum, charged, line, available, customer_limit });
+                let (customer_limit, may_wait) =
+                    (item.customer_limit, item.backorder_limit.is_some());
+                merged.push(MergedLine { sum, charged, line, available, customer_limit, may_wait });
             }
         }
     }
     Ok(merged)
+}
+
+/// Whether a buyer has further units of an item already, so that they need not be for sale.
+fn has_units(buyer: &Buyer<'_>, earlier: &[MergedLine], item: ItemId, units: u64) -> bool {
+    let earlier = earlier.iter().filter(|merged| merged.sum.item == item);
+    let wanted = earlier.map(|merged| merged.sum.quantity).fold(units, u64::saturating_add);
+    buyer.recorded.is_some() || (1..=units_of(buyer.held, item)).contains(&wanted)
 }
 
 /// The item of an order line. `None` if no item has its number.

@@ -239,6 +239,7 @@ fn sale(state: &State, stamp: Stamp, id: OrderId, past: &PastOrder) -> Result<Or
         commits: false,
         backordered: None,
         imported: None,
+        is_recorded: false,
     };
     check_total(past.expected_total_cents, order.paid_cents())?;
     Ok(order)
@@ -266,6 +267,7 @@ fn line(state: &State, past: &PastLine) -> OrderLine {
         unit_price_cents: past.catalog_price_cents.unwrap_or(past.unit_price_cents),
         sku: sku.map(Arc::from).map(LineSku::from),
         is_untracked: true,
+        requires_shipping: None,
     }
 }
 

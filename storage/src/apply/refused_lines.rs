@@ -33,4 +33,8 @@ impl RefusedLines {
             _ => Err(Rejection::Lines { lines: self.0 }),
         }
     }
+
+    pub(super) fn into_lines(self) -> Vec<RefusedLine> {
+        self.0
+    }
 }

@@ -3,17 +3,15 @@
 use std::sync::Arc;
 
 use super::{
-    changing::find_line,
     customer_limits::{self, Buyer},
+    hold_allocation::{self, plan_missing},
     item_change::{update_counts, update_item},
-    orders::{self, Shortfall, plan, push_order, sale_terms},
+    orders::plan,
 };
 use crate::{
     model::{
-        ChangeKind, Charged, ChargedLine, ConfirmCharged, Event, Item, ItemId, LineCharge,
-        LineName, LogIndex, LogTimeMs, Order, OrderLine, Outcome, Rejection, Reservation,
-        ReservationChange, ReservationId, ReservationStatus, Reserve, SaleTerms, WrongState,
-        check_total,
+        Event, Item, ItemId, LogIndex, LogTimeMs, OrderLine, Outcome, Rejection, Reservation,
+        ReservationId, ReservationStatus, Reserve, WrongState,
     },
     state::{Owner, State},
 };
@@ -29,6 +27,8 @@ pub(super) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, R
         Buyer { customer: request.customer.as_deref(), is_holding: true, ..Buyer::default() };
     let plan = plan(state, (&request.lines, request.separate_lines), None, buyer, Item::sellable)?;
     // Nothing is refused from here on.
+    let missing =
+        if plan.is_in_stock { Vec::new() } else { plan_missing(state, &plan.lines, None) };
     for line in plan.lines.iter().filter(|line| !line.is_untracked) {
         hold_units(state, line.item, line.quantity);
     }
@@ -48,8 +48,9 @@ pub(super) fn reserve(state: &mut State, request: &Reserve) -> Result<Outcome, R
         currency: state.policy().currency,
         metadata: request.metadata.clone(),
         changed: None,
+        missing,
     };
-    let reservation = put(state, reservation, Event::Reserved);
+    let reservation = state.put_reservation(reservation, Event::Reserved);
     Ok(Outcome::Reservation(reservation))
 }
 
@@ -73,21 +74,6 @@ fn check_ttl(state: &State, ttl_ms: u64) -> Result<(), Rejection> {
 fn expiry(state: &State, ttl_ms: u64) -> Result<LogTimeMs, Rejection> {
     // At least 1 ms: a reservation that expires at once would still be held until the next entry.
     state.log_time_ms().checked_add(ttl_ms.max(1)).ok_or(Rejection::Overflow)
-}
-
-/// Changes a reservation if it has a version.
-pub(super) fn change_if(
-    state: &mut State,
-    id: ReservationId,
-    version: LogIndex,
-    change: &ReservationChange,
-) -> Result<Outcome, Rejection> {
-    check_version(state, id, version)?;
-    match change {
-        ReservationChange::Confirm(request) => confirm(state, id, request),
-        ReservationChange::Extend { ttl_ms } => extend(state, id, *ttl_ms),
-        ReservationChange::Release => release(state, id),
-    }
 }
 
 /// Refuses a reservation that has another version.
@@ -117,83 +103,8 @@ pub(super) fn extend(
     }
     let changed = Some(state.index());
     let extended = Reservation { expires_ms, changed, ..Reservation::clone(&held) };
-    let extended = put(state, extended, Event::Extended);
+    let extended = state.put_reservation(extended, Event::Extended);
     Ok(Outcome::Reservation(extended))
-}
-
-/// The amounts that the shop charges for a reservation. `None`: the customer pays its prices.
-fn charge(
-    state: &State,
-    held: &Reservation,
-    request: &ConfirmCharged,
-) -> Result<Option<Box<Charged>>, Rejection> {
-    let Some(charges) = &request.charges else {
-        check_total(request.expected_total_cents, held.total_cents)?;
-        return Ok(None);
-    };
-    let reserved =
-        |line: &OrderLine| ChargedLine::new(LineCharge::default(), line.unit_price_cents);
-    let mut lines: Vec<ChargedLine> = held.lines.iter().map(reserved).collect();
-    let by_item = request.items.iter().map(|item| LineName::Item(*item));
-    let names = by_item.chain(request.names.iter().cloned());
-    for ((place, name), charge) in (0..).zip(names).zip(&charges.lines) {
-        let items = held.lines.iter().map(|line| line.item);
-        let position = match (find_line(state, items, &held.lines, (place, &name)), name) {
-            (Err(Rejection::UnknownLine { .. }), LineName::Item(item)) => {
-                return Err(Rejection::NotReserved { item, reservation: held.id });
-            }
-            (position, _) => position?,
-        };
-        lines[position] = ChargedLine::new(*charge, held.lines[position].unit_price_cents);
-    }
-    let charged = orders::charge(state, &held.lines, lines, charges.order)?;
-    check_total(request.expected_total_cents, charged.total_cents)?;
-    Ok(Some(charged))
-}
-
-/// Sells the reserved units, at the prices of the reservation unless the shop gives amounts.
-pub(super) fn confirm(
-    state: &mut State,
-    id: ReservationId,
-    request: &ConfirmCharged,
-) -> Result<Outcome, Rejection> {
-    let held = &find_held(state, id)?;
-    let charged = charge(state, held, request)?;
-    let [customer, reference] =
-        [&request.customer, &request.reference].map(|text| text.as_deref().map(Arc::from));
-    let customer = customer.or_else(|| held.customer.clone());
-    let counts = customer_limits::plan_confirmation(state, held, customer.as_deref())?;
-    // Nothing is refused from here on.
-    let mut shortfall = Shortfall::default();
-    let terms = SaleTerms { spares_reserved: false, ..sale_terms(state) };
-    // A back-order that was reserved is sold, even if the limit is lower now.
-    for line in held.lines.iter().filter(|line| !line.is_untracked) {
-        let units = (line.item, line.quantity);
-        shortfall.sell(state, terms, units, |item| release_units(item, units.1));
-    }
-    let order = state.next_order_number();
-    counts.store(state, Owner::order(order));
-    push_order(
-        state,
-        Order {
-            id: order,
-            lines: held.lines.clone(),
-            total_cents: held.total_cents,
-            customer,
-            reference: reference.or_else(|| held.reference.clone()),
-            index: state.index(),
-            placed_ms: state.log_time_ms(),
-            reservation: Some(held.id),
-            charged,
-            currency: held.currency,
-            metadata: held.metadata.clone(),
-            commits: terms.commits,
-            backordered: shortfall.take(&held.lines),
-            imported: None,
-        },
-    );
-    finish(state, held, ReservationStatus::Confirmed(order));
-    Ok(Outcome::Ordered(order))
 }
 
 /// Releases the reserved units.
@@ -208,6 +119,7 @@ pub(super) fn expire(state: &mut State, id: ReservationId) -> usize {
     let held = find_held(state, id).expect("expiries are derived from the reservations");
     free_lines(state, &held.lines, Event::Expired);
     finish(state, &held, ReservationStatus::Expired);
+    hold_allocation::share_marked(state);
     held.lines.len()
 }
 
@@ -242,23 +154,29 @@ fn free_lines(state: &mut State, lines: &[OrderLine], event: Event) {
     }
 }
 
-/// Frees reserved units: for waiting orders first.
+/// Frees reserved units: for waiting reservations first, and then for waiting orders.
 pub(super) fn free_units(state: &mut State, id: ItemId, units: u64, event: Event) {
     // The item exists, because an item with reserved units cannot be deleted.
-    let Some(owing) = state.item(id).filter(|item| item.owed > 0) else {
+    let Some(short) = state.item(id).filter(|item| item.owed > 0 || item.reserved > item.stock)
+    else {
         return update_counts(state, id, event, |item| release_units(item, units));
     };
-    let mut item = Item::clone(owing);
+    let mut item = Item::clone(short);
     release_units(&mut item, units);
     item.deliver_available();
     update_item(state, item, event);
 }
 
-fn release_units(item: &mut Item, units: u64) {
+pub(super) fn release_units(item: &mut Item, units: u64) {
     item.release(units).expect("the units are reserved while it is held");
 }
 
-fn finish(state: &mut State, held: &Reservation, status: ReservationStatus) -> Arc<Reservation> {
+/// Ends a reservation, or sells one that has expired.
+pub(super) fn finish(
+    state: &mut State,
+    held: &Reservation,
+    status: ReservationStatus,
+) -> Arc<Reservation> {
     let event = match status {
         ReservationStatus::Held => Event::Edited,
         ReservationStatus::Confirmed(_) => Event::Confirmed,
@@ -267,13 +185,5 @@ fn finish(state: &mut State, held: &Reservation, status: ReservationStatus) -> A
     };
     customer_limits::remove(state, Owner::reservation(held.id));
     let ended = Some((state.index(), state.log_time_ms()));
-    put(state, Reservation { status, ended, ..held.clone() }, event)
-}
-
-/// Stores a new or changed reservation.
-pub(super) fn put(state: &mut State, reservation: Reservation, event: Event) -> Arc<Reservation> {
-    state.push_change(ChangeKind::Reservation, reservation.id, event);
-    let reservation = Arc::new(reservation);
-    state.holds.put(&reservation);
-    reservation
+    state.put_reservation(Reservation { status, ended, missing: Vec::new(), ..held.clone() }, event)
 }

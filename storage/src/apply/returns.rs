@@ -1,14 +1,11 @@
 //! Returns: units go back to the stock or are written off, and the customer gets a refund. A return
 //! without lines is a refund alone.
 
-use std::sync::Arc;
-
 use super::{changing::Changing, taken_back::Restocked};
 use crate::{
     disk::level::JOURNAL,
     model::{
-        Event, ItemId, LISTED_LINES_MAX, LineName, Money, OpenLine, RETURNS_MAX, RefundAmounts,
-        RefundRow, Rejection, Return, StockReason, WrongState,
+        Event, ItemId, LineName, OpenLine, RefundAmounts, RefundRow, Rejection, Return, StockReason,
     },
     state::State,
 };
@@ -30,45 +27,29 @@ pub(super) fn take_back(
     amounts: RefundAmounts,
     reason: Option<&str>,
 ) -> Result<Event, Rejection> {
-    let (order, is_cancelled) = (changing.amendment.order, changing.is_cancelled);
     let has_books = changing.state.level() >= JOURNAL;
     // After a cancellation, the customer has only the units of shipments.
-    if is_cancelled && !(has_books && named.is_empty()) && changing.amendment.shipments.is_empty() {
-        return Err(WrongState::OrderCancelled { order }.into());
+    if !(has_books && named.is_empty()) && changing.amendment.valid_shipments().next().is_none() {
+        changing.check_placed()?;
     }
-    let listed: usize = changing.amendment.returns.iter().map(|one| one.lines.len()).sum();
     let lines = merge(changing, named);
-    let count = lines.as_ref().map_or(0, Vec::len);
-    if changing.amendment.returns.len() >= RETURNS_MAX || listed + count > LISTED_LINES_MAX {
-        return Err(Rejection::TooManyReturns { order });
-    }
+    changing.check_refunds(lines.as_ref().map_or(0, Vec::len))?;
     let lines = lines?;
-    let refund = refund(changing, &lines, amounts)?;
+    let units = lines.iter().filter_map(|line| Some((line.position?, line.units)));
+    let refund = changing.refund_for(units, amounts)?;
     let (restocked, not_restocked) = move_units(changing, &lines, restock)?;
     // Nothing is refused from here on.
     let positions = lines.iter().filter_map(|line| u32::try_from(line.position?).ok());
     let one = Return {
         lines: lines.iter().map(|line| (line.item, line.units)).collect(),
         restocked: restock,
-        refund_cents: refund.cents,
-        reason: reason.map(Arc::from),
-        index: changing.state.index(),
-        at_ms: changing.state.log_time_ms(),
+
         positions: positions.filter(|_| has_books).collect(),
-        tax_cents: has_books.then_some(refund.tax_cents),
+
         not_restocked: if has_books && restock { not_restocked } else { Vec::new() },
+        ..Return::default()
     };
-    if has_books {
-        let number = u32::try_from(changing.amendment.returns.len() + 1).expect("it is limited");
-        changing.state.orders.push_refund(RefundRow::of(
-            order,
-            number,
-            &one,
-            changing.sale.currency(),
-        ));
-    }
-    changing.amendment.returns.push(one);
-    changing.store();
+    changing.store_refund(one, refund, reason);
     restocked.store(changing.state, StockReason::Returned, restock);
     Ok(if lines.is_empty() { Event::Refunded } else { Event::Returned })
 }
@@ -91,26 +72,10 @@ fn merge(changing: &Changing<'_>, named: &[(LineName, u64)]) -> Result<Vec<Retur
     Ok(merged)
 }
 
-/// The refund: that of the request, or the one that follows from the sale.
-fn refund(
-    Changing { sale, amendment, is_cancelled, .. }: &Changing<'_>,
-    lines: &[Returned],
-    amounts: RefundAmounts,
-) -> Result<Money, Rejection> {
-    let before = sale.undone(&sale.progress(amendment), *is_cancelled);
-    let mut after = before.clone();
-    for line in lines {
-        if let Some(position) = line.position {
-            after[position] = after[position].saturating_add(line.units);
-        }
-    }
-    sale.left(amendment, *is_cancelled).refund(amounts, sale.share_between(&before, &after))
-}
-
 /// Takes the units from the order. Returns the items after that, and the numbers of those that
 /// cannot get them.
 fn move_units(
-    Changing { state, sale, amendment, .. }: &mut Changing<'_>,
+    Changing { state, sale, amendment, is_cancelled }: &mut Changing<'_>,
     lines: &[Returned],
     restock: bool,
 ) -> Result<(Restocked, Vec<ItemId>), Rejection> {
@@ -126,7 +91,11 @@ fn move_units(
         };
         let at = position.ok_or_else(|| refuse(0))?;
         let line = progress[at];
-        let sent = if sale.ships(at) { line.shipped } else { sale.sold.lines[at].quantity };
+        let sent = match sale.ships(at) {
+            true => line.shipped,
+            false if *is_cancelled && sale.is_tracked(at) => 0,
+            false => sale.sold.lines[at].quantity.saturating_sub(line.cancelled),
+        };
         let left = sent.saturating_sub(line.returned);
         // An order without shipments can give up units that wait. They cannot be damaged.
         let delivered = if sale.ships(at) { left } else { left.saturating_sub(line.waiting) };
@@ -144,7 +113,7 @@ fn move_units(
             true => item.take_back(units).ok_or(Rejection::Overflow)?,
             false => item.write_off_sold(units).ok_or_else(|| refuse(item.delivered()))?,
         }
-        if let Some(open) = amendment.open.iter_mut().find(|open| open.line as usize == at) {
+        if let Some(open) = amendment.open_line(at) {
             open.waiting -= given_up;
         }
     }

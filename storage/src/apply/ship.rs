@@ -1,69 +1,145 @@
-//! Shipments: allocated units leave the shelf.
+//! Shipments: allocated units leave the shelf, and come back to it if a shipment is taken back.
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{changing::Changing, item_change::update_counts};
+use super::{
+    allocation::hand_over,
+    changing::Changing,
+    item_change::{update_counts, update_item},
+    orders::check_open_orders,
+    taken_back::Restocked,
+};
 use crate::model::{
-    Event, ItemId, LISTED_LINES_MAX, LineName, OpenLine, Rejection, SHIPMENTS_MAX, Shipment,
-    WrongState,
+    Amendment, Event, Item, ItemId, LISTED_LINES_MAX, LineName, LogIndex, OpenLine, Rejection,
+    SHIPMENTS_MAX, Shipment, WrongState,
 };
 
+/// A parcel that `has_left` takes its waiting units as a sale at a till would.
 pub(super) fn ship(
     changing: &mut Changing<'_>,
     named: &[(LineName, u64)],
     reference: Option<&str>,
+    has_left: bool,
 ) -> Result<Event, Rejection> {
     let order = changing.amendment.order;
-    if changing.is_cancelled {
-        return Err(WrongState::OrderCancelled { order }.into());
-    }
-    if !changing.amendment.commits || changing.amendment.open.is_empty() {
+    changing.check_placed()?;
+    if !changing.amendment.commits || to_ship(&changing.amendment).next().is_none() {
         return Err(WrongState::OrderShipped { order }.into());
     }
-    // For each line: its place in the request, and the units.
-    let mut wanted: BTreeMap<usize, (Option<u32>, u64)> = BTreeMap::new();
-    for (place, (name, units)) in (0u32..).zip(named) {
-        let (_, sum) = wanted.entry(changing.find_line(place, name)?).or_insert((Some(place), 0));
-        *sum = sum.checked_add(*units).ok_or(Rejection::Overflow)?;
-    }
+    let mut wanted = changing.find_lines(named)?;
     let Changing { amendment, sale, .. } = changing;
     if named.is_empty() {
-        let all = |line: &OpenLine| (line.line as usize, (None, line.allocated + line.waiting));
-        wanted.extend(amendment.open.iter().map(all));
+        let all = |line: &OpenLine| (line.line as usize, (0, line.allocated + line.waiting));
+        wanted.extend(to_ship(amendment).map(all));
     }
     let mut lines = Vec::with_capacity(wanted.len());
-    let mut items: BTreeMap<ItemId, u64> = BTreeMap::new();
-    for (position, (line, requested)) in wanted {
+    // The allocated and the waiting units of each item.
+    let mut items: BTreeMap<ItemId, (u64, u64)> = BTreeMap::new();
+    let most = |open: &OpenLine| {
+        open.allocated + if has_left && !open.skips_shipment { open.waiting } else { 0 }
+    };
+    for (position, (place, requested)) in wanted {
         let item = sale.sold.lines[position].item;
-        let found = amendment.open.binary_search_by_key(&position, |open| open.line as usize);
-        match found.ok().map(|at| &mut amendment.open[at]) {
-            Some(open) if (1..=open.allocated).contains(&requested) => {
-                open.allocated -= requested;
+        match amendment.open_line(position) {
+            Some(open) if (1..=most(open)).contains(&requested) => {
+                let waiting = requested.saturating_sub(open.allocated);
+                open.allocated -= requested - waiting;
+                open.waiting -= waiting;
                 lines.push((open.line, requested));
-                *items.entry(item).or_default() += requested;
+                if !open.is_untracked {
+                    let sums = items.entry(item).or_default();
+                    *sums = (sums.0 + requested - waiting, sums.1 + waiting);
+                }
             }
             open => {
                 let (ready, waiting) = open.map_or((0, 0), |open| (open.allocated, open.waiting));
+                let line = (!named.is_empty()).then_some(place);
                 return Err(Rejection::NotShippable { line, item, requested, ready, waiting });
             }
         }
     }
     amendment.open.retain(OpenLine::is_open);
-    let listed: usize = amendment.shipments.iter().map(|one| one.lines.len()).sum();
-    let is_full =
-        amendment.shipments.len() >= SHIPMENTS_MAX || listed + lines.len() > LISTED_LINES_MAX;
-    if is_full && !amendment.open.is_empty() {
-        return Err(WrongState::TooManyShipments { order }.into());
-    }
-    // Nothing is refused from here on.
     let (index, at_ms) = (changing.state.index(), changing.state.log_time_ms());
     let reference = reference.map(Arc::from);
-    changing.amendment.shipments.push(Shipment { lines, reference, index, at_ms });
+    amendment.shipments.push(Shipment { lines, reference, index, at_ms, taken_back: None });
+    // The shipment that completes an order may exceed the limits.
+    if to_ship(amendment).next().is_some() {
+        check_shipments(amendment)?;
+    }
+
+    // Nothing is refused from here on.
     changing.store();
-    for (id, units) in items {
-        update_counts(changing.state, id, Event::Shipped, |item| {
-            item.allocated -= units;
-        });
+    for (id, (allocated, waiting)) in items {
+        if waiting == 0 {
+            update_counts(changing.state, id, Event::Shipped, |item| item.allocated -= allocated);
+            continue;
+        }
+        let mut item = Item::clone(changing.state.item(id).expect("it owes units"));
+        item.allocated -= allocated;
+        item.waiting -= waiting;
+        item.take_back(waiting).expect("waiting units are sold");
+        hand_over(changing.state, &mut item, waiting);
+        update_item(changing.state, item, Event::Shipped);
     }
     Ok(Event::Shipped)
+}
+
+/// The lines with units that need a shipment.
+fn to_ship(amendment: &Amendment) -> impl Iterator<Item = &OpenLine> {
+    amendment.open.iter().filter(|line| !line.skips_shipment)
+}
+
+fn check_shipments(amendment: &Amendment) -> Result<(), Rejection> {
+    let listed: usize = amendment.shipments.iter().map(|one| one.lines.len()).sum();
+    let fits = amendment.shipments.len() <= SHIPMENTS_MAX && listed <= LISTED_LINES_MAX;
+    match fits {
+        true => Ok(()),
+        false => Err(WrongState::TooManyShipments { order: amendment.order }.into()),
+    }
+}
+
+/// Takes back the shipment with a log index. Returned units that were in no other shipment must
+/// have arrived, so they stay shipped, in a shipment of their own.
+pub(super) fn unship(changing: &mut Changing<'_>, shipment: LogIndex) -> Result<Event, Rejection> {
+    changing.check_placed()?;
+    let Changing { state, sale, amendment, .. } = changing;
+    let progress = sale.progress(amendment);
+    let found =
+        amendment.shipments.iter_mut().find(|one| (one.index, one.taken_back) == (shipment, None));
+    let (found, order) =
+        found.zip(sale.order.as_ref()).ok_or(WrongState::UnknownShipment { shipment })?;
+    let mut arrived =
+        Shipment { lines: Vec::new(), reference: None, index: state.index(), ..*found };
+    found.taken_back = Some((state.index(), state.log_time_ms()));
+    if amendment.open.is_empty() {
+        check_open_orders(state)?;
+    }
+    let mut open: BTreeMap<u32, OpenLine> =
+        amendment.open.iter().map(|open| (open.line, *open)).collect();
+    let mut restocked = Restocked::new(order.id, order.index);
+    for &(position, units) in found.lines.iter().rev() {
+        let (sold, progress) = (&order.lines[position as usize], progress[position as usize]);
+        let returned = progress.returned.saturating_sub(progress.shipped - units);
+        arrived.lines.extend((returned > 0).then_some((position, returned)));
+        let Some(units) = Some(units - returned).filter(|units| *units > 0) else { continue };
+        let waiting = match sold.is_untracked {
+            true => Some(0),
+            false => restocked.item(state, sold.item, units)?.and_then(|item| item.unship(units)),
+        };
+        let waiting = waiting.ok_or(WrongState::ShipmentGone { item: sold.item })?;
+        let line = open.entry(position).or_insert_with(|| OpenLine::of(position, sold));
+        line.waiting += waiting;
+        line.allocated += units - waiting;
+    }
+    amendment.open = open.into_values().collect();
+    arrived.lines.reverse();
+    amendment.shipments.extend(Some(arrived).filter(|one| !one.lines.is_empty()));
+    check_shipments(amendment)?;
+
+    // Nothing is refused from here on.
+    changing.store();
+    for item in restocked.into_items() {
+        update_item(changing.state, item, Event::Unshipped);
+    }
+    Ok(Event::Unshipped)
 }

@@ -29,6 +29,8 @@ pub(super) struct StockMove {
     shortage: Shortage,
     reason: StockReason,
     reference: Option<Arc<str>>,
+    /// Whether it replaces the units on hand, and so includes the unbooked ones.
+    is_total: bool,
 }
 
 impl StockMove {
@@ -46,16 +48,20 @@ impl StockMove {
         if reason == StockReason::Restock {
             delta += i128::from(item.allocated);
         }
+        // An item that is sent back as it was read was not counted.
+        let is_total = delta != 0 || shortage == Shortage::Owed;
         if delta != 0 && (reason == StockReason::Restock || state.level() < TRUE_COUNTS) {
             delta += i128::from(item.owed);
+        } else if is_total {
+            delta += i128::from(item.unbooked);
         }
         let delta = i64::try_from(delta).map_err(|_| Rejection::Overflow)?;
-        Ok(Self { delta, shortage, reason, reference: None })
+        Ok(Self { delta, shortage, reason, reference: None, is_total })
     }
 
     /// Changes an item that is not stored yet, and adds the ledger row: both or neither.
     pub(super) fn apply(self, state: &mut State, item: &mut Item) -> Result<(), Rejection> {
-        let Self { delta, shortage, reason, reference } = self;
+        let Self { delta, shortage, reason, reference, is_total } = self;
         let units = delta.unsigned_abs();
         let is_count = shortage == Shortage::Owed;
         let reserved = if is_count { std::mem::take(&mut item.reserved) } else { 0 };
@@ -70,9 +76,11 @@ impl StockMove {
                 reserved: item.reserved.saturating_add(item.allocated),
                 requested: units,
             })?;
-            if sold > 0 {
-                withdraw(state, item, sold);
-            }
+            withdraw(state, item, sold);
+            item.write_off(sold).expect("they are in the stock now");
+        }
+        if is_total {
+            item.unbooked = 0;
         }
         if is_count {
             item.reserve_counted(reserved);
@@ -96,7 +104,7 @@ pub(super) fn change(
     let (reason, reference) = (request.reason, request.reference.as_deref().map(Arc::from));
     let change = match request.change {
         StockChange::Delta(delta) => {
-            StockMove { delta, shortage: Shortage::Refused, reason, reference }
+            StockMove { delta, shortage: Shortage::Refused, reason, reference, is_total: false }
         }
         StockChange::Set(units) => {
             let is_true = state.level() >= SHORT_COUNTS;

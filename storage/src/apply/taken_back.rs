@@ -1,4 +1,4 @@
-//! The items that get sold units back, by a cancellation or a return.
+//! The items that get sold units back from their order.
 
 use std::collections::BTreeMap;
 
@@ -55,5 +55,10 @@ impl Restocked {
             }
             update_item(state, item, event);
         }
+    }
+
+    /// The items, for units that stay sold and so have no ledger rows.
+    pub(super) fn into_items(self) -> impl Iterator<Item = Item> {
+        self.items.into_iter().map(|(item, _)| item)
     }
 }

@@ -486,6 +486,7 @@ mod tests {
             unit_price_cents: 1,
             is_untracked: false,
             sku: None,
+            requires_shipping: None,
         };
         let value = (vec![line; 5000], Later(7));
         let mut packer = Packer::new().unwrap();
@@ -523,6 +524,7 @@ mod tests {
             unit_price_cents: 3,
             is_untracked: false,
             sku: None,
+            requires_shipping: None,
         };
         let lines = ["A", "B", "B", "A"].map(line).to_vec();
         let packed = Packer::new().unwrap().pack_from(NUMBERED, &lines).unwrap();
@@ -552,6 +554,7 @@ mod tests {
                 unit_price_cents: 1,
                 is_untracked: false,
                 sku: None,
+                requires_shipping: None,
             };
             let lines: Vec<_> = (0..5000).map(line).collect();
             for (readers, count, form) in [(5, 5000, 1), (6, 5000, 6), (6, 1000, 1)] {

@@ -65,6 +65,12 @@ pub(crate) const SEARCHED_IMPORTS: Level = Level(12);
 pub const OVERLAPPING_IMPORTS: Level = Level(13);
 /// A row of an import whose topic is absent can have one for a new item.
 pub(crate) const DEFAULT_TOPICS: Level = Level(13);
+/// Each reservation knows which of its units are not on the shelf.
+pub(crate) const WAITING_HOLDS: Level = Level(14);
+/// New lines of a reservation may keep its units of an inactive item.
+pub(crate) const KEPT_INACTIVE: Level = Level(14);
+/// An item says whether it needs a shipment.
+pub const SHIPPING_FLAGS: Level = Level(14);
 
 // The rules of the crates above this one.
 
@@ -87,7 +93,7 @@ impl Level {
     /// The level of the first release, and of records without a level.
     pub const FIRST: Self = Self(1);
     /// The newest level that this build supports.
-    pub const LATEST: Self = Self(13);
+    pub const LATEST: Self = Self(14);
 
     /// The level with this number.
     pub const fn new(number: u8) -> Self {

@@ -73,9 +73,44 @@ pub struct Return {
     /// The items that got no units back, because they were deleted or have no stock.
     #[serde(with = "Since::<8>")]
     pub not_restocked: Vec<ItemId>,
+    /// What it pays back, if it has no returned units.
+    #[serde(with = "Since::<14>")]
+    pub subject: RefundSubject,
+}
+
+/// What a refund without returned units is for. The default is an amount alone.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RefundSubject {
+    /// The units that were cancelled with it, by the position of their line.
+    pub cancelled: Vec<(u32, u64)>,
+    /// The units that it pays back without moving them, by the position of their line.
+    pub refunded: Vec<(u32, u64)>,
+    /// Whether it pays back the shipping.
+    pub has_shipping: bool,
+    /// The client's own reference.
+    pub reference: Option<Arc<str>>,
+    /// Whether it names lines or the shipping of an order that was cancelled before.
+    pub(crate) follows_cancellation: bool,
 }
 
 impl Return {
+    /// The number of lines that it names.
+    pub fn line_count(&self) -> usize {
+        self.lines.len() + self.subject.cancelled.len() + self.subject.refunded.len()
+    }
+
+    /// The returned units by the position of their line, in an order with lines of these items.
+    pub(crate) fn by_position(
+        &self,
+        items: impl Iterator<Item = ItemId> + Clone,
+    ) -> impl Iterator<Item = (usize, u64)> {
+        self.lines.iter().enumerate().filter_map(move |(place, &(item, units))| {
+            let position = self.positions.get(place).map(|position| *position as usize);
+            Some((position.or_else(|| items.clone().position(|sold| sold == item))?, units))
+        })
+    }
+
     /// The refund, for an order with this total. Without a recorded tax it has that of the total,
     /// in proportion.
     pub(crate) fn refund(&self, paid: Money) -> Money {
@@ -92,14 +127,25 @@ impl Amendment {
         }
         let waiting = order.backordered.iter().flatten().copied().chain(std::iter::repeat(0));
         let lines = (0..).zip(&order.lines).zip(waiting).map(|((line, sold), waiting)| {
-            let is_allocated = order.commits && !sold.is_untracked;
+            let is_allocated = order.commits && sold.needs_shipment();
             let allocated = if is_allocated { sold.quantity.saturating_sub(waiting) } else { 0 };
-            OpenLine { line, item: sold.item, allocated, waiting }
+            OpenLine { allocated, waiting, ..OpenLine::of(line, sold) }
         });
         let mut open = Vec::with_capacity(order.lines.len());
         open.extend(lines.filter(OpenLine::is_open));
         let (order, index, commits) = (order.id, order.index, order.commits);
         Some(Self { order, index, commits, open, ..Self::default() })
+    }
+
+    /// The shipments that were not taken back.
+    pub(crate) fn valid_shipments(&self) -> impl Iterator<Item = &Shipment> {
+        self.shipments.iter().filter(|one| one.taken_back.is_none())
+    }
+
+    /// The unshipped units of the line at a position.
+    pub(crate) fn open_line(&mut self, position: usize) -> Option<&mut OpenLine> {
+        let found = self.open.binary_search_by_key(&position, |open| open.line as usize);
+        found.ok().map(|at| &mut self.open[at])
     }
 
     /// The state of an open order.
@@ -130,14 +176,15 @@ impl Amendment {
         for open in &self.open {
             add(open.line as usize, open.waiting, |line| &mut line.waiting);
         }
-        for &(position, units) in self.shipments.iter().flat_map(|one| &one.lines) {
+        for &(position, units) in self.valid_shipments().flat_map(|one| &one.lines) {
             add(position as usize, units, |line| &mut line.shipped);
         }
         for one in &self.returns {
-            for (place, &(item, units)) in one.lines.iter().enumerate() {
-                let position = one.positions.get(place).map(|position| *position as usize);
-                let position = position.or_else(|| items.clone().position(|sold| sold == item));
-                add(position.unwrap_or(usize::MAX), units, |line| &mut line.returned);
+            for (position, units) in one.by_position(items.clone()) {
+                add(position, units, |line| &mut line.returned);
+            }
+            for &(position, units) in &one.subject.cancelled {
+                add(position as usize, units, |line| &mut line.cancelled);
             }
         }
         lines

@@ -14,7 +14,8 @@ use crate::disk::Since;
 /// - `received + owed == stock + sold + written_off`: every unit is accounted for.
 /// - Without back-orders `reserved <= stock` and `owed == 0`: nothing is promised that is not in
 ///   stock.
-/// - `waiting <= owed` and `allocated + owed <= sold`.
+/// - `waiting + unbooked <= owed` and `allocated + owed - unbooked <= sold`.
+/// - With unbooked units, none are on hand.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
     /// The item's number.
@@ -74,6 +75,12 @@ pub struct Item {
     /// The most units that one customer may have in orders and reservations; 0 for no limit.
     #[serde(with = "Since::<11>")]
     pub customer_limit: u64,
+    /// Whether sold units need a shipment. `None`: they do if the item is tracked.
+    #[serde(with = "Since::<14>")]
+    pub requires_shipping: Option<bool>,
+    /// The owed units that customers have taken already, although the books did not have them.
+    #[serde(with = "Since::<14>")]
+    pub unbooked: u64,
 }
 
 impl Item {
@@ -105,9 +112,15 @@ impl Item {
     /// Units that can be sold or reserved now: those available, and those that may be back-ordered.
     pub fn sellable(&self) -> u64 {
         let beyond = self.backorder_limit.unwrap_or(0).saturating_sub(self.backordered());
-        // Reserved units will be sold, and the number of sold units must not overflow then.
-        let countable = u64::MAX.saturating_sub(self.sold).saturating_sub(self.reserved);
-        self.available().saturating_add(beyond).min(countable)
+        self.available().saturating_add(beyond).min(self.countable())
+    }
+
+    /// The further units that can be sold without an overflow, if all reserved ones are sold, too.
+    pub(crate) fn countable(&self) -> u64 {
+        u64::MAX
+            .saturating_sub(self.sold)
+            .saturating_sub(self.reserved)
+            .saturating_sub(self.unbooked)
     }
 
     /// Whether the invariants hold.
@@ -116,8 +129,9 @@ impl Item {
         let has_no_backorders = self.owed == 0 && self.reserved <= self.stock;
         sum(&[self.received, self.owed]) == sum(&[self.stock, self.sold, self.written_off])
             && (self.available() == 0 || self.owed == 0)
-            && self.waiting <= self.owed
-            && sum(&[self.allocated, self.owed]) <= sum(&[self.sold])
+            && sum(&[self.waiting, self.unbooked]) <= sum(&[self.owed])
+            && (self.unbooked == 0 || self.on_hand() == 0)
+            && sum(&[self.allocated, self.owed]) <= sum(&[self.sold, self.unbooked])
             && (self.backorder_limit.is_some() || has_no_backorders)
     }
 
@@ -154,7 +168,8 @@ impl Item {
     /// Sells units: those in stock, then those to be delivered later. Returns the number of the
     /// latter.
     pub(crate) fn sell(&mut self, units: u64, terms: SaleTerms) -> u64 {
-        let in_stock = units.min(if terms.spares_reserved { self.available() } else { self.stock });
+        let takeable = if terms.spares_reserved { self.available() } else { self.stock };
+        let in_stock = (units - terms.withheld).min(takeable);
         let owed = units - in_stock;
         self.stock -= in_stock;
         self.owed += owed;
@@ -164,10 +179,10 @@ impl Item {
         owed
     }
 
-    /// Writes off allocated units that are missing. They are owed again.
-    pub(crate) fn lose_allocated(&mut self, units: u64) {
+    /// Takes allocated units back into the stock. They are owed again.
+    pub(crate) fn unallocate(&mut self, units: u64) {
         self.allocated -= units;
-        self.written_off += units;
+        self.stock += units;
         self.owed += units;
         self.waiting += units;
         self.backorder_limit.get_or_insert(0);
@@ -196,7 +211,7 @@ impl Item {
 
     /// Sold units that customers have.
     pub(crate) fn delivered(&self) -> u64 {
-        self.sold.saturating_sub(self.committed())
+        self.sold.saturating_sub(self.committed().saturating_sub(self.unbooked))
     }
 
     /// Reserves units. `None` if fewer are sellable.
@@ -212,9 +227,24 @@ impl Item {
     /// become back-orders.
     pub(crate) fn reserve_counted(&mut self, units: u64) {
         self.reserved += units;
-        if self.reserved > self.stock && self.backorder_limit.is_none() {
-            self.backorder_limit = Some(0);
+        self.admit_backorders();
+    }
+
+    /// Gives a limit of 0 to an item that has back-orders without allowing any.
+    pub(crate) fn admit_backorders(&mut self) {
+        if self.backordered() > 0 {
+            self.backorder_limit.get_or_insert(0);
         }
+    }
+
+    /// Puts shipped units on the shelf again for their order. Returns how many of them wait,
+    /// because unbooked sales have taken them. `None` if fewer were delivered.
+    pub(crate) fn unship(&mut self, units: u64) -> Option<u64> {
+        let taken = (units <= self.delivered()).then_some(units.min(self.unbooked))?;
+        self.unbooked -= taken;
+        self.waiting += taken;
+        self.allocated += units - taken;
+        Some(taken)
     }
 
     /// Gives available units to the customers that wait for them.
@@ -229,6 +259,11 @@ impl Item {
         self.reserved = self.reserved.checked_sub(units)?;
         Some(())
     }
+
+    /// `requires_shipping` as a line has it: only if it differs from being tracked.
+    pub(crate) fn unusual_shipping(&self) -> Option<bool> {
+        self.requires_shipping.filter(|is_required| *is_required == self.is_untracked)
+    }
 }
 
 /// How a sale takes its units.
@@ -240,6 +275,8 @@ pub(crate) struct SaleTerms {
     pub(crate) is_queued: bool,
     /// Whether a back-order leaves reserved units on the shelf. A confirmation takes them.
     pub(crate) spares_reserved: bool,
+    /// The units that a reservation does not have on the shelf. Those in stock belong to others.
+    pub(crate) withheld: u64,
 }
 
 /// The reason of a stock change other than a sale.
@@ -317,4 +354,11 @@ pub struct UsedItemFields {
     pub backorder_limit: bool,
     /// [`Item::customer_limit`], unless it is 0.
     pub customer_limit: bool,
+}
+
+impl SaleTerms {
+    /// The terms for a tracked item with this [`Item::requires_shipping`].
+    pub(crate) fn with_shipping(self, is_required: Option<bool>) -> Self {
+        Self { commits: self.commits && is_required != Some(false), ..self }
+    }
 }

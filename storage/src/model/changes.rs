@@ -61,11 +61,11 @@ pub enum Event {
     Placed,
     /// Only the label of the order was changed.
     Labelled,
-    /// The order got some of the units that it waits for.
+    /// The order or the reservation got some of the units that it waits for.
     Allocated,
-    /// The order got the last units that it waited for.
+    /// The order or the reservation got the last units that it waited for.
     Ready,
-    /// A count has not found units of the order.
+    /// The order or the reservation has lost units to a count or to a recorded sale.
     Waiting,
     /// Units of the order or the item were shipped.
     Shipped,
@@ -79,6 +79,10 @@ pub enum Event {
     Erased,
     /// The order was imported. It is no new sale, so its action is not that of one.
     Imported,
+    /// Some units of the order were cancelled.
+    UnitsCancelled,
+    /// A shipment of the order, or with units of the item, was taken back.
+    Unshipped,
 }
 
 impl Event {
@@ -106,6 +110,8 @@ impl Event {
             Self::Cancelled => "cancelled",
             Self::Erased => "erased",
             Self::Imported => "imported",
+            Self::UnitsCancelled => "units_cancelled",
+            Self::Unshipped => "unshipped",
         }
     }
 

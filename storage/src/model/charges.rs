@@ -32,6 +32,9 @@ pub struct LineCharge {
     /// Tax on all units of the line together, in cents. It is part of the tax of the order.
     #[serde(with = "Since::<8>")]
     pub tax_cents: Option<u64>,
+    /// In place of the discount: the total of the line, in cents.
+    #[serde(with = "Since::<14>")]
+    pub total_cents: Option<u64>,
 }
 
 /// The amounts of a whole order.
@@ -128,13 +131,18 @@ fn subtract(
 
 impl ChargedLine {
     /// The amounts of a line. A unit has the usual price, unless the request has another one.
-    pub(crate) fn new(charge: LineCharge, usual_cents: u64) -> Self {
-        let LineCharge { unit_price_cents, discount_cents, tax_cents } = charge;
-        Self {
-            unit_price_cents: unit_price_cents.unwrap_or(usual_cents),
-            discount_cents,
-            tax_cents,
-        }
+    /// With a total it has the lowest price that reaches it, unless the request has a higher one.
+    pub(crate) fn new(charge: LineCharge, usual_cents: u64, units: u64) -> Self {
+        let LineCharge { unit_price_cents, discount_cents, tax_cents, total_cents } = charge;
+        let Some(total_cents) = total_cents else {
+            let unit_price_cents = unit_price_cents.unwrap_or(usual_cents);
+            return Self { unit_price_cents, discount_cents, tax_cents };
+        };
+        let unit_price_cents =
+            total_cents.div_ceil(units.max(1)).max(unit_price_cents.unwrap_or(0));
+        // `Charged::new` refuses a product that overflows.
+        let discount_cents = unit_price_cents.saturating_mul(units).saturating_sub(total_cents);
+        Self { unit_price_cents, discount_cents, tax_cents }
     }
 
     /// Adds the units of another line. All units get the higher price, and the difference becomes a

@@ -10,11 +10,12 @@ mod items;
 mod outcome;
 mod past_orders;
 mod searched;
+mod unique;
 
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::searched::*;
-pub use self::{changes::*, claim::*, earlier::*, items::*, outcome::*, past_orders::*};
+pub use self::{changes::*, claim::*, earlier::*, items::*, outcome::*, past_orders::*, unique::*};
 use super::{
     Charges, Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, PersonalFields, Policy,
     RegistryChange, ReservationId, StockPolicy, TokenChange,
@@ -186,6 +187,14 @@ pub enum Command {
     },
     /// Replaces the lines of a held reservation, at the current prices. Its expiry stays.
     ReplaceLines(#[serde(with = "Added::<11>")] ReplaceLines),
+    /// Changes some attributes of the item with a SKU.
+    PatchItemOfSku {
+        /// The SKU.
+        #[serde(with = "Added::<14>")]
+        sku: String,
+        /// The change. Its number is ignored.
+        patch: Box<PatchItem>,
+    },
 }
 
 impl Command {
@@ -225,6 +234,7 @@ impl Command {
             | Self::ChangeOrder(_)
             | Self::ChangeReservationIf { .. }
             | Self::ChangeStockOfSku { .. }
+            | Self::PatchItemOfSku { .. }
             | Self::ImportOrders(_)
             | Self::ReplaceLines(_)
             | Self::Erase(_) => false,
@@ -277,6 +287,22 @@ pub struct PlaceOrder {
     /// Whether lines of the same item stay apart.
     #[serde(with = "Since::<8>")]
     pub separate_lines: bool,
+    /// How it has happened, if it has already.
+    #[serde(with = "Since::<14>")]
+    pub recorded: Option<RecordedSale>,
+    /// Refuses it if an order has its `reference`.
+    #[serde(with = "Since::<14>")]
+    pub unique: Option<ReferenceSearch>,
+}
+
+/// A sale that has happened elsewhere. No rule of an item refuses it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum RecordedSale {
+    /// The customer has paid, as at a marketplace. It takes units from reservations.
+    Promised,
+    /// The customer has the goods, as at a till. It takes units from unshipped orders, too.
+    HandedOver,
 }
 
 /// One line of a [`PlaceOrder`].
@@ -391,6 +417,15 @@ pub struct ConfirmCharged {
     /// The reference of the order; `None` for that of the reservation.
     #[serde(with = "Since::<8>")]
     pub reference: Option<String>,
+    /// Entries that the order has besides those of the reservation, or in their place.
+    #[serde(with = "Since::<14>")]
+    pub metadata: Metadata,
+    /// Whether an expired reservation is sold, too, if a new order could get its units.
+    #[serde(with = "Since::<14>")]
+    pub after_expiry: bool,
+    /// Refuses it if an order has its `reference`.
+    #[serde(with = "Since::<14>")]
+    pub unique: Option<ReferenceSearch>,
 }
 
 #[cfg(test)]

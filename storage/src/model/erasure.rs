@@ -42,6 +42,7 @@ impl Amendment {
         }
         for one in &mut self.returns {
             one.reason.take_if(|_| fields.reasons);
+            one.subject.reference.take_if(|_| fields.reference);
         }
         self
     }

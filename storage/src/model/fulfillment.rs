@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ItemId, LogIndex, LogTimeMs};
+use super::{ItemId, LogIndex, LogTimeMs, OrderLine};
+use crate::disk::Since;
 
 /// The most shipments of one order, besides the one that completes it. Part of the effect of
 /// commands, so it never changes.
@@ -28,9 +29,27 @@ pub struct OpenLine {
     pub allocated: u64,
     /// Units that wait for stock.
     pub waiting: u64,
+    /// Whether its units are packed without being in any counter of the item.
+    #[serde(with = "Since::<14>")]
+    pub(crate) is_untracked: bool,
+    /// Whether its units leave when they arrive, even if the order commits others.
+    #[serde(with = "Since::<14>")]
+    pub(crate) skips_shipment: bool,
 }
 
 impl OpenLine {
+    /// The line at a position of an order, without any units.
+    pub(crate) fn of(line: u32, sold: &OrderLine) -> Self {
+        let (item, is_untracked, skips_shipment) =
+            (sold.item, sold.is_untracked, !sold.needs_shipment());
+        Self { line, item, allocated: 0, waiting: 0, is_untracked, skips_shipment }
+    }
+
+    /// Its share of [`Item::allocated`](super::Item::allocated).
+    pub(crate) fn counted(&self) -> u64 {
+        if self.is_untracked { 0 } else { self.allocated }
+    }
+
     /// Whether it has units.
     pub(crate) fn is_open(&self) -> bool {
         self.allocated > 0 || self.waiting > 0
@@ -49,6 +68,9 @@ pub struct Shipment {
     pub index: LogIndex,
     /// Log time of the shipment.
     pub at_ms: LogTimeMs,
+    /// Log index and log time at which it was taken back. It does not count from then on.
+    #[serde(with = "Since::<14>")]
+    pub taken_back: Option<(LogIndex, LogTimeMs)>,
 }
 
 /// How far an order is on its way.
@@ -92,4 +114,6 @@ pub struct LineProgress {
     pub shipped: u64,
     /// Units that the customer has returned.
     pub returned: u64,
+    /// Units that were cancelled by themselves, not with the whole order.
+    pub cancelled: u64,
 }

@@ -60,6 +60,9 @@ impl FullOrder {
             let changed = Arc::make_mut(&mut amendment);
             changed.returns.retain(|one| one.index <= index);
             changed.shipments.retain(|one| one.index <= index);
+            for one in &mut changed.shipments {
+                one.taken_back.take_if(|(at, _)| *at > index);
+            }
             changed.index = changed.index.min(index);
             amendment
         });
@@ -136,13 +139,23 @@ impl FullOrder {
         if progress.iter().any(|line| line.waiting > 0) {
             return Some(Fulfillment::Waiting);
         }
-        let shipped = progress.iter().map(|line| line.shipped).chain(std::iter::repeat(0));
-        let mut lines = self.order.lines.iter().zip(shipped);
-        self.order.commits.then(|| {
-            match lines.all(|(line, shipped)| line.is_untracked || shipped == line.quantity) {
-                true => Fulfillment::Shipped,
-                false => Fulfillment::Ready,
-            }
+        if self.units_to_ship(progress).any(|units| units > 0) {
+            return Some(Fulfillment::Ready);
+        }
+        let mut lines = self.order.lines.iter().zip(progress);
+        let has_units =
+            progress.is_empty() || lines.any(|(line, progress)| progress.cancelled < line.quantity);
+        (self.order.commits && has_units).then_some(Fulfillment::Shipped)
+    }
+
+    /// The units of each line that still need a shipment.
+    pub fn units_to_ship(&self, progress: &[LineProgress]) -> impl Iterator<Item = u64> {
+        let ships = self.order.commits && self.cancellation.is_none();
+        let done = progress.iter().map(|line| line.shipped.saturating_add(line.cancelled));
+        let lines = self.order.lines.iter().zip(done.chain(std::iter::repeat(0)));
+        lines.map(move |(line, done)| match ships && line.needs_shipment() {
+            true => line.quantity.saturating_sub(done),
+            false => 0,
         })
     }
 

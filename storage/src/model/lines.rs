@@ -1,6 +1,6 @@
 //! The lines of orders and reservations.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
@@ -25,12 +25,20 @@ pub struct OrderLine {
     /// Whether it has taken no units from the stock.
     #[serde(with = "Since::<8>")]
     pub is_untracked: bool,
+    /// Whether its units need a shipment. `None` if that is the same as being tracked.
+    #[serde(with = "Since::<14>")]
+    pub requires_shipping: Option<bool>,
 }
 
 impl OrderLine {
     /// The SKU at the time of the sale.
     pub fn sku(&self) -> Option<&str> {
         self.sku.as_ref().map(|sku| &*sku.0)
+    }
+
+    /// Whether its units need a shipment, in an order that commits them.
+    pub(crate) fn needs_shipment(&self) -> bool {
+        self.requires_shipping.unwrap_or(!self.is_untracked)
     }
 }
 
@@ -52,4 +60,23 @@ pub(crate) fn title_bytes(lines: &[OrderLine]) -> usize {
 /// The bytes of title and SKU of a line.
 pub(crate) fn text_bytes(line: &OrderLine) -> usize {
     line.title.len() + line.sku().map_or(0, str::len)
+}
+
+/// The units of each item that these lines take from the stock.
+pub(crate) fn tracked_units(lines: &[OrderLine]) -> BTreeMap<ItemId, u64> {
+    let mut units: BTreeMap<ItemId, u64> = BTreeMap::new();
+    for line in lines.iter().filter(|line| !line.is_untracked) {
+        let sum = units.entry(line.item).or_default();
+        *sum = sum.saturating_add(line.quantity);
+    }
+    units
+}
+
+/// The units of an item in these lines, tracked or not.
+pub(crate) fn units_of(lines: &[OrderLine], item: ItemId) -> u64 {
+    lines
+        .iter()
+        .filter(|line| line.item == item)
+        .map(|line| line.quantity)
+        .fold(0, u64::saturating_add)
 }

@@ -14,6 +14,7 @@ mod full_order;
 mod idempotency;
 mod ids;
 mod imported;
+mod line_accounts;
 mod lines;
 mod metadata;
 mod money;

@@ -25,6 +25,18 @@ impl Money {
         Self { cents, tax_cents: self.tax_cents.saturating_sub(other.tax_cents) }
     }
 
+    /// Amount and tax × `part` / `whole`, rounded down.
+    pub(super) fn part(self, part: u128, whole: u128) -> Self {
+        let [cents, tax_cents] =
+            [self.cents, self.tax_cents].map(|cents| proportion(cents, part, whole));
+        Self { cents, tax_cents }
+    }
+
+    /// The lower amount with the lower tax.
+    pub(super) fn at_most(self, limit: Self) -> Self {
+        Self { cents: self.cents.min(limit.cents), tax_cents: self.tax_cents.min(limit.tax_cents) }
+    }
+
     /// The tax in a part of the amount, in proportion.
     pub(crate) fn tax_in(self, cents: u64) -> u64 {
         proportion(self.tax_cents, cents.into(), self.cents.into())

@@ -76,6 +76,9 @@ pub struct Order {
     /// Its own dates, if it is from the time before the store.
     #[serde(with = "Since::<9>")]
     pub imported: Option<Box<Imported>>,
+    /// Whether it had happened before the store heard of it.
+    #[serde(with = "Since::<14>")]
+    pub is_recorded: bool,
 }
 
 impl Order {

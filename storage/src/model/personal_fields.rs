@@ -12,7 +12,7 @@ use crate::disk::Since;
 pub struct PersonalFields {
     /// The customer.
     pub customer: bool,
-    /// The client's own reference, also those of shipments.
+    /// The client's own reference, also those of shipments and refunds.
     pub reference: bool,
     /// The shop's own strings.
     pub metadata: bool,

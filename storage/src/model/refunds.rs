@@ -102,7 +102,16 @@ impl Sale {
 
     /// Whether the units of a line leave the shelf by shipments.
     pub(crate) fn ships(&self, position: usize) -> bool {
-        self.order.as_ref().is_some_and(|order| order.commits) && self.is_tracked(position)
+        self.order
+            .as_ref()
+            .is_some_and(|order| order.commits && order.lines[position].needs_shipment())
+    }
+
+    /// Whether a cancellation undoes a line although the customer keeps shipped units. It does not
+    /// undo a download or postage.
+    pub(crate) fn is_cancellable(&self, position: usize) -> bool {
+        let commits = self.order.as_ref().is_some_and(|order| order.commits);
+        self.ships(position) || commits && self.is_tracked(position)
     }
 
     pub(crate) fn progress(&self, amendment: &Amendment) -> Vec<LineProgress> {
@@ -112,14 +121,18 @@ impl Sale {
     /// The units of a line that a cancellation gives back to the stock.
     pub(crate) fn cancelled_units(&self, position: usize, progress: &LineProgress) -> u64 {
         let kept = if self.ships(position) { progress.shipped } else { progress.returned };
-        self.sold.lines[position].quantity.saturating_sub(kept)
+        self.sold.lines[position].quantity.saturating_sub(kept).saturating_sub(progress.cancelled)
     }
 
-    /// The units of each line that were returned, or were never shipped because of a cancellation.
+    /// The units of each line that were returned or cancelled.
     pub(crate) fn undone(&self, progress: &[LineProgress], is_cancelled: bool) -> Vec<u64> {
-        let units = |(at, line): (usize, &LineProgress)| match is_cancelled && self.ships(at) {
-            true => line.returned.saturating_add(self.cancelled_units(at, line)),
-            false => line.returned,
+        let units = |(at, line): (usize, &LineProgress)| {
+            let rest = if is_cancelled && self.is_cancellable(at) {
+                self.cancelled_units(at, line)
+            } else {
+                0
+            };
+            line.returned.saturating_add(line.cancelled).saturating_add(rest)
         };
         progress.iter().enumerate().map(units).collect()
     }
@@ -135,14 +148,15 @@ impl Sale {
             self.sold.lines.iter().zip(self.progress(amendment)).enumerate()
         {
             let cancelled = if is_cancelled { self.cancelled_units(at, &progress) } else { 0 };
-            let units = line.quantity.saturating_sub(progress.returned).saturating_sub(cancelled);
+            let undone = [progress.returned, progress.cancelled, cancelled];
+            let units = undone.into_iter().fold(line.quantity, u64::saturating_sub);
             let sum = kept.entry(line.item).or_default();
             *sum = sum.saturating_add(units);
         }
         kept
     }
 
-    fn paid(&self) -> Money {
+    pub(super) fn paid(&self) -> Money {
         let untaxed = Money { cents: self.sold.paid_cents, tax_cents: 0 };
         self.order.as_ref().map_or(untaxed, |order| order.paid())
     }
@@ -166,6 +180,29 @@ impl Sale {
     /// The refund for the units by which `after` exceeds `before`.
     pub(crate) fn share_between(&self, before: &[u64], after: &[u64]) -> Money {
         self.share(after).minus(self.share(before))
+    }
+
+    /// What the customer has paid for each line, and then for the shipping.
+    pub(super) fn values(&self) -> Vec<Money> {
+        let lines = &self.sold.lines;
+        let goods = self.share(&lines.iter().map(|line| line.quantity).collect::<Vec<_>>());
+        let charged = self.order.as_ref().and_then(|order| order.charged.as_deref());
+        let own_tax = |at: usize| {
+            let tax_cents =
+                charged.and_then(|charged| charged.lines.get(at)?.tax_cents).unwrap_or(0);
+            let is_added = charged.is_some_and(|charged| !charged.order.tax_included);
+            Money { cents: if is_added { tax_cents } else { 0 }, tax_cents }
+        };
+        let shared = (0..lines.len()).map(own_tax).fold(goods, Money::minus);
+        let all: u128 = lines.iter().map(|line| u128::from(line.total_cents)).sum();
+        let (mut values, mut before) = (Vec::with_capacity(lines.len() + 1), 0);
+        for (at, line) in lines.iter().enumerate() {
+            let after = before + u128::from(line.total_cents);
+            values.push(shared.part(after, all).minus(shared.part(before, all)).plus(own_tax(at)));
+            before = after;
+        }
+        values.push(self.paid().minus(goods));
+        values
     }
 
     /// The refund for these units of each line in total.

@@ -337,12 +337,66 @@ pub enum Rejection {
         #[serde(with = "Added::<11>")]
         limit: u64,
     },
+    /// More units are cancelled than an order line has left.
+    #[error("the order has {left} units of item {item} left to cancel, not {requested}")]
+    LineNotCancellable {
+        /// Position of the line in the request, from 0.
+        #[serde(with = "Added::<14>")]
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+        /// Requested units.
+        requested: u64,
+        /// Units that can be cancelled.
+        left: u64,
+    },
+    /// A refund names more units than were sold.
+    #[error("the order has {left} units of item {item} to refund, not {requested}")]
+    LineNotRefundable {
+        /// Position of the line in the request, from 0.
+        #[serde(with = "Added::<14>")]
+        line: u32,
+        /// The item's number.
+        item: ItemId,
+        /// Requested units.
+        requested: u64,
+        /// Units that a refund can name.
+        left: u64,
+    },
+    /// An order has the reference that was to be unique.
+    #[error("order {order} has this reference")]
+    ReferenceTaken {
+        /// That order's number.
+        #[serde(with = "Added::<14>")]
+        order: OrderId,
+    },
+    /// An expired reservation cannot be sold any more.
+    #[error("reservation {reservation} has expired and cannot be sold: {}", describe_lines(.lines))]
+    RefundRequired {
+        /// The reservation's number.
+        #[serde(with = "Added::<14>")]
+        reservation: ReservationId,
+        /// Its lines that a new order could not have.
+        lines: Vec<RefusedLine>,
+    },
+    /// An atomic batch has a recorded sale or a unique reference.
+    #[error("a sale that has happened or has a unique reference cannot be in an atomic batch")]
+    NotAtomic(#[serde(with = "Added::<14>")] ()),
 }
 
 impl Rejection {
     /// Whether the record of a key decides it, so that each attempt with this key gets it.
     pub fn is_recorded(&self) -> bool {
         !matches!(self, Self::Maintenance | Self::KeyForgotten { .. })
+    }
+
+    /// The order that has booked the same sale before. The reply shows it.
+    pub fn earlier_order(&self) -> Option<OrderId> {
+        match self {
+            Self::WrongState(WrongState::ReservationEnded { status, .. }) => status.order(),
+            Self::ReferenceTaken { order } => Some(*order),
+            _ => None,
+        }
     }
 }
 
@@ -525,6 +579,27 @@ pub enum WrongState {
         /// The order's number.
         #[serde(with = "Added::<8>")]
         order: OrderId,
+    },
+    /// All that a refund names was paid back before.
+    #[error("order {order} has nothing left to refund of what the request names")]
+    NothingToRefund {
+        /// The order's number.
+        #[serde(with = "Added::<14>")]
+        order: OrderId,
+    },
+    /// The order has no such shipment, or it was taken back before.
+    #[error("the order has no shipment with the index {shipment}, or it was taken back already")]
+    UnknownShipment {
+        /// The requested log index.
+        #[serde(with = "Added::<14>")]
+        shipment: LogIndex,
+    },
+    /// Units of a shipment cannot go back to their order.
+    #[error("item {item} was deleted since the shipment, or no longer counts its units as sold")]
+    ShipmentGone {
+        /// The item's number.
+        #[serde(with = "Added::<14>")]
+        item: ItemId,
     },
 }
 

@@ -1,11 +1,11 @@
 //! Reservations: stock that is held for a customer until it is sold or released, or the reservation
 //! expires.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Currency, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, ReservationId};
+use super::{Currency, ItemId, LogIndex, LogTimeMs, Metadata, OrderId, OrderLine, ReservationId};
 use crate::disk::Since;
 
 /// Units of items, held at the titles and prices of the time of the reservation.
@@ -40,12 +40,53 @@ pub struct Reservation {
     /// Log index of the last change that did not end it.
     #[serde(with = "Since::<4>")]
     pub changed: Option<LogIndex>,
+    /// The items of which it holds units that are not on the shelf, sorted. Empty after its end.
+    #[serde(with = "Since::<14>")]
+    pub missing: Vec<MissingUnits>,
+}
+
+/// The units of an item that a reservation waits for.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MissingUnits {
+    /// The item's number.
+    pub item: ItemId,
+    /// Units that are not on the shelf.
+    pub waiting: u64,
+    /// Those of them that it once had there. The others were reserved as back-orders.
+    pub lost: u64,
 }
 
 impl Reservation {
     /// The log index of the last change.
     pub fn version(&self) -> LogIndex {
         self.changed.max(self.ended.map(|(index, _)| index)).unwrap_or(self.index)
+    }
+
+    /// The units of an item that it waits for.
+    pub(crate) fn missing_of(&self, item: ItemId) -> MissingUnits {
+        let found = self.missing.binary_search_by_key(&item, |one| one.item);
+        found.map_or(MissingUnits { item, waiting: 0, lost: 0 }, |at| self.missing[at])
+    }
+
+    /// The missing units of each line; the last lines of an item have them. Empty without any.
+    pub fn missing_by_line(&self) -> Vec<MissingUnits> {
+        if self.missing.is_empty() {
+            return Vec::new();
+        }
+        let mut left = BTreeMap::new();
+        let mut lines = vec![MissingUnits::default(); self.lines.len()];
+        for (&OrderLine { item, quantity, .. }, own) in self.lines.iter().zip(&mut lines).rev() {
+            let left = left.entry(item).or_insert_with(|| self.missing_of(item));
+            *own = MissingUnits {
+                item,
+                waiting: left.waiting.min(quantity),
+                lost: left.lost.min(quantity),
+            };
+            left.waiting -= own.waiting;
+            left.lost -= own.lost;
+        }
+        lines
     }
 }
 

@@ -33,6 +33,9 @@ pub struct UsedFields {
     /// [`Order::imported`].
     #[serde(with = "Since::<9>")]
     pub imported: bool,
+    /// [`RefundSubject::cancelled`](super::RefundSubject::cancelled).
+    #[serde(with = "Since::<14>")]
+    pub cancelled_units: bool,
 }
 
 impl UsedFields {
@@ -54,6 +57,8 @@ impl UsedFields {
         self.metadata |= amendment.metadata.as_ref().is_some_and(|metadata| !metadata.is_empty());
         self.label |= amendment.label.is_some();
         self.returns |= !amendment.returns.is_empty();
+        self.cancelled_units |=
+            amendment.returns.iter().any(|one| !one.subject.cancelled.is_empty());
     }
 
     /// Whether these can be the fields of a state whose orders and amendments have the `current`

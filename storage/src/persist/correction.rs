@@ -255,6 +255,7 @@ impl Dated for Amendment {
         }
         for one in &mut self.shipments {
             one.at_ms = times.event(one.at_ms);
+            one.taken_back = one.taken_back.map(|(index, at_ms)| (index, times.event(at_ms)));
         }
     }
 }

@@ -24,10 +24,11 @@ use self::{
 };
 use crate::{
     Result,
-    disk::level::PACED_EXPIRY,
+    disk::level::{PACED_EXPIRY, WAITING_HOLDS},
     model::{
-        Cancellation, Change, ChangeAction, Charged, Hashed, ItemId, LogIndex, Order, OrderId,
-        OrderLine, RecordKind, RefundRow, ReservationId, ReservationStatus, StateHash, record_hash,
+        Cancellation, Change, ChangeAction, Charged, Hashed, ItemId, LogIndex, MissingUnits, Order,
+        OrderId, OrderLine, RecordKind, RefundRow, ReservationId, ReservationStatus, StateHash,
+        record_hash, units_of,
     },
     packed::{CHUNK_ROWS, Sequence, SharedChunk},
     query::View,
@@ -226,6 +227,12 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
         for line in row.lines.iter().filter(|line| holds && !line.is_untracked) {
             *held.entry(line.item).or_default() += u128::from(line.quantity);
         }
+        let is_held = |one: &MissingUnits| {
+            holds && (one.lost.max(1)..=units_of(&row.lines, one.item)).contains(&one.waiting)
+        };
+        findings.expect(row.missing.iter().all(is_held), || {
+            format!("reservation {id} does not hold the units that it waits for: {:?}", row.missing)
+        });
         let order = derived.sold_as.get(id).filter(|order| order.lines == row.lines);
         findings.expect(order.map(|order| order.id) == row.status.order(), || {
             format!("reservation {id} is {:?}, but the order from it is {order:?}", row.status)
@@ -241,6 +248,11 @@ fn check_reservations(view: &View, derived: &mut Derived) -> Check {
         let held = held.remove(id).unwrap_or(0);
         findings.expect(held == u128::from(item.reserved), || {
             format!("item {id} has {} reserved units, its reservations hold {held}", item.reserved)
+        });
+        let (lacking, waiting) =
+            (item.reserved.saturating_sub(item.stock), state.holds.waiting_units(*id));
+        findings.expect(lacking == waiting || state.level() < WAITING_HOLDS, || {
+            format!("item {id} lacks {lacking} reserved units, its reservations wait for {waiting}")
         });
     }
     for item in held.keys() {
@@ -321,6 +333,7 @@ mod tests {
             unit_price_cents: u64::MAX,
             is_untracked: false,
             sku: None,
+            requires_shipping: None,
         };
         let mut state = State::default();
         let order = Arc::new(Order {
@@ -338,6 +351,7 @@ mod tests {
             metadata: Metadata::default(),
             backordered: None,
             commits: false,
+            is_recorded: false,
         });
         state.orders.push(order, 0);
         let history = Arc::new(History::new(Arc::new(MemoryEngine::new())));

@@ -1,13 +1,13 @@
-//! The movements of an item's stock: ledger rows and sales in one list.
+//! The movements of the stock: ledger rows and sales in one list.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
-use super::View;
+use super::{View, rows::Rows};
 use crate::{
     Result,
     model::{
         ItemId, LedgerRow, LogIndex, LogTimeMs, Order, OrderId, ReservationId, StockReason,
-        item_key,
+        item_key, tracked_units,
     },
     packed::{ChunkBudget, Criteria, HistoryScan, Indexed, ScanOrder, SharedChunk, Step},
 };
@@ -54,9 +54,9 @@ impl MovementReason {
 /// when rows are added, because rows are numbered in log order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LedgerCursor {
-    /// The next page starts below this row of the orders.
+    /// The next page starts below this row of the orders, or with it if the oldest come first.
     pub orders: u64,
-    /// The next page starts below this row of the ledger.
+    /// The same for the ledger.
     pub ledger: u64,
 }
 
@@ -68,6 +68,9 @@ pub struct LedgerPage {
     /// The start of the next page; `None` on the last one.
     pub next: Option<LedgerCursor>,
 }
+
+/// Movements, each with its item.
+type Movements = Vec<(ItemId, Movement)>;
 
 impl View {
     /// The movements of an item's stock before a cursor, newest first. Deleted items have them as
@@ -119,13 +122,54 @@ impl View {
                 break true;
             }
             let movement = match sale_is_newer {
-                true => sales.row.take().and_then(|(_, order)| sale_of(&order, item)),
+                true => sales
+                    .row
+                    .take()
+                    .and_then(|(_, order)| Some(sale_of(&order, sold_units(&order, item)?))),
                 false => changes.row.take().map(|(_, row)| change_of(&row)),
             };
             rows.extend(movement);
         };
         let next = LedgerCursor { orders: sales.boundary(), ledger: changes.boundary() };
         Ok(LedgerPage { rows, next: more.then_some(next) })
+    }
+
+    /// The movements of all items in a period, oldest first, from a cursor on, and the next cursor.
+    /// Returns about `limit` of them, and reads at most as many orders. May wait for the disk.
+    pub fn movements(
+        &self,
+        period_ms: Range<LogTimeMs>,
+        from: Option<LedgerCursor>,
+        limit: usize,
+    ) -> Result<(Movements, Option<LedgerCursor>)> {
+        let LedgerCursor { orders, ledger } = from.unwrap_or(LedgerCursor { orders: 0, ledger: 0 });
+        let mut sales = Rows::new(self, self.state.orders.sales(), Self::order_chunk, orders);
+        let mut changes = Rows::new(
+            self,
+            self.state.catalog.ledger(),
+            |view, chunk| view.history.ledger_chunk(chunk),
+            ledger,
+        );
+        sales.skip(|order| order.placed_ms < period_ms.start)?;
+        changes.skip(|row| row.at_ms < period_ms.start)?;
+        let (mut rows, last_sale) = (Vec::new(), sales.next.saturating_add(limit as u64));
+        while rows.len() < limit && sales.next < last_sale {
+            let sale = sales.peek()?.filter(|order| order.placed_ms < period_ms.end);
+            let change = changes.peek()?.filter(|row| row.at_ms < period_ms.end);
+            if let Some(row) =
+                change.filter(|row| sale.as_ref().is_none_or(|sale| row.index <= sale.index))
+            {
+                rows.push((row.item, change_of(&row)));
+                changes.next += 1;
+            } else if let Some(order) = sale {
+                let sold = tracked_units(&order.lines).into_iter();
+                rows.extend(sold.map(|(item, units)| (item, sale_of(&order, units))));
+                sales.next += 1;
+            } else {
+                return Ok((rows, None));
+            }
+        }
+        Ok((rows, Some(LedgerCursor { orders: sales.next, ledger: changes.next })))
     }
 }
 
@@ -165,16 +209,16 @@ fn sold_units(order: &Order, item: ItemId) -> Option<u64> {
 }
 
 /// The sale of an item by an order.
-fn sale_of(order: &Order, item: ItemId) -> Option<Movement> {
-    Some(Movement {
-        delta: i64::try_from(sold_units(order, item)?).map_or(i64::MIN, |units| -units),
+fn sale_of(order: &Order, units: u64) -> Movement {
+    Movement {
+        delta: i64::try_from(units).map_or(i64::MIN, |units| -units),
         reason: MovementReason::Sold,
         reference: order.reference.clone(),
         order: Some(order.id),
         reservation: order.reservation,
         index: order.index,
         at_ms: order.placed_ms,
-    })
+    }
 }
 
 fn change_of(row: &LedgerRow) -> Movement {

@@ -7,12 +7,14 @@ mod ledger;
 mod order_listing;
 mod orders;
 mod past_orders;
+mod reservations;
+mod rows;
 pub mod search;
 
 use std::sync::Arc;
 
 pub(crate) use self::orders::*;
-pub use self::{ledger::*, order_listing::*, past_orders::*};
+pub use self::{ledger::*, order_listing::*, past_orders::*, reservations::*};
 use crate::{
     Result,
     disk::Key,
@@ -24,9 +26,6 @@ use crate::{
     state::State,
 };
 pub use crate::{model::UsedItemFields, state::OrderLocation};
-
-/// Reservations that one page may check.
-const RESERVATIONS_SCANNED_MAX: usize = 10_000;
 
 /// A state at one log index with its history. The state machine publishes views.
 #[derive(Debug, Clone)]
@@ -109,34 +108,6 @@ impl View {
     /// A reservation, unless it was pruned after its end.
     pub fn reservation(&self, id: ReservationId) -> Option<&Arc<Reservation>> {
         self.state.holds.all().get(&id)
-    }
-
-    /// Reservations with numbers above `after`, sorted by number: those with this status and this
-    /// customer, or all.
-    ///
-    /// Checks a limited number of reservations. A page that reaches the limit ends early and still
-    /// has the start of the next one.
-    pub fn reservations(
-        &self,
-        status: Option<&str>,
-        customer: Option<&str>,
-        after: Option<ReservationId>,
-        limit: usize,
-    ) -> Page<Reservation> {
-        let from = after.unwrap_or(0).saturating_add(1);
-        let mut rows: Vec<Arc<Reservation>> = Vec::new();
-        for (scanned, (id, reservation)) in self.state.holds.all().range(from..).enumerate() {
-            if rows.len() == limit || scanned == RESERVATIONS_SCANNED_MAX {
-                // All reservations before this one were checked.
-                return Page { rows, next_after: Some(id - 1) };
-            }
-            if status.is_none_or(|name| reservation.status.as_str() == name)
-                && customer.is_none_or(|name| reservation.customer.as_deref() == Some(name))
-            {
-                rows.push(reservation.clone());
-            }
-        }
-        Page { rows, next_after: None }
     }
 
     /// The retained prices of an item.

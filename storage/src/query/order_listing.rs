@@ -6,7 +6,7 @@ use super::{AmendmentReader, Page, View, search::fold};
 use crate::{
     Result,
     model::{
-        Amendment, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
+        Amendment, Command, Fulfillment, FullOrder, ItemId, LogTimeMs, Order, OrderId, OrderStatus,
         customer_key, item_key, label_key, reference_key,
     },
     packed::{CHUNK_ROWS, ChunkBudget, Criteria, HistoryScan, ScanOrder, Step, Summary},
@@ -123,6 +123,23 @@ impl View {
             row.cancellation = cancellation;
         }
         Ok(page)
+    }
+
+    /// Searches all orders for the [unique reference](Command::unique_reference) of a command, and
+    /// adds the result to it. May wait for the disk.
+    pub fn search_reference(&self, command: &mut Command) -> Result<()> {
+        let Some((reference, _)) = command.unique_reference() else { return Ok(()) };
+        let listing =
+            OrderFilter { reference: Some(reference.to_owned()), ..OrderFilter::default() }.into();
+        let mut page = self.scan_orders(&listing, None, 1)?;
+        while page.rows.is_empty() && page.next_after.is_some() {
+            page = self.scan_orders(&listing, page.next_after, 1)?;
+        }
+        if let Some(search) = command.reference_search() {
+            (search.rows, search.found) =
+                (self.state.order_count(), page.rows.first().map(|row| row.order.id));
+        }
+        Ok(())
     }
 
     /// Like [`list_orders`](Self::list_orders), without the cancellations.

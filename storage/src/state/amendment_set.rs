@@ -93,7 +93,7 @@ impl AmendmentSet {
             })
         };
         update(&mut self.waiting, order, items(|line| line.waiting));
-        update(&mut self.allocated, order, items(|line| line.allocated));
+        update(&mut self.allocated, order, items(OpenLine::counted));
     }
 
     /// Whether the indexes match the amendments.

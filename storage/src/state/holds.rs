@@ -3,9 +3,29 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Effects, Findings, State, Table};
-use crate::model::{ItemId, LogIndex, LogTimeMs, Reservation, ReservationId};
+use crate::model::{ChangeKind, Event, ItemId, LogIndex, LogTimeMs, Reservation, ReservationId};
 
-/// Reservations are numbered in log order, and each one is in one of the two derived lists.
+/// The newest reservations are searched one by one. Under load most of them end before they would
+/// enter the list by item, which saves each checkout six changes of a tree.
+const UNLISTED: u64 = 128;
+
+type ByItem = imbl::OrdSet<(ItemId, ReservationId)>;
+
+fn of_item(index: &ByItem, item: ItemId) -> impl DoubleEndedIterator<Item = ReservationId> {
+    index.range((item, 0)..=(item, ReservationId::MAX)).map(|(_, id)| *id)
+}
+
+/// The entries of a reservation in [`Holds::holding`].
+fn holding(row: &Reservation) -> impl Iterator<Item = (ItemId, ReservationId)> {
+    let lines = if row.ended.is_none() { &row.lines[..] } else { &[] };
+    let missing = row.missing_by_line().into_iter().map(|missing| missing.waiting);
+    let lines = lines.iter().zip(missing.chain(std::iter::repeat(0)));
+    lines
+        .filter(|(line, waiting)| !line.is_untracked && line.quantity > *waiting)
+        .map(|(line, _)| (line.item, row.id))
+}
+
+/// Reservations are numbered in log order, and each one is in `expiries` or in `ended`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Holds {
     all: Table<Reservation>,
@@ -15,6 +35,13 @@ pub(crate) struct Holds {
     expiries: imbl::OrdSet<(LogTimeMs, ReservationId)>,
     /// Derived: the ended reservations, by the log index of their end.
     ended: imbl::OrdSet<(LogIndex, ReservationId)>,
+    /// Derived: the reservations that wait for units of each item, and the sum of these units.
+    waiting: ByItem,
+    waiting_units: imbl::OrdMap<ItemId, u64>,
+    /// Derived: those with units of each item on the shelf, except for the [`UNLISTED`] newest.
+    holding: ByItem,
+    /// The items whose reserved units the current entry has yet to share again.
+    unshared: Vec<ItemId>,
 }
 
 impl State {
@@ -31,6 +58,14 @@ impl State {
     /// The log time at which the next reservation expires.
     pub fn next_expiry_ms(&self) -> Option<LogTimeMs> {
         self.holds.expiries.get_min().map(|(expires_ms, _)| *expires_ms)
+    }
+
+    /// Stores a reservation that the current entry has made or changed.
+    pub(crate) fn put_reservation(&mut self, row: Reservation, event: Event) -> Arc<Reservation> {
+        self.push_change(ChangeKind::Reservation, row.id, event);
+        let row = Arc::new(row);
+        self.holds.put(&row);
+        row
     }
 }
 
@@ -53,15 +88,58 @@ impl Holds {
         held.flat_map(|reservation| reservation.lines.iter().map(|line| line.item))
     }
 
+    /// The units of an item that reservations wait for.
+    pub(crate) fn waiting_units(&self, item: ItemId) -> u64 {
+        self.waiting_units.get(&item).copied().unwrap_or(0)
+    }
+
+    /// The reservations that wait for units of an item, oldest first.
+    pub(crate) fn waiting_for(&self, item: ItemId) -> impl Iterator<Item = &Arc<Reservation>> {
+        of_item(&self.waiting, item).filter_map(|id| self.all.get(&id))
+    }
+
+    /// The reservations that have units of an item on the shelf, newest first.
+    pub(crate) fn newest_holding(&self, item: ItemId) -> impl Iterator<Item = &Arc<Reservation>> {
+        let has_units = move |row: &&Arc<Reservation>| {
+            row.ended.is_none()
+                && row.lines.iter().any(|line| line.item == item)
+                && holding(row).any(|(held, _)| held == item)
+        };
+        let newest = self.all.range(self.listed_up_to() + 1..).rev().map(|(_, row)| row);
+        let listed = of_item(&self.holding, item).rev().filter_map(|id| self.all.get(&id));
+        newest.filter(has_units).chain(listed)
+    }
+
+    fn listed_up_to(&self) -> ReservationId {
+        self.count.saturating_sub(UNLISTED)
+    }
+
+    /// Records that an item may have more or fewer units on the shelf for its reservations.
+    pub(crate) fn mark_unshared(&mut self, item: ItemId) {
+        self.unshared.push(item);
+    }
+
+    /// The marked items; `None` without any.
+    #[inline]
+    pub(crate) fn take_unshared(&mut self) -> Option<BTreeSet<ItemId>> {
+        (!self.unshared.is_empty()).then(|| self.unshared.drain(..).collect())
+    }
+
     /// Gives the next number.
     pub(crate) fn take_id(&mut self) -> ReservationId {
         self.count += 1;
+        if let Some(row) = self.all.get(&self.listed_up_to()).filter(|row| row.ended.is_none()) {
+            self.holding.extend(holding(row));
+        }
         self.count
     }
 
     /// Gives no number up to this one any more.
     pub(crate) fn skip_ids_up_to(&mut self, id: ReservationId) {
+        let before = self.listed_up_to();
         self.count = self.count.max(id);
+        let aged = self.all.range(before..=self.listed_up_to());
+        self.holding.extend(aged.flat_map(|(_, row)| holding(row)));
     }
 
     /// Stores a reservation, replacing the one with its number.
@@ -69,10 +147,22 @@ impl Holds {
         if let Some(before) = self.all.insert(row.id, Arc::clone(row)) {
             self.unlist(&before);
         }
+        self.list(row);
+    }
+
+    fn list(&mut self, row: &Reservation) {
         match row.ended {
             None => self.expiries.insert((row.expires_ms, row.id)),
             Some((index, _)) => self.ended.insert((index, row.id)),
         };
+        for one in &row.missing {
+            self.waiting.insert((one.item, row.id));
+            let sum = self.waiting_units.entry(one.item).or_default();
+            *sum = sum.wrapping_add(one.waiting);
+        }
+        if row.ended.is_none() && row.id <= self.listed_up_to() {
+            self.holding.extend(holding(row));
+        }
     }
 
     pub(crate) fn remove(&mut self, id: ReservationId) {
@@ -86,25 +176,36 @@ impl Holds {
             None => self.expiries.remove(&(row.expires_ms, row.id)),
             Some((index, _)) => self.ended.remove(&(index, row.id)),
         };
+        for one in &row.missing {
+            self.waiting.remove(&(one.item, row.id));
+            match self.waiting_units(one.item).wrapping_sub(one.waiting) {
+                0 => self.waiting_units.remove(&one.item),
+                left => self.waiting_units.insert(one.item, left),
+            };
+        }
+        if row.ended.is_none() && row.id <= self.listed_up_to() {
+            for entry in holding(row) {
+                self.holding.remove(&entry);
+            }
+        }
     }
 
     pub(super) fn take_dirty(&mut self, effects: &mut Effects) {
         effects.reservations.extend(self.all.take_dirty());
     }
 
-    /// Derives both lists a second time.
+    /// Derives the lists a second time.
     pub(crate) fn check_lists(&self, findings: &mut Findings) {
-        let (mut expiries, mut ended) = (BTreeSet::new(), BTreeSet::new());
-        for (id, row) in self.all.iter() {
-            match row.ended {
-                None => expiries.insert((row.expires_ms, *id)),
-                Some((index, _)) => ended.insert((index, *id)),
-            };
-        }
-        findings.expect(expiries.iter().eq(&self.expiries), || {
+        let mut derived = Self { count: self.count, ..Self::default() };
+        self.all.values().for_each(|row| derived.list(row));
+        let by_item = (&derived.waiting, &derived.waiting_units, &derived.holding);
+        findings.expect(by_item == (&self.waiting, &self.waiting_units, &self.holding), || {
+            "the lists of reservations by item do not match the reservations".to_owned()
+        });
+        findings.expect(derived.expiries.iter().eq(&self.expiries), || {
             "the list of expiry times does not match the reservations".to_owned()
         });
-        findings.expect(ended.iter().eq(&self.ended), || {
+        findings.expect(derived.ended.iter().eq(&self.ended), || {
             "the list of ended reservations does not match the reservations".to_owned()
         });
     }

@@ -9,7 +9,7 @@ use pygmy_storage::model::{
 use super::{Machine, batch_outcome, order, plain_order, put, reserve};
 
 fn line(unit_price_cents: Option<u64>, discount_cents: u64) -> LineCharge {
-    LineCharge { unit_price_cents, discount_cents, tax_cents: None }
+    LineCharge { unit_price_cents, discount_cents, tax_cents: None, total_cents: None }
 }
 
 /// Shipping of 490 cents, and 300 cents of tax that the prices include.
@@ -116,6 +116,9 @@ fn reservation_is_confirmed_for_given_amounts() {
             customer: None,
             names: Vec::new(),
             reference: None,
+            after_expiry: false,
+            metadata: Default::default(),
+            unique: None,
         })
     };
     let unknown = Rejection::NotReserved { item: 3, reservation: 1 };

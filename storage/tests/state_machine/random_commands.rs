@@ -11,9 +11,9 @@ use pygmy_storage::{
         ConfirmCharged, CreateItem, Currency, DeleteItem, ImportStock, Item, ItemFlags, KeyClaim,
         LineCharge, LineName, Metadata, MetadataPatch, Order, OrderChange, OrderCharge, Outcome,
         PatchItem, PersonalFields, PlaceOrder, PlaceOrders, Policy, Precondition, Proposal,
-        PutItem, PutItems, PutItemsRow, RefundAmounts, RegistryChange, Rejection, ReplaceLines,
-        ReservationChange, Reserve, ReturnUnits, Sold, StockChange, StockPolicy, StockReason,
-        TokenChange, TokenHash,
+        PutItem, PutItems, PutItemsRow, RecordedSale, RefundAmounts, RegistryChange, Rejection,
+        ReplaceLines, ReservationChange, Reserve, ReturnUnits, Sold, StockChange, StockPolicy,
+        StockReason, TokenChange, TokenHash,
     },
     persist::store,
     query::{OrderFilter, View, search::Listing},
@@ -47,7 +47,7 @@ enum Event {
 }
 
 /// Number of values for the kind of a command.
-pub(super) const KINDS: u8 = 46;
+pub(super) const KINDS: u8 = 54;
 
 /// The kind that sets a policy.
 pub(super) const SETS_POLICY: u8 = 19;
@@ -72,7 +72,8 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
     // A leader refuses these below their level.
     let is_latest = m.state().level() >= STOCK_AND_MONEY;
     let flag = |every: u64| (is_latest && other % every == 0).then_some(units > 2);
-    let flags = ItemFlags::new(flag(7), flag(9));
+    let mut flags = ItemFlags::new(flag(7), flag(9));
+    flags.requires_shipping = flag(3).map(|is_on| Some(!is_on).filter(|_| item < 5));
     let customer_limit = (is_latest && other % 3 == 1).then_some(other % 4 * 2);
     let row = |id, price_cents, stock| PutItemsRow {
         id,
@@ -200,6 +201,9 @@ pub(super) fn command(m: &Machine, step: Step) -> Command {
             customer: None,
             names: Vec::new(),
             reference: None,
+            after_expiry: false,
+            metadata: Default::default(),
+            unique: None,
         }),
         24 => Command::SetCurrency(match units % 4 {
             0 | 2 => Currency::parse("EUR"),
@@ -310,6 +314,37 @@ fn latest_command(m: &Machine, Step { kind, item, units, other, .. }: Step) -> C
                 ..plain_order(&[(item, units % 2 + 1)])
             });
         }
+        46 | 47 => {
+            let how = if kind == 46 { RecordedSale::Promised } else { RecordedSale::HandedOver };
+            return Command::PlaceOrder(PlaceOrder {
+                customer: (units > 2).then(|| some_customer(other)),
+                reference: Some(format!("sale {other}")),
+                recorded: Some(how),
+                unique: Some(Default::default()),
+                separate_lines: true,
+                ..plain_order(&[(item, units * 2), (item, 1)])
+            });
+        }
+        48 | 49 => {
+            let id = some_reservation(m, other);
+            return Command::ConfirmCharged(ConfirmCharged {
+                id,
+                after_expiry: true,
+                ..Default::default()
+            });
+        }
+        50 | 51 => OrderChange::CancelUnits { lines, refund, reason },
+        52 => OrderChange::Refund {
+            lines,
+            has_shipping: item > 3,
+            reference: reason.clone(),
+            refund,
+            reason,
+        },
+        53 => {
+            let last = m.state().amendment(order).and_then(|row| row.shipments.last());
+            OrderChange::Unship { shipment: last.map_or(0, |one| one.index) }
+        }
         34 if units > 3 => {
             let placed_ms = m.state().log_time_ms().saturating_sub(other);
             let mut order = super::past_orders::past(other % 7, placed_ms);
@@ -318,6 +353,7 @@ fn latest_command(m: &Machine, Step { kind, item, units, other, .. }: Step) -> C
                 (item..4).map(|units| super::past_orders::change(placed_ms, units - 1)).collect();
             return Command::ImportOrders(vec![order]);
         }
+        35 if item > 3 => OrderChange::RecordShipment { lines, reference: None },
         34 | 35 => OrderChange::Ship { lines, reference: Some("parcel".to_owned()) },
         36 => OrderChange::Cancel { refund, reason },
         37 | 38 => OrderChange::Return { lines, restock: item % 2 == 0, refund, reason },
@@ -336,6 +372,7 @@ fn charges(price_cents: u64, units: u64) -> Charges {
             unit_price_cents: Some(price_cents),
             discount_cents: units * 2,
             tax_cents: None,
+            total_cents: None,
         }],
         order: OrderCharge {
             discount_cents: price_cents,
@@ -451,7 +488,9 @@ proptest! {
             let proposal = propose(&plain, *step);
             let before = plain.view();
             let applied = plain.apply(&proposal);
-            assert_backorders_keep_limit(&before, &plain.view());
+            if !matches!(&proposal.command, Command::PlaceOrder(sale) if sale.recorded.is_some()) {
+                assert_backorders_keep_limit(&before, &plain.view());
+            }
             let expected = plain.state().maintenance()
                 || applied.outcome != Outcome::Rejected(Rejection::Maintenance);
             prop_assert!(expected, "refused for maintenance, which is off");

@@ -126,7 +126,12 @@ fn number_of_returns_is_limited() {
 #[test]
 fn refund_follows_the_paid_price() {
     let mut m = machine();
-    let reduced = LineCharge { unit_price_cents: Some(400), discount_cents: 200, tax_cents: None };
+    let reduced = LineCharge {
+        unit_price_cents: Some(400),
+        discount_cents: 200,
+        tax_cents: None,
+        total_cents: None,
+    };
     let order = OrderCharge { discount_cents: 100, shipping_cents: 490, ..OrderCharge::default() };
     let charges = Some(Charges { lines: vec![reduced], order });
     m.run(Command::PlaceOrder(PlaceOrder { charges, ..plain_order(&[(1, 3)]) }));

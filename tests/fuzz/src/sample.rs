@@ -68,8 +68,12 @@ impl Sample {
         run(Command::ConfirmReservation { id: 1 });
         run(Command::ReleaseReservation { id: 2 });
         run(Command::SetCurrency(Currency::parse("EUR")));
-        let amounts =
-            LineCharge { unit_price_cents: Some(900), discount_cents: 10, tax_cents: None };
+        let amounts = LineCharge {
+            unit_price_cents: Some(900),
+            discount_cents: 10,
+            tax_cents: None,
+            total_cents: None,
+        };
         let charges = Charges { lines: vec![amounts; 2], order: OrderCharge::default() };
         let metadata = [("gift", "yes")].into_iter().collect();
         run(Command::PlaceOrder(PlaceOrder { charges: Some(charges), metadata, ..order(1) }));

@@ -27,7 +27,7 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         }
         // Without the stock, because programs that are written after this example would undo sales.
         "put_item" => json!({ "title": "Raft in Rhymes", "topic": "Misc", "price_cents": 1250 }),
-        "patch_item" => json!({ "price_cents": 1495 }),
+        "patch_item" | "patch_item_of_sku" => json!({ "price_cents": 1495 }),
         "change_stock" | "change_stock_of_sku" => json!({ "delta": 20, "reason": "received" }),
         "import_items" if media_type == "text/csv" => {
             json!("id,title,topic,price_cents,stock\n1000,Raft in Rhymes,Misc,1250,40\n")
@@ -55,6 +55,8 @@ pub(super) fn body(operation_id: &str, media_type: &str) -> Option<Value> {
         "return_order" => json!({ "lines": [{ "item": 1, "quantity": 1 }], "restock": true }),
         "cancel_order" => json!({ "reason": "sent back" }),
         "ship_order" => json!({ "reference": "parcel-4711" }),
+        "unship_order" => json!({ "shipment": 40 }),
+        "refund_order" => json!({ "lines": [{ "line": 0, "quantity": 1 }], "refund_cents": 100 }),
         "erase_order" => json!({ "reference": true }),
         "put_stock_policy" => json!({ "commit_until_shipped": false }),
         "erase_customer" => json!({ "customer": "ada" }),

@@ -1,10 +1,11 @@
-//! `GET /v1/export`: all items, all orders or the journal at one log index, streamed.
+//! `GET /v1/export`: all items, all orders, the journal or the ledger at one log index, streamed.
 //!
 //! A running export holds one view. Each chunk is rendered after the client has taken the previous
 //! one.
 
 mod items;
 mod journal;
+mod ledger;
 mod orders;
 mod row_writer;
 
@@ -38,6 +39,7 @@ pub use self::items::write_items;
 use self::{
     items::Items,
     journal::Journal,
+    ledger::Ledger,
     orders::Orders,
     row_writer::{Format, RowWriter},
 };
@@ -64,9 +66,11 @@ fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
     }
     let zone = params.time_zone();
     let (from_ms, to_ms) = (params.time_in("from", &zone), params.time_in("to", &zone));
+    let period_ms = from_ms.unwrap_or(0)..to_ms.unwrap_or(LogTimeMs::MAX);
     match what {
+        "ledger" => Box::new(Ledger::new(period_ms, zone)),
         "orders" => Box::new(Orders::new(OrderFilter { from_ms, to_ms, ..OrderFilter::default() })),
-        _ => Box::new(Journal::new(from_ms.unwrap_or(0)..to_ms.unwrap_or(LogTimeMs::MAX), zone)),
+        _ => Box::new(Journal::new(period_ms, zone)),
     }
 }
 
@@ -76,7 +80,7 @@ fn source(what: &str, params: &mut Params) -> Box<dyn Source> {
     path = paths::EXPORT,
     operation_id = "export",
     tag = "files",
-    summary = "Exports all items, all orders or the journal at one index",
+    summary = "Exports all items, all orders, the journal or the ledger at one index",
     description = "Streamed. CSV has a header line, and for orders one line for each order line. \
         `total_cents` repeats the total of the order on each of its lines; `line_total_cents` and \
         `refunded_cents` can be added up. A truncated reply is incomplete. Exported items can be \
@@ -102,7 +106,7 @@ pub(super) async fn export(
         "ndjson" => Format::Ndjson,
         _ => Format::Csv,
     };
-    let what = params.choice("what", &["items", "orders", "journal"]);
+    let what = params.choice("what", &["items", "orders", "journal", "ledger"]);
     let source = source(what, &mut params);
     let decimal = DecimalMark::parse(params.choice("decimal", &DecimalMark::NAMES));
     let is_for_spreadsheet = params.choice("for", &["exchange", "spreadsheet"]) == "spreadsheet";

@@ -151,6 +151,7 @@ fn order_columns(used: UsedFields, has_cancellations: bool) -> Vec<&'static str>
     if has_cancellations {
         columns.extend(["cancel_tax_cents", "cancel_reason"]);
     }
+    columns.extend(used.cancelled_units.then_some("cancelled_units"));
     columns
 }
 
@@ -216,5 +217,6 @@ fn other_values(
         values.push(of_order(cents(order.cancel_tax_cents)));
         values.push(of_order(order.cancel_reason.clone().unwrap_or_default()));
     }
+    values.extend(used.cancelled_units.then(|| line.cancelled.unwrap_or(0).to_string()));
     values
 }

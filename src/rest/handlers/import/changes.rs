@@ -44,6 +44,12 @@ pub(super) fn differences(row: &PutItemsRow, item: &Item, stock: Option<u64>) ->
         of("title", &*item.title, (!row.absent.title).then_some(&row.title)),
         of("topic", &*item.topic, (!row.absent.topic).then_some(&row.topic)),
         of("stock", item.on_hand(), stock),
+        // Even a count of 0 settles unbooked units.
+        of(
+            "committed",
+            item.committed(),
+            stock.filter(|units| *units == 0).map(|_| item.committed() - item.unbooked),
+        ),
     ];
     let optional = OPTIONAL_COLUMNS.iter().map(|(name, old, new)| of(name, old(item), new(row)));
     required.into_iter().chain(optional).flatten().collect()

@@ -438,8 +438,8 @@ fn prediction<'a>(view: &'a View, row: &PutItemsRow, mode: ImportStock) -> Predi
             }
         };
     };
-    let stock = row.stock.filter(|stock| mode == ImportStock::Set && *stock != item.on_hand());
-    match stock {
+    let stock = row.stock.filter(|_| mode == ImportStock::Set);
+    match stock.filter(|stock| *stock != item.on_hand()) {
         // With back-orders, more units can be reserved than there are. Later levels take the count.
         Some(stock)
             if stock < item.reserved.min(item.stock) && view.state.level() < STOCK_AND_MONEY =>

@@ -4,9 +4,12 @@ use serde::{Deserialize, Serialize};
 
 #[cfg(doc)]
 use super::Command;
-use crate::model::{
-    ConfirmCharged, ItemId, LogIndex, MetadataPatch, OrderId, PlaceOrderLine, RefundAmounts,
-    ReservationId,
+use crate::{
+    disk::Added,
+    model::{
+        ConfirmCharged, ItemId, LogIndex, MetadataPatch, OrderId, PlaceOrderLine, RefundAmounts,
+        ReservationId,
+    },
 };
 
 /// See [`Command::ChangeOrder`].
@@ -57,6 +60,44 @@ pub enum OrderChange {
     /// Takes allocated units from the shelf.
     Ship {
         /// The lines, each with its units. Empty for all unshipped units.
+        lines: Vec<(LineName, u64)>,
+        /// The client's own reference.
+        reference: Option<String>,
+    },
+    /// Frees some unshipped units, and refunds them. The others stay in the order.
+    CancelUnits {
+        /// The lines, each with its units.
+        #[serde(with = "Added::<14>")]
+        lines: Vec<(LineName, u64)>,
+        /// The amounts that the shop gives.
+        refund: RefundAmounts,
+        /// The client's reason.
+        reason: Option<String>,
+    },
+    /// Pays back units or the shipping with their tax, and moves no goods.
+    Refund {
+        /// The lines, each with its units.
+        #[serde(with = "Added::<14>")]
+        lines: Vec<(LineName, u64)>,
+        /// Whether it pays back the shipping.
+        has_shipping: bool,
+        /// The client's own reference.
+        reference: Option<String>,
+        /// The amounts that the shop gives.
+        refund: RefundAmounts,
+        /// The client's reason.
+        reason: Option<String>,
+    },
+    /// Takes a shipment back: its units are on the shelf again, allocated to the order.
+    Unship {
+        /// The log index of the shipment.
+        #[serde(with = "Added::<14>")]
+        shipment: LogIndex,
+    },
+    /// Like [`Ship`](Self::Ship) for a parcel that has left, even with waiting units.
+    RecordShipment {
+        /// The lines, each with its units. Empty for all unshipped units.
+        #[serde(with = "Added::<14>")]
         lines: Vec<(LineName, u64)>,
         /// The client's own reference.
         reference: Option<String>,

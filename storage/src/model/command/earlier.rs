@@ -71,7 +71,11 @@ impl ChangeOrder {
             OrderChange::Patch { .. }
             | OrderChange::Cancel { .. }
             | OrderChange::Return { .. }
-            | OrderChange::Ship { .. } => return None,
+            | OrderChange::Ship { .. }
+            | OrderChange::CancelUnits { .. }
+            | OrderChange::Refund { .. }
+            | OrderChange::Unship { .. }
+            | OrderChange::RecordShipment { .. } => return None,
         })
     }
 }

@@ -47,7 +47,7 @@ pub struct PutItem {
     pub customer_limit: Option<u64>,
 }
 
-/// Switches of an item. `None` keeps the current one; a new item has both on.
+/// Switches of an item. `None` keeps the current one; a new item is active and tracked.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ItemFlags {
@@ -55,12 +55,15 @@ pub struct ItemFlags {
     pub is_active: Option<bool>,
     /// Whether orders take units from its stock.
     pub is_tracked: Option<bool>,
+    /// See [`Item::requires_shipping`]. `Some(None)` removes it.
+    #[serde(with = "Since::<14>")]
+    pub requires_shipping: Option<Option<bool>>,
 }
 
 impl ItemFlags {
     /// These switches.
     pub fn new(is_active: Option<bool>, is_tracked: Option<bool>) -> Self {
-        Self { is_active, is_tracked }
+        Self { is_active, is_tracked, requires_shipping: None }
     }
 }
 
@@ -289,6 +292,7 @@ impl NewAttributes<'_> {
         item.customer_limit = self.customer_limit.unwrap_or(item.customer_limit);
         item.is_inactive = self.flags.is_active.map_or(item.is_inactive, |is_on| !is_on);
         item.is_untracked = self.flags.is_tracked.map_or(item.is_untracked, |is_on| !is_on);
+        item.requires_shipping = self.flags.requires_shipping.unwrap_or(item.requires_shipping);
         item
     }
 }

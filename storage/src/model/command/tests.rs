@@ -177,7 +177,12 @@ fn commands_with_sku_have_golden_bytes() {
 #[test]
 fn commands_with_amounts_need_level_4() {
     let charges = Charges {
-        lines: vec![LineCharge { unit_price_cents: Some(5), discount_cents: 1, tax_cents: None }],
+        lines: vec![LineCharge {
+            unit_price_cents: Some(5),
+            discount_cents: 1,
+            tax_cents: None,
+            total_cents: None,
+        }],
         order: OrderCharge { shipping_cents: 490, ..OrderCharge::default() },
     };
     let order = PlaceOrder { charges: Some(charges.clone()), ..PlaceOrder::default() };
@@ -190,6 +195,9 @@ fn commands_with_amounts_need_level_4() {
         customer: None,
         names: Vec::new(),
         reference: None,
+        after_expiry: false,
+        metadata: Default::default(),
+        unique: None,
     };
     let currency = Currency::parse("EUR");
     for command in [

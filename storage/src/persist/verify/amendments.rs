@@ -7,8 +7,8 @@ use crate::{
     Result,
     disk::level::JOURNAL,
     model::{
-        Amendment, EntryKind, FullOrder, Hashed, Money, Order, PastRefund, RefundRow, Sale,
-        UsedFields,
+        Amendment, EntryKind, FullOrder, Hashed, Money, OpenLine, Order, PastRefund, RefundRow,
+        Sale, UsedFields,
     },
     packed::cold_amendments::{self, PageSummary},
     query::{AmendmentReader, View},
@@ -85,20 +85,21 @@ impl<'a> OrderChecks<'a> {
         {
             let open = open.next_if(|open| (open.line as usize, open.item) == (at, line.item));
             let allocated = open.map_or(0, |open| open.allocated);
-            let cancelled = row.cancellation.as_ref().filter(|_| !line.is_untracked);
+            let cancelled =
+                row.cancellation.as_ref().filter(|_| !line.is_untracked || sale.ships(at));
             let freed = cancelled.map_or(0, |_| sale.cancelled_units(at, &progress));
-            if let Some(cancellation) = cancelled.filter(|_| freed > 0) {
+            if let Some(cancellation) = cancelled.filter(|_| freed > 0 && !line.is_untracked) {
                 expect_row(line.item, cancellation.index, false, freed);
             }
             let sum = |units: &[u64]| units.iter().copied().map(u128::from).sum::<u128>();
             let (sold, unshipped) = (sum(&[line.quantity]), sum(&[allocated, progress.waiting]));
             let is_right = match sale.ships(at) {
                 true => {
-                    unshipped + sum(&[progress.shipped, freed]) == sold
+                    unshipped + sum(&[progress.shipped, progress.cancelled, freed]) == sold
                         && progress.returned <= progress.shipped
                 }
                 false => {
-                    unshipped + sum(&[progress.returned, freed]) <= sold
+                    unshipped + sum(&[progress.returned, progress.cancelled, freed]) <= sold
                         && (allocated, progress.shipped) == (0, 0)
                 }
             };
@@ -106,7 +107,7 @@ impl<'a> OrderChecks<'a> {
                 format!("line {at} of order {id} has {sold} units, but {progress:?} and {open:?}")
             });
             let tally = derived.tallies.entry(line.item).or_default();
-            tally.allocated += i128::from(allocated);
+            tally.allocated += i128::from(open.map_or(0, OpenLine::counted));
             tally.waiting += i128::from(progress.waiting);
         }
         let is_later = row.cancellation.as_ref().is_none_or(|one| match one.imported_ms {
@@ -117,6 +118,11 @@ impl<'a> OrderChecks<'a> {
             format!("the changes of order {id} do not match it: {row:?}")
         });
         for one in &amendment.returns {
+            for &(at, units) in &one.subject.cancelled {
+                if let Some(line) = order.lines.get(at as usize).filter(|line| !line.is_untracked) {
+                    expect_row(line.item, one.index, false, units);
+                }
+            }
             for (place, &(item, units)) in one.lines.iter().enumerate() {
                 let line = match one.positions.get(place) {
                     Some(at) => order.lines.get(*at as usize).filter(|line| line.item == item),

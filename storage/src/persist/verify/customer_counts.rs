@@ -1,7 +1,7 @@
 //! Checks that each count against a customer's limit has the customer and the units of its owner.
 
 use crate::{
-    model::{FullOrder, ItemId, Sale, StateHash},
+    model::{FullOrder, ItemId, Sale, StateHash, units_of},
     state::{Check, CustomerHash, Findings, Owner, State},
 };
 
@@ -45,8 +45,7 @@ impl CountChecks {
     pub(super) fn finish(mut self, state: &State, hash: &mut StateHash) -> Check {
         for held in state.holds.all().values().filter(|row| row.ended.is_none()) {
             self.check(state, Owner::reservation(held.id), held.customer.as_deref(), |item| {
-                let lines = held.lines.iter().filter(|line| line.item == item);
-                lines.map(|line| line.quantity).fold(0, u64::saturating_add)
+                units_of(&held.lines, item)
             });
         }
         let counts = &state.customer_counts;

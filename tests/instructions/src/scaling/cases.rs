@@ -4,16 +4,17 @@ use pygmy_storage::{
     disk::Level,
     model::{
         AbsentFields, BatchOrder, CancelOrder, ChangeOrder, ChangeStock, Command, ConfirmCharged,
-        CreateItem, Currency, DeleteItem, ImportStock, KeyClaim, OrderChange, PastLine, PastOrder,
-        PatchItem, PersonalFields, PlaceOrderOfBatch, PlaceOrders, Policy, Precondition, PutItem,
-        PutItems, PutItemsRow, RegistryChange, ReplaceLines, ReservationChange, ReturnUnits, Sold,
-        StockChange, StockPolicy, StockReason, TokenChange, TokenHash,
+        CreateItem, Currency, DeleteItem, ImportStock, KeyClaim, LineName, OrderChange, PastLine,
+        PastOrder, PatchItem, PersonalFields, PlaceOrderOfBatch, PlaceOrders, Policy, Precondition,
+        PutItem, PutItems, PutItemsRow, RecordedSale, RegistryChange, ReplaceLines,
+        ReservationChange, ReturnUnits, Sold, StockChange, StockPolicy, StockReason, TokenChange,
+        TokenHash,
     },
     query::View,
 };
 
 use super::{
-    Case,
+    Case, INDEX,
     fixture::{NOW_MS, TTL_MS, label, order, put, reprice, reserve, sku},
 };
 
@@ -70,9 +71,13 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         |version| C::ChangeReservationIf { id: OPEN, version, change: ReservationChange::Release };
     let count =
         |item| C::ChangeStockOfSku { sku: sku(item), change: stock(0, StockChange::Set(1)) };
+    let patch = |item| C::PatchItemOfSku { sku: sku(item), patch: Box::new(reprice(0, 5)) };
     by_command! {
         PlaceOrder => [
             accepted("placed", buy(1)),
+            accepted("unique", reported(view, 1)),
+            refused("reference-taken", reported(view, 1)).after(reported(view, 1)),
+            accepted("taking-all", reported(view, 5_000)),
             accepted("replayed", buy(1)).with_key_of(buy(1)),
             refused("key-reused", buy(1)).with_key_of(buy(2)),
             refused("out-of-stock", buy(UNKNOWN)),
@@ -131,6 +136,9 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         ],
         ChangeOrder => [
             accepted("shipped", change(OPEN, ship())),
+            accepted("units-cancelled", change(OPEN, cancel_unit())),
+            accepted("unshipped", change(OPEN, OrderChange::Unship { shipment: INDEX }))
+                .after(change(OPEN, ship())),
             refused("cancelled-before", change(ENDED, ship())),
         ],
         ChangeReservationIf => [
@@ -138,6 +146,7 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
             refused("version", release_if(UNKNOWN)),
         ],
         ChangeStockOfSku => [accepted("counted", count(OPEN)), refused("unknown", count(UNKNOWN))],
+        PatchItemOfSku => [accepted("changed", patch(OPEN)), refused("unknown", patch(UNKNOWN))],
         ImportOrders => [accepted("imported", C::ImportOrders(vec![past_order()]))],
         SetStockPolicy => [accepted("set", C::SetStockPolicy(StockPolicy::default()))],
         Erase => [accepted("erased", C::Erase(erase))],
@@ -185,6 +194,24 @@ pub(super) fn all(view: &View) -> Vec<(&'static str, Case)> {
         RaiseLevel => [accepted("raised", C::RaiseLevel(Level::LATEST))],
         Purge => [accepted("started", C::Purge(()))],
         ReserveNodeId => [accepted("reserved", C::ReserveNodeId { at_least: 4 })],
+    }
+}
+
+/// A sale at a till with a unique reference, as its proposer sends it.
+fn reported(view: &View, quantity: u64) -> Command {
+    let mut sale = order(OPEN, quantity);
+    (sale.reference, sale.unique) = (Some("till".to_owned()), Some(Default::default()));
+    sale.recorded = Some(RecordedSale::HandedOver);
+    let mut command = Command::PlaceOrder(sale);
+    view.search_reference(&mut command).unwrap();
+    command
+}
+
+fn cancel_unit() -> OrderChange {
+    OrderChange::CancelUnits {
+        lines: vec![(LineName::Position(0), 1)],
+        refund: Default::default(),
+        reason: None,
     }
 }
 

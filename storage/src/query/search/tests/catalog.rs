@@ -140,6 +140,7 @@ impl Store {
                 unit_price_cents: item.price_cents,
                 is_untracked: false,
                 sku: None,
+                requires_shipping: None,
             };
             self.state.holds.put(&Arc::new(Reservation {
                 id: item.id,
@@ -155,6 +156,7 @@ impl Store {
                 currency: None,
                 metadata: Metadata::default(),
                 changed: None,
+                missing: Vec::new(),
             }));
         }
         self.state.catalog.update(&Arc::new(item), 1);

@@ -1,0 +1,45 @@
+//! Sales whose reference must be unique.
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::{Command, OrderId, ReservationChange};
+
+/// How far the proposer has searched the orders for a reference. `apply` searches the later ones.
+///
+/// A request has the default, and its fingerprint is taken before the
+/// [search](crate::query::View::search_reference).
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReferenceSearch {
+    /// The number of searched orders.
+    pub(crate) rows: u64,
+    /// One of them that has the reference.
+    pub(crate) found: Option<OrderId>,
+}
+
+impl Command {
+    /// The reference that no order may have yet, with the search for it.
+    pub fn unique_reference(&self) -> Option<(&str, ReferenceSearch)> {
+        let (search, reference) = match self {
+            Self::PlaceOrder(order) => (order.unique?, &order.reference),
+            Self::PlaceOrderOfBatch(one) => (one.order.unique?, &one.order.reference),
+            Self::ConfirmCharged(confirm) => (confirm.unique?, &confirm.reference),
+            Self::ChangeReservationIf { change: ReservationChange::Confirm(confirm), .. } => {
+                (confirm.unique?, &confirm.reference)
+            }
+            _ => return None,
+        };
+        Some((reference.as_deref()?, search))
+    }
+
+    pub(crate) fn reference_search(&mut self) -> Option<&mut ReferenceSearch> {
+        match self {
+            Self::PlaceOrder(order) => order.unique.as_mut(),
+            Self::PlaceOrderOfBatch(one) => one.order.unique.as_mut(),
+            Self::ConfirmCharged(confirm) => confirm.unique.as_mut(),
+            Self::ChangeReservationIf { change: ReservationChange::Confirm(confirm), .. } => {
+                confirm.unique.as_mut()
+            }
+            _ => None,
+        }
+    }
+}
