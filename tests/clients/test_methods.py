@@ -8,7 +8,7 @@ import tomllib
 import pytest
 
 from cluster import pygmy
-from loopback import ROOT, TIMEOUT_S
+from loopback import ROOT, TIMEOUT_S, until
 from proxy import answer, break_tls, lose_reply, refuse
 
 
@@ -32,6 +32,7 @@ def test_methods_reach_their_routes(store, client, body):
 
     item = call("create_item", title="New", topic=customer, price_cents=5, stock=1, sku=sku)["id"]
     assert call("patch_item", item, price_cents=7)["price_cents"] == 7
+    assert call("patch_item_by_sku", sku, title="Newer")["title"] == "Newer"
     assert call("change_stock", item, delta=9, reason="received")["stock"] == 10
     found = [call("get_item", item)]
     assert call("get_items_by_sku", [sku]) == found
@@ -51,6 +52,49 @@ def test_methods_reach_their_routes(store, client, body):
     assert len(call("return_order", second["id"], lines=lines, restock=True)["returns"]) == 1
     rows = call("list_journal", limit=2, **{"from": first["placed_at"]})
     assert [row["kind"] for row in rows[-4:]] == ["sale", "sale", "cancellation", "return"]
+
+
+def test_goods_and_money_move_separately(store, client):
+    shop = client(store.url)
+
+    def call(*arguments, **fields):
+        return shop.ok(**method(*arguments, **fields))
+
+    order = call("place_order", lines=[{"item": 3, "quantity": 3}], shipping_cents=50)["id"]
+    one = [{"line": 0, "quantity": 1}]
+    assert call("cancel_order", order, lines=one, refund_cents=0)["lines"][0]["cancelled"] == 1
+    assert call("refund_order", order, lines=one, shipping=True)["refunded_cents"] == 53
+    shipment = call("ship", order, reference="DE-1")["shipments"][0]["index"]
+    for name, fields in [("unship", {"shipment": shipment}), ("refund_order", {"lines": one})]:
+        shop.fails("refused", "version_mismatch", **method(name, order, if_version=1, **fields))
+    assert call("unship", order, shipment=shipment)["lines"][0]["to_ship"] == 2
+
+
+def test_sale_at_till_takes_held_unit(store, client, body, language):
+    shop, name = client(store.url), body["customer"]
+
+    def call(*arguments, **fields):
+        return shop.ok(**method(*arguments, **fields))
+
+    item = call("create_item", title="Last", topic="Books", price_cents=1, stock=1)["id"]
+    lines = [{"item": item, "quantity": 1}]
+    expired = call("reserve", lines=lines, ttl_seconds=1)["id"]
+    until(lambda: call("get_reservation", expired)["status"] == "expired", "the expiry")
+    held = call("reserve", lines=lines, reference=name)
+    assert call("list_reservations", reference=name) == [held]
+    assert call("list_reservations", short=True) == []
+
+    sale = {"lines": lines, "reference": name, "unique_reference": True, "already_sold": True}
+    call("place_order", **sale, handed_over=True)
+    again = shop.fails("refused", "reference_taken", **method("place_order", **sale))
+    assert [one["id"] for one in call("list_reservations", short=True)] == [held["id"]]
+    call("release", held["id"])
+
+    confirm = method("confirm", expired, after_expiry=True)
+    late = shop.fails("refused", "refund_required", **confirm)
+    assert late["lines"] == [item]
+    if language != "typescript":
+        assert (again["class"], late["class"]) == ("ReferenceTaken", "RefundRequired")
 
 
 def test_refused_lines_keep_old_hold(store, client, body, language):

@@ -125,6 +125,11 @@ export class Client {
     return this.request("PATCH", "/v1/items/{id}", { ...options, path: { id }, body });
   }
 
+  /** Does the same as `patchItem` for the item with this SKU. */
+  patchItemBySku(sku: string, body: t.PatchItem, options?: WriteOptions): Promise<t.Item> {
+    return this.request("PATCH", "/v1/skus/{sku}", { ...options, path: { sku }, body });
+  }
+
   /** Adds units, or sets their number. */
   changeStock(id: number, body: t.ChangeStock, options?: WriteOptions): Promise<t.Item> {
     return this.request("POST", "/v1/items/{id}/stock", { ...options, path: { id }, body });
@@ -179,7 +184,12 @@ export class Client {
     return this.request("POST", "/v1/orders/{id}/ship", { ...options, path: { id }, body });
   }
 
-  /** Cancels an order, and frees its unshipped units. */
+  /** Takes a shipment back. Its units are on the shelf again, and still belong to the order. */
+  unship(id: number, body: t.UnshipOrder, options?: WriteOptions): Promise<t.Order> {
+    return this.request("POST", "/v1/orders/{id}/unship", { ...options, path: { id }, body });
+  }
+
+  /** Cancels an order, or the units in `lines`, and frees the unshipped units. */
   cancelOrder(id: number, body: t.CancelOrder = {}, options?: WriteOptions): Promise<t.Order> {
     return this.request("POST", "/v1/orders/{id}/cancel", { ...options, path: { id }, body });
   }
@@ -187,6 +197,11 @@ export class Client {
   /** Takes back units of an order, or refunds an amount. */
   returnOrder(id: number, body: t.ReturnOrder, options?: WriteOptions): Promise<t.Order> {
     return this.request("POST", "/v1/orders/{id}/return", { ...options, path: { id }, body });
+  }
+
+  /** Refunds lines, the shipping or an amount, and moves no goods. */
+  refundOrder(id: number, body: t.RefundOrder, options?: WriteOptions): Promise<t.Order> {
+    return this.request("POST", "/v1/orders/{id}/refund", { ...options, path: { id }, body });
   }
 
   getOrder(id: number, options?: ReadOptions): Promise<t.Order> {

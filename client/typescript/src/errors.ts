@@ -30,6 +30,8 @@ export type RefusalCode =
   | "not_found"
   | "out_of_stock"
   | "price_changed"
+  | "reference_taken"
+  | "refund_required"
   | "sku_taken"
   | "unauthenticated"
   | "version_mismatch"

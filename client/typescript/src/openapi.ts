@@ -235,7 +235,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Exports all items, all orders or the journal at one index */
+        /** Exports all items, all orders, the journal or the ledger at one index */
         get: operations["export"];
         put?: never;
         post?: never;
@@ -540,6 +540,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/orders/{id}/refund": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Pays back units or the shipping with their tax, and moves no goods */
+        post: operations["refund_order"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/orders/{id}/return": {
         parameters: {
             query?: never;
@@ -568,6 +585,23 @@ export interface paths {
         put?: never;
         /** Ships units of an order: they leave the shelf */
         post: operations["ship_order"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/orders/{id}/unship": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Takes a shipment back: its units are on the shelf again, and still to ship */
+        post: operations["unship_order"];
         delete?: never;
         options?: never;
         head?: never;
@@ -733,6 +767,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/skus/{sku}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        /** Changes some attributes of the item with a SKU */
+        patch: operations["patch_item_of_sku"];
+        trace?: never;
+    };
     "/v1/skus/{sku}/stock": {
         parameters: {
             query?: never;
@@ -856,6 +907,8 @@ export interface components {
         };
         /** @description `POST /v1/orders/{id}/cancel`. */
         CancelOrder: {
+            /** @description Only these unshipped units; the order stays placed. Without it, the whole order. */
+            lines?: components["schemas"]["ReturnedLine"][];
             /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
             reason?: string | null;
             /**
@@ -1028,6 +1081,8 @@ export interface components {
         };
         /** @description `POST /v1/reservations/{id}/confirm`: the amounts that the shop charges. Without them, the customer pays the prices of the reservation. */
         ConfirmReservation: {
+            /** @description `true`: sell it even if it has expired, if a new order could get its units. Otherwise the refusal is `refund_required`. */
+            after_expiry?: boolean;
             /** @description The customer of the order. Without it, that of the reservation. At most 200 bytes in UTF-8. */
             customer?: string | null;
             /**
@@ -1042,6 +1097,7 @@ export interface components {
             expected_total_cents?: number | null;
             /** @description The lines with amounts of their own. The others keep the prices of the reservation. */
             lines?: components["schemas"]["ConfirmedLine"][];
+            metadata?: components["schemas"]["Metadata"] | null;
             /** @description The reference of the order, such as that of the payment. Without it, that of the reservation. At most 200 bytes in UTF-8. */
             reference?: string | null;
             /**
@@ -1056,6 +1112,8 @@ export interface components {
             tax_cents?: number | null;
             /** @description `true`: the prices include the tax, so it is not added to the total. */
             tax_included?: boolean | null;
+            /** @description `true`: refuse it with `reference_taken` if any order has this `reference`. */
+            unique_reference?: boolean;
         };
         /** @description The amounts for a line of a `Confirm`. */
         ConfirmedLine: {
@@ -1081,6 +1139,11 @@ export interface components {
              * @description Tax on all units of the line together, in cents. It is a part of `tax_cents` of the order.
              */
             tax_cents?: number | null;
+            /**
+             * Format: int64
+             * @description In place of `discount_cents`: the total of the line.
+             */
+            total_cents?: number | null;
             /**
              * Format: int64
              * @description The price of a unit that the customer pays, in cents. Without it, that of the reservation.
@@ -1372,6 +1435,8 @@ export interface components {
              * @description Price in cents.
              */
             price_cents: number;
+            /** @description Whether sold units need a shipment. Missing if that follows `track_stock`. */
+            requires_shipping?: boolean | null;
             /**
              * Format: int64
              * @description Units held by reservations.
@@ -1764,6 +1829,8 @@ export interface components {
         NarrowScope: "catalog" | "checkout" | "monitoring" | "backup";
         /** @description One order of a `NewOrderBatch`. */
         NewBatchOrder: {
+            /** @description As in a single order; not in an atomic batch. */
+            already_sold?: boolean;
             /** @description The customer. At most 200 bytes in UTF-8. */
             customer?: string | null;
             /**
@@ -1776,6 +1843,8 @@ export interface components {
              * @description Refuse the order if its total is not this one.
              */
             expected_total_cents?: number | null;
+            /** @description As in a single order. */
+            handed_over?: boolean;
             /** @description The idempotency key: under it this order is placed at most once, alone or in any batch. Either all orders of a batch have one, or none; then the request may have one in its header. At most 255 bytes in UTF-8. */
             idempotency_key?: string | null;
             /** @description The ordered items; all lines are sold, or none. */
@@ -1783,7 +1852,7 @@ export interface components {
             metadata?: components["schemas"]["Metadata"] | null;
             /** @description The caller's own reference. At most 200 bytes in UTF-8. */
             reference?: string | null;
-            /** @description `true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged. */
+            /** @description As in a single order. */
             separate_lines?: boolean;
             /**
              * Format: int64
@@ -1797,6 +1866,8 @@ export interface components {
             tax_cents?: number | null;
             /** @description `true`: the prices include the tax, so it is not added to the total. */
             tax_included?: boolean | null;
+            /** @description As in a single order; not in an atomic batch. */
+            unique_reference?: boolean;
         };
         /** @description `POST /v1/items`. */
         NewItem: {
@@ -1818,6 +1889,8 @@ export interface components {
              * @description Price in cents.
              */
             price_cents: number;
+            /** @description Whether sold units need a shipment. Without it, that follows `track_stock`. */
+            requires_shipping?: boolean | null;
             /** @description The shop's own stock keeping unit, unique among items. At most 200 bytes in UTF-8. */
             sku?: string | null;
             /**
@@ -1855,6 +1928,8 @@ export interface components {
          *     The amounts are those that the shop charges. The total of a line is `quantity` × `unit_price_cents` − `discount_cents`. The total of the order is the sum of its lines − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
          */
         NewOrder: {
+            /** @description `true`: the sale has happened, as at a marketplace. It is never refused for stock, and takes units from reservations if it must. */
+            already_sold?: boolean;
             /** @description The customer. At most 200 bytes in UTF-8. */
             customer?: string | null;
             /**
@@ -1867,6 +1942,8 @@ export interface components {
              * @description Refuse the order if its total is not this one.
              */
             expected_total_cents?: number | null;
+            /** @description With `already_sold`: the customer has the goods, as at a till. It also takes units from unshipped orders, and needs no shipment. */
+            handed_over?: boolean;
             /** @description The ordered items; all lines are sold, or none. */
             lines: components["schemas"]["NewOrderLine"][];
             metadata?: components["schemas"]["Metadata"] | null;
@@ -1886,6 +1963,8 @@ export interface components {
             tax_cents?: number | null;
             /** @description `true`: the prices include the tax, so it is not added to the total. */
             tax_included?: boolean | null;
+            /** @description `true`: refuse it with `reference_taken` if any order has this `reference`. */
+            unique_reference?: boolean;
         };
         /** @description `POST /v1/orders/batch` with all fields of the orders. */
         NewOrderBatch: {
@@ -1928,6 +2007,11 @@ export interface components {
             tax_cents?: number | null;
             /**
              * Format: int64
+             * @description In place of `discount_cents`: the total of the line.
+             */
+            total_cents?: number | null;
+            /**
+             * Format: int64
              * @description The price of a unit that the customer pays, in cents. Without it, that of the catalog. Only for orders: a reservation gets its amounts when it is confirmed.
              */
             unit_price_cents?: number | null;
@@ -1956,6 +2040,8 @@ export interface components {
          *     If the shop gave amounts, `total_cents` is what the customer pays: the sum of the lines' totals − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
          */
         Order: {
+            /** @description `true`: it had happened elsewhere when it was reported. Missing otherwise. */
+            already_sold?: boolean;
             /** @description `cancelled`: the reason, if the request had one. */
             cancel_reason?: string | null;
             /**
@@ -2033,6 +2119,8 @@ export interface components {
             returns?: components["schemas"]["OrderReturn"][];
             /** @description The shipments, oldest first. Missing without any. */
             shipments?: components["schemas"]["OrderShipment"][];
+            /** @description The shipments that were taken back, oldest first. Missing without any. */
+            shipments_taken_back?: components["schemas"]["OrderShipment"][];
             /**
              * Format: int64
              * @description Shipping, in cents.
@@ -2071,14 +2159,19 @@ export interface components {
         /**
          * @description One line of an order or a reservation.
          *
-         *     If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`.
+         *     If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`. A number of units is missing if it is 0.
          */
         OrderLine: {
             /**
              * Format: int64
-             * @description Units that wait for stock. Missing if there are none.
+             * @description Units that wait for stock.
              */
             backordered?: number | null;
+            /**
+             * Format: int64
+             * @description Units that were cancelled by themselves, not with the order.
+             */
+            cancelled?: number | null;
             /**
              * Format: int64
              * @description The price of one unit in the catalog at the time of the sale, in cents. Like `discount_cents` and `total_cents`, missing if the shop gave no amounts for the order.
@@ -2099,16 +2192,23 @@ export interface components {
              * @description Units.
              */
             quantity: number;
+            /** @description That of the item at the time of the sale. Missing if it was the same as `track_stock`. */
+            requires_shipping?: boolean | null;
             /**
              * Format: int64
-             * @description Units that the customer has returned. Missing if there are none.
+             * @description Units that the customer has returned.
              */
             returned?: number | null;
             /**
              * Format: int64
-             * @description Units in shipments. Missing if there are none.
+             * @description Units in shipments.
              */
             shipped?: number | null;
+            /**
+             * Format: int64
+             * @description In a reservation: the `backordered` units that it had on the shelf, and has lost to a count or to a sale elsewhere.
+             */
+            short?: number | null;
             /** @description The SKU at the time of the sale. Missing if the item had none. */
             sku?: string | null;
             /**
@@ -2118,6 +2218,11 @@ export interface components {
             tax_cents?: number | null;
             /** @description The title at the time of the sale. */
             title: string;
+            /**
+             * Format: int64
+             * @description Units that still need a shipment, including `backordered` ones.
+             */
+            to_ship?: number | null;
             /**
              * Format: int64
              * @description The total of the line, in cents.
@@ -2152,6 +2257,8 @@ export interface components {
         OrderResultStatus: "placed" | "refused" | "not_applied";
         /** @description A return of units of an order, or a refund without any. */
         OrderReturn: {
+            /** @description The unshipped units that were cancelled with this refund. Missing without any. */
+            cancelled_lines?: components["schemas"]["OrderShipmentLine"][];
             /** @description Its `id` in the journal. */
             id?: string;
             /**
@@ -2163,11 +2270,15 @@ export interface components {
             lines: components["schemas"]["OrderReturnLine"][];
             /** @description The reason, if the request had one. */
             reason?: string | null;
+            /** @description The reference, if the request had one. */
+            reference?: string | null;
             /**
              * Format: int64
              * @description The refunded amount, in cents.
              */
             refund_cents: number;
+            /** @description The units that it pays back without moving them. Missing without any. */
+            refunded_lines?: components["schemas"]["OrderShipmentLine"][];
             /** @description Whether the units went back to the stock. */
             restock: boolean;
             /**
@@ -2175,6 +2286,8 @@ export interface components {
              * @description Log time of the return, RFC 3339 UTC.
              */
             returned_at: string;
+            /** @description `true`: it pays back the shipping. Missing otherwise. */
+            shipping?: boolean;
             /**
              * Format: int64
              * @description The tax in the refund, in cents. Missing if the order has no tax.
@@ -2230,8 +2343,13 @@ export interface components {
              * @description Log time of the shipment, RFC 3339 UTC.
              */
             shipped_at: string;
+            /**
+             * Format: date-time
+             * @description In `shipments_taken_back`: the log time of that, RFC 3339 UTC.
+             */
+            taken_back_at?: string | null;
         };
-        /** @description Shipped units of a line in an `OrderShipment`. */
+        /** @description Units of a line in a shipment or a refund. */
         OrderShipmentLine: {
             /**
              * Format: int64
@@ -2515,6 +2633,8 @@ export interface components {
              * @description The new price in cents.
              */
             price_cents?: number;
+            /** @description Whether sold units need a shipment; null: as `track_stock`. */
+            requires_shipping?: boolean | null;
             /** @description The new SKU; null removes it. At most 200 bytes in UTF-8. */
             sku?: string | null;
             /**
@@ -2617,6 +2737,8 @@ export interface components {
              * @description Price in cents. Missing if the file has no prices.
              */
             price_cents?: number | null;
+            /** @description Whether sold units need a shipment. */
+            requires_shipping?: boolean | null;
             /** @description The shop's own stock keeping unit. */
             sku?: string | null;
             /**
@@ -2671,7 +2793,7 @@ export interface components {
              * @description `out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer.
              */
             available?: number | null;
-            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`. */
+            /** @description The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`. */
             code: string;
             /** @description `malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain. */
             columns?: components["schemas"]["ImportColumn"][];
@@ -2776,6 +2898,8 @@ export interface components {
              * @description Price in cents.
              */
             price_cents: number;
+            /** @description Whether sold units need a shipment. Without it, an item that is replaced keeps its own. */
+            requires_shipping?: boolean | null;
             /** @description The shop's own stock keeping unit, unique among items. Without it, or with null, an item that is replaced keeps its own; `PATCH` removes it. At most 200 bytes in UTF-8. */
             sku?: string | null;
             /**
@@ -2794,6 +2918,27 @@ export interface components {
              * @description The version that was read: the item is changed only if it still has it. A version in `If-Match` has precedence.
              */
             version?: number | null;
+        };
+        /** @description `POST /v1/orders/{id}/refund`. */
+        RefundOrder: {
+            /** @description The units that are paid back. They stay where they are. */
+            lines?: components["schemas"]["ReturnedLine"][];
+            /** @description The reason; stored with the order. At most 200 bytes in UTF-8. */
+            reason?: string | null;
+            /** @description The caller's own reference. At most 200 bytes in UTF-8. */
+            reference?: string | null;
+            /**
+             * Format: int64
+             * @description The refunded amount, in cents. Without it, all that is unrefunded of `lines` and `shipping`.
+             */
+            refund_cents?: number | null;
+            /** @description `true`: the shipping is paid back. */
+            shipping?: boolean;
+            /**
+             * Format: int64
+             * @description The tax in the refund, in cents. Without it, that of `lines` and `shipping`.
+             */
+            tax_cents?: number | null;
         };
         /** @description The requests to one node or facade in the last hour. */
         RequestHistory: {
@@ -2924,7 +3069,7 @@ export interface components {
              */
             tax_cents?: number | null;
         };
-        /** @description Units of an order line, in a shipment or a return. */
+        /** @description Units of an order line, in a shipment, a return, a cancellation or a refund. */
         ReturnedLine: {
             /**
              * Format: int64
@@ -2963,6 +3108,8 @@ export interface components {
         Scope: "read" | "order" | "stock" | "admin";
         /** @description `POST /v1/orders/{id}/ship`. */
         ShipOrder: {
+            /** @description `true`: the parcel has left, so units that wait for stock are accepted, too. */
+            already_shipped?: boolean;
             /** @description The shipped units. Without lines, all that are not shipped yet. */
             lines?: components["schemas"]["ReturnedLine"][];
             /** @description The caller's own reference, such as a tracking number. At most 200 bytes in UTF-8. */
@@ -3022,6 +3169,14 @@ export interface components {
         Topics: {
             /** @description The topics that have items, by name. */
             topics: components["schemas"]["Topic"][];
+        };
+        /** @description `POST /v1/orders/{id}/unship`. */
+        UnshipOrder: {
+            /**
+             * Format: int64
+             * @description The `index` of one of the order's `shipments`.
+             */
+            shipment: number;
         };
         /** @description `GET /v1/verify`. */
         Verification: {
@@ -3147,6 +3302,7 @@ export type Problem = components['schemas']['Problem'];
 export type Purge = components['schemas']['Purge'];
 export type PurgeStatus = components['schemas']['PurgeStatus'];
 export type PutItem = components['schemas']['PutItem'];
+export type RefundOrder = components['schemas']['RefundOrder'];
 export type RequestHistory = components['schemas']['RequestHistory'];
 export type RequestSample = components['schemas']['RequestSample'];
 export type Reservation = components['schemas']['Reservation'];
@@ -3164,6 +3320,7 @@ export type Token = components['schemas']['Token'];
 export type Tokens = components['schemas']['Tokens'];
 export type Topic = components['schemas']['Topic'];
 export type Topics = components['schemas']['Topics'];
+export type UnshipOrder = components['schemas']['UnshipOrder'];
 export type Verification = components['schemas']['Verification'];
 export type WriteOutcome = components['schemas']['WriteOutcome'];
 export type $defs = Record<string, never>;
@@ -3542,10 +3699,10 @@ export interface operations {
                 /** @description The file format. */
                 format?: "csv" | "ndjson";
                 /** @description The exported collection. */
-                what?: "items" | "orders" | "journal";
-                /** @description Only orders, or rows of the journal, from this time on. */
+                what?: "items" | "orders" | "journal" | "ledger";
+                /** @description Only orders, or rows of journal or ledger, from this time on. */
                 from?: string;
-                /** @description Only orders, or rows of the journal, before this time. */
+                /** @description Only orders, or rows of journal or ledger, before this time. */
                 to?: string;
                 /** @description The time zone of dates, such as `Europe/Berlin`. Default: UTC. */
                 time_zone?: string;
@@ -4263,7 +4420,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The order, cancelled */
+            /** @description The order after the change */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4300,6 +4457,36 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ErasedCustomer"];
+                };
+            };
+        };
+    };
+    refund_order: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The order number
+                 * @example 1
+                 */
+                id: number;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RefundOrder"];
+            };
+        };
+        responses: {
+            /** @description The order after the refund */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Order"];
                 };
             };
         };
@@ -4354,6 +4541,36 @@ export interface operations {
         };
         responses: {
             /** @description The order after the shipment */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Order"];
+                };
+            };
+        };
+    };
+    unship_order: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The order number
+                 * @example 1
+                 */
+                id: number;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["UnshipOrder"];
+            };
+        };
+        responses: {
+            /** @description The order after the change */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4573,6 +4790,10 @@ export interface operations {
             query?: {
                 /** @description Only reservations of exactly this customer. */
                 customer?: string;
+                /** @description Only reservations with exactly this reference. */
+                reference?: string;
+                /** @description Only reservations that have lost units, or only the others. */
+                short?: boolean;
                 /** @description Only reservations with this status. */
                 status?: "held" | "confirmed" | "released" | "expired";
                 /** @description The maximum number of rows on the page. */
@@ -4772,6 +4993,37 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Reservation"];
+                };
+            };
+        };
+    };
+    patch_item_of_sku: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /**
+                 * @description The SKU
+                 * @example RR-1
+                 */
+                sku: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["PatchItem"];
+                "application/merge-patch+json": components["schemas"]["PatchItem"];
+            };
+        };
+        responses: {
+            /** @description The item after the change */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Item"];
                 };
             };
         };

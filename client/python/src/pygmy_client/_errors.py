@@ -109,6 +109,14 @@ class WrongState(Refused):
     """The state forbids the request: for example, the reservation has expired."""
 
 
+class RefundRequired(Refused):
+    """The reservation has expired and its units are gone, so the shop must refund the payment."""
+
+
+class ReferenceTaken(Refused):
+    """An order has this unique reference already. It is the `order` of the problem."""
+
+
 class VersionMismatch(Refused):
     """The object has another version than `if_version`."""
 
@@ -144,6 +152,8 @@ _REFUSALS: dict[str, type[Refused]] = {
     "not_found": NotFound,
     "out_of_stock": OutOfStock,
     "price_changed": PriceChanged,
+    "reference_taken": ReferenceTaken,
+    "refund_required": RefundRequired,
     "unauthenticated": Unauthenticated,
     "version_mismatch": VersionMismatch,
     "wrong_state": WrongState,

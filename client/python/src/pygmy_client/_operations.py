@@ -128,6 +128,19 @@ class Operations:
         return self._write("PATCH", _path("items", item), body, key, if_version)
 
     @Operation
+    def patch_item_by_sku(
+        self,
+        sku: str,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.PatchItem],
+    ) -> Steps[t.Item]:
+        """Does the same as `patch_item` for the item with this SKU."""
+        return self._write("PATCH", _path("skus", sku), body, key, if_version)
+
+    @Operation
     def change_stock(
         self,
         item: int,
@@ -227,6 +240,19 @@ class Operations:
         return self._write("POST", _path("orders", order, "ship"), body, key, if_version)
 
     @Operation
+    def unship(
+        self,
+        order: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.UnshipOrder],
+    ) -> Steps[t.Order]:
+        """Takes a shipment back. Its units are on the shelf again, and belong to the order."""
+        return self._write("POST", _path("orders", order, "unship"), body, key, if_version)
+
+    @Operation
     def cancel_order(
         self,
         order: int,
@@ -236,7 +262,7 @@ class Operations:
         if_version: int | None = None,
         **body: Unpack[t.CancelOrder],
     ) -> Steps[t.Order]:
-        """Cancels an order, and frees its unshipped units."""
+        """Cancels an order, or the units in `lines`, and frees the unshipped units."""
         return self._write("POST", _path("orders", order, "cancel"), body, key, if_version)
 
     @Operation
@@ -251,6 +277,19 @@ class Operations:
     ) -> Steps[t.Order]:
         """Takes back units of an order, or refunds an amount."""
         return self._write("POST", _path("orders", order, "return"), body, key, if_version)
+
+    @Operation
+    def refund_order(
+        self,
+        order: int,
+        /,
+        *,
+        key: str | None = None,
+        if_version: int | None = None,
+        **body: Unpack[t.RefundOrder],
+    ) -> Steps[t.Order]:
+        """Refunds lines, the shipping or an amount, and moves no goods."""
+        return self._write("POST", _path("orders", order, "refund"), body, key, if_version)
 
     @Operation
     def get_order(self, order: int, /) -> Steps[t.Order]:

@@ -31,17 +31,6 @@ class Bought(TypedDict):
     Topic: NotRequired[str | None]
 
 
-class CancelOrder(TypedDict):
-    """`POST /v1/orders/{id}/cancel`."""
-
-    reason: NotRequired[str | None]
-    """The reason; stored with the order. At most 200 bytes in UTF-8."""
-    refund_cents: NotRequired[int | None]
-    """The refunded amount, in cents. Without it, all that is left of the payment, or the share of the unshipped units if the customer keeps shipped ones."""
-    tax_cents: NotRequired[int | None]
-    """The tax in the refund, in cents. Without it, the share of the tax of the order."""
-
-
 class Change(TypedDict):
     """A change of an item, an order, a reservation or the policy."""
 
@@ -137,6 +126,8 @@ class ConfirmedLine(TypedDict):
     """The SKU that the line shows. At most 200 bytes in UTF-8."""
     tax_cents: NotRequired[int | None]
     """Tax on all units of the line together, in cents. It is a part of `tax_cents` of the order."""
+    total_cents: NotRequired[int | None]
+    """In place of `discount_cents`: the total of the line."""
     unit_price_cents: NotRequired[int | None]
     """The price of a unit that the customer pays, in cents. Without it, that of the reservation."""
 
@@ -503,6 +494,8 @@ class NewItem(TypedDict):
     metadata: NotRequired[Metadata | None]
     price_cents: int
     """Price in cents."""
+    requires_shipping: NotRequired[bool | None]
+    """Whether sold units need a shipment. Without it, that follows `track_stock`."""
     sku: NotRequired[str | None]
     """The shop's own stock keeping unit, unique among items. At most 200 bytes in UTF-8."""
     stock: NotRequired[int]
@@ -543,6 +536,8 @@ class NewOrderLine(TypedDict):
     """In place of `item`: the SKU that the item has when the order is placed. At most 200 bytes in UTF-8."""
     tax_cents: NotRequired[int | None]
     """Tax on all units of the line together, in cents. It is a part of `tax_cents` of the order."""
+    total_cents: NotRequired[int | None]
+    """In place of `discount_cents`: the total of the line."""
     unit_price_cents: NotRequired[int | None]
     """The price of a unit that the customer pays, in cents. Without it, that of the catalog. Only for orders: a reservation gets its amounts when it is confirmed."""
 
@@ -567,11 +562,13 @@ class OrderLine(TypedDict):
     """
     One line of an order or a reservation.
 
-    If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`.
+    If the shop gave amounts, `total_cents` is `quantity` × `unit_price_cents` − `discount_cents`. A number of units is missing if it is 0.
     """
 
     backordered: NotRequired[int | None]
-    """Units that wait for stock. Missing if there are none."""
+    """Units that wait for stock."""
+    cancelled: NotRequired[int | None]
+    """Units that were cancelled by themselves, not with the order."""
     catalog_price_cents: NotRequired[int | None]
     """The price of one unit in the catalog at the time of the sale, in cents. Like `discount_cents` and `total_cents`, missing if the shop gave no amounts for the order."""
     discount_cents: NotRequired[int | None]
@@ -580,16 +577,22 @@ class OrderLine(TypedDict):
     """The item number."""
     quantity: int
     """Units."""
+    requires_shipping: NotRequired[bool | None]
+    """That of the item at the time of the sale. Missing if it was the same as `track_stock`."""
     returned: NotRequired[int | None]
-    """Units that the customer has returned. Missing if there are none."""
+    """Units that the customer has returned."""
     shipped: NotRequired[int | None]
-    """Units in shipments. Missing if there are none."""
+    """Units in shipments."""
+    short: NotRequired[int | None]
+    """In a reservation: the `backordered` units that it had on the shelf, and has lost to a count or to a sale elsewhere."""
     sku: NotRequired[str | None]
     """The SKU at the time of the sale. Missing if the item had none."""
     tax_cents: NotRequired[int | None]
     """The tax on the line, in cents. Missing if the shop gave none."""
     title: str
     """The title at the time of the sale."""
+    to_ship: NotRequired[int | None]
+    """Units that still need a shipment, including `backordered` ones."""
     total_cents: NotRequired[int | None]
     """The total of the line, in cents."""
     unit_price_cents: int
@@ -623,7 +626,7 @@ class OrderSample(TypedDict):
 
 
 class OrderShipmentLine(TypedDict):
-    """Shipped units of a line in an `OrderShipment`."""
+    """Units of a line in a shipment or a refund."""
 
     item: int
     """The item number."""
@@ -737,6 +740,8 @@ class PatchItem(TypedDict):
     """Another name for `stock`. If an item is sent back with both, the changed one counts."""
     price_cents: NotRequired[int]
     """The new price in cents."""
+    requires_shipping: NotRequired[bool | None]
+    """Whether sold units need a shipment; null: as `track_stock`."""
     sku: NotRequired[str | None]
     """The new SKU; null removes it. At most 200 bytes in UTF-8."""
     stock: NotRequired[int]
@@ -800,6 +805,8 @@ class PreviewRow(TypedDict):
     metadata: NotRequired[Metadata | None]
     price_cents: NotRequired[int | None]
     """Price in cents. Missing if the file has no prices."""
+    requires_shipping: NotRequired[bool | None]
+    """Whether sold units need a shipment."""
     sku: NotRequired[str | None]
     """The shop's own stock keeping unit."""
     stock: NotRequired[int | None]
@@ -867,6 +874,8 @@ class PutItem(TypedDict):
     """Another name for `stock`. If an item is sent back with both, the changed one counts."""
     price_cents: int
     """Price in cents."""
+    requires_shipping: NotRequired[bool | None]
+    """Whether sold units need a shipment. Without it, an item that is replaced keeps its own."""
     sku: NotRequired[str | None]
     """The shop's own stock keeping unit, unique among items. Without it, or with null, an item that is replaced keeps its own; `PATCH` removes it. At most 200 bytes in UTF-8."""
     stock: NotRequired[int | None]
@@ -955,7 +964,7 @@ class Restocked(TypedDict):
 
 
 class ReturnedLine(TypedDict):
-    """Units of an order line, in a shipment or a return."""
+    """Units of an order line, in a shipment, a return, a cancellation or a refund."""
 
     item: NotRequired[int | None]
     """The item number. One of `item`, `sku` and `line` names the line."""
@@ -985,6 +994,8 @@ Scope: TypeAlias = Literal['read', 'order', 'stock', 'admin']
 class ShipOrder(TypedDict):
     """`POST /v1/orders/{id}/ship`."""
 
+    already_shipped: NotRequired[bool]
+    """`true`: the parcel has left, so units that wait for stock are accepted, too."""
     lines: NotRequired[list[ReturnedLine]]
     """The shipped units. Without lines, all that are not shipped yet."""
     reference: NotRequired[str | None]
@@ -1049,6 +1060,13 @@ class Topics(TypedDict):
     """The topics that have items, by name."""
 
 
+class UnshipOrder(TypedDict):
+    """`POST /v1/orders/{id}/unship`."""
+
+    shipment: int
+    """The `index` of one of the order's `shipments`."""
+
+
 class Verification(TypedDict):
     """`GET /v1/verify`."""
 
@@ -1107,7 +1125,7 @@ ExportParametersQuery = TypedDict(
     'ExportParametersQuery',
     {
         'format': NotRequired[Literal['csv', 'ndjson']],
-        'what': NotRequired[Literal['items', 'orders', 'journal']],
+        'what': NotRequired[Literal['items', 'orders', 'journal', 'ledger']],
         'from': NotRequired[str],
         'to': NotRequired[str],
         'time_zone': NotRequired[str],
@@ -1262,6 +1280,8 @@ class GetStockPolicyParametersQuery(TypedDict):
 
 class ListReservationsParametersQuery(TypedDict):
     customer: NotRequired[str]
+    reference: NotRequired[str]
+    short: NotRequired[bool]
     status: NotRequired[Literal['held', 'confirmed', 'released', 'expired']]
     limit: NotRequired[int]
     cursor: NotRequired[str]
@@ -1294,6 +1314,19 @@ class VerifyParametersQuery(TypedDict):
     max_staleness_ms: NotRequired[int]
 
 
+class CancelOrder(TypedDict):
+    """`POST /v1/orders/{id}/cancel`."""
+
+    lines: NotRequired[list[ReturnedLine]]
+    """Only these unshipped units; the order stays placed. Without it, the whole order."""
+    reason: NotRequired[str | None]
+    """The reason; stored with the order. At most 200 bytes in UTF-8."""
+    refund_cents: NotRequired[int | None]
+    """The refunded amount, in cents. Without it, all that is left of the payment, or the share of the unshipped units if the customer keeps shipped ones."""
+    tax_cents: NotRequired[int | None]
+    """The tax in the refund, in cents. Without it, the share of the tax of the order."""
+
+
 class Cluster(TypedDict):
     """`GET /v1/cluster`."""
 
@@ -1322,6 +1355,8 @@ class Cluster(TypedDict):
 class ConfirmReservation(TypedDict):
     """`POST /v1/reservations/{id}/confirm`: the amounts that the shop charges. Without them, the customer pays the prices of the reservation."""
 
+    after_expiry: NotRequired[bool]
+    """`true`: sell it even if it has expired, if a new order could get its units. Otherwise the refusal is `refund_required`."""
     customer: NotRequired[str | None]
     """The customer of the order. Without it, that of the reservation. At most 200 bytes in UTF-8."""
     discount_cents: NotRequired[int | None]
@@ -1330,6 +1365,7 @@ class ConfirmReservation(TypedDict):
     """Refuse the confirmation if the total is not this one."""
     lines: NotRequired[list[ConfirmedLine]]
     """The lines with amounts of their own. The others keep the prices of the reservation."""
+    metadata: NotRequired[Metadata | None]
     reference: NotRequired[str | None]
     """The reference of the order, such as that of the payment. Without it, that of the reservation. At most 200 bytes in UTF-8."""
     shipping_cents: NotRequired[int | None]
@@ -1338,6 +1374,8 @@ class ConfirmReservation(TypedDict):
     """Tax, in cents. If lines have one, their sum and the tax on shipping; by default their sum."""
     tax_included: NotRequired[bool | None]
     """`true`: the prices include the tax, so it is not added to the total."""
+    unique_reference: NotRequired[bool]
+    """`true`: refuse it with `reference_taken` if any order has this `reference`."""
 
 
 class CreateToken(TypedDict):
@@ -1434,6 +1472,8 @@ class Item(TypedDict):
     """The same as `stock`. Like `committed`, missing below feature level 8."""
     price_cents: int
     """Price in cents."""
+    requires_shipping: NotRequired[bool | None]
+    """Whether sold units need a shipment. Missing if that follows `track_stock`."""
     reserved: int
     """Units held by reservations."""
     sku: NotRequired[str | None]
@@ -1527,12 +1567,16 @@ class Machines(TypedDict):
 class NewBatchOrder(TypedDict):
     """One order of a `NewOrderBatch`."""
 
+    already_sold: NotRequired[bool]
+    """As in a single order; not in an atomic batch."""
     customer: NotRequired[str | None]
     """The customer. At most 200 bytes in UTF-8."""
     discount_cents: NotRequired[int | None]
     """Discount on the whole order, in cents."""
     expected_total_cents: NotRequired[int | None]
     """Refuse the order if its total is not this one."""
+    handed_over: NotRequired[bool]
+    """As in a single order."""
     idempotency_key: NotRequired[str | None]
     """The idempotency key: under it this order is placed at most once, alone or in any batch. Either all orders of a batch have one, or none; then the request may have one in its header. At most 255 bytes in UTF-8."""
     lines: list[NewOrderLine]
@@ -1541,13 +1585,15 @@ class NewBatchOrder(TypedDict):
     reference: NotRequired[str | None]
     """The caller's own reference. At most 200 bytes in UTF-8."""
     separate_lines: NotRequired[bool]
-    """`true`: lines of the same item stay apart, each with its own amounts. Otherwise they are merged."""
+    """As in a single order."""
     shipping_cents: NotRequired[int | None]
     """Shipping, in cents."""
     tax_cents: NotRequired[int | None]
     """Tax, in cents."""
     tax_included: NotRequired[bool | None]
     """`true`: the prices include the tax, so it is not added to the total."""
+    unique_reference: NotRequired[bool]
+    """As in a single order; not in an atomic batch."""
 
 
 class NewOrder(TypedDict):
@@ -1557,12 +1603,16 @@ class NewOrder(TypedDict):
     The amounts are those that the shop charges. The total of a line is `quantity` × `unit_price_cents` − `discount_cents`. The total of the order is the sum of its lines − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
     """
 
+    already_sold: NotRequired[bool]
+    """`true`: the sale has happened, as at a marketplace. It is never refused for stock, and takes units from reservations if it must."""
     customer: NotRequired[str | None]
     """The customer. At most 200 bytes in UTF-8."""
     discount_cents: NotRequired[int | None]
     """Discount on the whole order, in cents."""
     expected_total_cents: NotRequired[int | None]
     """Refuse the order if its total is not this one."""
+    handed_over: NotRequired[bool]
+    """With `already_sold`: the customer has the goods, as at a till. It also takes units from unshipped orders, and needs no shipment."""
     lines: list[NewOrderLine]
     """The ordered items; all lines are sold, or none."""
     metadata: NotRequired[Metadata | None]
@@ -1576,6 +1626,8 @@ class NewOrder(TypedDict):
     """Tax, in cents. If lines have one, their sum and the tax on shipping; by default their sum."""
     tax_included: NotRequired[bool | None]
     """`true`: the prices include the tax, so it is not added to the total."""
+    unique_reference: NotRequired[bool]
+    """`true`: refuse it with `reference_taken` if any order has this `reference`."""
 
 
 class NewOrderBatch(TypedDict):
@@ -1597,6 +1649,8 @@ class OrderHistory(TypedDict):
 class OrderReturn(TypedDict):
     """A return of units of an order, or a refund without any."""
 
+    cancelled_lines: NotRequired[list[OrderShipmentLine]]
+    """The unshipped units that were cancelled with this refund. Missing without any."""
     id: NotRequired[str]
     """Its `id` in the journal."""
     index: NotRequired[int]
@@ -1605,12 +1659,18 @@ class OrderReturn(TypedDict):
     """The returned items."""
     reason: NotRequired[str | None]
     """The reason, if the request had one."""
+    reference: NotRequired[str | None]
+    """The reference, if the request had one."""
     refund_cents: int
     """The refunded amount, in cents."""
+    refunded_lines: NotRequired[list[OrderShipmentLine]]
+    """The units that it pays back without moving them. Missing without any."""
     restock: bool
     """Whether the units went back to the stock."""
     returned_at: str
     """Log time of the return, RFC 3339 UTC."""
+    shipping: NotRequired[bool]
+    """`true`: it pays back the shipping. Missing otherwise."""
     tax_cents: NotRequired[int | None]
     """The tax in the refund, in cents. Missing if the order has no tax."""
 
@@ -1626,6 +1686,8 @@ class OrderShipment(TypedDict):
     """The reference, if the request had one."""
     shipped_at: str
     """Log time of the shipment, RFC 3339 UTC."""
+    taken_back_at: NotRequired[str | None]
+    """In `shipments_taken_back`: the log time of that, RFC 3339 UTC."""
 
 
 class PastRefund(TypedDict):
@@ -1643,6 +1705,23 @@ class PastRefund(TypedDict):
     """The refunded amount, in cents; by default the share of the returned units, and for the cancellation all that is left."""
     tax_cents: NotRequired[int | None]
     """The tax in that amount, in cents."""
+
+
+class RefundOrder(TypedDict):
+    """`POST /v1/orders/{id}/refund`."""
+
+    lines: NotRequired[list[ReturnedLine]]
+    """The units that are paid back. They stay where they are."""
+    reason: NotRequired[str | None]
+    """The reason; stored with the order. At most 200 bytes in UTF-8."""
+    reference: NotRequired[str | None]
+    """The caller's own reference. At most 200 bytes in UTF-8."""
+    refund_cents: NotRequired[int | None]
+    """The refunded amount, in cents. Without it, all that is unrefunded of `lines` and `shipping`."""
+    shipping: NotRequired[bool]
+    """`true`: the shipping is paid back."""
+    tax_cents: NotRequired[int | None]
+    """The tax in the refund, in cents. Without it, that of `lines` and `shipping`."""
 
 
 class RequestHistory(TypedDict):
@@ -1674,6 +1753,8 @@ class Order(TypedDict):
     If the shop gave amounts, `total_cents` is what the customer pays: the sum of the lines' totals − `discount_cents` + `shipping_cents` + `tax_cents`, unless `tax_included` is true.
     """
 
+    already_sold: NotRequired[bool]
+    """`true`: it had happened elsewhere when it was reported. Missing otherwise."""
     cancel_reason: NotRequired[str | None]
     """`cancelled`: the reason, if the request had one."""
     cancel_refund_cents: NotRequired[int | None]
@@ -1718,6 +1799,8 @@ class Order(TypedDict):
     """The returns and the refunds without goods, oldest first. Missing without any."""
     shipments: NotRequired[list[OrderShipment]]
     """The shipments, oldest first. Missing without any."""
+    shipments_taken_back: NotRequired[list[OrderShipment]]
+    """The shipments that were taken back, oldest first. Missing without any."""
     shipping_cents: NotRequired[int | None]
     """Shipping, in cents."""
     status: str
@@ -1801,7 +1884,7 @@ class Problem(TypedDict):
     available: NotRequired[int | None]
     """`out_of_stock`: available units. `customer_limit_exceeded`: those left for the customer."""
     code: str
-    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`."""
+    """The stable name that programs compare. Later versions may add names. Those of this version: `malformed`, `index_ahead`, `unauthenticated`, `forbidden`, `cross_origin`, `not_found`, `method_not_allowed`, `not_acceptable`, `too_large`, `unsupported_media_type`, `headers_too_large`, `out_of_stock`, `wrong_state`, `price_changed`, `sku_taken`, `replaced`, `history_gone`, `version_mismatch`, `idempotency_key_reused`, `invalid`, `rate_limited`, `no_leader`, `leadership_lost`, `overloaded`, `too_stale`, `shutting_down`, `maintenance`, `recovering`, `timeout`, `disk_full`, `internal`, `idempotency_key_forgotten`, `not_for_sale`, `customer_limit_exceeded`, `reference_taken`, `refund_required`."""
     columns: NotRequired[list[ImportColumn]]
     """`malformed`, for an import whose header is unclear: the columns of the table, with the fields that are certain."""
     current_version: NotRequired[int | None]
