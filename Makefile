@@ -23,7 +23,8 @@ IMAGE ?= localhost/pygmy
 	instructions instructions-record openapi-check examples-check clients-check shop-examples-check \
 	ui-check upgrade-check cluster-up cluster-down cluster-reset cluster-status node-kill node-up \
 	image image-check guide-check msrv-check api-check lint-check doc-check \
-	client-packages client-types client-libraries-check
+	client-packages client-types client-libraries-check vendure-package vendure-lint-check \
+	vendure-check
 
 help:
 	@echo "make cluster-up [PROFILE=cluster|seed]  build, start nodes and facade, load the catalog"
@@ -52,6 +53,9 @@ help:
 	@echo "make client-types                       generate their types from the OpenAPI document"
 	@echo "make client-libraries-check             lint them, and test them and the Rust client with faults"
 	@echo "make shop-examples-check [ARGS=python]  run the programs of examples/ while the leader is killed"
+	@echo "make vendure-package                    build the plugin for Vendure in target/vendure"
+	@echo "make vendure-lint-check                 check it with tsc and ESLint"
+	@echo "make vendure-check [ARGS=till]          run two Vendure shops on one stock, with faults"
 	@echo "make ui-check [ARGS=--record]           use the web pages in Chromium, against a cluster"
 	@echo "make guide-check                        execute the commands of docs/operating/"
 	@echo "make upgrade-check [FROM=e829025]       upgrade a cluster of that commit under load"
@@ -147,6 +151,15 @@ client-libraries-check:
 
 shop-examples-check:
 	scripts/shop-examples-check.sh $(ARGS)
+
+vendure-package:
+	scripts/vendure.sh package
+
+vendure-lint-check:
+	scripts/vendure.sh lint
+
+vendure-check:
+	scripts/vendure-check.sh $(ARGS)
 
 ui-check:
 	scripts/ui-check.sh $(ARGS)

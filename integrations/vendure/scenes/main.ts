@@ -1,0 +1,44 @@
+// Plays the scenes, and compares all books after each: main.js PYGMY_URL PATTERN
+
+import assert from "node:assert/strict";
+
+import { audit } from "./audit.js";
+import { all, Business } from "./business.js";
+import * as checkout from "./checkout.js";
+import * as faults from "./faults.js";
+import * as office from "./office.js";
+
+const SCENES: Record<string, (business: Business) => Promise<void>> = {
+  "a store with the wrong policies": faults.wrongPolicies,
+  "a rush of 200 customers for 20 units, with the leader killed": faults.rush,
+  "an abandoned cart": checkout.abandonedCart,
+  "a late payment, with the unit free": checkout.latePaymentWithUnitFree,
+  "a late payment, with the unit gone": checkout.latePaymentWithUnitGone,
+  "a sale at a till": checkout.saleAtTill,
+  "a cancelled back-ordered line": office.cancelledBackOrder,
+  "a fulfillment taken back": office.fulfillmentTakenBack,
+  "a coupon, a return and refunds": office.returnAndRefunds,
+  "goods that are not counted": office.uncountedGoods,
+  "a modified order": office.modifiedOrder,
+  "an erased customer": office.erasedCustomer,
+  "a shop killed between payment and confirmation": faults.killedShop,
+  "Pygmy out of reach": faults.outOfReach,
+};
+
+async function main(url = "", pattern = ""): Promise<void> {
+  const scenes = Object.entries(SCENES).filter(([name]) => new RegExp(pattern).test(name));
+  assert(scenes.length > 0, `no scene matches ${pattern}: ${Object.keys(SCENES).join("; ")}`);
+  const business = new Business(url);
+  await business.open();
+  for (const [name, play] of scenes) {
+    console.log(name);
+    const start = performance.now();
+    await play(business);
+    await audit(business);
+    assert.deepEqual(await all(business.store.listReservations({ status: "held" })), []);
+    console.log(`  the books agree (${Math.round((performance.now() - start) / 1000)} s)`);
+  }
+  process.exit(0);
+}
+
+void main(...process.argv.slice(2));

@@ -1,0 +1,46 @@
+// The connection from a shop to Pygmy, as a proxy that a scene can watch and cut.
+
+import { once } from "node:events";
+import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { buffer, text } from "node:stream/consumers";
+
+/** Sees a request such as `POST /v1/orders`. If it returns false, the connection breaks. */
+type Tap = (request: string) => boolean | Promise<boolean>;
+
+export class Wire {
+  /** Runs before Pygmy gets a request. */
+  before: Tap | undefined;
+  /** Runs before the shop gets the reply. */
+  after: Tap | undefined;
+  /** Lets new holds last one second. If all were short, they would expire on a busy machine. */
+  shortensHolds = false;
+  url = "";
+
+  async open(store: string): Promise<void> {
+    const server = createServer((incoming, outgoing) => {
+      this.pass(store, incoming, outgoing).catch(() => outgoing.destroy());
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  }
+
+  mend(): void {
+    this.before = this.after = undefined;
+  }
+
+  private async pass(store: string, from: IncomingMessage, to: ServerResponse): Promise<void> {
+    const { method, url: path, headers } = from;
+    let body = await text(from);
+    if (this.shortensHolds) {
+      body = body.replace(/(?<="ttl_seconds":)\d+/, (seconds) => "1".padEnd(seconds.length));
+    }
+    if ((await this.before?.(`${method} ${path}`)) === false) throw new Error("cut");
+    const reply = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(store, { method, path, headers }, resolve).on("error", reject).end(body);
+    });
+    const content = await buffer(reply);
+    if ((await this.after?.(`${method} ${path}`)) === false) throw new Error("cut");
+    to.writeHead(reply.statusCode ?? 502, reply.headers).end(content);
+  }
+}

@@ -1,0 +1,118 @@
+// Makes Pygmy agree with one placed order. Any process may do so, at any time and repeatedly.
+
+import { Injectable } from "@nestjs/common";
+import { Logger, Order, TransactionalConnection } from "@vendure/core";
+import { isRefused, type Order as Sale } from "pygmy-client";
+
+import { Amendments } from "./amendments.js";
+import { PygmyBooking } from "./booking.js";
+import { Holds } from "./holds.js";
+import { holdsExactly, isPacked } from "./lines.js";
+import type { Receipt } from "./receipt.js";
+import { SoldOut } from "./sold-out.js";
+import { LOG_CONTEXT, Store } from "./store.js";
+
+const GONE = [
+  "refund_required",
+  "out_of_stock",
+  "not_for_sale",
+  "customer_limit_exceeded",
+] as const;
+
+@Injectable()
+export class Bookkeeper {
+  constructor(
+    private readonly db: TransactionalConnection,
+    private readonly store: Store,
+    private readonly holds: Holds,
+    private readonly soldOut: SoldOut,
+  ) {}
+
+  async book(booking: PygmyBooking): Promise<void> {
+    const order = await this.load(booking);
+    let sale = await this.store.saleOf(order);
+    if (!sale) {
+      if (booking.isSoldOut) return;
+      if (await this.wasErased(booking)) {
+        const advice = "its reference was erased in Pygmy; repeat the change there by hand";
+        return Logger.error(`cannot book order ${order.code}: ${advice}`, LOG_CONTEXT);
+      }
+      sale = await this.sell(booking, order);
+      // Two clicks at once can have made two holds.
+      await this.holds.release(order);
+      if (!sale) return this.soldOut.refund(booking);
+    }
+    const table = this.db.rawConnection.getRepository(PygmyBooking);
+    await table.update({ id: booking.id }, { sale: String(sale.id) });
+    // The order is read after the sale, so it is not older than what another process has booked.
+    await new Amendments(this.store, await this.load(booking), sale).book();
+  }
+
+  /** Reads lines and fulfillments in one statement, because they must be of the same moment. */
+  private async load({ orderId }: PygmyBooking): Promise<Order> {
+    const orders = this.db.rawConnection.getRepository(Order);
+    const query = () => orders.createQueryBuilder("order").where({ id: orderId });
+    const order = await query()
+      .leftJoinAndSelect("order.customer", "customer")
+      .leftJoinAndSelect("order.lines", "line")
+      .leftJoinAndSelect("order.fulfillments", "parcel")
+      .leftJoinAndSelect("parcel.lines", "packed", "packed.orderLineId = line.id")
+      .getOneOrFail();
+    const { payments } = await query()
+      .leftJoinAndSelect("order.payments", "payment")
+      .leftJoinAndSelect("payment.refunds", "refund")
+      .leftJoinAndSelect("refund.lines", "refunded")
+      .getOneOrFail();
+    return Object.assign(order, { payments });
+  }
+
+  /** A booked sale is missing after an erasure, or after a restore, which needs a new booking. */
+  private async wasErased({ sale, receipt }: PygmyBooking): Promise<boolean> {
+    if (sale === null) return false;
+    try {
+      const { reference, total_cents } = await this.store.client.getOrder(Number(sale));
+      return !reference && total_cents === receipt.expected_total_cents;
+    } catch (error) {
+      if (isRefused(error, "not_found")) return false;
+      throw error;
+    }
+  }
+
+  /** Returns nothing if the units are gone and the customer must get the money back. */
+  private async sell({ receipt, sale }: PygmyBooking, order: Order): Promise<Sale | undefined> {
+    const { client, settings } = this.store;
+    const body = {
+      ...receipt,
+      customer: order.customer?.emailAddress,
+      reference: this.store.referenceOf(order),
+      unique_reference: true,
+    };
+    const place = (already_sold: boolean): Promise<Sale> =>
+      client.placeOrder({ ...body, separate_lines: true, already_sold });
+    const lines = receipt.lines.map(({ unit_price_cents, discount_cents, tax_cents }, line) => {
+      return { line, unit_price_cents, discount_cents, tax_cents };
+    });
+    const hold = await this.holdFor(order, receipt);
+    try {
+      if (hold === undefined) return await place(false);
+      return await client.confirm(hold, { ...body, lines, after_expiry: true });
+    } catch (error) {
+      // Another attempt was faster.
+      if (isRefused(error) && error.problem.order) return error.problem.order;
+      if (!isRefused(error, ...GONE)) throw error;
+    }
+    // A sale stands if Pygmy has accepted it before, or if a clerk has acted on it.
+    const isFinal =
+      sale !== null || order.state === "Cancelled" || order.fulfillments.some(isPacked);
+    return isFinal || settings.whenSoldOut === "backorder" ? place(true) : undefined;
+  }
+
+  /** The store forgets old holds, so a very late payment may have none. */
+  private async holdFor(order: Order, { lines }: Receipt): Promise<number | undefined> {
+    for (const status of ["held", "expired"] as const) {
+      const holds = await this.store.holdsOf(order, status);
+      const hold = holds.find((one) => holdsExactly(one, lines));
+      if (hold) return hold.id;
+    }
+  }
+}

@@ -1,0 +1,121 @@
+// Marks each changed order in the transaction of its change, and books it until Pygmy agrees.
+//
+// Vendure's job queue cannot do this: a job in SQL stays `RUNNING` for ever if its process is
+// killed, and the other queues are outside the transaction.
+
+import { setTimeout } from "node:timers/promises";
+
+import { Injectable, type OnModuleDestroy, type OnModuleInit } from "@nestjs/common";
+import {
+  BootstrappedEvent,
+  EventBus,
+  Fulfillment,
+  FulfillmentStateTransitionEvent,
+  Logger,
+  type Order,
+  OrderLineEvent,
+  OrderPlacedEvent,
+  OrderStateTransitionEvent,
+  RefundStateTransitionEvent,
+  type RequestContext,
+  TransactionalConnection,
+  type VendureEvent,
+} from "@vendure/core";
+import { LessThanOrEqual } from "typeorm";
+
+import { PygmyBooking } from "./booking.js";
+import { Bookkeeper } from "./bookkeeper.js";
+import { receiptOf } from "./receipt.js";
+import { LOG_CONTEXT } from "./store.js";
+
+const POLL_MS = 500;
+const CONCURRENT_ORDERS = 4;
+const RETRY_MIN_MS = 5000;
+const RETRY_MAX_MS = 60_000;
+
+@Injectable()
+export class Outbox implements OnModuleInit, OnModuleDestroy {
+  private isStopping = false;
+  private running: Promise<void> | undefined;
+
+  constructor(
+    private readonly db: TransactionalConnection,
+    private readonly events: EventBus,
+    private readonly bookkeeper: Bookkeeper,
+  ) {}
+
+  onModuleInit(): void {
+    const id = "pygmy-outbox";
+    this.events.registerBlockingEventHandler({
+      id,
+      event: OrderPlacedEvent,
+      handler: async ({ ctx, order }) => {
+        const row = { orderId: order.id, receipt: receiptOf(order), dueAt: new Date() };
+        await this.db.getRepository(ctx, PygmyBooking).insert(row);
+      },
+    });
+    this.events.registerBlockingEventHandler<VendureEvent & { ctx: RequestContext; order: Order }>({
+      id,
+      event: [OrderStateTransitionEvent, OrderLineEvent, RefundStateTransitionEvent],
+      handler: ({ ctx, order }) => this.mark(ctx, order),
+    });
+    this.events.registerBlockingEventHandler({
+      id,
+      event: FulfillmentStateTransitionEvent,
+      handler: async ({ ctx, fulfillment }) => {
+        const options = { relations: ["orders"] };
+        const found = await this.db.getEntityOrThrow(ctx, Fulfillment, fulfillment.id, options);
+        for (const order of found.orders) await this.mark(ctx, order);
+      },
+    });
+    this.events.ofType(BootstrappedEvent).subscribe(() => {
+      this.running ??= this.run();
+    });
+  }
+
+  async onModuleDestroy(): Promise<void> {
+    this.isStopping = true;
+    await this.running;
+  }
+
+  private async mark(ctx: RequestContext, order: Order): Promise<void> {
+    if (!order.orderPlacedAt) return;
+    const due = { revision: () => "revision + 1", dueAt: new Date(), attempts: 0 };
+    await this.db.getRepository(ctx, PygmyBooking).update({ orderId: order.id }, due);
+  }
+
+  private async run(): Promise<void> {
+    while (!this.isStopping) {
+      try {
+        const due = await this.db.rawConnection.getRepository(PygmyBooking).find({
+          where: { dueAt: LessThanOrEqual(new Date()) },
+          order: { dueAt: "ASC" },
+          take: CONCURRENT_ORDERS,
+        });
+        await Promise.all(due.map((booking) => this.attempt(booking)));
+        if (due.length > 0) continue;
+      } catch (error) {
+        Logger.error(`cannot use the table pygmy_booking: ${String(error)}`, LOG_CONTEXT);
+      }
+      await setTimeout(POLL_MS);
+    }
+  }
+
+  /** Schedules the retry first, so that a killed process leaves nothing to repair. */
+  private async attempt(booking: PygmyBooking): Promise<void> {
+    const table = this.db.rawConnection.getRepository(PygmyBooking);
+    const { id, revision, attempts } = booking;
+    const dueAt = new Date(Date.now() + Math.min(RETRY_MIN_MS * 2 ** attempts, RETRY_MAX_MS));
+    const claim = { revision: revision + 1, attempts: attempts + 1, dueAt };
+    if ((await table.update({ id, revision }, claim)).affected === 0) return;
+    const unchanged = { id, revision: claim.revision };
+    try {
+      await this.bookkeeper.book(booking);
+      await table.update(unchanged, { dueAt: null, attempts: 0, error: null });
+    } catch (error) {
+      const why = String(error);
+      Logger.error(`cannot book order ${booking.orderId}, and will retry: ${why}`, LOG_CONTEXT);
+      await table.update(unchanged, { error: why });
+    }
+  }
+}

@@ -1,0 +1,61 @@
+// Adds the parts of the plugin to Vendure.
+
+import { PluginCommonModule, VendurePlugin } from "@vendure/core";
+
+import { PygmyBooking } from "./booking.js";
+import { Bookkeeper } from "./bookkeeper.js";
+import { holdChecker, holdProcess } from "./checkout.js";
+import { Holds } from "./holds.js";
+import { Modifications } from "./modifications.js";
+import { type PygmyOptions, type Settings, settingsOf } from "./options.js";
+import { Outbox } from "./outbox.js";
+import { packingProcess } from "./packing.js";
+import { SoldOut } from "./sold-out.js";
+import { SharedStock } from "./stock.js";
+import { Store } from "./store.js";
+
+/**
+ * Sells the stock that Pygmy keeps, by SKU. Before a payment Pygmy decides: without a hold there is
+ * no charge. After the payment Vendure decides, and the plugin books each change in Pygmy.
+ */
+@VendurePlugin({
+  imports: [PluginCommonModule],
+  entities: [PygmyBooking],
+  providers: [
+    { provide: Store, useFactory: (): Store => PygmyPlugin.connect() },
+    Bookkeeper,
+    Holds,
+    Modifications,
+    Outbox,
+    SoldOut,
+  ],
+  compatibility: "^3.8.2",
+  configuration(config) {
+    const { catalogOptions, orderOptions, paymentOptions, shippingOptions } = config;
+    if (orderOptions.orderSellerStrategy.splitOrder !== undefined) {
+      throw new Error("cannot start PygmyPlugin: it cannot book orders that are split by seller");
+    }
+    catalogOptions.stockLocationStrategy = new SharedStock();
+    orderOptions.process = [...orderOptions.process, holdProcess()];
+    shippingOptions.process = [...shippingOptions.process, packingProcess()];
+    const checkers = paymentOptions.paymentMethodEligibilityCheckers ?? [];
+    paymentOptions.paymentMethodEligibilityCheckers = [...checkers, holdChecker()];
+    return config;
+  },
+})
+export class PygmyPlugin {
+  private static settings: Settings | undefined;
+
+  /** Returns the entry for `plugins` in Vendure's configuration. */
+  static init(options: PygmyOptions): typeof PygmyPlugin {
+    this.settings = settingsOf(options);
+    return this;
+  }
+
+  private static connect(): Store {
+    if (!this.settings) {
+      throw new Error("cannot start PygmyPlugin: it has no options; list PygmyPlugin.init({...})");
+    }
+    return new Store(this.settings);
+  }
+}

@@ -1,0 +1,94 @@
+// Shows Pygmy's stock wherever Vendure asks for the stock of a variant.
+
+import {
+  type AvailableStock,
+  BaseStockLocationStrategy,
+  type ID,
+  type Injector,
+  type LocationWithQuantity,
+  Logger,
+  type OrderLine,
+  ProductVariant,
+  type RequestContext,
+  type StockLocation,
+} from "@vendure/core";
+import DataLoader from "dataloader";
+import { type Item, PygmyError } from "pygmy-client";
+import { In } from "typeorm";
+
+import { LOG_CONTEXT, Store } from "./store.js";
+
+const NOTHING: AvailableStock = { stockOnHand: 0, stockAllocated: 0 };
+/** The stock of an item that is not counted: the most that a line in Pygmy can have. */
+const UNLIMITED = 1_000_000;
+const SKUS_PER_REQUEST = 25;
+const REMEMBERED_MAX = 100_000;
+/** After a failure, pages do not wait for Pygmy during this time. */
+const PAUSE_MS = 2000;
+
+/** Vendure packs up to `stockOnHand` units, and sells up to the difference of both numbers. */
+function stockOf(item: Item): AvailableStock {
+  const isCounted = item.track_stock !== false;
+  const beyond = Math.max((item.backorder_limit ?? 0) - (item.backordered ?? 0), 0);
+  const stockOnHand = isCounted ? item.stock : UNLIMITED;
+  const saleable = isCounted ? item.available + beyond : UNLIMITED;
+  return { stockOnHand, stockAllocated: stockOnHand - (item.active === false ? 0 : saleable) };
+}
+
+export class SharedStock extends BaseStockLocationStrategy {
+  private store!: Store;
+  private readonly loaders = new WeakMap<RequestContext, DataLoader<ID, AvailableStock>>();
+  /** The last stock that Pygmy has reported for each SKU, the oldest report first. */
+  private readonly known = new Map<string, AvailableStock>();
+  private pausedUntil = 0;
+
+  override async init(injector: Injector): Promise<void> {
+    await super.init(injector);
+    this.store = injector.get(Store);
+  }
+
+  getAvailableStock(ctx: RequestContext, variant: ID): Promise<AvailableStock> {
+    const options = { cache: false, maxBatchSize: SKUS_PER_REQUEST };
+    const loader =
+      this.loaders.get(ctx) ?? new DataLoader((ids: readonly ID[]) => this.read(ctx, ids), options);
+    this.loaders.set(ctx, loader);
+    return loader.load(variant);
+  }
+
+  /** Pygmy decides who gets a unit, so Vendure's own counters limit nothing. */
+  forAllocation(
+    _ctx: RequestContext,
+    locations: StockLocation[],
+    _line: OrderLine,
+    quantity: number,
+  ): LocationWithQuantity[] {
+    return locations.slice(0, 1).map((location) => ({ location, quantity }));
+  }
+
+  private async read(ctx: RequestContext, ids: readonly ID[]): Promise<AvailableStock[]> {
+    const variants = await this.connection
+      .getRepository(ctx, ProductVariant)
+      .find({ where: { id: In(ids) }, select: { id: true, sku: true }, loadEagerRelations: false });
+    const skus = new Map(variants.map(({ id, sku }) => [String(id), sku]));
+    if (performance.now() >= this.pausedUntil) {
+      await this.refresh([...skus.values()].filter((sku) => sku.trim()));
+    }
+    return ids.map((id) => this.known.get(skus.get(String(id)) ?? "") ?? NOTHING);
+  }
+
+  private async refresh(skus: string[]): Promise<void> {
+    try {
+      const items = await this.store.pages.getItemsBySku(skus);
+      for (const sku of skus) this.known.delete(sku);
+      for (const item of items) this.known.set(item.sku ?? "", stockOf(item));
+      for (const sku of this.known.keys()) {
+        if (this.known.size <= REMEMBERED_MAX) break;
+        this.known.delete(sku);
+      }
+    } catch (error) {
+      if (!(error instanceof PygmyError)) throw error;
+      this.pausedUntil = performance.now() + PAUSE_MS;
+      Logger.warn(`showing the last known stock: ${error.message}`, LOG_CONTEXT);
+    }
+  }
+}

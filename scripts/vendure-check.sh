@@ -1,0 +1,71 @@
+#!/usr/bin/env bash
+# Runs two Vendure shops on PostgreSQL and on one stock in a cluster, and plays the scenes of
+# integrations/vendure/scenes.
+#
+#   scripts/vendure-check.sh                   all scenes
+#   scripts/vendure-check.sh till              those whose names match this pattern
+#   scripts/vendure-check.sh --without-plugin  the rush in Vendure as delivered, which fails
+#
+# Needs python3, Node.js 20.19 or 22.12 and npm, and on other systems than Debian's PostgreSQL.
+# Vendure is installed below target/, and all data is in a temporary directory. The servers listen
+# on loopback, and stop with this script. PYGMY_BIN names another binary and skips its build.
+
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+# shellcheck source=scripts/common.sh
+source scripts/common.sh
+
+command -v python3 >/dev/null || die "python3 is missing; on Debian: apt-get install python3"
+[[ $(node -p process.features.require_module) == true ]] ||
+    die "Vendure cannot run on this Node.js; install 20.19, or 22.12 or newer"
+# shellcheck source=scripts/throwaway-cluster.sh
+source scripts/throwaway-cluster.sh
+# shellcheck source=scripts/throwaway-postgres.sh
+source scripts/throwaway-postgres.sh
+
+SCENES=$(realpath -m "$TARGET/vendure/scenes/dist")
+readonly SCENES
+export VENDURE_DISABLE_TELEMETRY=true WITH_PLUGIN=true SCENES_DIR=$DIR
+unset "${!APOLLO_@}"
+pattern=$*
+[[ $pattern != --without-plugin ]] || WITH_PLUGIN=false pattern=rush
+
+# The scenes ask for each start and kill, so that all processes are children of this script.
+obey() {
+    case $1 in
+        kill-leader) kill_leader ;;
+        start-killed-node) start_node "$KILLED" ;;
+        start-shop)
+            env --chdir "$DIR" node "$SCENES/server.js" "${@:2}" </dev/null &>>"$DIR/$2.log" &
+            PIDS[$2]=$!
+            ;;
+        kill-shop)
+            kill -KILL "${PIDS[$2]}"
+            wait "${PIDS[$2]}" 2>/dev/null || true
+            unset "PIDS[$2]"
+            ;;
+        check-processes) all_alive ;;
+        *) die "unknown request of the scenes: $1" ;;
+    esac
+}
+
+scripts/vendure.sh scenes
+start_postgres
+# The default of a node. The shops keep all CPUs busy.
+REQUEST_MS=5000
+cluster
+mkfifo "$DIR/requests" "$DIR/replies"
+node --enable-source-maps "$SCENES/main.js" "$URL" "$pattern" 3>"$DIR/requests" <"$DIR/replies" &
+PIDS[scenes]=$!
+while read -ra request; do
+    obey "${request[@]}" 3>&-
+    echo >&3
+done <"$DIR/requests" 3>"$DIR/replies"
+if ! wait "${PIDS[scenes]}"; then
+    cp "$DIR"/*.log "$TARGET/vendure"
+    die "a scene failed; see the error above, and the logs in $TARGET/vendure"
+fi
+unset "PIDS[scenes]"
+all_alive
+say "passed in $SECONDS s"
