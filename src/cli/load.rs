@@ -17,6 +17,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use indicatif::ProgressBar;
 use pygmy_rest::parse_row;
+use pygmy_storage::disk::level::SHIPPING_FLAGS;
 use pygmy_table::{
     ColumnMap, DecimalMark, ItemValues, Options, Reader, Refusal,
     amount::{DECIMALS, DECIMALS_DEFAULT},
@@ -30,7 +31,7 @@ use super::{
 };
 use crate::{
     api::{IMPORT_ROW_BYTES_MAX, PutItemBody, RowProblem},
-    client::{Client, ClientError, Precondition},
+    client::{Client, ClientError, Precondition, request::GetCluster},
 };
 
 /// Maximum size of a file; all of it is in memory.
@@ -72,6 +73,8 @@ struct Catalog {
     options: Options,
     /// The number of items.
     total: usize,
+    /// Whether an item has `requires_shipping`, and the store gets it.
+    has_shipping: bool,
     /// How the file was read, as far as that is no matter of course.
     notes: Vec<String>,
 }
@@ -81,9 +84,11 @@ impl Catalog {
     fn items(&self) -> impl Iterator<Item = (u64, PutItemBody)> + use<> {
         // The check has read the same bytes without an error.
         let mut reader = pygmy_table::open_shared(self.file.clone(), self.options.clone()).ok();
+        let has_shipping = self.has_shipping;
         iter::from_fn(move || {
             let reader = reader.as_mut()?;
-            let values = parse_row(reader.next().ok()??, reader).ok()?;
+            let mut values = parse_row(reader.next().ok()??, reader).ok()?;
+            values.optional.requires_shipping.take_if(|_| !has_shipping);
             Some((values.id?, values.into_body()?))
         })
     }
@@ -102,7 +107,13 @@ pub(super) async fn store(
 ) -> Result<CommandOutput, CommandError> {
     let money = amounts::currency(client).await?;
     file.options.currency = money.currency;
-    let catalog = check(&file, money.decimals.unwrap_or(DECIMALS_DEFAULT))?;
+    let mut catalog = check(&file, money.decimals.unwrap_or(DECIMALS_DEFAULT))?;
+    if catalog.has_shipping
+        && client.execute(GetCluster::new()).await?.level < SHIPPING_FLAGS.number()
+    {
+        catalog.has_shipping = false;
+        catalog.notes.push(pygmy_table::SHIPPING_LEFT_OUT.to_owned());
+    }
     let Catalog { total, notes, .. } = &catalog;
     let progress = ProgressBar::new(*total as u64);
     let mut counts = Counts::default();
@@ -181,7 +192,7 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
     let mut check = Check::default();
     let notes =
         pygmy_table::open_shared(file.clone(), options.clone()).and_then(|rows| check.run(rows));
-    let Check { numbers, problems, has_more_problems, lacks_columns } = check;
+    let Check { numbers, problems, has_more_problems, lacks_columns, has_shipping } = check;
     if lacks_columns {
         return Err(CommandError::usage(format!(
             "no item was loaded:\n{shown}: new items need the columns Title, Topic and Cost; pygmy \
@@ -205,7 +216,13 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
              an item on each further line"
         )));
     }
-    Ok(Catalog { file, options, total: numbers.len(), notes: notes.unwrap_or_default() })
+    Ok(Catalog {
+        file,
+        options,
+        total: numbers.len(),
+        has_shipping,
+        notes: notes.unwrap_or_default(),
+    })
 }
 
 /// What the check of a catalog has found.
@@ -213,6 +230,7 @@ fn check(catalog: &CatalogFile, currency_decimals: u8) -> Result<Catalog, Comman
 struct Check {
     /// The numbers of the valid items.
     numbers: BTreeSet<u64>,
+    has_shipping: bool,
     /// The first problems, with their lines.
     problems: Vec<(u64, String)>,
     has_more_problems: bool,
@@ -244,6 +262,7 @@ impl Check {
                 Some("has no item number; pygmy import needs none".to_owned())
             }
             Ok(values @ ItemValues { id: Some(id), .. }) => {
+                self.has_shipping |= values.optional.requires_shipping.is_some();
                 self.lacks_columns |= values.into_body().is_none();
                 (!self.numbers.insert(id)).then(|| format!("item {id} is not unique"))
             }

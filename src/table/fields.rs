@@ -10,6 +10,10 @@ use crate::{amount::DecimalMark, cells::line_breaks, number, short};
 /// The topic of an item that has no category in a catalog of another program.
 pub const TOPIC_DEFAULT: &str = "Uncategorized";
 
+/// The note for a store that cannot keep `requires_shipping` yet.
+pub const SHIPPING_LEFT_OUT: &str = "requires_shipping was left out, because the feature level of \
+                                     the cluster is too low. Import the file after the upgrade.";
+
 /// The values of a row. A column that the table does not have is `None`, as is an empty number.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ItemValues {
@@ -294,8 +298,12 @@ fn word(is_on: Option<&bool>) -> Cow<'static, str> {
     is_on.map_or("", |is_on| if *is_on { "true" } else { "false" }).into()
 }
 
+fn switch(value: Value<'_>) -> Result<Option<bool>, String> {
+    parse_switch(value.text)
+}
+
 /// The state of a switch, or an empty cell.
-fn switch(Value { text, .. }: Value<'_>) -> Result<Option<bool>, String> {
+pub(crate) fn parse_switch(text: &str) -> Result<Option<bool>, String> {
     match text.to_ascii_lowercase().as_str() {
         "" => Ok(None),
         "true" | "yes" | "1" => Ok(Some(true)),

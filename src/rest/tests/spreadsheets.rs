@@ -202,7 +202,8 @@ async fn report_and_question_name_columns() {
         "backorder_limit",
         "active",
         "track_stock",
-        "customer_limit"
+        "customer_limit",
+        "requires_shipping"
     ]);
     assert_eq!(reply["fields_without_column"], without);
     assert!(reply["notes"][1].as_str().unwrap().starts_with("No column has the stock"), "{reply}");

@@ -34,12 +34,26 @@ const NO_COLUMN: &str = "(none)";
 
 /// The fields that the client gives to columns.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ColumnMap(Map<Field>);
+pub struct ColumnMap {
+    pairs: Map<Field>,
+    /// A field that the store does not have yet, so that its name means nothing.
+    unknown: Option<Field>,
+}
 
 impl ColumnMap {
     /// Parses pairs such as `Artikel=title,Notes=`. A column without a field is left out.
     pub fn parse(text: &str) -> Result<Self, String> {
-        Map::parse(text).map(Self)
+        Map::parse(text).map(|pairs| Self { pairs, unknown: None })
+    }
+
+    /// Treats `requires_shipping` like any unknown column, for a store without that field.
+    pub fn ignore_shipping(&mut self) {
+        self.unknown = Some(Field::RequiresShipping);
+    }
+
+    /// Whether [`ColumnMap::ignore_shipping`] was called.
+    pub fn ignores_shipping(&self) -> bool {
+        self.unknown == Some(Field::RequiresShipping)
     }
 }
 
@@ -114,7 +128,8 @@ pub(super) struct Columns {
 
 /// The number of known columns in a row. A header has at least two.
 pub(super) fn known(cells: &[Cell<'_>], map: &ColumnMap) -> usize {
-    let is_known = |name| map.0.get(name).map_or_else(|| names::is_known(name), |to| to.is_some());
+    let is_known =
+        |name| map.pairs.get(name).map_or_else(|| names::is_known(name), |to| to.is_some());
     cells.iter().filter(|cell| is_known(cell.text.trim())).count()
 }
 
@@ -123,31 +138,39 @@ impl Columns {
     pub(super) fn read(
         cells: &[Cell<'_>],
         rows: &FirstRows,
-        ColumnMap(map): &ColumnMap,
+        ColumnMap { pairs: map, unknown }: &ColumnMap,
     ) -> Result<Self, Refusal> {
         let names: Vec<&str> = cells.iter().map(|cell| cell.text.trim()).collect();
-        let (columns, questions) = Self::with_questions(&names, rows, map);
+        let read = |map: &Map<Field>| Self::with_questions(&names, rows, map, *unknown);
+        let (columns, questions) = read(map);
         if questions.is_empty() {
             return Ok(columns);
         }
-        let advice = Advice::new(questions, map, |map| Self::with_questions(&names, rows, map).1);
-        let answered = Self::with_questions(&names, rows, &advice.map).0;
+        let advice = Advice::new(questions, map, |map| read(map).1);
+        let answered = read(&advice.map).0;
         Err(columns.refusal(advice, &answered))
     }
 
-    fn with_questions(names: &[&str], rows: &FirstRows, map: &Map<Field>) -> (Self, Vec<Question>) {
+    fn with_questions(
+        names: &[&str],
+        rows: &FirstRows,
+        map: &Map<Field>,
+        unknown: Option<Field>,
+    ) -> (Self, Vec<Question>) {
         let folded: Vec<String> = names.iter().map(|name| folded(name)).collect();
-        let profile = Profile::of(names, &folded);
+        let field = |name| Field::parse(name).filter(|field| Some(*field) != unknown);
+        let is_own = names.iter().all(|name| name.is_empty() || field(name).is_some());
+        let profile = Profile::of(is_own, &folded);
         let column =
             |(at, name): (usize, &&str)| TableColumn::new(name, rows.of_column(at), profile, map);
         let all = names.iter().enumerate().map(column).collect();
         let is_exact =
-            names.iter().all(|name| Field::parse(name).is_some_and(|field| field != Field::Price));
+            names.iter().all(|name| field(name).is_some_and(|field| field != Field::Price));
         let mut columns =
             Self { all, profile, is_exact, has_default_topic: false, assumed: Vec::new() };
         let missing = map.missing(&folded).filter(|name| *name != NO_COLUMN);
         let mut questions: Vec<_> = missing.map(Question::not_in_file).collect();
-        questions.extend(columns.assign());
+        questions.extend(columns.assign(unknown));
         // An answer may supply a field that is missing now.
         if !questions.iter().any(Question::has_guess) {
             questions.extend(columns.misspellings());
@@ -170,7 +193,7 @@ impl Columns {
     }
 
     /// Finds the column of each field, and returns the questions about the unclear ones.
-    fn assign(&mut self) -> Vec<Question> {
+    fn assign(&mut self, unknown: Option<Field>) -> Vec<Question> {
         let mut questions = Vec::new();
         // The stock is that of all locations, unless the client names its columns.
         if self.feeding("/stock").any(|column| column.is_mapped) {
@@ -185,7 +208,7 @@ impl Columns {
         }
         // The price in cents is found with the price.
         for field in COLUMNS.iter().map(|column| column.field) {
-            if field != Field::PriceCents {
+            if field != Field::PriceCents && Some(field) != unknown {
                 questions.extend(self.assign_field(field).err());
             }
         }

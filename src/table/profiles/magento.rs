@@ -71,5 +71,6 @@ fn complete(row: &mut SourceRow<'_>, products: &Products) -> Result<Content, Str
     let of_product = product.and_then(|product| product.is_active);
     row.set_active(both(both(is_active(row), of_product), is_offered));
     row.set_tracked(is_tracked);
+    row.set_physical(row.says(Role::Kind, "simple"));
     Ok(Content::Item)
 }

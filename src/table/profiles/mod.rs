@@ -89,6 +89,8 @@ pub(crate) enum Role {
     Tracked,
     /// Whether a setting of the whole shop replaces `Tracked`.
     TrackedByDefault,
+    /// Whether the product is a physical one.
+    Shipped,
     InStock,
     /// The units at one location.
     Count,
@@ -145,11 +147,11 @@ pub(crate) const SHOPS: [&Profile; 8] = [
 ];
 
 impl Profile {
-    /// The profile of a header, given as it is written and folded.
-    pub(crate) fn of(names: &[&str], folded: &[String]) -> &'static Self {
+    /// The profile of a folded header. `is_own`: it has only the names of the interface.
+    pub(crate) fn of(is_own: bool, folded: &[String]) -> &'static Self {
         let has = |list: &str| folded.iter().any(|name| is_in(list, name));
         let is_legacy = |name: &String| is_in("itemnumber title topic cost stock", name);
-        if names.iter().all(|name| name.is_empty() || Field::parse(name).is_some()) {
+        if is_own {
             &PYGMY
         } else if has("itemnumber") && folded.iter().all(is_legacy) {
             &LEGACY

@@ -5,7 +5,11 @@ use std::borrow::Cow;
 use pygmy_client::api::SKU_BYTES_MAX;
 
 use super::Role;
-use crate::{adjacent::Link, cells::Cell, fields::Field};
+use crate::{
+    adjacent::Link,
+    cells::Cell,
+    fields::{Field, parse_switch},
+};
 
 /// Something that the report says about a kind of row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -148,6 +152,16 @@ impl<'a> SourceRow<'a> {
     /// Sets whether orders take units, if the other shop says it.
     pub(super) fn set_tracked(&mut self, is_on: Option<bool>) {
         self.set_switch(Field::TrackStock, is_on, Remark::UNTRACKED);
+    }
+
+    /// Has physical goods packed although they are not counted. Counted ones are packed anyway.
+    /// Call it after [`SourceRow::set_tracked`].
+    pub(super) fn set_physical(&mut self, is_physical: Option<bool>) {
+        let is_open = self.text(Field::RequiresShipping).is_empty();
+        let is_tracked = parse_switch(self.text(Field::TrackStock));
+        if is_open && is_physical == Some(true) && is_tracked == Ok(Some(false)) {
+            self.set(Field::RequiresShipping, "true");
+        }
     }
 
     /// A column that has the switch itself decides.

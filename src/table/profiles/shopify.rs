@@ -3,6 +3,9 @@
 use super::{Content, Origin, Products, Profile, Role, SourceRow, products::both};
 use crate::{adjacent::Link, fields::Field};
 
+/// A spreadsheet saves the word in its own language.
+const TRUE: &str = "true wahr vrai verdadero waar yes 1";
+
 /// The products, with the names before and since 2024.
 pub(super) const PRODUCTS: Profile = Profile {
     name: "shopify",
@@ -16,6 +19,7 @@ pub(super) const PRODUCTS: Profile = Profile {
         (Role::Published, Some(Field::Active), "published publishedononlinestore"),
         (Role::Status, Some(Field::Active), "status"),
         (Role::Tracked, Some(Field::TrackStock), "variantinventorytracker inventorytracker"),
+        (Role::Shipped, Some(Field::RequiresShipping), "variantrequiresshipping requiresshipping"),
         (Role::Backorders, None, "variantinventorypolicy continuesellingwhenoutofstock"),
     ],
     fields: &[
@@ -72,6 +76,7 @@ fn complete(row: &mut SourceRow<'_>, products: &Products) -> Result<Content, Str
     complete_sku(row);
     row.set_active(both(is_active(row), product.and_then(|product| product.is_active)));
     row.set_tracked(row.role(Role::Tracked).map(|tracker| !tracker.is_empty()));
+    row.set_physical(row.says(Role::Shipped, TRUE));
     Ok(Content::Item)
 }
 
@@ -95,7 +100,7 @@ fn topic<'a>(row: &'a SourceRow<'_>) -> &'a str {
 }
 
 fn is_active(row: &SourceRow<'_>) -> Option<bool> {
-    let published = row.says(Role::Published, "true wahr vrai verdadero waar yes 1");
+    let published = row.says(Role::Published, TRUE);
     both(published, row.says(Role::Status, "active unlisted"))
 }
 

@@ -225,3 +225,29 @@ fn values_settle_columns_of_any_table() {
     let [one, other] = [0, 1].map(|at| rows[at].rsplit('|').next().unwrap());
     assert!(one != other && one.len() <= 200, "{one}");
 }
+
+/// Each file has physical and other goods that are not counted, and then both with a count.
+#[test]
+fn only_uncounted_physical_goods_get_shipping_flag() {
+    let shopify = "a,A,1,,TRUE\nb,B,1,,false\nc,C,1,shopify,true\nd,D,1,shopify,false";
+    for (header, rows) in [
+        ("Handle,Title,Variant Price,Variant Inventory Tracker,Variant Requires Shipping", shopify),
+        ("URL handle,Title,Price,Inventory tracker,Requires shipping", shopify),
+        (
+            "Type;SKU;Regular price;In stock?;Stock",
+            "simple, downloadable;a;1;1;\nsimple, downloadable, virtual;b;1;1;\nsimple;c;1;1;3\n\
+             simple, virtual;d;1;1;3",
+        ),
+        (
+            "sku,product_online,price,product_type,manage_stock",
+            "a,1,1,simple,0\nb,1,1,downloadable,0\nc,1,1,simple,1\nd,1,1,virtual,1",
+        ),
+    ] {
+        let rows = read(format!("{header}\n{rows}").as_bytes(), options()).unwrap().0;
+        let flags = rows.into_iter().map(|row| match row.content {
+            Ok(Content::Item(item)) => item.optional.requires_shipping,
+            other => panic!("{header}: {other:?}"),
+        });
+        assert_eq!(flags.collect::<Vec<_>>(), [Some(true), None, None, None], "{header}");
+    }
+}

@@ -117,5 +117,6 @@ fn complete(row: &mut SourceRow<'_>, products: &Products) -> Result<Content, Str
         let is_sold_out = row.says(Role::InStock, "0 false");
         row.set_tracked(is_sold_out.map(|is_sold_out| is_sold_out || !stock.is_empty()));
     }
+    row.set_physical(row.role(Role::Kind).map(|kind| !kind.contains("virtual")));
     Ok(Content::Item)
 }

@@ -34,7 +34,7 @@ use pygmy_http::{
 };
 use pygmy_raft::node::Freshness;
 use pygmy_storage::{
-    disk::level::STOCK_AND_MONEY,
+    disk::level::{SHIPPING_FLAGS, STOCK_AND_MONEY},
     model::{Currency, ImportStock, PutItemsRow},
 };
 use pygmy_table::{HeaderReport, ItemColumns};
@@ -188,6 +188,9 @@ async fn run(
     options.table.currency_decimals = Currency::decimals_of(currency);
     options.table.currency = currency.map(|currency| currency.as_str().to_owned());
     let has_switches = current.view.state.level() >= STOCK_AND_MONEY;
+    if current.view.state.level() < SHIPPING_FLAGS {
+        options.table.map.ignore_shipping();
+    }
     let dry_run = options.dry_run.then_some(current);
     let dry_run_view = dry_run.as_ref().map(|reply| &*reply.view);
     let (groups, mut queue) = mpsc::channel(1);

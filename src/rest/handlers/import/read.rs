@@ -7,7 +7,7 @@ use futures_util::StreamExt;
 use pygmy_client::api::{IMPORT_PREVIEW_ROWS, IMPORT_ROW_BYTES_MAX, PreviewRow, RowProblem};
 use pygmy_http::problem::{ApiError, Code};
 use pygmy_storage::model::{Metadata, PutItemsRow};
-use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, Sample, Step};
+use pygmy_table::{HeaderReport, ItemValues, Reader, Refusal, SHIPPING_LEFT_OUT, Sample, Step};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::{
@@ -56,6 +56,8 @@ async fn read_table(
         body,
         bytes_left: bytes_max,
         bytes_max,
+        ignores_shipping: options.map.ignores_shipping(),
+        has_dropped_shipping: false,
         count: 0,
         problems: Problems::default(),
         header: HeaderReport::default(),
@@ -109,6 +111,9 @@ struct Parser<'a> {
     body: &'a mut BodyDataStream,
     bytes_left: u64,
     bytes_max: u64,
+    /// Whether the store lacks `requires_shipping`, which profiles and JSON set without a column.
+    ignores_shipping: bool,
+    has_dropped_shipping: bool,
     /// The number of rows so far.
     count: u64,
     problems: Problems,
@@ -148,6 +153,7 @@ impl Parser<'_> {
             self.add_rows(&mut file).await?;
         }
         (self.header, self.notes) = (file.header(), file.notes());
+        self.notes.extend(self.has_dropped_shipping.then(|| SHIPPING_LEFT_OUT.to_owned()));
         self.send().await;
         Ok(())
     }
@@ -193,7 +199,10 @@ impl Parser<'_> {
     }
 
     /// Adds a row to the last entry, or to a new one if that is full.
-    fn add(&mut self, line: u64, values: ItemValues, has_foreign_number: bool) {
+    fn add(&mut self, line: u64, mut values: ItemValues, has_foreign_number: bool) {
+        if self.ignores_shipping {
+            self.has_dropped_shipping |= values.optional.requires_shipping.take().is_some();
+        }
         if self.preview.len() < self.preview_max {
             self.preview.push(values.clone().into());
         }
