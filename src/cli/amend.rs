@@ -5,7 +5,7 @@ use pygmy_table::amount::DECIMALS_DEFAULT;
 use super::{
     CommandError, CommandOutput,
     amounts::{self, TypedAmount},
-    args::{Cancel, Conditional, PatchOrder, Refund, Return, Ship},
+    args::{Cancel, Conditional, PatchOrder, Refund, Return, Ship, Unship},
     pending_write::PendingWrite,
     show,
     write::show_order,
@@ -28,7 +28,16 @@ pub(super) async fn ship(args: Ship) -> Result<CommandOutput, CommandError> {
     let write = PendingWrite::new(&writing)?;
     let mut shipment = api::ShipOrder::new(args.units.into_lines());
     shipment.reference = args.reference;
+    shipment.already_shipped = args.already_shipped;
     let order = write.execute_if(if_version, request::Ship::new(args.number, &shipment)).await?;
+    Ok(show_order(&order, writing.reading.json))
+}
+
+pub(super) async fn unship(args: Unship) -> Result<CommandOutput, CommandError> {
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
+    let order =
+        write.execute_if(if_version, request::Unship::new(args.number, args.shipment)).await?;
     Ok(show_order(&order, writing.reading.json))
 }
 
@@ -37,10 +46,12 @@ pub(super) async fn cancel(args: Cancel) -> Result<CommandOutput, CommandError> 
     let write = PendingWrite::new(&writing)?;
     let mut cancel = api::CancelBody::default();
     cancel.reason = args.reason;
+    cancel.lines = args.only.then(|| args.units.into_lines().collect());
     (cancel.refund_cents, cancel.tax_cents) =
         to_cents(&write, args.number, args.refund.as_ref(), args.tax.as_ref()).await?;
     let order = write.execute_if(if_version, request::Cancel::new(args.number, &cancel)).await?;
-    Ok(show_order(&order, writing.reading.json))
+    let show = if args.only { show_refund } else { show_order };
+    Ok(show(&order, writing.reading.json))
 }
 
 pub(super) async fn return_units(args: Return) -> Result<CommandOutput, CommandError> {
@@ -50,12 +61,24 @@ pub(super) async fn return_units(args: Return) -> Result<CommandOutput, CommandE
 }
 
 pub(super) async fn refund(args: Refund) -> Result<CommandOutput, CommandError> {
-    let mut body = api::ReturnBody::default();
+    let mut body = api::RefundOrder::new(args.item.into_iter().chain(args.line), args.shipping);
+    body.reference = args.reference;
+    // An amount alone is a return without lines, which stores of earlier versions know, too.
+    if body == api::RefundOrder::default() {
+        let mut body = api::ReturnBody::default();
+        body.reason = args.reason;
+        return record(args.number, body, [args.amount, args.tax], args.writing).await;
+    }
+    let Conditional { if_version, write: writing } = args.writing;
+    let write = PendingWrite::new(&writing)?;
     body.reason = args.reason;
-    record(args.number, body, [Some(args.amount), args.tax], args.writing).await
+    (body.refund_cents, body.tax_cents) =
+        to_cents(&write, args.number, args.amount.as_ref(), args.tax.as_ref()).await?;
+    let order = write.execute_if(if_version, request::Refund::new(args.number, &body)).await?;
+    Ok(show_refund(&order, writing.reading.json))
 }
 
-/// Records a return or a refund, and names the amount to pay for it.
+/// Records a return, with or without lines.
 async fn record(
     number: u64,
     mut body: api::ReturnBody,
@@ -66,15 +89,20 @@ async fn record(
     (body.refund_cents, body.tax_cents) =
         to_cents(&write, number, refund.as_ref(), tax.as_ref()).await?;
     let order = write.execute_if(if_version, request::Return::new(number, &body)).await?;
-    let mut output = show_order(&order, writing.reading.json);
+    Ok(show_refund(&order, writing.reading.json))
+}
+
+/// Shows an order, and names the amount to pay for its last refund.
+fn show_refund(order: &api::OrderDetails, json: bool) -> CommandOutput {
+    let mut output = show_order(order, json);
     // A store of an earlier version sends no ids, and its last return may be a later one.
     if let Some(own) = order.returns.last().filter(|own| !own.id.is_empty())
-        && !writing.reading.json
+        && !json
     {
         let amount = show::money(own.refund_cents, order.currency_decimals);
         output.text += &format!("\nThis refund: {amount} ({})", own.id);
     }
-    Ok(output)
+    output
 }
 
 /// Converts a refund and its tax with the decimals of the order. The store may have others now.

@@ -169,6 +169,7 @@ fn chunks(mut source: Box<dyn Read + Send>) -> impl Stream<Item = io::Result<Byt
 pub(super) async fn export(args: Export) -> Result<CommandOutput, CommandError> {
     let mut options = match args.what.as_str() {
         "journal" => ExportFile::journal(),
+        "ledger" => ExportFile::ledger(),
         "orders" => Exported::Orders.into(),
         _ => Exported::Items.into(),
     };

@@ -294,6 +294,7 @@ async fn dispatch(command: Command) -> Result<CommandOutput, CommandError> {
         Command::Order(args) => read::order(args).await,
         Command::Cancel(args) => amend::cancel(args).await,
         Command::Ship(args) => amend::ship(args).await,
+        Command::Unship(args) => amend::unship(args).await,
         Command::Refund(args) => amend::refund(args).await,
         Command::Journal(args) => journal::journal(args).await,
         Command::Return(args) => amend::return_units(args).await,

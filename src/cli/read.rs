@@ -233,7 +233,8 @@ pub(super) async fn reservations(args: Reservations) -> Result<CommandOutput, Co
     let Page { limit, cursor } = args.page;
     let query = ReservationQuery { status: args.status, limit: Some(limit.into()), cursor };
     let mut filter = ReservationFilter::from(query);
-    filter.customer = args.customer;
+    (filter.customer, filter.reference) = (args.customer, args.reference);
+    filter.short = args.short.then_some(true);
     let page = args.reading.remote.client()?.execute(ListReservations::new(&filter)).await?;
     if args.reading.json {
         return Ok(CommandOutput::json(&page, Exit::Ok));

@@ -76,6 +76,7 @@ pub(super) fn items(items: &[ItemDetails], decimals: u8) -> String {
         ("#committed", &|item| units(item.committed)),
         ("active", &|item| switch(item.active)),
         ("track stock", &|item| switch(item.track_stock)),
+        ("requires shipping", &|item| switch(item.requires_shipping)),
     ];
     table_of(items, always, optional)
 }
@@ -104,6 +105,7 @@ pub(super) fn whole_items(items: &[ItemDetails], decimals: u8) -> String {
         ("active", &|item| switch(item.active)),
         ("track stock", &|item| switch(item.track_stock)),
         ("metadata", &|item| entries(&item.metadata)),
+        ("requires shipping", &|item| switch(item.requires_shipping)),
     ];
     table_of(items, always, optional)
 }
@@ -132,12 +134,13 @@ pub(super) fn preview(rows: &[PreviewRow], currency_decimals: Option<u8>) -> Str
         ("active", &|row| switch(row.active)),
         ("track stock", &|row| switch(row.track_stock)),
         ("#customer limit", &|row| number(row.customer_limit)),
+        ("requires shipping", &|row| switch(row.requires_shipping)),
     ];
     table_of(rows, always, optional)
 }
 
 /// Columns of [`orders`] that are left out if no order has a value.
-const OPTIONAL_COLUMNS: [&str; 17] = [
+const OPTIONAL_COLUMNS: [&str; 20] = [
     "customer",
     "reference",
     "#line total",
@@ -155,6 +158,9 @@ const OPTIONAL_COLUMNS: [&str; 17] = [
     "fulfillment",
     "#waiting",
     "#shipped",
+    "#to ship",
+    "#cancelled",
+    "already sold",
 ];
 
 /// A table of orders, with a row for each line of an order.
@@ -167,20 +173,28 @@ pub(super) fn orders(orders: &[OrderDetails]) -> String {
 /// A table of one order, and one of its shipments.
 pub(super) fn order(order: &OrderDetails) -> String {
     let lines = orders(std::slice::from_ref(order));
-    if order.shipments.is_empty() {
+    let mut shipments: Vec<_> = order.shipments.iter().chain(&order.shipments_taken_back).collect();
+    shipments.sort_by_key(|shipment| shipment.index);
+    if shipments.is_empty() {
         return lines;
     }
-    let rows = order.shipments.iter().flat_map(|shipment| {
+    let rows = shipments.iter().flat_map(|shipment| {
         shipment.lines.iter().map(move |line| {
             vec![
                 time(&shipment.shipped_at),
                 line.item.to_string(),
                 line.quantity.to_string(),
                 shipment.reference.clone().unwrap_or_default(),
+                shipment.index.to_string(),
+                shipment.taken_back_at.as_deref().map(time).unwrap_or_default(),
             ]
         })
     });
-    let shipments = sparse_table(&["shipped at", "#item", "#quantity"], &["reference"], rows);
+    let shipments = sparse_table(
+        &["shipped at", "#item", "#quantity"],
+        &["reference", "#shipment", "taken back at"],
+        rows,
+    );
     format!("{lines}\n{shipments}")
 }
 
@@ -220,6 +234,9 @@ fn order_rows(order: &OrderDetails) -> impl Iterator<Item = Vec<String>> {
             first(order.fulfillment.clone().unwrap_or_default()),
             units(line.backordered),
             units(line.shipped),
+            units(line.to_ship),
+            units(line.cancelled),
+            first(switch(order.already_sold.then_some(true))),
         ]
     })
 }
@@ -241,10 +258,13 @@ pub(super) fn reservations(reservations: &[ReservationDetails]) -> String {
                 first(reservation.order.map(|id| id.to_string()).unwrap_or_default()),
                 first(reservation.customer.clone().unwrap_or_default()),
                 first(time(&reservation.expires_at)),
+                first(reservation.reference.clone().unwrap_or_default()),
+                units(line.backordered),
+                units(line.short),
             ]
         })
     });
-    table(
+    sparse_table(
         &[
             "#reservation",
             "#item",
@@ -257,6 +277,7 @@ pub(super) fn reservations(reservations: &[ReservationDetails]) -> String {
             "customer",
             "expires at",
         ],
+        &["reference", "#waiting", "#short"],
         rows,
     )
 }

@@ -41,6 +41,8 @@ pub(super) async fn buy(mut args: Buy) -> Result<CommandOutput, CommandError> {
     (order.customer, order.reference) = (args.customer, args.reference);
     order.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
     order.separate_lines = args.separate_lines;
+    (order.already_sold, order.handed_over) = (args.report.already_sold, args.report.handed_over);
+    order.unique_reference = args.report.unique_reference;
     let placed = write.send(request::PlaceOrder::new(&order)).await;
     let placed = if is_single { finish_single(&write, placed)? } else { write.finish(placed)? };
     Ok(show_new_order(&placed, args.writing.reading.json))
@@ -88,6 +90,8 @@ pub(super) async fn confirm(args: Confirm) -> Result<CommandOutput, CommandError
     // The decimals cannot change while a reservation holds an item.
     let mut body = charges::convert(&args.amounts, &write.client).await?;
     (body.customer, body.reference) = (args.customer, args.reference);
+    (body.after_expiry, body.unique_reference) = (args.after_expiry, args.unique_reference);
+    body.metadata = (!args.metadata.is_empty()).then(|| args.metadata.into_iter().collect());
     let confirm = request::Confirm::new(args.number).body(&body);
     Ok(show_new_order(&write.execute_if(if_version, confirm).await?, writing.reading.json))
 }

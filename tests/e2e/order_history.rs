@@ -156,3 +156,36 @@ async fn interrupted_import_continues() {
     );
     cluster.verify().await;
 }
+
+#[tokio::test]
+async fn cancelled_units_come_back_as_refunds() {
+    let source = Cluster::start(Spec::one()).await;
+    let url = source.facade("");
+    for line in [
+        "buy 1:4 2 --line-tax 0=0.80 --shipping 4.90",
+        "cancel 1 --only 1",
+        "cancel 1 --only 2 --refund 0",
+        "refund 1 --item 1 --shipping --reference r-7",
+        "return 1 1:2",
+    ] {
+        let (code, _, error) = pygmy(&url, &line.split(' ').collect::<Vec<_>>()).await;
+        assert_eq!(code, Some(0), "{line}: {error}");
+    }
+    let payments = async |cluster: &Cluster| -> Vec<_> {
+        let books = books(cluster).await;
+        let rows = books[1]["rows"].as_array().unwrap().iter();
+        rows.map(|row| ["id", "at", "amount_cents", "tax_cents"].map(|name| row[name].clone()))
+            .collect()
+    };
+    let expected = payments(&source).await;
+    assert_eq!(expected.len(), 5);
+    for format in ["csv", "ndjson"] {
+        let file = source.directory().join(format!("orders.{format}"));
+        let export = ["export", "--what", "orders", "-o", file.to_str().unwrap()];
+        assert_eq!(pygmy(&url, &export).await.0, Some(0));
+        assert_eq!(import(&url, &file, &[]).await, [0, 1, 0]);
+        let target = Cluster::start(Spec::one()).await;
+        assert_eq!(import(&target.facade(""), &file, &[]).await, [1, 0, 0]);
+        assert_eq!(payments(&target).await, expected, "{format}");
+    }
+}

@@ -148,16 +148,9 @@ pub(in crate::cli) struct OptionalFlags {
 impl From<OptionalFlags> for OptionalFields {
     fn from(flags: OptionalFlags) -> Self {
         let OptionalFlags { metadata, backorder_limit, customer_limit, switches } = flags;
-        let Switches { active, track_stock } = switches;
+        let Switches { active, track_stock, requires_shipping } = switches;
         let metadata = (!metadata.is_empty()).then(|| metadata.into_iter().collect());
-        Self {
-            metadata,
-            backorder_limit,
-            active,
-            track_stock,
-            customer_limit,
-            requires_shipping: None,
-        }
+        Self { metadata, backorder_limit, active, track_stock, customer_limit, requires_shipping }
     }
 }
 
@@ -172,6 +165,11 @@ pub(in crate::cli) struct Switches {
     #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     pub(in crate::cli) track_stock: Option<bool>,
+    /// Whether sold units are packed and shipped [default: unchanged; a new item follows
+    /// --track-stock]
+    #[arg(long, value_name = "BOOL", value_parser = BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
+    pub(in crate::cli) requires_shipping: Option<bool>,
 }
 
 #[derive(Debug, Args)]
@@ -237,7 +235,7 @@ pub(in crate::cli) struct CreateItem {
     required = true,
     args = [
         "title", "topic", "price", "sku", "metadata", "backorder_limit", "active", "track_stock",
-        "customer_limit",
+        "customer_limit", "requires_shipping",
     ]
 )]
 pub(in crate::cli) struct PatchItem {
@@ -284,6 +282,7 @@ impl PatchItem {
         patch.backorder_limit = self.backorder_limit.map(Some);
         patch.customer_limit = self.customer_limit.map(Some);
         (patch.active, patch.track_stock) = (self.switches.active, self.switches.track_stock);
+        patch.requires_shipping = self.switches.requires_shipping.map(Some);
         patch
     }
 }
@@ -347,9 +346,9 @@ pub(in crate::cli) struct Import {
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Export {
     /// Data to export
-    #[arg(long, default_value = "items", value_parser = ["items", "orders", "journal"])]
+    #[arg(long, default_value = "items", value_parser = ["items", "orders", "journal", "ledger"])]
     pub(in crate::cli) what: String,
-    /// Only orders or rows of the journal at or after this time; a date means its first moment
+    /// Only orders or rows of journal or ledger from this time; a date means its first moment
     #[arg(long, value_name = "TIME", value_parser = parse_local_time)]
     pub(in crate::cli) from: Option<String>,
     /// Only those before this time

@@ -6,6 +6,7 @@ mod item_name;
 mod join;
 mod local;
 mod operate;
+mod order_changes;
 mod order_history;
 mod orders;
 mod overview;
@@ -34,11 +35,11 @@ pub(super) use self::{
         MaintenanceCommand, Manual, Own, Policy, PolicyCommand, Purge, RaiseLevel, Restart,
         Restore, Serve, SetPolicy, Verify, Wait,
     },
+    order_changes::{Cancel, PatchOrder, Refund, Return, Ship, Unship},
     order_history::ImportOrders,
     orders::{
-        Amounts, Buy, Cancel, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal,
-        OrderBatch, Orders, PatchOrder, Refund, Release, ReplaceLines, Reservations, Reserve,
-        Return, Ship,
+        Amounts, Buy, Conditional, Confirm, EraseCustomer, EraseOrder, Extend, Journal, OrderBatch,
+        Orders, Release, ReplaceLines, Reservations, Reserve,
     },
     prices::RestorePrices,
     relay::Relay,
@@ -142,12 +143,14 @@ The first start writes the configuration files. A later one starts the missing p
   pygmy buy 5 --quantity 2 --customer ada --key order-4711-try-1
   pygmy buy 5 --price 8.99 --shipping 4.90 --included-tax 2.21
   pygmy buy 5:2 5 --separate-lines --line-price 1=0 --line-tax 0=1.40
+  pygmy buy sku:RR-1 --already-sold --handed-over --reference till-17 --unique-reference
 If the command is repeated with the same key, the order is still placed only once.")]
     Buy(Buy),
     /// Place a batch of orders
     #[command(after_help = "Examples:
   pygmy order-batch orders.jsonl
   pygmy order-batch orders.csv
+  pygmy order-batch till.csv --already-sold --handed-over --unique-reference
   pygmy order-batch orders.json --atomic --key batch-4711
   echo '{\"lines\":[{\"item\":5,\"quantity\":1}]}' | pygmy order-batch -
 The file contains one order per line or an array of orders, in the format of POST /v1/orders/batch.
@@ -196,10 +199,18 @@ Exits with 1 if one of them does not exist.")]
 Without lines it ships all that is left. The order must have been placed after
 `pygmy policy set commit_until_shipped=true`. Exits with 1 if the units wait for stock.")]
     Ship(Ship),
-    /// Record a refund without goods
+    /// Take a shipment back: its units are on the shelf again, and still to ship
     #[command(after_help = "Example:
+  pygmy unship 1 97
+Exits with 1 if the order is cancelled, or the customer has returned these units.")]
+    Unship(Unship),
+    /// Record a refund without goods
+    #[command(after_help = "Examples:
   pygmy refund 1 4.90 --reason 'late delivery'
-The store does not pay it. All refunds of an order together are at most its total.")]
+  pygmy refund 1 --shipping
+  pygmy refund 1 --item sku:RR-1:2 --reference refund-17
+A later return or cancellation does not refund named units again.
+The store pays nothing itself. All refunds of an order together are at most its total.")]
     Refund(Refund),
     /// List sales and refunds by their own dates, or their sums by day
     #[command(after_help = "Examples:
@@ -207,9 +218,10 @@ The store does not pay it. All refunds of an order together are at most its tota
   pygmy journal --days --from 2025-01-01 --to 2025-02-01 --time-zone Europe/Berlin
 Refunds are negative. Rows are only added, so the sums of a past day never change.")]
     Journal(Journal),
-    /// Cancel an order and return its unshipped units to stock
+    /// Cancel an order or a part of it, and return the unshipped units to stock
     #[command(after_help = "Examples:
   pygmy cancel 1
+  pygmy cancel 1 --only 5:2 sku:RR-1
   pygmy cancel 1 --reason 'sent back' --key cancel-4711
 Exits with 1 if the order is already cancelled, or completely shipped.")]
     Cancel(Cancel),
@@ -251,8 +263,9 @@ Reserves all units or none. Other customers cannot buy them until the reservatio
   pygmy confirm 1 --key confirm-4711
   pygmy confirm 1 --shipping 4.90 --total 24.88
   pygmy confirm 1 --customer ada --reference payment-17 --line-tax 0=1.40
-Exits with 1 if the reservation has ended. The message names the order of an earlier
-confirmation.")]
+  pygmy confirm 1 --after-expiry --metadata payment=17
+Exits with 1 if the reservation has ended. The message names the order of an earlier confirmation.
+With --after-expiry, it says if the units are gone and the payment must be refunded.")]
     Confirm(Confirm),
     /// Prolong a reservation
     #[command(after_help = "Example:
@@ -278,8 +291,10 @@ A command with these flags takes effect once, however often and however late it 
   pygmy reservation 1 --json")]
     Reservation(ReadNumber),
     /// List reservations
-    #[command(after_help = "Example:
-  pygmy reservations --status held")]
+    #[command(after_help = "Examples:
+  pygmy reservations --status held
+  pygmy reservations --reference cart-17
+  pygmy reservations --short")]
     Reservations(Reservations),
     /// List the changes of items and orders, in the order of the log
     #[command(after_help = "Examples:
@@ -310,6 +325,7 @@ store restarts. Exits with 3 when it is unreachable or leaderless for longer tha
     #[command(after_help = "Examples:
   pygmy patch-item 8 --price 9.99
   pygmy patch-item 8 --active false
+  pygmy patch-item sku:RR-1 --track-stock false --requires-shipping true
   pygmy patch-item 8 --title 'Raft in Rhyme' --if-version 97")]
     PatchItem(PatchItem),
     /// Delete an item; existing orders keep their copy of it
@@ -383,13 +399,14 @@ continues an interrupted one. Invalid orders are shown and skipped; then it exit
 Only prices change, and the shop sells meanwhile. `pygmy prices 5` shows when a price has changed.
 Exits with 1 if the price history of an item is too short, and names it.")]
     RestorePrices(RestorePrices),
-    /// Write all items, all orders or the journal to a file
+    /// Write all items, all orders, the journal or the stock ledger to a file
     #[command(after_help = "Examples:
   pygmy export -o items.csv
   pygmy export --what orders --format ndjson | head
   pygmy export --what orders --from 2025-01-01 --to 2025-02-01 -o january.csv
   pygmy export --what orders --for spreadsheet --decimal comma -o orders.csv
   pygmy export --what journal --from 2025-01-01 --to 2025-02-01 --time-zone Europe/Berlin
+  pygmy export --what ledger --from 2025-01-01 --to 2025-02-01 -o movements.csv
 The export shows the store at one point in time. Exported items can be imported again. An existing
 file is replaced once the new one is complete. A table for spreadsheets has amounts in place of
 cents, and ' before texts that a spreadsheet would change, such as 00042. Its columns can be added

@@ -7,12 +7,10 @@ use pygmy_storage::model::{OrderStatus, ReservationStatus};
 
 use super::{
     Page, Reading, Writing,
-    item_name::{
-        ItemName, LINES_HELP, parse_line, parse_position_units, parse_sku_units, parse_units,
-    },
-    values::{parse_entry, parse_entry_change, parse_local_time},
+    item_name::{ItemName, LINES_HELP, parse_line},
+    values::{parse_entry, parse_local_time},
 };
-use crate::api::{LineUnits, NewOrderLineBody, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT};
+use crate::api::{NewOrderLineBody, QUANTITY_MAX, RESERVATION_TTL_SECONDS_DEFAULT};
 use crate::cli::amounts::TypedAmount;
 
 #[derive(Debug, Args)]
@@ -42,9 +40,27 @@ pub(in crate::cli) struct Buy {
     #[arg(long)]
     pub(in crate::cli) separate_lines: bool,
     #[command(flatten)]
+    pub(in crate::cli) report: SaleReport,
+    #[command(flatten)]
     pub(in crate::cli) amounts: Amounts,
     #[command(flatten)]
     pub(in crate::cli) writing: Writing,
+}
+
+/// How another system reports a sale.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct SaleReport {
+    /// Record a sale that has happened, as at a marketplace. It is never refused for stock, and
+    /// takes units from reservations if it must
+    #[arg(long)]
+    pub(in crate::cli) already_sold: bool,
+    /// Record that the customer has the goods, as at a till. The sale also takes units from
+    /// unshipped orders, and needs no shipment
+    #[arg(long, requires = "already_sold")]
+    pub(in crate::cli) handed_over: bool,
+    /// Refuse the sale if any order has its reference, so that it is booked once
+    #[arg(long)]
+    pub(in crate::cli) unique_reference: bool,
 }
 
 /// The amounts of an order and its lines.
@@ -112,6 +128,15 @@ pub(in crate::cli) struct Confirm {
     /// Your reference, for example of the payment [default: that of the reservation]
     #[arg(long)]
     pub(in crate::cli) reference: Option<String>,
+    /// Refuse the sale if any order has this --reference
+    #[arg(long, requires = "reference")]
+    pub(in crate::cli) unique_reference: bool,
+    /// Add a string of your own under a key, for example payment=17. Can be repeated
+    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_entry)]
+    pub(in crate::cli) metadata: Vec<(String, String)>,
+    /// Sell an expired reservation at its prices, if a new order could get its units
+    #[arg(long)]
+    pub(in crate::cli) after_expiry: bool,
     #[command(flatten)]
     pub(in crate::cli) amounts: Amounts,
     #[command(flatten)]
@@ -124,125 +149,12 @@ pub(in crate::cli) struct OrderBatch {
     #[arg(value_name = "FILE")]
     pub(in crate::cli) orders: PathBuf,
     /// Place all orders or none
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["already_sold", "handed_over", "unique_reference"])]
     pub(in crate::cli) atomic: bool,
     #[command(flatten)]
+    pub(in crate::cli) report: SaleReport,
+    #[command(flatten)]
     pub(in crate::cli) writing: Writing,
-}
-
-#[derive(Debug, Args)]
-pub(in crate::cli) struct Cancel {
-    /// Number of the order
-    pub(in crate::cli) number: u64,
-    /// Refunded amount [default: the rest of the payment, or the share of the unshipped units]
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    pub(in crate::cli) refund: Option<TypedAmount>,
-    /// Tax in the refund [default: the share of the order's tax]
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    pub(in crate::cli) tax: Option<TypedAmount>,
-    /// Reason, stored with the order
-    #[arg(long)]
-    pub(in crate::cli) reason: Option<String>,
-    #[command(flatten)]
-    pub(in crate::cli) writing: Conditional,
-}
-
-#[derive(Debug, Args)]
-#[group(
-    id = "new",
-    multiple = true,
-    required = true,
-    args = ["label", "metadata", "customer", "reference"]
-)]
-pub(in crate::cli) struct PatchOrder {
-    /// Number of the order
-    pub(in crate::cli) number: u64,
-    /// The corrected customer; an empty string removes it
-    #[arg(long)]
-    pub(in crate::cli) customer: Option<String>,
-    /// The corrected reference; an empty string removes it
-    #[arg(long)]
-    pub(in crate::cli) reference: Option<String>,
-    /// Your own label, for example paid; an empty string removes it
-    #[arg(long)]
-    pub(in crate::cli) label: Option<String>,
-    /// A string of your own under a key; a key alone removes it. Can be repeated
-    #[arg(long, value_name = "KEY[=VALUE]", value_parser = parse_entry_change)]
-    pub(in crate::cli) metadata: Vec<(String, Option<String>)>,
-    #[command(flatten)]
-    pub(in crate::cli) writing: Conditional,
-}
-
-/// Units of lines of an order.
-#[derive(Debug, Args)]
-pub(in crate::cli) struct Units {
-    #[arg(value_name = "ITEM[:QUANTITY]", help = LINES_HELP, value_parser = parse_units)]
-    items: Vec<LineUnits>,
-    /// The line with this SKU; one that ends like :2 needs its quantity. Can be repeated
-    #[arg(long, value_name = "SKU[:QUANTITY]", value_parser = parse_sku_units)]
-    sku: Vec<LineUnits>,
-    /// The line at this position, from 0. Can be repeated
-    #[arg(long, value_name = "LINE[:QUANTITY]", value_parser = parse_position_units)]
-    line: Vec<LineUnits>,
-}
-
-impl Units {
-    pub(in crate::cli) fn into_lines(self) -> impl Iterator<Item = LineUnits> {
-        self.items.into_iter().chain(self.sku).chain(self.line)
-    }
-}
-
-#[derive(Debug, Args)]
-pub(in crate::cli) struct Ship {
-    /// Number of the order
-    pub(in crate::cli) number: u64,
-    #[command(flatten)]
-    pub(in crate::cli) units: Units,
-    /// Your reference, for example a tracking number
-    #[arg(long)]
-    pub(in crate::cli) reference: Option<String>,
-    #[command(flatten)]
-    pub(in crate::cli) writing: Conditional,
-}
-
-#[derive(Debug, Args)]
-pub(in crate::cli) struct Refund {
-    /// Number of the order
-    pub(in crate::cli) number: u64,
-    /// Refunded amount, for example 5.00
-    #[arg(value_parser = TypedAmount::parse)]
-    pub(in crate::cli) amount: TypedAmount,
-    /// Tax in the refund [default: the share of the order's tax]
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    pub(in crate::cli) tax: Option<TypedAmount>,
-    /// Reason, stored with the order
-    #[arg(long)]
-    pub(in crate::cli) reason: Option<String>,
-    #[command(flatten)]
-    pub(in crate::cli) writing: Conditional,
-}
-
-#[derive(Debug, Args)]
-#[group(id = "returned", multiple = true, required = true, args = ["items", "sku", "line"])]
-pub(in crate::cli) struct Return {
-    /// Number of the order
-    pub(in crate::cli) number: u64,
-    #[command(flatten)]
-    pub(in crate::cli) units: Units,
-    /// Write the units off as damaged, instead of returning them to the stock
-    #[arg(long)]
-    pub(in crate::cli) damaged: bool,
-    /// Refunded amount, for example 5.00 [default: what the customer paid for the units]
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    pub(in crate::cli) refund: Option<TypedAmount>,
-    /// Tax in the refund [default: the share of the order's tax]
-    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
-    pub(in crate::cli) tax: Option<TypedAmount>,
-    /// Reason, stored with the order
-    #[arg(long)]
-    pub(in crate::cli) reason: Option<String>,
-    #[command(flatten)]
-    pub(in crate::cli) writing: Conditional,
 }
 
 // What stays cannot be found by the customer afterwards, so there is no default.
@@ -276,7 +188,7 @@ pub(in crate::cli) struct EraseCustomer {
 pub(in crate::cli) struct EraseOrder {
     /// Number of the order
     pub(in crate::cli) number: u64,
-    /// Erase the reference, too, and those of the shipments
+    /// Erase the reference, too, and those of the shipments and refunds
     #[arg(long)]
     pub(in crate::cli) reference: bool,
     /// Erase the metadata, too
@@ -437,6 +349,12 @@ pub(in crate::cli) struct Reservations {
     /// Only reservations of this customer
     #[arg(long)]
     pub(in crate::cli) customer: Option<String>,
+    /// Only reservations with this reference
+    #[arg(long)]
+    pub(in crate::cli) reference: Option<String>,
+    /// Only reservations that have lost units to a count or to a sale elsewhere
+    #[arg(long)]
+    pub(in crate::cli) short: bool,
     /// Only reservations with this status
     #[arg(long, value_parser = ReservationStatus::NAMES)]
     pub(in crate::cli) status: Option<String>,

@@ -26,8 +26,13 @@ const PART_BYTES_MAX: usize = 256 * 1024 - 32;
 pub(super) async fn order_batch(args: OrderBatch) -> Result<CommandOutput, CommandError> {
     let shown = args.orders.display().to_string();
     let bytes = files::read(&args.orders, file::FILE_BYTES_MAX, "split it")?;
-    let orders =
+    let mut orders =
         file::parse(&bytes).map_err(|what| CommandError::usage(format!("{shown}: {what}")))?;
+    for order in &mut orders {
+        order.already_sold |= args.report.already_sold;
+        order.handed_over |= args.report.handed_over;
+        order.unique_reference |= args.report.unique_reference;
+    }
     let write = PendingWrite::new(&args.writing)?;
     let parts =
         if args.atomic { vec![NewOrderBatchBody::new(true, orders)] } else { split(orders) };

@@ -1,6 +1,7 @@
 //! Runs subcommands against a mock of the store: requests, output and exit codes.
 
 mod backup;
+mod channels;
 mod decimals;
 mod files;
 mod item_names;

@@ -1,0 +1,158 @@
+//! Arguments for the changes of an order after its sale.
+
+use clap::Args;
+
+use super::{
+    item_name::{LINES_HELP, parse_position_units, parse_sku_units, parse_units},
+    orders::Conditional,
+    values::parse_entry_change,
+};
+use crate::{api::LineUnits, cli::amounts::TypedAmount};
+
+// Lines and --only need each other, so that a script's empty list cannot cancel the whole order.
+#[derive(Debug, Args)]
+#[group(id = "cancelled", multiple = true, requires = "only", args = ["items", "sku", "line"])]
+pub(in crate::cli) struct Cancel {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    /// Cancel only the named units; the others stay in the order
+    #[arg(long, requires = "cancelled")]
+    pub(in crate::cli) only: bool,
+    #[command(flatten)]
+    pub(in crate::cli) units: Units,
+    /// Refunded amount [default: the rest of the payment, or the share of the unshipped units]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) refund: Option<TypedAmount>,
+    /// Tax in the refund [default: the share of the order's tax]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) tax: Option<TypedAmount>,
+    /// Reason, stored with the order
+    #[arg(long)]
+    pub(in crate::cli) reason: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
+
+#[derive(Debug, Args)]
+#[group(
+    id = "new",
+    multiple = true,
+    required = true,
+    args = ["label", "metadata", "customer", "reference"]
+)]
+pub(in crate::cli) struct PatchOrder {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    /// The corrected customer; an empty string removes it
+    #[arg(long)]
+    pub(in crate::cli) customer: Option<String>,
+    /// The corrected reference; an empty string removes it
+    #[arg(long)]
+    pub(in crate::cli) reference: Option<String>,
+    /// Your own label, for example paid; an empty string removes it
+    #[arg(long)]
+    pub(in crate::cli) label: Option<String>,
+    /// A string of your own under a key; a key alone removes it. Can be repeated
+    #[arg(long, value_name = "KEY[=VALUE]", value_parser = parse_entry_change)]
+    pub(in crate::cli) metadata: Vec<(String, Option<String>)>,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
+
+/// Units of lines of an order.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Units {
+    #[arg(value_name = "ITEM[:QUANTITY]", help = LINES_HELP, value_parser = parse_units)]
+    items: Vec<LineUnits>,
+    /// The line with this SKU; one that ends like :2 needs its quantity. Can be repeated
+    #[arg(long, value_name = "SKU[:QUANTITY]", value_parser = parse_sku_units)]
+    sku: Vec<LineUnits>,
+    /// The line at this position, from 0. Can be repeated
+    #[arg(long, value_name = "LINE[:QUANTITY]", value_parser = parse_position_units)]
+    line: Vec<LineUnits>,
+}
+
+impl Units {
+    pub(in crate::cli) fn into_lines(self) -> impl Iterator<Item = LineUnits> {
+        self.items.into_iter().chain(self.sku).chain(self.line)
+    }
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Ship {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    #[command(flatten)]
+    pub(in crate::cli) units: Units,
+    /// Your reference, for example a tracking number
+    #[arg(long)]
+    pub(in crate::cli) reference: Option<String>,
+    /// The parcel has left: also accept units that wait for stock
+    #[arg(long)]
+    pub(in crate::cli) already_shipped: bool,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Unship {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    /// Index of the shipment, which `pygmy order` shows
+    pub(in crate::cli) shipment: u64,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Refund {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    /// Refunded amount, for example 5.00 [default: what is unrefunded of the named things]
+    #[arg(value_parser = TypedAmount::parse)]
+    #[arg(required_unless_present_any = ["item", "line", "shipping"])]
+    pub(in crate::cli) amount: Option<TypedAmount>,
+    /// Pay back units of an item, with their tax: 5:2 or sku:RR-1. Can be repeated
+    #[arg(long, value_name = "ITEM[:QUANTITY]", value_parser = parse_units)]
+    pub(in crate::cli) item: Vec<LineUnits>,
+    /// Pay back units of the line at this position, from 0. Can be repeated
+    #[arg(long, value_name = "LINE[:QUANTITY]", value_parser = parse_position_units)]
+    pub(in crate::cli) line: Vec<LineUnits>,
+    /// Pay back the shipping, with its tax
+    #[arg(long)]
+    pub(in crate::cli) shipping: bool,
+    /// Your reference, for example the number of the refund at the payment provider
+    #[arg(long)]
+    pub(in crate::cli) reference: Option<String>,
+    /// Tax in the refund [default: the share of the order's tax]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) tax: Option<TypedAmount>,
+    /// Reason, stored with the order
+    #[arg(long)]
+    pub(in crate::cli) reason: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
+
+#[derive(Debug, Args)]
+#[group(id = "returned", multiple = true, required = true, args = ["items", "sku", "line"])]
+pub(in crate::cli) struct Return {
+    /// Number of the order
+    pub(in crate::cli) number: u64,
+    #[command(flatten)]
+    pub(in crate::cli) units: Units,
+    /// Write the units off as damaged, instead of returning them to the stock
+    #[arg(long)]
+    pub(in crate::cli) damaged: bool,
+    /// Refunded amount, for example 5.00 [default: what the customer paid for the units]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) refund: Option<TypedAmount>,
+    /// Tax in the refund [default: the share of the order's tax]
+    #[arg(long, value_name = "AMOUNT", value_parser = TypedAmount::parse)]
+    pub(in crate::cli) tax: Option<TypedAmount>,
+    /// Reason, stored with the order
+    #[arg(long)]
+    pub(in crate::cli) reason: Option<String>,
+    #[command(flatten)]
+    pub(in crate::cli) writing: Conditional,
+}
