@@ -19,8 +19,8 @@ use tokio::{net::TcpStream, task::AbortHandle};
 
 pub use self::{events::Events, reply::Reply};
 
-/// The largest accepted body. The longest reply is a page of 1,000 orders.
-const BODY_BYTES_MAX: usize = 16 << 20;
+/// The largest accepted body. The longest reply is the export of the ledger.
+const BODY_BYTES_MAX: usize = 2 << 30;
 
 /// The reason why a request has no reply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

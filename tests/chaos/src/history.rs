@@ -9,6 +9,7 @@ mod final_state;
 mod follow_up;
 mod key;
 mod reads;
+mod scenes;
 mod time;
 mod writes;
 
@@ -23,6 +24,7 @@ pub use self::{
     follow_up::{FollowUp, FollowUpReply, Status},
     key::{Key, Series},
     reads::{Found, Level, OrderRead, Read},
+    scenes::{Answer, Plot, SCENE_ITEM_MIN, Scene},
     time::{Clock, LogTimeMs, Moment, Span},
     writes::{Attempt, BuyReply, Line, Lines, StockChange, StockOutcome},
 };
@@ -83,6 +85,10 @@ pub struct History {
     pub follow_ups: Vec<FollowUp>,
     /// All writes to carts with the limited item.
     pub carts: Vec<CartWrite>,
+    /// All scenes. A store below their feature level has none.
+    pub scenes: Vec<Scene>,
+    /// The export of the whole ledger, in a run with scenes.
+    pub exported: Vec<Movement>,
     /// All changes of stock.
     pub stock_changes: Vec<StockChange>,
     /// All answered reads of items. Those of one reader are in the order of its requests.

@@ -8,6 +8,7 @@ mod follow_ups;
 mod kind;
 mod orders;
 mod reads;
+mod scenes;
 mod stock;
 #[cfg(test)]
 mod tests;
@@ -20,6 +21,7 @@ pub use self::{
     kind::Kind,
     orders::{key_of, lines_of},
     reads::ItemSeen,
+    scenes::exported_movements,
 };
 use crate::{
     client::{Failure, Reply},

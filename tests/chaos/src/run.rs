@@ -17,7 +17,7 @@ use tokio::{
 
 use self::monitor::Monitor;
 use crate::{
-    check::{Check, carts, check},
+    check::{Check, carts, check, scenes},
     cluster::{Cluster, ClusterSpec},
     collect,
     faults::{
@@ -159,6 +159,7 @@ async fn run_on(
     let mut load = Load::start(cluster.apis(), spec.load, &items, clock);
     if spec.has_journal {
         load.add_shippers(cluster.apis(), spec.commits(), spec.seed);
+        load.add_scenes(cluster.apis(), spec.commits(), spec.seed);
     }
     if has_carts {
         load.add_shoppers(cluster.apis(), spec.seed);
@@ -208,6 +209,7 @@ async fn run_on(
         attempts: records.attempts,
         follow_ups: records.follow_ups,
         carts: records.carts,
+        scenes: records.scenes,
         stock_changes: records.stock_changes,
         reads: records.reads,
         order_reads: records.order_reads,
@@ -227,6 +229,7 @@ async fn run_on(
     );
     let mut checks = check(&history);
     checks.extend(has_carts.then(|| carts(&history)));
+    checks.extend(scenes(&history));
     checks.push(from_list("after the faults every node serves and catches up", problems));
     checks.push(from_list("no node ends by itself", monitor.exits.take()));
     checks.push(from_list("nodes react to each fault as they must", injector.problems()));

@@ -29,6 +29,10 @@ pub(super) fn check(
     }
     for order in orders {
         let rows = rows.remove(&order.id).unwrap_or_default();
+        // The check of its scene knows its rows.
+        if order.lines.are_of_scene() {
+            continue;
+        }
         let refunds = refunds.remove(&order.id).unwrap_or_default();
         let cancelled_at = cancelled_at.get(&order.id).copied();
         check.expect(fits(order, &rows, &refunds, cancelled_at), || {

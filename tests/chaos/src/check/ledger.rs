@@ -25,6 +25,30 @@ pub(super) fn check(history: &History, orders: &[FinalOrder]) -> Check {
     check
 }
 
+/// The export is in log order, has the rows of the items' own ledgers, and adds up to the stock.
+pub(super) fn export(history: &History) -> Check {
+    let mut check = Check::new("per item: the exported ledger adds up to on hand - committed");
+    check.expect(history.exported.is_sorted_by_key(|row| row.index), || "not in log order".into());
+    let [mut exported, listed] = [&history.exported, &history.movements].map(|rows| {
+        let mut by_item: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for row in rows {
+            by_item.entry(row.item).or_default().push((row.index, row.kind, row.delta));
+        }
+        by_item.values_mut().for_each(|rows| rows.sort_unstable());
+        by_item
+    });
+    for item in history.replicas.iter().take(1).flat_map(|replica| &replica.items) {
+        let rows = exported.remove(&item.id).unwrap_or_default();
+        let sum: i64 = rows.iter().map(|(.., delta)| delta).sum();
+        check.expect(sum == item.stock.cast_signed(), || format!("{item:?}, but the sum is {sum}"));
+        check.expect(listed.get(&item.id).is_none_or(|listed| *listed == rows), || {
+            format!("item {} has other rows in its own ledger", item.id)
+        });
+    }
+    check.expect(exported.is_empty(), || format!("rows of unknown items: {:?}", exported.keys()));
+    check
+}
+
 /// The index to compare. Only the ledgers have the index of a cancellation; other checks use it.
 fn known_index(kind: MovementKind, index: LogIndex) -> Option<LogIndex> {
     match kind {

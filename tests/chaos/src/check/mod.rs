@@ -24,13 +24,14 @@ mod reads;
 mod real_time;
 mod replicas;
 mod reservations;
+mod scenes;
 mod shipments;
 mod stock_balance;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use self::carts::check as carts;
-use crate::history::History;
+pub(crate) use self::{carts::check as carts, scenes::check as scenes};
+use crate::history::{History, Lines};
 
 /// The most examples of one check's violations. Further ones are only counted.
 const EXAMPLES_MAX: usize = 5;
@@ -86,12 +87,15 @@ pub fn check(history: &History) -> Vec<Check> {
     let reservations = first.map_or(&[][..], |replica| &replica.reservations);
     let cancelled_at = cancellations::indexes(history);
     let shipped_at = history.shipments.iter().copied().collect();
-    let (ended_at, ends_complete) = reservations::end_indexes(history, reservations);
+    // The reservation of a scene can end twice: it expires, and is then confirmed.
+    let ending_once: Vec<_> =
+        reservations.iter().filter(|one| !one.lines.are_of_scene()).copied().collect();
+    let (ended_at, ends_complete) = reservations::end_indexes(history, &ending_once);
     let (model, never_negative) = model::Model::new(history, orders, reservations);
-    // The requests of carts have a check of their own.
-    let bought: Vec<_> = orders.iter().filter(|one| !one.lines.are_of_cart()).copied().collect();
-    let reserved: Vec<_> =
-        reservations.iter().filter(|one| !one.lines.are_of_cart()).copied().collect();
+    // The requests of carts and scenes have checks of their own.
+    let is_usual = |lines: Lines| !lines.are_of_cart() && !lines.are_of_scene();
+    let bought: Vec<_> = orders.iter().filter(|one| is_usual(one.lines)).copied().collect();
+    let reserved: Vec<_> = reservations.iter().filter(|one| is_usual(one.lines)).copied().collect();
     let (once, contents) = orders::check(&purchases, &bought, &reserved, &history.items);
     vec![
         orders::confirmed_exist(&purchases, orders, reservations),
@@ -100,13 +104,13 @@ pub fn check(history: &History) -> Vec<Check> {
         orders::numbered(orders, reservations),
         same_result,
         cancellations::check(&actions, orders, &cancelled_at, &shipped_at),
-        shipments::check(history, &actions, &cancelled_at, &shipped_at),
+        shipments::check(history, &actions, orders, &cancelled_at, &shipped_at),
         shipments::committed(&history.replicas, &model),
         journal::check(history, &actions, orders, &cancelled_at),
         reservations::ended_as_confirmed(&actions, &reserved, &ended_at),
         follow_ups::missing(&history.follow_ups, orders, reservations),
         reservations::became_orders(reservations, orders),
-        reservations::expire_on_time(reservations),
+        reservations::expire_on_time(&ending_once),
         reservations::log_time(history, reservations),
         ends_complete,
         feeds::complete(history),

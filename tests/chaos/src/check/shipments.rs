@@ -7,13 +7,16 @@ use super::{
     follow_ups::{Action, Outcome},
     model::Model,
 };
-use crate::history::{CART_ITEM, History, LogIndex, Replica, Series, Status};
+use crate::history::{
+    CART_ITEM, FinalOrder, History, LogIndex, Replica, SCENE_ITEM_MIN, Series, Status,
+};
 
 /// Every confirmed shipment exists once, every shipment had a request, and no shipped order is
 /// cancelled. Each shipment of the load has all units of its order.
 pub(super) fn check(
     history: &History,
     actions: &[Action],
+    orders: &[FinalOrder],
     cancelled_at: &BTreeMap<u64, LogIndex>,
     shipped_at: &BTreeMap<u64, LogIndex>,
 ) -> Check {
@@ -39,7 +42,9 @@ pub(super) fn check(
             requested.insert(action.target);
         }
     }
-    for (order, index) in &history.shipments {
+    let of_scenes: BTreeSet<_> =
+        orders.iter().filter(|order| order.lines.are_of_scene()).map(|order| order.id).collect();
+    for (order, index) in history.shipments.iter().filter(|(id, _)| !of_scenes.contains(id)) {
         let cancelled = cancelled_at.get(order);
         check.expect(requested.remove(order) && cancelled.is_none(), || {
             format!(
@@ -55,7 +60,9 @@ pub(super) fn check(
 pub(super) fn committed(replicas: &[Replica], model: &Model) -> Check {
     let mut check = Check::new("per item: committed = sold - shipped - cancelled");
     for replica in replicas {
-        for item in replica.items.iter().filter(|item| item.id != CART_ITEM) {
+        for item in
+            replica.items.iter().filter(|item| item.id != CART_ITEM && item.id < SCENE_ITEM_MIN)
+        {
             let expected = model.at(item.id, LogIndex::MAX).map_or(0, |state| state.committed);
             check.expect(u64::try_from(expected) == Ok(item.committed), || {
                 format!("{}: {item:?}, but {expected} units are committed", replica.name)

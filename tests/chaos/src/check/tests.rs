@@ -5,6 +5,7 @@ mod orders;
 mod reads;
 mod replicas;
 mod reservations;
+mod scenes;
 mod shipments;
 mod stock;
 

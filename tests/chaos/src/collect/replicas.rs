@@ -12,16 +12,16 @@ use tokio::time::sleep;
 
 use super::REQUEST_TIMEOUT;
 use crate::{
-    client::Client,
+    client::{Client, Reply},
     cluster::Cluster,
     history::{
         FinalItem, FinalOrder, FinalReservation, History, ItemId, LogTimeMs, Movement,
         MovementKind, Payment, Replica, ReservationEnd, Series, Status,
     },
-    protocol::{key_of, lines_of},
+    protocol::{exported_movements, key_of, lines_of},
 };
 
-/// The timeout for the verification of a replica.
+/// The timeout for the verification of a replica, and for an export.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The most attempts of a request.
 const ATTEMPTS_MAX: u32 = 5;
@@ -58,7 +58,19 @@ pub async fn read_replicas(cluster: &Cluster, history: &mut History) -> Vec<Stri
     {
         problems.push(format!("journal and shipments: {error:#}"));
     }
+    if !history.scenes.is_empty()
+        && let Err(error) = read_export(cluster, history).await
+    {
+        problems.push(format!("export of the ledger: {error:#}"));
+    }
     problems
+}
+
+async fn read_export(cluster: &Cluster, history: &mut History) -> Result<()> {
+    let mut client = cluster.client(VERIFY_TIMEOUT);
+    let reply = fetch(&mut client, 0, "/v1/export?what=ledger&format=csv").await?;
+    history.exported = exported_movements(&reply.body).context("a row cannot be decoded")?;
+    Ok(())
 }
 
 async fn read_books(cluster: &Cluster, history: &mut History) -> Result<()> {
@@ -231,11 +243,7 @@ fn millis(time: &str) -> Result<LogTimeMs> {
 }
 
 fn movement(item: ItemId, row: &LedgerRow) -> Movement {
-    let kind = match (row.reason.as_str(), row.order) {
-        ("sold", Some(order)) => MovementKind::Sold(order),
-        ("cancelled", Some(order)) => MovementKind::Cancelled(order),
-        _ => MovementKind::Stock,
-    };
+    let kind = MovementKind::of(&row.reason, row.order);
     Movement { item, delta: row.delta, kind, index: row.index }
 }
 
@@ -249,15 +257,16 @@ pub(super) async fn get<T: DeserializeOwned>(
     node: usize,
     path: &str,
 ) -> Result<T> {
+    let reply = fetch(client, node, path).await?;
+    reply.json().with_context(|| format!("GET {path}: the reply cannot be decoded"))
+}
+
+async fn fetch(client: &mut Client, node: usize, path: &str) -> Result<Reply> {
     // An election may still be in progress.
     let mut last = String::new();
     for _ in 0..ATTEMPTS_MAX {
         match client.get(node, path).await {
-            Ok(reply) if reply.status == 200 => {
-                return reply
-                    .json()
-                    .with_context(|| format!("GET {path}: the reply cannot be decoded"));
-            }
+            Ok(reply) if reply.status == 200 => return Ok(reply),
             Ok(reply) => {
                 last = format!("{} {}", reply.status, String::from_utf8_lossy(&reply.body));
             }

@@ -113,3 +113,14 @@ pub enum MovementKind {
     /// A change of stock.
     Stock,
 }
+
+impl MovementKind {
+    /// The kind of a row with this reason and this order.
+    pub fn of(reason: &str, order: Option<u64>) -> Self {
+        match (reason, order) {
+            ("sold", Some(order)) => Self::Sold(order),
+            ("cancelled", Some(order)) => Self::Cancelled(order),
+            _ => Self::Stock,
+        }
+    }
+}

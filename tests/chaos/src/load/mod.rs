@@ -13,8 +13,10 @@ mod node_selector;
 mod reader;
 mod reserver;
 mod retries;
+mod scenes;
 mod shipper;
 mod shopper;
+mod stage;
 mod subscriber;
 mod supplier;
 
@@ -40,7 +42,7 @@ use crate::{
     client::Client,
     history::{
         Attempt, CartWrite, Clock, Feed, FollowUp, InitialItem, ItemId, Key, Lines, LogIndex,
-        OrderRead, Read, Series, StockChange,
+        OrderRead, Plot, Read, SCENE_ITEM_MIN, Scene, Series, StockChange,
     },
     protocol::Inspector,
 };
@@ -112,6 +114,8 @@ pub struct Shared {
     /// The units that cancellations returned since the supplier last read this.
     returned: Cell<u64>,
     newest_index: Cell<LogIndex>,
+    /// The item of the next scene.
+    scene_item: Cell<ItemId>,
     orders: RefCell<Vec<ConfirmedOrder>>,
 }
 
@@ -161,6 +165,8 @@ pub struct Records {
     pub follow_ups: Vec<FollowUp>,
     /// Writes to carts.
     pub carts: Vec<CartWrite>,
+    /// Scenes.
+    pub scenes: Vec<Scene>,
     /// Changes of stock.
     pub stock_changes: Vec<StockChange>,
     /// Reads of items.
@@ -180,6 +186,7 @@ pub struct Load {
     reservers: Vec<JoinHandle<(Vec<Attempt>, Vec<FollowUp>)>>,
     cancellers: Vec<JoinHandle<Vec<FollowUp>>>,
     shoppers: Vec<JoinHandle<Vec<CartWrite>>>,
+    scenes: Vec<JoinHandle<Vec<Scene>>>,
     supplier: JoinHandle<Vec<StockChange>>,
     readers: Vec<JoinHandle<Vec<Read>>>,
     order_readers: Vec<JoinHandle<Vec<OrderRead>>>,
@@ -209,6 +216,7 @@ impl Load {
             demand: Cell::new(0),
             returned: Cell::new(0),
             newest_index: Cell::new(items.iter().map(|item| item.index).max().unwrap_or(0)),
+            scene_item: Cell::new(SCENE_ITEM_MIN),
             orders: RefCell::default(),
         });
         let client = || Client::new(Arc::clone(targets), Duration::from_secs(2));
@@ -276,6 +284,7 @@ impl Load {
             reservers,
             cancellers,
             shoppers: Vec::new(),
+            scenes: Vec::new(),
             supplier,
             readers,
             order_readers,
@@ -323,6 +332,16 @@ impl Load {
         }
     }
 
+    /// Adds a client for each plot. They begin when the cluster has their feature level.
+    pub fn add_scenes(&mut self, targets: &Arc<[SocketAddr]>, commits: bool, seed: u64) {
+        for (id, plot) in (0..).zip(Plot::all(commits)) {
+            let mut rng = ChaCha8Rng::seed_from_u64(seed);
+            rng.set_stream(u64::MAX / 8 - id);
+            let stage = stage::Stage::new(Rc::clone(&self.shared), Arc::clone(targets), rng);
+            self.scenes.push(tokio::task::spawn_local(scenes::run(stage, plot)));
+        }
+    }
+
     /// Whether the load has reached its maximum number of operations, and so has ended.
     pub fn exhausted(&self) -> bool {
         self.shared.operations_left.get() == 0
@@ -345,6 +364,9 @@ impl Load {
         }
         for shopper in self.shoppers {
             records.carts.append(&mut shopper.await?);
+        }
+        for scenes in self.scenes {
+            records.scenes.append(&mut scenes.await?);
         }
         records.stock_changes = self.supplier.await?;
         for reader in self.readers {

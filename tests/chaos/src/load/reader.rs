@@ -8,7 +8,7 @@ use rand_chacha::ChaCha8Rng;
 use super::{Shared, node_selector::NodeSelector, retries::Retries};
 use crate::{
     client::Client,
-    history::{CART_ITEM, Level, LogIndex, NodeIndex, OrderRead, Read, Span},
+    history::{Level, LogIndex, NodeIndex, OrderRead, Read, Span},
     protocol::{ItemSeen, Kind},
 };
 
@@ -133,14 +133,16 @@ impl Reader {
 
     async fn list(&mut self, node: usize, level: Level) -> Option<LogIndex> {
         let consistency = if level == Level::Stale { "stale" } else { "linearizable" };
-        let path = format!("/v1/items?limit=1000&consistency={consistency}");
+        // The items of carts and scenes have higher numbers, and checks of their own.
+        let limit = self.shared.items.len().min(1000);
+        let path = format!("/v1/items?limit={limit}&consistency={consistency}");
         let start = self.shared.clock.now();
         let reply = self.client.get(node, &path).await;
         let span = Span { start, end: self.shared.clock.now() };
         let asked = reply.as_ref().map_err(|failure| *failure);
         let shown = self.shared.inspector.borrow_mut().list(asked, level);
         let (index, rows) = shown?;
-        for seen in rows.into_iter().filter(|seen| seen.id != CART_ITEM) {
+        for seen in rows {
             self.record(node, level, span, index, seen);
         }
         Some(index)

@@ -35,6 +35,10 @@ pub enum Kind {
     List,
     /// `GET /v1/orders/{id}` of a confirmed order, linearizable.
     OrderRead,
+    /// Any write of a scene.
+    SceneWrite,
+    /// Any read of a scene.
+    SceneRead,
 }
 
 impl Kind {
@@ -56,6 +60,8 @@ impl Kind {
             Self::ReadStale => "stale read",
             Self::List => "listing",
             Self::OrderRead => "order read",
+            Self::SceneWrite => "write of a scene",
+            Self::SceneRead => "read of a scene",
         }
     }
 
@@ -70,11 +76,13 @@ impl Kind {
             | Self::Confirm
             | Self::Release
             | Self::KeyReuse
+            | Self::SceneWrite
             | Self::StockChange => true,
             Self::ReadLinearizable
             | Self::ReadSession
             | Self::ReadStale
             | Self::List
+            | Self::SceneRead
             | Self::OrderRead => false,
         }
     }

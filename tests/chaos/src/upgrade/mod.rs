@@ -16,7 +16,7 @@ use tokio::task::LocalSet;
 
 use self::fleet::Fleet;
 use crate::{
-    check::{Check, carts, check, interface},
+    check::{Check, carts, check, interface, scenes},
     cluster::{Cluster, ClusterSpec, Facade, Storage},
     collect, gaps,
     history::{Clock, History},
@@ -129,6 +129,8 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     if has_carts {
         load.add_shoppers(&targets, spec.load.seed);
     }
+    // The old facade may lack their routes.
+    load.add_scenes(&[facades[1].address()].into(), false, spec.load.seed);
 
     let fleet = Fleet::new(cluster, &facades, &spec.old, &spec.new, clock);
     let steps = steps::run(&fleet, spec.calm).await;
@@ -142,6 +144,7 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
         attempts: records.attempts,
         follow_ups: records.follow_ups,
         carts: records.carts,
+        scenes: records.scenes,
         stock_changes: records.stock_changes,
         reads: records.reads,
         order_reads: records.order_reads,
@@ -165,6 +168,7 @@ async fn upgrade_on(spec: &UpgradeSpec, cluster: &Cluster) -> Result<Outcome> {
     if complete {
         checks.extend(check(&history));
         checks.extend(has_carts.then(|| carts(&history)));
+        checks.extend(scenes(&history));
     } else {
         checks.push(interface(&history));
     }

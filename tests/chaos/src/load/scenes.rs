@@ -1,0 +1,158 @@
+//! The requests of each [`Plot`]. `check/scenes.rs` has the replies that they must get.
+
+use std::time::Duration;
+
+use http::Method;
+use rand::Rng;
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use super::{OPERATION_TIMEOUT, stage::Stage};
+use crate::{
+    history::{ItemId, Plot, Scene},
+    protocol::exported_movements,
+};
+
+/// The feature level that scenes need.
+const LEVEL: u64 = 14;
+/// The pause between two scenes, and between two polls.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// Waits for the feature level, and then plays a plot until the load ends, at least once.
+pub(super) async fn run(stage: Stage, plot: Plot) -> Vec<Scene> {
+    let mut scenes: Vec<Scene> = Vec::new();
+    while stage.level().await < Some(LEVEL) {
+        if stage.shared.has_ended() {
+            return scenes;
+        }
+        sleep(PAUSE).await;
+    }
+    while scenes.is_empty() || !stage.shared.has_ended() {
+        let item = stage.shared.scene_item.replace(stage.shared.scene_item.get() + 2);
+        let units = stage.rng.borrow_mut().random_range(3..9);
+        let spare = match plot {
+            Plot::RecordedSales => 2,
+            // With spare units, no lack of stock hides a second sale.
+            Plot::LatePayment if stage.rng.borrow_mut().random() => 20,
+            _ => 0,
+        };
+        let scene = Scene { plot, item, units, spare, answers: Vec::new() };
+        // The check reports a scene that ends early.
+        play(&stage, &scene, scenes.first().unwrap_or(&scene)).await;
+        scenes.push(Scene { answers: stage.answers.take(), ..scene });
+        sleep(PAUSE.max(stage.shared.pause)).await;
+    }
+    scenes
+}
+
+async fn play(stage: &Stage, scene: &Scene, first: &Scene) -> Option<Value> {
+    let &Scene { item, units, spare, .. } = scene;
+    let created = create(stage, item, json!({"stock": units + spare})).await?;
+    match scene.plot {
+        Plot::Refunds => refunds(stage, item, units).await,
+        Plot::RecordedSales => recorded_sales(stage, item, units).await,
+        Plot::LatePayment => late_payment(stage, item, units).await,
+        Plot::OwnNames => own_names(stage, item, first.item).await,
+        Plot::Unshipping => unshipping(stage, item, units).await,
+        Plot::LedgerSpan => ledger_span(stage, item, created["created_at"].as_str()?).await,
+    }
+}
+
+async fn create(stage: &Stage, item: ItemId, mut body: Value) -> Option<Value> {
+    (body["title"], body["topic"]) = (json!("Prop"), json!("Scenes"));
+    (body["sku"], body["price_cents"]) = (json!(format!("S{item}")), json!(1000));
+    stage.write("create", Method::PUT, &format!("items/{item}"), &body).await
+}
+
+/// A body with one line, and with these other fields.
+fn with_line(item: ItemId, units: i64, mut body: Value) -> Value {
+    body["lines"] = json!([{"item": item, "quantity": units}]);
+    body
+}
+
+async fn refunds(stage: &Stage, item: ItemId, units: i64) -> Option<Value> {
+    let mut sale = with_line(item, units, json!({"shipping_cents": 500}));
+    sale["lines"][0]["tax_cents"] = json!(190 * units);
+    let order = format!("orders/{}", stage.post("sale", "orders", &sale).await?["id"]);
+    let [cancel, refund] = ["cancel", "refund"].map(|action| format!("{order}/{action}"));
+    stage.race("cancel", &cancel, &with_line(item, units - 1, json!({}))).await?;
+    stage.race("refund shipping", &refund, &json!({"shipping": true})).await?;
+    stage.post("refund last", &refund, &with_line(item, 1, json!({}))).await?;
+    stage.post("cancel last", &cancel, &with_line(item, 1, json!({}))).await?;
+    stage.get("order", &order).await
+}
+
+async fn recorded_sales(stage: &Stage, item: ItemId, units: i64) -> Option<Value> {
+    let hold = |units| with_line(item, units, json!({"reference": format!("cart{item}")}));
+    let older = stage.post("hold", "reservations", &hold(1)).await?;
+    let newer = stage.post("hold", "reservations", &hold(units)).await?;
+    let till = with_line(item, 2, json!({"already_sold": true, "handed_over": true}));
+    let market = with_line(item, units - 2, json!({"already_sold": true}));
+    let sold =
+        tokio::join!(stage.post("sale", "orders", &till), stage.post("sale", "orders", &market));
+    sold.0.and(sold.1)?;
+    stage.get("short", &format!("reservations?reference=cart{item}&short=true")).await?;
+    for hold in [newer, older] {
+        stage.post("confirm", &format!("reservations/{}/confirm", hold["id"]), &json!({})).await?;
+    }
+    stage.post("sale", "orders", &till).await
+}
+
+async fn late_payment(stage: &Stage, item: ItemId, units: i64) -> Option<Value> {
+    let cart = with_line(item, units, json!({"ttl_seconds": 1}));
+    let hold = format!("reservations/{}", stage.post("hold", "reservations", &cart).await?["id"]);
+    let dearer = json!({"price_cents": 1500});
+    stage.write("patch", Method::PATCH, &format!("skus/S{item}"), &dearer).await?;
+    let deadline = Instant::now() + OPERATION_TIMEOUT;
+    while stage.peek(&hold).await?.json::<Value>().ok()?["status"] == "held" {
+        (Instant::now() < deadline).then(|| sleep(PAUSE))?.await;
+    }
+    let late = json!({"after_expiry": true, "metadata": {"paid": "late"}});
+    let (confirm, rival) = (format!("{hold}/confirm"), with_line(item, 1, json!({})));
+    let sold =
+        tokio::join!(stage.post("rival", "orders", &rival), stage.race("confirm", &confirm, &late));
+    sold.0.and(sold.1)
+}
+
+/// It also reports the sale of the `first` scene again, which has been through all faults since.
+async fn own_names(stage: &Stage, item: ItemId, first: ItemId) -> Option<Value> {
+    let [sale, old_sale] = [item, first].map(|item| {
+        with_line(item, 1, json!({"reference": format!("sale{item}"), "unique_reference": true}))
+    });
+    let (path, renamed) =
+        (format!("skus/S{item}"), json!({"sku": format!("T{item}"), "price_cents": 1500}));
+    let patch = || stage.write("patch", Method::PATCH, &path, &renamed);
+    let patched = tokio::join!(patch(), patch());
+    patched.0.and(patched.1)?;
+    let sold = tokio::join!(stage.report("report", &sale), stage.report("report", &sale));
+    sold.0.and(sold.1)?;
+    stage.report("old report", &old_sale).await
+}
+
+async fn unshipping(stage: &Stage, item: ItemId, units: i64) -> Option<Value> {
+    create(stage, item + 1, json!({"track_stock": false, "requires_shipping": true})).await?;
+    let lines = json!([{"item": item, "quantity": units}, {"item": item + 1, "quantity": 1}]);
+    let order = stage.post("sale", "orders", &json!({"lines": lines})).await?;
+    let [ship, unship] =
+        ["ship", "unship"].map(|action| format!("orders/{}/{action}", order["id"]));
+    let shipped = stage.post("ship", &ship, &json!({})).await?;
+    stage.race("unship", &unship, &json!({"shipment": shipped["shipments"][0]["index"]})).await?;
+    stage.get("item", &format!("items/{item}")).await?;
+    stage.post("ship again", &ship, &json!({})).await?;
+    stage.get("item", &format!("items/{item}")).await
+}
+
+async fn ledger_span(stage: &Stage, item: ItemId, from: &str) -> Option<Value> {
+    let count = json!({"set": 20, "reason": "count"});
+    stage.post("count", &format!("items/{item}/stock"), &count).await?;
+    let order = stage.post("sale", "orders", &with_line(item, 2, json!({}))).await?;
+    let to =
+        order["placed_at"].as_str()?.parse::<jiff::Timestamp>().ok()? + Duration::from_millis(1);
+    let mut reply =
+        stage.peek(&format!("export?what=ledger&format=csv&from={from}&to={to}")).await?;
+    // The rows of other clients would fill the memory.
+    let own = exported_movements(&reply.body)?.into_iter().filter(|row| row.item == item);
+    let deltas: Vec<_> = own.map(|row| row.delta).collect();
+    reply.body = json!({"deltas": deltas}).to_string().into();
+    stage.record("export", &reply)
+}
