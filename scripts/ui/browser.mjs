@@ -120,7 +120,7 @@ export async function type(page, keys, gapsMs = [150]) {
 export const scan = (page, code) => type(page, [...code, "Enter"], [1]);
 
 /** Presses the button of a form, and again if the read for the form has timed out. */
-async function openForm(page, name) {
+export async function openForm(page, name) {
   const dialog = page.locator("dialog[open]");
   const failure = page.locator(".notice", { hasText: "Cannot open the form" });
   await until(name, async () => {

@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { browser, faults, page, phone, work } from "./browser.mjs";
+import * as channels from "./steps/channels.mjs";
 import * as cluster from "./steps/cluster.mjs";
 import * as files from "./steps/files.mjs";
 import * as forms from "./steps/forms.mjs";
@@ -58,6 +59,12 @@ const STEPS = [
   files.importUndoesNoSale,
   files.importAsksAgainAfterNewPrice,
   orders.customerIsFoundByPartOfName,
+  channels.uncountedGoodsArePacked,
+  channels.unitsAreCancelledAndRefunded,
+  channels.recordedSaleLeavesReservationShort,
+  channels.expiredReservationIsSold,
+  channels.ledgerIsExported,
+  channels.earlierLevelKeepsItsForms,
   serving.facadeServesPagesWithoutNodes,
 ];
 

@@ -107,6 +107,16 @@ export const getMoney = async (signal) =>
 export const hasShipments = async (signal) =>
   (await find("/v1/policy/stock", signal))?.commit_until_shipped ?? false;
 
+const CHANNELS_LEVEL = 14;
+let level = 0;
+
+/** Whether the cluster has recorded sales, partial cancellations and the rest of their level. */
+export async function hasChannels(signal) {
+  // A level never falls.
+  if (level < CHANNELS_LEVEL) level = (await get("/v1/cluster", {}, signal)).level ?? 1;
+  return level >= CHANNELS_LEVEL;
+}
+
 /** Up to `count` rows of a listing, whose pages can be short or empty. */
 export async function list(path, field, parameters, count, signal) {
   const rows = [];

@@ -7,9 +7,9 @@ import { can } from "./token.js";
 
 export function page({ signal }) {
   const { chooser, preview } = can("stock") ? importer(signal) : {};
-  const exports = exporter(() => [{ what: "items" }, { what: "orders" }]);
+  const exports = exporter(() => ["items", "orders", "ledger"].map((what) => ({ what })));
   return [
-    heading("Import and export", "The catalog and the orders as files."),
+    heading("Import and export", "The catalog, the orders and the stock ledger as files."),
     h("div.columns", chooser, exports.element),
     preview,
   ];

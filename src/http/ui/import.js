@@ -33,6 +33,7 @@ const FIELDS = {
   customer_limit: "Limit per customer",
   active: "For sale",
   track_stock: "Has stock",
+  requires_shipping: "Is shipped",
   metadata: "Metadata",
 };
 /** The shops whose files the store recognizes. */

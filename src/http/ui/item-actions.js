@@ -1,14 +1,19 @@
 // The forms that create, edit, deactivate and delete an item.
 
-import { get, getMoney, prepare } from "./api.js";
+import { get, getMoney, hasChannels, prepare } from "./api.js";
 import { amount, ask, askAbout, askAfter, units } from "./dialog.js";
-import { button, checkbox, field, h, link } from "./dom.js";
+import { button, checkbox, field, h, link, select } from "./dom.js";
 import { count, storeCurrency, toCents } from "./format.js";
 import { can } from "./token.js";
 
 const named = (item) => link(`/items/${item.id}`, item.title);
 
-const fieldsOf = (item, currency, topics = []) => [
+function shippingField({ requires_shipping: own }) {
+  const options = { "": "If orders take units from the stock", true: "Always", false: "Never" };
+  return select("Is packed and shipped", "ships", options, own?.toString());
+}
+
+const fieldsOf = (item, currency, hasShippingField, topics = []) => [
   field("Title", "title", { required: true, value: item.title }),
   field("Topic", "topic", { required: true, value: item.topic, list: "topics" }),
   h(
@@ -28,13 +33,20 @@ const fieldsOf = (item, currency, topics = []) => [
     value: item.customer_limit ?? 0,
   }),
   checkbox("Orders take units from the stock", "tracks", item.track_stock !== false),
+  hasShippingField && shippingField(item),
 ];
 
 /** An item that is read leaves out the fields that have these values. */
-const DEFAULTS = { sku: null, backorder_limit: 0, customer_limit: 0, track_stock: true };
+const DEFAULTS = {
+  sku: null,
+  backorder_limit: 0,
+  customer_limit: 0,
+  track_stock: true,
+  requires_shipping: null,
+};
 
 /** The fields that differ from `item`. Sending others would undo a concurrent change of them. */
-function changes(item, { title, topic, sku, price, tracks, ...limits }, currency) {
+function changes(item, { title, topic, sku, price, tracks, ships, ...limits }, currency) {
   const before = { ...DEFAULTS, ...item };
   const after = {
     title,
@@ -44,6 +56,7 @@ function changes(item, { title, topic, sku, price, tracks, ...limits }, currency
     backorder_limit: Number(limits.backorder_limit),
     customer_limit: Number(limits.customer_limit),
     track_stock: Boolean(tracks),
+    requires_shipping: ships ? ships === "true" : null,
   };
   const isChanged = ([name, value]) => value !== before[name];
   return Object.fromEntries(Object.entries(after).filter(isChanged));
@@ -55,7 +68,7 @@ async function creationForm() {
   return {
     action: "Create",
     subject: "new item",
-    fields: fieldsOf({}, currency, topics),
+    fields: fieldsOf({}, currency, await hasChannels(), topics),
     request: (values) =>
       prepare("POST", "/v1/items", {
         ...changes({}, values, currency),
@@ -67,12 +80,12 @@ async function creationForm() {
 
 export const createItem = () => askAfter(creationForm());
 
-function edit(item, currency) {
+function edit(item, currency, hasShippingField) {
   ask({
     action: "Edit",
     submitText: "Save",
     subject: item.title,
-    fields: fieldsOf(item, currency),
+    fields: fieldsOf(item, currency, hasShippingField),
     request: (values) => prepare("PATCH", `/v1/items/${item.id}`, changes(item, values, currency)),
     done: ({ title }) => `“${title}” is saved.`,
   });
@@ -101,12 +114,12 @@ const deletionForm = (item, change) => ({
   done: () => `“${item.title}” is deleted.`,
 });
 
-export function itemActions(item, currency) {
+export function itemActions(item, currency, hasShippingField) {
   if (!can("stock")) return null;
   const isInactive = item.active === false;
   const action = isInactive ? "Activate" : "Deactivate";
   return [
-    button("Edit", () => edit(item, currency)),
+    button("Edit", () => edit(item, currency, hasShippingField)),
     button(action, () => setActive(item, action, isInactive)),
     isInactive && button("Delete", () => askAbout("item", item.id, deletionForm)),
   ];

@@ -1,6 +1,6 @@
 // One item: its stock, reservations, ledger and prices.
 
-import { find, get, getMoney, list } from "./api.js";
+import { find, get, getMoney, hasChannels, list } from "./api.js";
 import { availability } from "./catalog.js";
 import { chart } from "./chart.js";
 import { button, card, facts, h, heading, link, patch, stats, table } from "./dom.js";
@@ -52,11 +52,12 @@ export function page(context) {
   listing(context, PAGE_ROWS, async (wanted, more, signal) => {
     const item = await find(path, signal);
     if (!item) return patch(view, heading(`Item ${id}`, "This item does not exist."));
-    const [ledger, history, currency, reservations] = await Promise.all([
+    const [ledger, history, currency, reservations, hasShippingField] = await Promise.all([
       list(`${path}/ledger`, "rows", {}, wanted, signal),
       get(`${path}/prices`, {}, signal),
       getMoney(signal).then(storeCurrency),
       reservationsOf(item, signal),
+      hasChannels(signal),
     ]);
     const rows = withBalance(item, ledger.rows);
     const amount = (cents) => money(cents, currency);
@@ -75,7 +76,7 @@ export function page(context) {
           [item.topic, `Item ${id}`, item.sku].filter(Boolean).join(" · "),
           !isForSale && [" ", availability(item)],
         ],
-        itemActions(item, currency),
+        itemActions(item, currency, hasShippingField),
         isForSale &&
           can("order") && [
             button("Reserve", () => reserve(item, currency)),

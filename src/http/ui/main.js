@@ -12,6 +12,7 @@ const ROUTES = [
   [/^\/orders$/, "./orders.js", "Orders"],
   [/^\/orders\/new$/, "./new-order.js", "Orders"],
   [/^\/orders\/(\d+)$/, "./order.js", "Orders"],
+  [/^\/reservations$/, "./reservation-list.js", "Orders"],
   [/^\/stock$/, "./stock.js", "Stock"],
   [/^\/files$/, "./files.js", "Stock"],
   [/^\/sales$/, "./sales.js", "Sales"],

@@ -46,7 +46,7 @@ macro_rules! files {
     };
 }
 
-static FILES: [File; 39] = files![
+static FILES: [File; 41] = files![
     "index.html",
     "icon.svg",
     "style.css",
@@ -72,6 +72,8 @@ static FILES: [File; 39] = files![
     "item.js",
     "item-actions.js",
     "reservations.js",
+    "reservation-list.js",
+    "order-units.js",
     "orders.js",
     "order-search.js",
     "order.js",

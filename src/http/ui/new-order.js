@@ -1,9 +1,21 @@
 // The form for an order with several lines, discounts, shipping and tax.
 
-import { getMoney, prepare } from "./api.js";
+import { getMoney, hasChannels, prepare } from "./api.js";
 import { availability } from "./catalog.js";
 import { amount, units } from "./dialog.js";
-import { button, card, checkbox, empty, facts, field, h, heading, patch, valuesOf } from "./dom.js";
+import {
+  button,
+  card,
+  checkbox,
+  empty,
+  facts,
+  field,
+  h,
+  heading,
+  patch,
+  select,
+  valuesOf,
+} from "./dom.js";
 import { fromCents, money, storeCurrency, toCents } from "./format.js";
 import { poll } from "./live.js";
 import { reword } from "./refusal.js";
@@ -14,6 +26,11 @@ import { notify, write } from "./write.js";
 
 const MATCHES_MAX = 6;
 const POLL_MS = 5000;
+const KINDS = {
+  "": "A new sale, if the stock allows it",
+  sold: "Sold already and still to send, as at a marketplace",
+  handed: "Sold already and handed over, as at a till",
+};
 
 /** A line with its inputs. `item.price_cents` is the price of the catalog that it expects. */
 function createLine(item, currency, remove) {
@@ -47,7 +64,7 @@ const lineTotal = (line) =>
 
 /** The request for the values of the forms, which must be valid. */
 function orderBody(lines, details, currency) {
-  const { customer, reference, discount, shipping, tax, included } = valuesOf(details);
+  const { customer, reference, discount, shipping, tax, included, kind } = valuesOf(details);
   const body = {
     lines: lines.map((line) => lineBody(line, currency)),
     customer: customer || undefined,
@@ -56,6 +73,7 @@ function orderBody(lines, details, currency) {
     shipping_cents: toCents(shipping, currency),
     tax_cents: toCents(tax, currency),
     tax_included: tax ? Boolean(included) : undefined,
+    ...(kind && { already_sold: true, handed_over: kind === "handed" }),
   };
   const goods = body.lines.reduce((sum, line) => sum + lineTotal(line), 0n);
   const added = big(body.shipping_cents) + (included ? 0n : big(body.tax_cents));
@@ -63,7 +81,7 @@ function orderBody(lines, details, currency) {
 }
 
 /** The lines of an order and its other fields. `status` shows why it is not placed. */
-function createDraft(currency, status) {
+function createDraft(currency, status, canRecord) {
   let lines = [];
   const list = h("div");
   const sums = h("div.sums", { role: "status" });
@@ -78,6 +96,7 @@ function createDraft(currency, status) {
       amount("Tax", "tax", currency),
       checkbox("The prices include the tax", "included", true),
     ),
+    canRecord && select("Kind of sale", "kind", KINDS),
   );
   const submit = button("Place order", place, { primary: true });
   const element = h(
@@ -244,7 +263,8 @@ export function page({ signal }) {
   takeScans(signal, add);
   const refresh = poll(signal, POLL_MS, async (step) => {
     if (!draft) {
-      draft = createDraft(storeCurrency(await getMoney(step)), status);
+      const canRecord = await hasChannels(step);
+      draft = createDraft(storeCurrency(await getMoney(step)), status, canRecord);
       view.append(draft.element);
       input.disabled = false;
       input.focus();

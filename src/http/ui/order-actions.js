@@ -1,10 +1,11 @@
-// The forms that ship, return, refund, edit and cancel an order.
+// The forms that ship, return, refund, edit and cancel an order, and take a shipment back.
 
-import { get } from "./api.js";
+import { get, hasChannels } from "./api.js";
 import { amount, askAbout, units } from "./dialog.js";
 import { button, checkbox, field, h } from "./dom.js";
-import { money, toCents } from "./format.js";
-import { timeline } from "./order-timeline.js";
+import { money, time, toCents } from "./format.js";
+import { describeUnits, timeline } from "./order-timeline.js";
+import { cancellable, isOpen, namesUnitsToShip, returnable, unshipped } from "./order-units.js";
 import { can } from "./token.js";
 
 const reasonField = () => field("Reason (optional)", "reason");
@@ -16,16 +17,6 @@ const paid = (order) =>
   BigInt(order.refunded_cents ?? 0) -
   BigInt(order.cancel_refund_cents ?? 0);
 
-/** The unshipped units of a line that do not wait for stock. */
-const unshipped = (line) => line.quantity - (line.shipped ?? 0) - (line.backordered ?? 0);
-
-/** The units of a line that the customer has. Without shipments, they leave at the sale. */
-function returnable(order, line, hasShipments) {
-  const isOpen = order.fulfillment === "ready" || (order.fulfillment === "waiting" && hasShipments);
-  const sent = line.shipped ?? (order.status === "placed" && !isOpen ? unshipped(line) : 0);
-  return sent - (line.returned ?? 0);
-}
-
 /** Each form shows the history, in which a clerk sees what a colleague has done. */
 const openForm = ({ id }, formOf) =>
   askAbout("order", id, async (order, change) => ({
@@ -36,16 +27,31 @@ const openForm = ({ id }, formOf) =>
 
 const isAboutLines = ({ errors }) => errors?.[0]?.pointer.startsWith("/lines");
 
-async function shipmentForm(order, change) {
-  // An order does not say which of its lines need no shipment, such as postage.
+/** An input for units of a line, which is named by its position. */
+const lineInput = ({ title, sku }, position, attributes) =>
+  units([title, sku].filter(Boolean).join(" · "), position, { min: 0, ...attributes });
+
+/** The lines for which units are entered. */
+const enteredLines = (order, values) =>
+  order.lines
+    .map((_, line) => ({ line, quantity: Number(values[line]) }))
+    .filter(({ quantity }) => quantity);
+
+/** Returns whether a line needs a shipment. Earlier versions ship all items that they count. */
+async function shipmentRule(order) {
+  if (namesUnitsToShip(order) || (await hasChannels())) return (line) => line.to_ship > 0;
   const ids = [...new Set(order.lines.map((line) => line.item))].join();
   const { items } = await get("/v1/items", { ids });
   const tracked = new Set(items.filter((item) => item.track_stock !== false).map(({ id }) => id));
+  return (line) => tracked.has(line.item);
+}
+
+async function shipmentForm(order, change) {
+  const needsShipment = await shipmentRule(order);
   const open = order.lines
     .map((line, position) => ({ ...line, position, ready: unshipped(line) }))
-    .filter((line) => line.ready > 0 && tracked.has(line.item));
-  const input = ({ title, sku, position, ready }) =>
-    units([title, sku].filter(Boolean).join(" · "), position, { min: 0, max: ready, value: ready });
+    .filter((line) => line.ready > 0 && needsShipment(line));
+  const input = (line) => lineInput(line, line.position, { max: line.ready, value: line.ready });
   const isReady = order.fulfillment === "ready" || (order.fulfillment === "waiting" && open.length);
 
   function request(values) {
@@ -72,11 +78,31 @@ async function shipmentForm(order, change) {
 
 /** Of an order that waits for stock, the other units can be shipped if the store has shipments. */
 export function shipButton(order, hasShipments) {
-  const isPartlyReady =
-    hasShipments && order.fulfillment === "waiting" && order.lines.some(unshipped);
-  if (!can("order") || !(order.fulfillment === "ready" || isPartlyReady)) return null;
+  const isReady = (line) => isOpen(order, line, hasShipments) && unshipped(line) > 0;
+  if (!can("order") || !order.lines.some(isReady)) return null;
   const about = `order ${order.id}`;
   return button("Ship", () => openForm(order, shipmentForm), { about, primary: true });
+}
+
+const canTakeBack = (order, { index, lines }) =>
+  order.status === "placed" &&
+  order.shipments?.some((one) => one.index === index) &&
+  lines.every(({ line, quantity }) => quantity <= returnable(order, order.lines[line]));
+
+export function takeBackButton(order, shipment) {
+  if (!can("order") || !canTakeBack(order, shipment)) return null;
+  const about = `shipment ${shipment.reference ?? `of ${time(shipment.shipped_at)}`}`;
+  const formOf = (order, change) => ({
+    action: "Take back",
+    subject: about,
+    hint:
+      `${describeUnits(order, shipment.lines).join(", ")}. ` +
+      "These units are then on the shelf again, and still to ship. Nothing is refunded.",
+    obstacle: !canTakeBack(order, shipment) && "This shipment can no longer be taken back.",
+    request: () => change("POST", "/unship", { shipment: shipment.index }),
+    done: ({ id }) => `The shipment of order ${id} is taken back.`,
+  });
+  return button("Take back", () => openForm(order, formOf), { about });
 }
 
 const refunded = (what) => (order) =>
@@ -117,19 +143,64 @@ export function returnButton(order, line, hasShipments) {
   return button("Return", () => openForm(order, formOf), { about: line.title });
 }
 
-const refundForm = (order, change) => ({
-  action: "Refund",
-  hint: `An amount without goods, up to ${money(paid(order), order)}. ${RECORDED_ONLY}`,
-  obstacle: paid(order) <= 0 && "The whole payment is refunded.",
-  fields: [
-    amount("Amount", "refund", order, { required: true, "data-ask-again": true }),
-    reasonField(),
-  ],
-  request: ({ refund, reason }) =>
-    change("POST", "/return", { refund_cents: toCents(refund, order), reason }),
-  explain: (problem) => isAboutLines(problem) && `“Amount” must be at least ${money(1, order)}.`,
-  done: refunded("refund"),
-});
+async function refundForm(order, change) {
+  const canName = await hasChannels();
+  const again = { "data-ask-again": true };
+  const input = (line, at) => lineInput(line, at, { max: line.quantity, value: 0, ...again });
+  const optional = { placeholder: "The amount paid for what you choose below" };
+  return {
+    action: "Refund",
+    hint: `An amount without goods, up to ${money(paid(order), order)}. ${RECORDED_ONLY}`,
+    obstacle: paid(order) <= 0 && "The whole payment is refunded.",
+    fields: [
+      amount("Amount", "refund", order, { ...again, ...(canName ? optional : { required: true }) }),
+      canName && [
+        h("p.muted", "Choose what the refund is for, so that it has the right tax."),
+        h("div.packing", order.lines.map(input)),
+        order.shipping_cents > 0 && checkbox("Shipping", "shipping"),
+      ],
+      reasonField(),
+    ],
+    request: (values) => {
+      const body = { refund_cents: toCents(values.refund, order), reason: values.reason };
+      const [lines, shipping] = [enteredLines(order, values), Boolean(values.shipping)];
+      if (!lines.length && !shipping) return change("POST", "/return", body);
+      return change("POST", "/refund", { ...body, lines, shipping });
+    },
+    explain: (problem) =>
+      (isAboutLines(problem) || problem.errors?.[0]?.detail.startsWith("must be at least")) &&
+      `“Amount” must be at least ${money(1, order)}.`,
+    done: refunded("refund"),
+  };
+}
+
+const hasUnitsToCancel = (order) => order.lines.some((line) => cancellable(order, line) > 0);
+
+function cancelUnitsForm(order, change) {
+  const input = (line, position) => {
+    const max = cancellable(order, line);
+    return max > 0 && lineInput(line, position, { max, value: 0, "data-ask-again": true });
+  };
+  return {
+    action: "Cancel units",
+    hint: `They return to the stock, and the others stay in the order. ${RECORDED_ONLY}`,
+    obstacle: !hasUnitsToCancel(order) && "No units are left to cancel.",
+    fields: [
+      h("div.packing", order.lines.map(input)),
+      amount("Refund (optional)", "refund", order, { placeholder: "The amount paid for them" }),
+      reasonField(),
+    ],
+    // The store refuses an empty list. Without any list, it would cancel the whole order.
+    request: (values) =>
+      change("POST", "/cancel", {
+        lines: enteredLines(order, values),
+        refund_cents: toCents(values.refund, order),
+        reason: values.reason,
+      }),
+    explain: (problem) => isAboutLines(problem) && "Enter at least one unit to cancel.",
+    done: refunded("cancellation"),
+  };
+}
 
 const EDITED = { label: "Label", customer: "Customer", reference: "Reference" };
 
@@ -167,10 +238,13 @@ const isCancellable = (order) =>
   (order.fulfillment !== "shipped" ||
     !order.lines.some((line) => line.shipped > (line.returned ?? 0)));
 
-export const orderActions = (order, hasShipments) =>
+export const orderActions = (order, hasShipments, canCancelUnits) =>
   can("order") && [
     button("Edit", () => openForm(order, editForm)),
     paid(order) > 0 && button("Refund", () => openForm(order, refundForm)),
+    canCancelUnits &&
+      hasUnitsToCancel(order) &&
+      button("Cancel units", () => openForm(order, cancelUnitsForm)),
     isCancellable(order) && button("Cancel order", () => openForm(order, cancelForm)),
     shipButton(order, hasShipments),
   ];

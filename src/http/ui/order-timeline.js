@@ -3,40 +3,57 @@
 import { h } from "./dom.js";
 import { money, time } from "./format.js";
 
-export function timeline(order) {
-  const event = (at, title, ...details) =>
+/** A text for each line of a shipment, a return or a refund. */
+export const describeUnits = (order, lines = []) =>
+  lines.map(({ line, item, quantity }) => {
+    const { title } = order.lines[line] ?? order.lines.find((one) => one.item === item);
+    return `${quantity} × ${title}`;
+  });
+
+/** The optional `actionOf` returns a button for a shipment. */
+export function timeline(order, actionOf) {
+  const event = (at, title, details, action) =>
     h(
       "li",
       h("strong", title),
       " ",
       h("span.muted", time(at)),
-      h("p", details.filter(Boolean).join(" · ")),
+      h("p", details.flat().filter(Boolean).join(" · ")),
+      action,
     );
-  const describe = ({ line, item, quantity }) =>
-    `${quantity} × ${(order.lines[line] ?? order.lines.find((one) => one.item === item)).title}`;
   const refund = (cents) => cents !== undefined && `refund ${money(cents, order)}`;
-  const shipments = (order.shipments ?? []).map((one) => [
-    one.shipped_at,
-    "Shipped",
-    ...one.lines.map(describe),
-    one.reference,
-  ]);
-  const returns = (order.returns ?? []).map((one) => [
-    one.returned_at,
-    one.lines.length ? "Returned" : "Refunded",
-    ...one.lines.map(describe),
-    one.lines.length > 0 && (one.restock ? "restocked" : "written off"),
-    refund(one.refund_cents),
-    one.reason,
-  ]);
-  const cancellation = order.cancelled_at
-    ? [[order.cancelled_at, "Cancelled", refund(order.cancel_refund_cents), order.cancel_reason]]
-    : [];
-  const later = [...shipments, ...returns, ...cancellation];
+  const parcel = (one) => [describeUnits(order, one.lines), one.reference];
+  const { shipments = [], shipments_taken_back: takenBack = [], returns = [] } = order;
+  const later = [
+    ...takenBack.flatMap((one) => [
+      [one.shipped_at, "Shipped", parcel(one)],
+      [one.taken_back_at, "Shipment taken back", parcel(one)],
+    ]),
+    ...shipments.map((one) => [one.shipped_at, "Shipped", parcel(one), actionOf?.(order, one)]),
+    ...returns.map((one) => [
+      one.returned_at,
+      one.cancelled_lines ? "Units cancelled" : one.lines.length ? "Returned" : "Refunded",
+      [
+        describeUnits(order, one.cancelled_lines ?? one.refunded_lines ?? one.lines),
+        one.shipping && "shipping",
+        one.lines.length > 0 && (one.restock ? "restocked" : "written off"),
+        refund(one.refund_cents),
+        one.reference,
+        one.reason,
+      ],
+    ]),
+  ];
+  if (order.cancelled_at) {
+    const details = [refund(order.cancel_refund_cents), order.cancel_reason];
+    later.push([order.cancelled_at, "Cancelled", details]);
+  }
   later.sort(([a], [b]) => Date.parse(a) - Date.parse(b));
   return h(
     "ol.timeline",
-    event(order.placed_at, "Placed", order.reservation && `From reservation ${order.reservation}`),
+    event(order.placed_at, "Placed", [
+      order.reservation && `From reservation ${order.reservation}`,
+      order.already_sold && "Recorded after the sale",
+    ]),
     later.map((parts) => event(...parts)),
   );
 }

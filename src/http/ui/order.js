@@ -1,16 +1,16 @@
 // One order with its lines, amounts and history.
 
-import { find, hasShipments } from "./api.js";
+import { find, hasChannels, hasShipments } from "./api.js";
 import { badge, card, facts, h, heading, link, patch, table } from "./dom.js";
 import { money, number } from "./format.js";
 import { follow } from "./live.js";
-import { orderActions, returnButton } from "./order-actions.js";
+import { orderActions, returnButton, takeBackButton } from "./order-actions.js";
 import { timeline } from "./order-timeline.js";
-
-const kept = (line) => line.quantity - (line.returned ?? 0);
+import { kept, uncancelled } from "./order-units.js";
 
 function state(order) {
   if (order.status === "cancelled") return badge("Cancelled", "bad");
+  if (!order.lines.some(uncancelled)) return badge("All units cancelled", "bad");
   if (order.fulfillment === "waiting") return badge("Waiting for stock", "warn");
   if (order.fulfillment === "ready") return badge("Ready to ship", "good");
   if (order.lines.some((line) => line.returned)) {
@@ -19,7 +19,14 @@ function state(order) {
   return badge(order.fulfillment === "shipped" ? "Shipped" : "Placed", "good");
 }
 
-export const status = (order) => [state(order), order.imported && [" ", badge("Imported")]];
+const isPartlyCancelled = ({ status, lines }) =>
+  status === "placed" && lines.some((line) => line.cancelled) && lines.some(uncancelled);
+
+export const status = (order) => [
+  state(order),
+  isPartlyCancelled(order) && [" ", badge("Partly cancelled")],
+  order.imported && [" ", badge("Imported")],
+];
 
 /** An imported line has the item 0 if the catalog lacks its item. */
 const name = ({ item, title, sku }) => [
@@ -27,19 +34,21 @@ const name = ({ item, title, sku }) => [
   sku && h("p.muted", sku),
 ];
 
-function render(order, hasShipments) {
+function render(order, hasShipments, hasChannels) {
   const amount = (cents) => money(cents, order);
   const unlessZero = (cents) => (cents ? amount(cents) : null);
   const total = (line) => line.total_cents ?? BigInt(line.quantity) * BigInt(line.unit_price_cents);
   const ifUsed = (name, key) =>
     order.lines.some((line) => line[key]) ? [[name, (line) => line[key], "right"]] : [];
   return [
-    heading(`Order ${order.id}`, status(order), orderActions(order, hasShipments)),
+    heading(`Order ${order.id}`, status(order), orderActions(order, hasShipments, hasChannels)),
     card(
       "Lines",
       table("Lines", order.lines, [
         ["Item", name, "wide"],
         ["Quantity", (line) => number(line.quantity), "right"],
+        ...ifUsed("Cancelled", "cancelled"),
+        ...ifUsed("To ship", "to_ship"),
         ...ifUsed("Waiting", "backordered"),
         ...ifUsed("Shipped", "shipped"),
         ["Returned", (line) => line.returned, "right"],
@@ -51,7 +60,7 @@ function render(order, hasShipments) {
     ),
     h(
       "div.columns",
-      card("History", timeline(order)),
+      card("History", timeline(order, hasChannels ? takeBackButton : null)),
       card(
         "Details",
         facts({
@@ -76,7 +85,9 @@ export function page({ id, signal }) {
   follow(signal, async (signal) => {
     const order = await find(`/v1/orders/${id}`, signal);
     if (!order) return patch(view, heading(`Order ${id}`, "This order does not exist."));
-    patch(view, render(order, order.fulfillment === "waiting" && (await hasShipments(signal))));
+    const isCurrent = await hasChannels(signal);
+    const needsPolicy = !isCurrent && order.fulfillment === "waiting";
+    patch(view, render(order, needsPolicy && (await hasShipments(signal)), isCurrent));
   });
   return view;
 }

@@ -19,6 +19,7 @@ import { count, money, time } from "./format.js";
 import { listing } from "./listing.js";
 import { shipButton } from "./order-actions.js";
 import { PAGE_ORDERS, orderSearch } from "./order-search.js";
+import { uncancelled } from "./order-units.js";
 import { status } from "./order.js";
 import { can } from "./token.js";
 
@@ -48,9 +49,10 @@ function parametersOf({ state, label, from, to }) {
   };
 }
 
-function contents({ lines: [first, ...others] }) {
+function contents({ lines }) {
+  const [first = lines[0], ...others] = lines.filter(uncancelled);
   return [
-    `${first.quantity} × ${first.title}`,
+    `${uncancelled(first) || first.quantity} × ${first.title}`,
     others.length > 0 && h("span.muted", ` and ${others.length} more`),
   ];
 }
@@ -64,7 +66,7 @@ const COLUMNS = [
   ["Label", (order) => order.label],
   ["Status", status],
   ["Total", (order) => money(order.total_cents, order), "right"],
-  ["Actions", (order) => shipButton(order), "actions"],
+  ["Actions", (order) => (order.fulfillment === "ready" ? shipButton(order) : null), "actions"],
 ];
 
 /** Without the columns that are empty in all rows. */
@@ -108,6 +110,7 @@ export function page(context) {
     heading(
       "Orders",
       "Live, with their shipments and refunds.",
+      linkButton("/reservations", "Reservations"),
       linkButton("/orders?state=ready", "Ready to ship"),
       can("order") && h("a.button.primary", { href: "#/orders/new" }, "New order"),
     ),

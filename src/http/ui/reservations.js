@@ -1,8 +1,8 @@
 // Reserving units, and the table of held reservations.
 
-import { list, prepare } from "./api.js";
+import { hasChannels, list, prepare } from "./api.js";
 import { ask, askAbout, units } from "./dialog.js";
-import { button, card, h, table } from "./dom.js";
+import { badge, button, card, h, table } from "./dom.js";
 import { money, number, time } from "./format.js";
 import { placed, sale, saleFields } from "./shop.js";
 import { can } from "./token.js";
@@ -10,6 +10,7 @@ import { can } from "./token.js";
 /** The API cannot list reservations by item, so the page searches this many. */
 const SEARCHED_MAX = 1000;
 const SHOWN_MAX = 50;
+const LATE = "The reservation has expired. It is sold at these prices if its units are available.";
 
 export function reserve(item, currency) {
   const { hint, body, explain } = sale(item, currency);
@@ -32,24 +33,48 @@ export function reserve(item, currency) {
   });
 }
 
-function actions({ id }) {
-  if (!can("order")) return null;
-  const subject = `reservation ${id}`;
-  const open = (action, method, below, done) =>
-    askAbout("reservation", id, (reservation, change) => {
-      const { lines, status, total_cents } = reservation;
-      const contents = lines.map((line) => `${line.quantity} × ${line.title}`).join(", ");
-      const hint = `${contents}, for ${money(total_cents, reservation)}`;
-      const obstacle = status !== "held" && `The reservation is ${status}.`;
-      return { action, subject, hint, obstacle, request: () => change(method, below), done };
-    });
-  const sell = () => open("Sell", "POST", "/confirm", placed);
-  const release = () => open("Release", "DELETE", "", () => `Reservation ${id} is released.`);
-  return h(
-    "div.row.end",
-    button("Sell", sell, { about: subject }),
-    button("Release", release, { about: subject }),
-  );
+export const contentsOf = ({ lines }) =>
+  lines.map((line) => `${line.quantity} × ${line.title}`).join(", ");
+
+/** A mark for the units that these lines have lost. */
+export function shortage(lines) {
+  const units = lines.reduce((sum, line) => sum + (line.short ?? 0), 0);
+  return units > 0 && [" ", badge(`${number(units)} short`, "warn")];
+}
+
+const formAbout = (reservation) => ({
+  subject: `reservation ${reservation.id}`,
+  hint: `${contentsOf(reservation)}, for ${money(reservation.total_cents, reservation)}`,
+  obstacle: reservation.status !== "held" && `The reservation is ${reservation.status}.`,
+});
+
+async function saleForm(reservation, change) {
+  const isLate = reservation.status === "expired" && (await hasChannels());
+  const warning = ({ backordered, title }) =>
+    backordered && h("p.note.warn", `The order will wait for ${backordered} × ${title}.`);
+  return {
+    ...formAbout(reservation),
+    action: "Sell",
+    state: reservation.lines.map(warning),
+    ...(isLate && { obstacle: null, state: h("p.note.warn", LATE) }),
+    request: () => change("POST", "/confirm", isLate ? { after_expiry: true } : undefined),
+    done: placed,
+  };
+}
+
+const releaseForm = (reservation, change) => ({
+  ...formAbout(reservation),
+  action: "Release",
+  request: () => change("DELETE", ""),
+  done: ({ id }) => `Reservation ${id} is released.`,
+});
+
+export function actions({ id, status }, canSellLate) {
+  const isHeld = status === "held";
+  if (!can("order") || !(isHeld || (canSellLate && status === "expired"))) return null;
+  const opener = (text, formOf) =>
+    button(text, () => askAbout("reservation", id, formOf), { about: `reservation ${id}` });
+  return h("div.row.end", opener("Sell", saleForm), isHeld && opener("Release", releaseForm));
 }
 
 /** The card with the reservations of an item, if it has any. */
@@ -62,7 +87,8 @@ export async function reservationsOf(item, signal) {
     SEARCHED_MAX,
     signal,
   );
-  const quantity = ({ lines }) => lines.find((line) => line.item === item.id)?.quantity;
+  const own = ({ lines }) => lines.filter((line) => line.item === item.id);
+  const quantity = (row) => own(row).reduce((sum, line) => sum + line.quantity, 0);
   const rows = held.rows.filter(quantity).slice(0, SHOWN_MAX);
   const others = rows.reduce((rest, row) => rest - quantity(row), item.reserved);
   return card(
@@ -70,8 +96,9 @@ export async function reservationsOf(item, signal) {
     table("Reservations", rows, [
       ["Number", (row) => row.id],
       ["Customer", (row) => row.customer],
+      ["Reference", (row) => row.reference],
       ["Expires", (row) => time(row.expires_at)],
-      ["Units", (row) => number(quantity(row)), "right"],
+      ["Units", (row) => [number(quantity(row)), shortage(own(row))], "right"],
       ["Actions", actions, "actions"],
     ]),
     others > 0 && h("p.muted", `Units in further reservations: ${number(others)}`),

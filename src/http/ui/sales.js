@@ -1,4 +1,4 @@
-// The sales of a month by day, from the journal, and the export of that month.
+// The sales of a month by day, from the journal, and the exports of that month.
 
 import { list, url } from "./api.js";
 import { addMonths, datesOf, isMonth, startOf, thisMonth, timeZone } from "./calendar.js";
@@ -49,7 +49,7 @@ export function page({ query, signal }) {
     time_zone: timeZone(),
   });
   const view = h("div.stack");
-  const exports = exporter(() => [{ what: "journal", ...period() }]);
+  const exports = exporter(() => ["journal", "ledger"].map((what) => ({ what, ...period() })));
   // A browser without this type of input shows a text field.
   const chooser = field("Month", "month", {
     type: "month",

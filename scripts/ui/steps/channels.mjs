@@ -1,0 +1,139 @@
+// A stock that several systems sell: parts of orders, recorded sales and short reservations.
+
+import assert from "node:assert/strict";
+import {
+  act,
+  api,
+  audit,
+  download,
+  fill,
+  hideTimeouts,
+  open,
+  openForm,
+  page,
+  press,
+  scan,
+  see,
+  settle,
+  until,
+} from "../browser.mjs";
+
+const [VASE, PRINT, WRAP, LAMP] = [30_001, 30_002, 30_003, 30_004];
+const line = (item, quantity, more) => ({ item, quantity, ...more });
+const create = (id, title, more) =>
+  api("PUT", `/v1/items/${id}`, { title, topic: "Home", price_cents: 1000, ...more });
+const countButtons = (name) => page.getByRole("button", { name }).count();
+
+/** Opens a new order, and returns its path in the API. */
+async function openOrder(order) {
+  const { id } = await api("POST", "/v1/orders", order);
+  await open(page, `/orders/${id}`);
+  await see(page, "h1", `Order ${id}`);
+  return `/v1/orders/${id}`;
+}
+
+async function send(dialog, expected) {
+  await dialog.locator(".primary").press("Enter");
+  await settle(page, expected);
+}
+
+export async function uncountedGoodsArePacked() {
+  await create(PRINT, "Print", { track_stock: false });
+  await create(WRAP, "Wrap", { track_stock: false });
+  await open(page, `/items/${PRINT}`);
+  const edit = await openForm(page, "Edit");
+  await edit.getByLabel("Is packed").selectOption("Always");
+  await send(edit, "is saved");
+  await openOrder({ lines: [line(PRINT, 2), line(WRAP, 1)] });
+  const ship = await openForm(page, /^Ship/);
+  await see(page, ".packing", /^Print$/);
+  await send(ship, "is shipped");
+  await act(page, "Take back", {}, "is taken back");
+  await see(page, ".timeline", /Shipped.*Shipment taken back.*2 × Print/);
+  await see(page, ".badge", "Ready to ship");
+  assert.equal(await countButtons(/Take back|Return: Print/), 0);
+}
+
+export async function unitsAreCancelledAndRefunded() {
+  await hideTimeouts(page);
+  await create(VASE, "Vase", { stock: 4, backorder_limit: 9 });
+  const lines = [line(VASE, 5, { tax_cents: 950 }), line(PRINT, 1)];
+  const path = await openOrder({ lines, shipping_cents: 500 });
+  const cancel = await openForm(page, "Cancel units");
+  await send(cancel, "Enter at least one unit to cancel");
+  await fill(cancel, { Vase: "2", Print: "1" });
+  await send(cancel, "cancellation is recorded: refund €33.80");
+  await see(page, ".heading", /Ready to ship.*Partly cancelled/);
+  const ship = await openForm(page, /^Ship/);
+  assert.equal(await ship.locator(".packing input").inputValue(), "3");
+  await send(ship, "is shipped");
+  const refund = await openForm(page, /^Refund/);
+  await refund.getByLabel("Shipping").check();
+  await fill(refund, { Vase: "1" });
+  await send(refund, "refund €16.90");
+  assert.equal((await api("GET", path)).returns[1].tax_cents, 190);
+  await see(page, ".timeline", /Units cancelled.*2 × Vase · 1 × Print.*1 × Vase · shipping/);
+  assert.equal(await countButtons(/Cancel|Return: Print/), 0);
+  await audit(page);
+}
+
+export async function recordedSaleLeavesReservationShort() {
+  await create(LAMP, "Lamp", { stock: 2, sku: "LAMP-1" });
+  for (const reference of ["cart-1", "cart-2"]) {
+    await api("POST", "/v1/reservations", { lines: [line(LAMP, 1)], reference });
+  }
+  await open(page, "/orders/new");
+  await page.locator("[type=search]:focus").waitFor();
+  await scan(page, "LAMP-1");
+  await see(page, ".sums", "€10.00");
+  await page.getByLabel("Kind of sale").selectOption("handed");
+  await press(page, "Place order");
+  await settle(page, "is placed");
+  await open(page, `/items/${LAMP}`);
+  await see(page, "tr", /cart-2.*1 short/);
+  assert.equal((await api("GET", `/v1/items/${LAMP}`)).stock, 1);
+  await open(page, "/orders");
+  await page.getByRole("link", { name: "Reservations" }).click();
+  await see(page, "tr", "cart-1");
+  await page.getByLabel("State").selectOption("Short of units");
+  await see(page, "tbody tr:only-child", /cart-2.*1 short/);
+  await audit(page);
+  await openForm(page, "Sell");
+  await see(page, "dialog", "will wait for 1 × Lamp");
+  await press(page, "Close");
+}
+
+export async function expiredReservationIsSold() {
+  const cart = { lines: [line(VASE, 1)], reference: "cart-3", ttl_seconds: 1 };
+  await api("POST", "/v1/reservations", cart);
+  await fill(page, { Find: "cart-3" });
+  await see(page, "tbody tr:only-child", /cart-3.*expired/);
+  await act(page, "Sell", {}, "is placed");
+  await see(page, "tr", /cart-3.*Order \d+/);
+}
+
+export async function ledgerIsExported() {
+  const { rows } = await api("GET", `/v1/items/${LAMP}/ledger`);
+  await open(page, `/sales?month=${rows[0].at.slice(0, 7)}`);
+  const hasSale = async () => (await download(page, "Export ledger")).includes("LAMP-1,-1,sold");
+  await until("the export", hasSale);
+}
+
+/** The page gets the replies of nodes that have feature level 13, and so no `to_ship`. */
+export async function earlierLevelKeepsItsForms() {
+  await page.route("**/v1/cluster", (route) => route.fulfill({ json: { level: 13 } }));
+  await page.route(/\/v1\/orders\/\d+$/, async (route) => {
+    const response = await route.fetch();
+    const body = (await response.text()).replace(/,"to_ship":\d+/g, "");
+    await route.fulfill({ response, body });
+  });
+  await page.reload();
+  await api("POST", `/v1/items/${VASE}/stock`, { delta: 2, reason: "received" });
+  await openOrder({ lines: [line(VASE, 3), line(WRAP, 1)] });
+  await act(page, /^Ship/, {}, "is partly shipped");
+  await see(page, ".timeline", /2 × Vase$/);
+  assert.equal(await countButtons(/Take back|Cancel units/), 0);
+  const refund = await openForm(page, /^Refund/);
+  assert.equal(await refund.locator(".packing").count(), 0);
+  await press(page, "Close");
+}

@@ -1,0 +1,56 @@
+// The list of reservations: held ones, short ones, and those with a reference.
+
+import { hasChannels, list } from "./api.js";
+import { empty, field, filters, h, heading, link, patch, select, table, valuesOf } from "./dom.js";
+import { money, time } from "./format.js";
+import { listing } from "./listing.js";
+import { actions, contentsOf, shortage } from "./reservations.js";
+
+const PAGE_ROWS = 50;
+const STATES = { "": "Held", short: "Short of units", expired: "Expired" };
+
+const status = ({ status, order, lines }) =>
+  order ? link(`/orders/${order}`, `Order ${order}`) : [status, shortage(lines)];
+
+const columnsOf = (canSellLate) => [
+  ["Number", (row) => row.id],
+  ["Items", contentsOf, "wide"],
+  ["Customer", (row) => row.customer],
+  ["Reference", (row) => row.reference],
+  ["Expires", (row) => time(row.expires_at)],
+  ["Status", status],
+  ["Total", (row) => money(row.total_cents, row), "right"],
+  ["Actions", (row) => actions(row, canSellLate), "actions"],
+];
+
+/** A clerk who looks for a reference does not know whether its reservation has ended. */
+function parametersOf({ reference, state }) {
+  if (reference.trim()) return { reference: reference.trim() };
+  return state === "short" ? { short: true } : { status: state || "held" };
+}
+
+export function page(context) {
+  const { query } = context;
+  const form = filters(
+    () => restart(valuesOf(form)),
+    field("Find", "reference", {
+      type: "search",
+      placeholder: "The exact reference, in any state",
+      value: query.get("reference"),
+    }),
+    select("State", "state", STATES, query.get("state")),
+  );
+  const results = h("div.card");
+  const restart = listing(context, PAGE_ROWS, async (wanted, more, signal) => {
+    form.elements.state.disabled = Boolean(form.elements.reference.value.trim());
+    const filter = parametersOf(valuesOf(form));
+    const [{ rows, hasMore }, columns] = await Promise.all([
+      list("/v1/reservations", "reservations", filter, wanted, signal),
+      hasChannels(signal).then(columnsOf),
+    ]);
+    const none = empty("No reservation matches.");
+    patch(results, rows.length ? table("Reservations", rows, columns) : none, hasMore && more);
+  });
+  const about = "A short reservation has lost units to a count or to a sale elsewhere.";
+  return [heading("Reservations", about), form, results];
+}
