@@ -77,6 +77,23 @@ export async function latePaymentWithUnitGone(business: Business): Promise<void>
   assert.equal((await business.saleOf(winner)).fulfillment, "ready");
 }
 
+export async function transferWithoutGoods(business: Business): Promise<void> {
+  await business.offer("bell", 1);
+  const short = await Purchase.held(business.north, { bell: 1 });
+  await business.sellAtTill("till:bell", "bell");
+
+  await business.offer("flute", 1);
+  const deleted = await business.expired(business.south, { flute: 1 });
+  const path = { id: (await business.item("flute")).id };
+  await business.store.request("DELETE", "/v1/items/{id}", { path });
+  business.received.delete("flute");
+  for (const purchase of [short, deleted]) {
+    await purchase.pay("transfer");
+    const mail = `${process.env.SCENES_DIR}/${purchase.code}.mail`;
+    await eventually(() => assert.equal(readFileSync(mail, "utf8"), "true"));
+  }
+}
+
 /** The till takes the unit of a cart, and then the unit of the newer of two paid orders. */
 export async function saleAtTill(business: Business): Promise<void> {
   await business.offer("mug", 3);

@@ -30,7 +30,7 @@ export async function fulfillmentTakenBack(business: Business): Promise<void> {
   await business.offer("rug", 3);
   const purchase = await Purchase.paid(business.south, { rug: 3 });
   const wrong = await purchase.ship({ rug: 2 });
-  await purchase.ship({ rug: 1 });
+  const small = await purchase.ship({ rug: 1 });
   await audit(business);
 
   await purchase.moveParcel(wrong, "Cancelled");
@@ -44,6 +44,8 @@ export async function fulfillmentTakenBack(business: Business): Promise<void> {
     [fulfillment, shipments?.length, shipments_taken_back?.length],
     ["shipped", 2, 1],
   );
+  await purchase.cancel({ rug: 1 });
+  await assert.rejects(purchase.moveParcel(small, "Cancelled"), /rug were returned/);
 }
 
 export async function returnAndRefunds(business: Business): Promise<void> {
@@ -59,7 +61,7 @@ export async function returnAndRefunds(business: Business): Promise<void> {
   await purchase.applyCoupon("ONE");
   await purchase.goTo("ArrangingPayment");
   await purchase.pay("card");
-  const parcel = await purchase.ship({ plate: 2 });
+  const wrong = await purchase.ship({ plate: 2 });
   // The shipping has no tax.
   await purchase.refund(500, {}, 500);
   // One unit is still on the shelf, and one comes back.
@@ -69,7 +71,10 @@ export async function returnAndRefunds(business: Business): Promise<void> {
     [3951, 551],
     [-500, 0],
   ]);
-  await assert.rejects(purchase.moveParcel(parcel, "Cancelled"), /plate were returned/);
+  await purchase.moveParcel(wrong, "Cancelled");
+  await audit(business);
+  const parcel = await purchase.ship({ plate: 1 });
+  await audit(business);
 
   // A clerk is free to refund more than the named units cost, and to name them again.
   await purchase.refund(2400, { plate: 2 });
@@ -82,6 +87,35 @@ export async function returnAndRefunds(business: Business): Promise<void> {
     (await business.journalOf(purchase)).reduce((sum, [, tax = 0]) => sum + tax, 0),
     0,
   );
+}
+
+export async function voidedPayment(business: Business): Promise<void> {
+  await business.offer("kite", 1);
+  const purchase = await Purchase.held(business.north, { kite: 1 });
+  await purchase.pay("card", { authorizeOnly: true });
+  await purchase.cancel();
+  await eventually(async () => assert.deepEqual(await business.north.unbooked(), []));
+  const id = (await purchase.order()).payments[0]?.id;
+  await business.north.clerk.call(`mutation { cancelPayment(id: ${id}) { __typename } }`);
+  await audit(business);
+  assert.deepEqual(await business.journalOf(purchase), [
+    [1690, 190],
+    [-1690, -190],
+  ]);
+}
+
+/** Pygmy hears of a till's sale before it hears of the parcel. The delivery is entered last. */
+export async function lateParcel(business: Business): Promise<void> {
+  const { north } = business;
+  await business.offer("drum", 1);
+  const purchase = await Purchase.paid(north, { drum: 1 });
+  await audit(business);
+  north.wire.before = (request) => !request.includes("/ship");
+  await purchase.ship({ drum: 1 });
+  await business.sellAtTill("till:drum", "drum");
+  north.wire.mend();
+  await eventually(async () => assert.deepEqual(await north.unbooked(), []));
+  await business.receive("drum", 5);
 }
 
 export async function uncountedGoods(business: Business): Promise<void> {
@@ -124,6 +158,10 @@ export async function erasedCustomer(business: Business): Promise<void> {
   const path = { id: (await business.saleOf(purchase)).id };
   await store.request("POST", "/v1/orders/{id}/erase", { path, body: { reference: true } });
   await purchase.modify({ updateShippingAddress: { city: "Boston" } });
+  await eventually(async () => assert.deepEqual(await north.unbooked(), []));
+  assert.equal((await all(store.listOrders({ sku: "pen" }))).length, 1);
+  await store.request("PATCH", "/v1/orders/{id}", { path, body: { reference: "invoice-7" } });
+  await purchase.modify({ updateShippingAddress: { city: "Salem" } });
   await eventually(async () => assert.deepEqual(await north.unbooked(), []));
   assert.equal((await all(store.listOrders({ sku: "pen" }))).length, 1);
   // The audit needs the name.

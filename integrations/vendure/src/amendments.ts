@@ -6,11 +6,12 @@
 import type { Order, OrderLine } from "@vendure/core";
 import type { Order as Sale, OrderLine as SoldLine, WriteOptions } from "pygmy-client";
 
-import { isPacked, linesOf, unitsIn } from "./lines.js";
+import { isPacked, linesOf, sum, unitsIn } from "./lines.js";
 import type { Store } from "./store.js";
 
 /** Vendure moves goods and money in separate steps. */
 const GOODS_ONLY = { refund_cents: 0 };
+const UNPAID = ["Cancelled", "Declined", "Error"];
 
 export class Amendments {
   constructor(
@@ -19,9 +20,9 @@ export class Amendments {
     private sale: Sale,
   ) {}
 
-  /** Money comes first, because a shipment may have to wait for its units. */
   async book(): Promise<void> {
     await this.refund();
+    await this.refundVoided();
     if (this.sale.status === "cancelled") return;
     await this.unship();
     await this.ship();
@@ -51,13 +52,25 @@ export class Amendments {
     }
   }
 
+  /** Vendure has no refund for a voided payment. Until the order is cancelled, another may come. */
+  private async refundVoided(): Promise<void> {
+    if (this.order.state !== "Cancelled") return;
+    const { id, total_cents, refunded_cents, returns = [] } = this.sale;
+    const reference = this.store.nameOf("voided", this.order);
+    const paid = this.order.payments.filter(({ state }) => !UNPAID.includes(state));
+    const booked = returns.filter((one) => one.reference === reference);
+    const covered = sum([...paid.map((one) => one.amount), ...booked.map((r) => r.refund_cents)]);
+    const body = { refund_cents: total_cents - Math.max(covered, refunded_cents ?? 0), reference };
+    if (body.refund_cents > 0) {
+      this.sale = await this.store.client.refundOrder(id, body, this.unchanged);
+    }
+  }
+
   private async unship(): Promise<void> {
     for (const fulfillment of this.order.fulfillments.filter((one) => !isPacked(one))) {
       const name = this.store.nameOf("fulfillment", fulfillment);
       const shipment = this.sale.shipments?.find(({ reference }) => reference === name);
-      // Of a cancelled order, the rest of a partly returned parcel comes back as a return, too.
-      const isReturned = shipment?.lines.some(({ line }) => this.sale.lines[line]?.returned);
-      if (shipment && !(isReturned && this.order.state === "Cancelled")) {
+      if (shipment) {
         const body = { shipment: shipment.index };
         this.sale = await this.store.client.unship(this.sale.id, body, this.unchanged);
       }
@@ -71,7 +84,7 @@ export class Amendments {
       // Vendure also fulfills downloads, which need no shipment in Pygmy.
       const lines = this.select((line, sold) => (sold.to_ship ? unitsIn([fulfillment], line) : 0));
       if (lines.length > 0) {
-        const body = { lines, reference };
+        const body = { lines, reference, already_shipped: true };
         this.sale = await this.store.client.ship(this.sale.id, body, this.unchanged);
       }
     }

@@ -26,6 +26,10 @@ export class PygmyBooking extends VendureEntity {
   @Column("varchar", { nullable: true })
   sale!: string | null;
 
+  /** Its `placed_at`, because a restored store may give the number to another order. */
+  @Column("varchar", { nullable: true })
+  soldAt!: string | null;
+
   /** Whether the order was cancelled because its units were gone. */
   @Column({ default: false })
   isSoldOut!: boolean;

@@ -2,7 +2,7 @@
 
 import { Injectable } from "@nestjs/common";
 import { Logger, Order, TransactionalConnection } from "@vendure/core";
-import { isRefused, type Order as Sale } from "pygmy-client";
+import { isRefused, type Order as Sale, type Reservation } from "pygmy-client";
 
 import { Amendments } from "./amendments.js";
 import { PygmyBooking } from "./booking.js";
@@ -19,6 +19,11 @@ const GONE = [
   "customer_limit_exceeded",
 ] as const;
 
+/** Whether an item of the order was deleted, so that not even a back-order is possible. */
+function lacksItem(error: unknown): boolean {
+  return isRefused(error, "not_found") && error.problem.line !== undefined;
+}
+
 @Injectable()
 export class Bookkeeper {
   constructor(
@@ -33,8 +38,8 @@ export class Bookkeeper {
     let sale = await this.store.saleOf(order);
     if (!sale) {
       if (booking.isSoldOut) return;
-      if (await this.wasErased(booking)) {
-        const advice = "its reference was erased in Pygmy; repeat the change there by hand";
+      if (await this.wasRenamed(booking)) {
+        const advice = "its reference was erased or changed in Pygmy; repeat the change there";
         return Logger.error(`cannot book order ${order.code}: ${advice}`, LOG_CONTEXT);
       }
       sale = await this.sell(booking, order);
@@ -43,7 +48,7 @@ export class Bookkeeper {
       if (!sale) return this.soldOut.refund(booking);
     }
     const table = this.db.rawConnection.getRepository(PygmyBooking);
-    await table.update({ id: booking.id }, { sale: String(sale.id) });
+    await table.update({ id: booking.id }, { sale: String(sale.id), soldAt: sale.placed_at });
     // The order is read after the sale, so it is not older than what another process has booked.
     await new Amendments(this.store, await this.load(booking), sale).book();
   }
@@ -66,12 +71,11 @@ export class Bookkeeper {
     return Object.assign(order, { payments });
   }
 
-  /** A booked sale is missing after an erasure, or after a restore, which needs a new booking. */
-  private async wasErased({ sale, receipt }: PygmyBooking): Promise<boolean> {
+  /** A booked sale has lost its reference, or is gone after a restore and needs a new booking. */
+  private async wasRenamed({ sale, soldAt }: PygmyBooking): Promise<boolean> {
     if (sale === null) return false;
     try {
-      const { reference, total_cents } = await this.store.client.getOrder(Number(sale));
-      return !reference && total_cents === receipt.expected_total_cents;
+      return (await this.store.client.getOrder(Number(sale))).placed_at === soldAt;
     } catch (error) {
       if (isRefused(error, "not_found")) return false;
       throw error;
@@ -89,30 +93,38 @@ export class Bookkeeper {
     };
     const place = (already_sold: boolean): Promise<Sale> =>
       client.placeOrder({ ...body, separate_lines: true, already_sold });
-    const lines = receipt.lines.map(({ unit_price_cents, discount_cents, tax_cents }, line) => {
-      return { line, unit_price_cents, discount_cents, tax_cents };
+    const lines = receipt.lines.map(({ unit_price_cents, total_cents, tax_cents }, line) => {
+      return { line, unit_price_cents, total_cents, tax_cents };
     });
     const hold = await this.holdFor(order, receipt);
     try {
-      if (hold === undefined) return await place(false);
-      return await client.confirm(hold, { ...body, lines, after_expiry: true });
+      if (hold && !hold.lines.some(({ short }) => short)) {
+        const unchanged = { ifVersion: hold.version };
+        return await client.confirm(hold.id, { ...body, lines, after_expiry: true }, unchanged);
+      }
+      await this.holds.release(order);
+      return await place(false);
     } catch (error) {
       // Another attempt was faster.
       if (isRefused(error) && error.problem.order) return error.problem.order;
-      if (!isRefused(error, ...GONE)) throw error;
+      if (!isRefused(error, ...GONE) && !lacksItem(error)) throw error;
     }
     // A sale stands if Pygmy has accepted it before, or if a clerk has acted on it.
     const isFinal =
       sale !== null || order.state === "Cancelled" || order.fulfillments.some(isPacked);
-    return isFinal || settings.whenSoldOut === "backorder" ? place(true) : undefined;
+    if (!isFinal && settings.whenSoldOut === "refund") return undefined;
+    return place(true).catch((error: unknown) => {
+      if (isFinal || !lacksItem(error)) throw error;
+      return undefined;
+    });
   }
 
   /** The store forgets old holds, so a very late payment may have none. */
-  private async holdFor(order: Order, { lines }: Receipt): Promise<number | undefined> {
+  private async holdFor(order: Order, { lines }: Receipt): Promise<Reservation | undefined> {
     for (const status of ["held", "expired"] as const) {
       const holds = await this.store.holdsOf(order, status);
       const hold = holds.find((one) => holdsExactly(one, lines));
-      if (hold) return hold.id;
+      if (hold) return hold;
     }
   }
 }

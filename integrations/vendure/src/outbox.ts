@@ -16,6 +16,7 @@ import {
   OrderLineEvent,
   OrderPlacedEvent,
   OrderStateTransitionEvent,
+  PaymentStateTransitionEvent,
   RefundStateTransitionEvent,
   type RequestContext,
   TransactionalConnection,
@@ -56,7 +57,12 @@ export class Outbox implements OnModuleInit, OnModuleDestroy {
     });
     this.events.registerBlockingEventHandler<VendureEvent & { ctx: RequestContext; order: Order }>({
       id,
-      event: [OrderStateTransitionEvent, OrderLineEvent, RefundStateTransitionEvent],
+      event: [
+        OrderStateTransitionEvent,
+        OrderLineEvent,
+        PaymentStateTransitionEvent,
+        RefundStateTransitionEvent,
+      ],
       handler: ({ ctx, order }) => this.mark(ctx, order),
     });
     this.events.registerBlockingEventHandler({

@@ -38,7 +38,9 @@ export function packingProcess(): FulfillmentProcess<never> {
           if (units === 0) continue;
           const { sku } = line.productVariant;
           const packed = unitsIn(order.fulfillments.filter(isPacked), line);
-          if (to === "Cancelled" && packed > line.quantity && order.state !== "Cancelled") {
+          // Vendure does not know from which of several parcels a unit has come back.
+          const isUnclear = packed > Math.max(line.quantity, units);
+          if (to === "Cancelled" && isUnclear && order.state !== "Cancelled") {
             return `Units of ${sku} were returned. Cancel the other units, not the fulfillment.`;
           }
           const sold = sale?.lines[at];

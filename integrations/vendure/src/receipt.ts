@@ -8,7 +8,7 @@ import { linesOf, sum, type Units, unitsOf } from "./lines.js";
 const METADATA_CHARACTERS_MAX = 125;
 
 export interface Receipt {
-  lines: (Units & { unit_price_cents: number; discount_cents: number; tax_cents?: number })[];
+  lines: (Units & { unit_price_cents: number; total_cents: number; tax_cents?: number })[];
   shipping_cents: number;
   discount_cents: number;
   tax_cents: number;
@@ -22,17 +22,13 @@ export function receiptOf(order: Order): Receipt {
   const tax = Math.max(order.totalWithTax - order.total, 0);
   // A negative surcharge, or rounding for the whole order, can leave less than the lines have.
   const hasLineTaxes = sum(sold.map((line) => line.proratedLineTax)) <= tax;
-  const lines = sold.map((line) => {
-    const paid = Math.max(line.proratedLinePriceWithTax, 0);
-    const price = Math.max(line.unitPriceWithTax, Math.ceil(paid / line.quantity));
-    return {
-      ...unitsOf(line),
-      unit_price_cents: price,
-      discount_cents: price * line.quantity - paid,
-      ...(hasLineTaxes && { tax_cents: Math.max(line.proratedLineTax, 0) }),
-    };
-  });
-  const goods = sum(lines.map((l) => l.unit_price_cents * l.quantity - l.discount_cents));
+  const lines = sold.map((line) => ({
+    ...unitsOf(line),
+    unit_price_cents: line.unitPriceWithTax,
+    total_cents: Math.max(line.proratedLinePriceWithTax, 0),
+    ...(hasLineTaxes && { tax_cents: Math.max(line.proratedLineTax, 0) }),
+  }));
+  const goods = sum(lines.map((line) => line.total_cents));
   const discount = Math.min(Math.max(goods - order.subTotalWithTax, 0), goods);
   const payments = order.payments.filter(({ state }) => ["Authorized", "Settled"].includes(state));
   const ids = payments.flatMap(({ transactionId }) => transactionId || []).join(" ");

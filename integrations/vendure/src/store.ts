@@ -1,6 +1,6 @@
 // The connection to Pygmy, and the names that this shop's objects have there.
 
-import type { Fulfillment, Order, Refund } from "@vendure/core";
+import type { ID, Order } from "@vendure/core";
 import { Client, type Order as Sale, type Reservation } from "pygmy-client";
 import { trusting } from "pygmy-client/node";
 
@@ -25,7 +25,7 @@ export class Store {
     return `${this.settings.shop}:${order.code}`;
   }
 
-  nameOf(kind: "fulfillment" | "refund", { id }: Fulfillment | Refund): string {
+  nameOf(kind: "fulfillment" | "refund" | "voided", { id }: { id: ID }): string {
     return `${this.settings.shop}:${kind}-${id}`;
   }
 
