@@ -106,6 +106,22 @@ def past_orders(year: int, marks_credit_notes: bool) -> list[object]:
     return [note, *sales]
 
 
+def share_stock() -> None:
+    """Writes the records of level 14."""
+    call("PUT", "/v1/policy/stock", {"commit_until_shipped": True})
+    call("PATCH", "/v1/skus/S-29", {"track_stock": False, "requires_shipping": True})
+    lines = [{"item": 29, "quantity": 2}, {"item": 31, "quantity": 2}]
+    placed = call("POST", "/v1/orders", {"lines": lines, "shipping_cents": 490})
+    path, one = f"/v1/orders/{placed['id']}", [{"line": 1, "quantity": 1}]
+    call("POST", f"{path}/unship", {"shipment": call("POST", f"{path}/ship", {})["version"]})
+    call("POST", f"{path}/cancel", {"lines": one, "refund_cents": 0})
+    call("POST", f"{path}/refund", {"lines": one, "shipping": True, "reference": "re-1"})
+    till = {"already_sold": True, "handed_over": True, "reference": "t-1", "unique_reference": True}
+    call("POST", "/v1/orders", {"lines": [{"item": 31, "quantity": 1000}], **till})
+    call("POST", "/v1/reservations/4/confirm", {"after_expiry": True, "metadata": {"paid": "yes"}})
+    call("PUT", "/v1/policy/stock", {"commit_until_shipped": False})
+
+
 def fill(level: int, imports: list[list[object]]) -> dict[str, object]:
     """Writes the records. Returns some orders with their idempotency keys."""
     call("PUT", "/v1/policy/currency", {"currency": "EUR"})
@@ -156,6 +172,8 @@ def fill(level: int, imports: list[list[object]]) -> dict[str, object]:
         for past in ({**sale, "refunds": []}, sale):
             body = {"orders": [past], "numbers_repeat": True}
             call("POST", "/v1/orders/import", body, f"past-{len(past['refunds'])}")
+    if level >= 14:
+        share_stock()
     for number in range(7000, 7020):
         place(number)
     return keys
